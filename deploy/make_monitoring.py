@@ -27,6 +27,7 @@ from zkp_nb.server.deploy.topology import PORTS, Topology
 ROOT = Path(__file__).parents[1]
 SOURCE = model.DataSourceRef(type_val="prometheus", uid="prometheus")
 TAG = "zkp-ledger"
+OBJECTIVE = 0.999
 
 Panel = stat.Panel | timeseries.Panel
 Rows = Mapping[str, Sequence[Panel]]
@@ -122,16 +123,32 @@ def rare_requests(selector: str, by: str) -> str:
     return f"{rate(f'http_requests_total{{{selector}}}', by)} or on() {zero}"
 
 
+def availability(operation: str) -> str:
+    """The share of the last 30 days in which the probe of an operation succeeded."""
+    return f'avg_over_time(zkp:available{{operation="{operation}"}}[30d])'
+
+
 def system() -> Rows:
     """System overview."""
     idle, total = (rate(f"zkp_machine_{each}_seconds_total", "instance") for each in ("cpu_idle", "cpu"))
     disk = "zkp_disk_used_bytes / (zkp_disk_used_bytes + zkp_disk_free_bytes)"
+    budget = f"1 - (1 - min(avg_over_time(zkp:available[30d]))) / (1 - {OBJECTIVE})"
+    failed = "1 - avg_over_time(zkp:available[1h])"
     return {
         "Status": [
             number("Nodes ready", "none", "sum(zkp_node_ready)", below=1),
             number("Targets down", "none", "count(up) - sum(up)", above=1),
             number("Entries", "none", "max(zkp_log_size)"),
             number("Since the newest entry", "s", "time() - max(zkp_log_newest_entry_time_seconds)"),
+        ],
+        "Availability (cluster only)": [
+            number("Reads, 30 days", "percentunit", availability("read"), below=OBJECTIVE).decimals(3),
+            number("Writes, 30 days", "percentunit", availability("write"), below=OBJECTIVE).decimals(3),
+            number("Error budget left", "percentunit", budget, below=0),
+        ],
+        "Probes (cluster only)": [
+            graph("Failed probes, last hour", "percentunit", {"{{operation}}": failed}, alert=0.0144),
+            graph("Probe time", "s", {"{{instance}} {{operation}}": "zkp_probe_duration_seconds"}),
         ],
         "Processor": [
             graph("Machine CPU", "percentunit", {"{{instance}}": f"1 - {idle} / {total}"}),

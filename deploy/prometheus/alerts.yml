@@ -19,6 +19,32 @@ groups:
           summary: No node takes entries.
           todo: See whether PostgreSQL has a leader (patronictl list) and etcd a majority (etcdctl endpoint status). After the loss of etcd, read Patroni's log.
 
+      # Clients go on with the next nginx, so one that works is enough. The series begins with the first success,
+      # and from then on it is 0 even if no exporter answers.
+      - record: zkp:available
+        expr: max by (operation) (zkp_probe_success) == 1 or 0 * zkp:available
+
+      - alert: ErrorBudgetBurnsFast
+        # 2 % of the budget of 30 days within an hour, or 5 % within six hours.
+        expr: >-
+          (1 - avg_over_time(zkp:available[3600s]) > 14.4 * 0.001 and 1 - avg_over_time(zkp:available[300s]) > 14.4 * 0.001)
+          or (1 - avg_over_time(zkp:available[21600s]) > 6 * 0.001 and 1 - avg_over_time(zkp:available[1800s]) > 6 * 0.001)
+        for: 120s
+        labels: {severity: page}
+        annotations:
+          summary: "The {{ $labels.operation }} probe fails so often that a month's allowance for 99.9 % will last five days at most."
+          todo: The system dashboard shows when it failed. Look for repeated failovers, and at the other alerts.
+
+      - alert: ErrorBudgetBurnsSlowly
+        # 10 % of the budget within three days.
+        expr: >-
+          (1 - avg_over_time(zkp:available[259200s]) > 1 * 0.001 and 1 - avg_over_time(zkp:available[21600s]) > 1 * 0.001)
+        for: 3600s
+        labels: {severity: ticket}
+        annotations:
+          summary: "At the rate of the last three days, the {{ $labels.operation }} probe will miss 99.9 % this month."
+          todo: The system dashboard shows when it failed. Remove the recurring cause, and postpone updates that can wait.
+
       - alert: HighErrorRate
         expr: sum(rate(http_requests_total{status=~"5.."}[300s])) > 0.05
         for: 300s

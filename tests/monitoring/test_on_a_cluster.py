@@ -147,7 +147,7 @@ def test_every_dashboard_query_returns_data(watched: Watched, project: Project) 
     queries = {target["expr"] for panel in panels for target in panel.get("targets", ())}
     rules = [rule for group in watched.ask("rules")["groups"] for rule in group["rules"]]
     # A query with a fallback to 0, or an alert, would hide a misspelt name: ask for each name too.
-    name = r"\b(?:zkp|node|patroni|etcd|http|memory|proof)_\w+"
+    name = r"\b(?:zkp|node|patroni|etcd|http|memory|proof)[_:]\w+"
     names = {
         each for query in [*queries, *(rule["query"] for rule in rules)] for each in re.findall(name, query)
     }

@@ -37,6 +37,7 @@ def rules() -> list[dict[str, Any]]:
         rule
         for group in yaml.safe_load(configuration().render("alerts.yml"))["groups"]
         for rule in group["rules"]
+        if "alert" in rule
     ]
 
 
@@ -154,6 +155,12 @@ CASES: list[tuple[str, int, Series, Series]] = [
     ("RestoredDatabaseFenced", 5, held("zkp_backup_fenced", 1), {"zkp_backup_fenced": "1 1 0+0x200"}),
     ("RestoredDatabaseFenced", 5, *(held("zkp_backup_fenced", 1) | held("zkp_promotion_fenced", n) for n in (0, 1))),
     ("PromotedDatabaseFenced", 1, {"zkp_promotion_fenced": "0 1+0x200"}, held("zkp_promotion_fenced", 0)),
+    # One failed minute is 1.6 % of an hour.
+    ("ErrorBudgetBurnsFast", 72, {"zkp_probe_success": "1+0x69 0 1+0x200"},
+        {'zkp_probe_success{n="1"}': "1+0x69 0+0x200"} | held('zkp_probe_success{n="2"}', 1)),
+    # The exporters vanish. A cluster that is still being installed has no outage.
+    ("ErrorBudgetBurnsFast", 72, {"zkp_probe_success": "1+0x69 stale"}, {"zkp_probe_success": "0+0x20 1+0x200"}),
+    ("ErrorBudgetBurnsSlowly", 130, {"zkp_probe_success": "1+0x69 0 1+0x200"}, held("zkp_probe_success", 1)),
     ("BackupFailed", 1, {"zkp_backup_failed": "0 1+0x200"}, held("zkp_backup_failed", 0)),
     ("JobsWait", 5, held("zkp_jobs_queued_seconds", 901), held("zkp_jobs_queued_seconds", 900)),
     ("SetupDiffers", 30, held("zkp_setup_differs", 1), held("zkp_setup_differs", 0)),

@@ -69,7 +69,7 @@ ROLE_OF: tuple[tuple[str, str, tuple[str, ...]], ...] = (
     ("GET", "/metrics", ("auditor", "admin")),
     ("GET", "/api/cluster/status", ("reader", "auditor", "admin")),
 )
-OPEN = {"/health", "/health/ready", "/problems/{slug}"}
+OPEN = {"/health", "/health/ready", "/health/read", "/health/write", "/problems/{slug}"}
 
 
 def operations(app: FastAPI) -> set[tuple[str, str]]:

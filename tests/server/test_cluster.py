@@ -93,6 +93,7 @@ async def test_a_database_put_back_from_a_backup_signs_nothing(
     async with client_of(join("node-2")) as client:
         assert (await client.get("/health/ready")).status_code == 200
         problem(await client.post("/api/v1/entries", json=entry), "log-fenced", 500)
+        problem(await client.get("/health/write"), "unavailable", 503)
         status = (await client.get("/api/cluster/status")).json()
         assert (status["fenced"], status["checkpoint"]["size"]) == (True, 1)
     assert any("has 1 entries, but 2 were signed" in str(vars(record)) for record in caplog.records)
@@ -112,6 +113,22 @@ async def test_without_etcd_reading_goes_on_and_nothing_is_signed(join: Join) ->
         for each in (client, other):  # a node that showed less than another would look like a fork
             assert (await each.get("/api/v1/log")).json()["size"] == 2
         problem(await client.get("/health/ready"), "unavailable", 503)
+        assert (await other.get("/health/read")).status_code == 200
+        problem(await other.get("/health/write"), "unavailable", 503)
+
+
+async def test_the_write_check_commits_but_adds_no_entry(join: Join, postgres: services.Postgres) -> None:
+    app = join("node-0")
+    node = app.state.node
+    row_version = ("psql", "-Atd", node.settings.database.name, "-c", "SELECT xmin FROM published")
+    async with client_of(app) as client:
+        del client.headers["authorization"]
+        before = postgres.run(*row_version)
+        answers = await asyncio.gather(*(client.get("/health/write") for _ in range(20)))
+        assert {answer.status_code for answer in answers} == {200}
+        assert postgres.run(*row_version) != before
+        assert node.storage.coordination.get("rehearsal") is not None
+        assert node.ledger.size == 0
 
 
 async def test_a_server_that_was_replaced_is_left(join: Join, monkeypatch: pytest.MonkeyPatch) -> None:

@@ -36,6 +36,7 @@ from zkp_nb.server.settings import Settings
 from zkp_nb.server.state import NodeState
 from zkp_nb.server.storage import Storage, open_storage
 from zkp_nb.server.watch import Watch
+from zkp_nb.server.write_check import WriteCheck
 from zkp_nb.srs import srs_id_of
 
 if TYPE_CHECKING:
@@ -92,9 +93,11 @@ class Node:
     draining: bool = False
     in_flight: int = 0
     watch: Watch = field(init=False)
+    write_check: WriteCheck = field(init=False)
 
     def __post_init__(self) -> None:
         self.watch = Watch(self)
+        self.write_check = WriteCheck(self)
         self.metrics.jobs_memory.set_function(lambda: self.workers.memory_taken)
         performance = self.settings.performance
         self.turn = nullcontext() if performance.parallel_batch_processing else asyncio.Lock()

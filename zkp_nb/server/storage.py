@@ -92,6 +92,7 @@ class Storage(NamespaceStorage):
         setups: the trusted setups of a cluster; None for a single node, which has its own.
         is_fenced: whether the database may lack entries and is not yet resumed. A single node does not start then.
         fence_cause: "restore" or "promotion" while it is fenced.
+        rehearse_publishing: makes the writes with which a cluster publishes an entry, without an entry.
     """
 
     directory: Directory
@@ -104,6 +105,7 @@ class Storage(NamespaceStorage):
     setups: SetupStore | None = None
     is_fenced: Callable[[], bool] = lambda: False
     fence_cause: Callable[[], str | None] = lambda: None
+    rehearse_publishing: Callable[[], None] = lambda: None
 
     def close(self) -> None:
         """Release files and connections."""

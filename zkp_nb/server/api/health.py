@@ -97,6 +97,24 @@ async def ready(request: Request) -> Response:
     return created(HealthDocument(), 200)
 
 
+@router.get("/health/read", response_model=HealthDocument, responses=errors(503), operation_id="checkReading")
+async def can_read(request: Request) -> Response:
+    """Whether the log can be read. Unlike readiness, this does not need etcd."""
+    node = node_of(request)
+    await node.work(node.ledger.checkpoint)
+    return answer_json(request, HealthDocument(), FRESH)
+
+
+@router.get(
+    "/health/write", response_model=HealthDocument, responses=errors(503), operation_id="checkWriting"
+)
+async def can_write(request: Request) -> Response:
+    """Whether an entry could be logged. The node takes every step of an append, but adds nothing to the log."""
+    if not await node_of(request).write_check.passes():
+        raise Problem("unavailable", "No entry can be logged.", {"Retry-After": "2"})
+    return answer_json(request, HealthDocument(), FRESH)
+
+
 @router.get(
     "/api/cluster/status",
     response_model=ClusterDocument | ClusterSummary,

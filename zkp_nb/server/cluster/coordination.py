@@ -94,7 +94,7 @@ class Coordination:
         return int(answer["result"].get("TTL", 0)) > 0
 
     def put(self, key: str, value: bytes, lease: int) -> None:
-        """Write a key under a lease."""
+        """Write a key under a lease, or for good if that is 0."""
         body = {"key": _encode((self._prefix + key).encode()), "value": _encode(value), "lease": lease}
         self._ask(lambda client: client.post(client.get_url("/kv/put"), json=body))
 

@@ -123,6 +123,15 @@ class HighWaterMark:
         if current != recorded and not self.is_fenced():
             self._record(current)
 
+    def rehearse(self) -> None:
+        """Commit on two machines and write to etcd, as raising the mark does, but change nothing.
+
+        Raises:
+            LedgerError: one of the two fails.
+        """
+        self._await_standby()
+        self._coordination.put("rehearsal", b"", lease=0)
+
     def close(self) -> None:
         """Nothing: the mark outlives every node."""
 
@@ -168,9 +177,12 @@ class HighWaterMark:
         The primary alone shows a commit whose wait for the standby was cancelled, or cut off by a restart. A later
         commit that the standby confirms covers all earlier ones.
         """
+        self._await_standby()
+        return log.checkpoint(head.size) == shown
+
+    def _await_standby(self) -> None:
         with self._database.writing() as connection:
             connection.execute("UPDATE published SET size = size")
-        return log.checkpoint(head.size) == shown
 
     def _published(self) -> int:
         with self._database.reading() as connection:

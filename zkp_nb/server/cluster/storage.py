@@ -64,6 +64,7 @@ def open_shared(settings: Settings) -> Storage:
             coordination=coordination,
             is_fenced=mark.is_fenced,
             fence_cause=mark.fence_cause,
+            rehearse_publishing=mark.rehearse,
             release=pool.close,
             replication_lag=log.replication_lag,
             archive_fails=log.archive_fails,

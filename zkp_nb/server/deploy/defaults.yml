@@ -98,7 +98,7 @@ ledger_services:
       /opt/zkp-ledger/bin/python -m zkp_nb.server.deploy.exporter
       --listen={{ listen }}:{{ ports.nginx_metrics | default(9113) }} --plain-metrics={{ plain_metrics }}
       --certificate={{ etc }}/nginx.pem --authority={{ etc }}/authority.pem
-      --nginx "{{ public_listen }}" --nginx-log={{ state }}/nginx/errors.sock
+      --probe-seconds={{ scrape_seconds }} --nginx "{{ public_listen }}" --nginx-log={{ state }}/nginx/errors.sock
     also: ReadWritePaths={{ state }}/nginx
   - name: nginx
     user: "{{ users.nginx }}"

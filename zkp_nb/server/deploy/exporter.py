@@ -21,6 +21,7 @@ from prometheus_client.core import GaugeMetricFamily, Metric
 from prometheus_client.parser import text_string_to_metric_families
 from prometheus_client.registry import Collector
 
+from zkp_nb.server.deploy.probe import Probe
 from zkp_nb.server.metrics_server import MetricsServer, application, tls_context
 
 _PROBE_SECONDS: Final = 2
@@ -117,6 +118,7 @@ def _address(text: str) -> tuple[str, int]:
 @click.option("--textfile", type=_PATH, help="A file of further metrics.")
 @click.option("--nginx", metavar="[HOST:]PORT", help="Where nginx takes clients.")
 @click.option("--nginx-log", type=_PATH, help="The socket to which nginx logs its own errors.")
+@click.option("--probe-seconds", default=15.0, help="Time between two probes of the ledger through nginx.")
 def main(
     *,
     listen: str,
@@ -127,6 +129,7 @@ def main(
     textfile: Path | None,
     nginx: str | None,
     nginx_log: Path | None,
+    probe_seconds: float,
 ) -> None:
     """Serve metrics until the process is stopped."""
     registry = CollectorRegistry()
@@ -136,6 +139,7 @@ def main(
         registry.register(Textfile(textfile))
     if nginx is not None:
         registry.register(Handshake(_address(nginx)))
+        registry.register(Probe(_address(nginx), probe_seconds))
     if nginx_log is not None:
         count_errors(nginx_log, registry)
     tls = tls_context(certificate, None, authority)

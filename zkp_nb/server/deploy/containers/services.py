@@ -2,6 +2,7 @@
 
 from __future__ import annotations
 
+import shutil
 import signal
 import subprocess
 from pathlib import Path
@@ -96,8 +97,15 @@ def prometheus(container: Container) -> Start:
             job["static_configs"] = [{"targets": [f"{certified}:{port}"]}]
     settings["alerting"]["alertmanagers"][0] |= {"scheme": "https", "tls_config": machines["tls_config"]}
     path = container.write("prometheus.yml", yaml.safe_dump(settings | {"scrape_configs": [*jobs.values()]}))
-    storage = f"--storage.tsdb.path={container.path(layout.DATA / 'prometheus')}"
-    return Start([["prometheus", f"--config.file={path}", storage, *_listen(container, layout.PROMETHEUS)]])
+    data = container.path(layout.DATA)
+    data.mkdir(parents=True, exist_ok=True)
+    storage = [
+        f"--storage.tsdb.path={data / 'prometheus'}",
+        f"--storage.tsdb.retention.time={configuration['metrics_retention_days']}d",
+        # A small volume may not hold so many days.
+        f"--storage.tsdb.retention.size={shutil.disk_usage(data).total * 3 // 4}B",
+    ]
+    return Start([["prometheus", f"--config.file={path}", *storage, *_listen(container, layout.PROMETHEUS)]])
 
 
 def _listen(container: Container, service: layout.Service) -> list[str]:
