@@ -6,11 +6,13 @@ import asyncio
 import signal
 import subprocess
 from contextlib import AsyncExitStack
+from functools import partial
 from pathlib import Path
 
 import psycopg
 import pytest
 
+from tests.deploy.cluster import until
 from tests.server import services
 from tests.server.conftest import Join, body_of, client_of, make_record
 from tests.server.test_ledger_api import problem
@@ -115,6 +117,28 @@ async def test_without_etcd_reading_goes_on_and_nothing_is_signed(join: Join) ->
         problem(await client.get("/health/ready"), "unavailable", 503)
         assert (await other.get("/health/read")).status_code == 200
         problem(await other.get("/health/write"), "unavailable", 503)
+
+
+async def test_a_node_that_reaches_neither_etcd_nor_the_database_refuses_at_once(
+    join: Join, postgres: services.Postgres, monkeypatch: pytest.MonkeyPatch
+) -> None:
+    monkeypatch.setattr("zkp_nb.server.cluster.members.LEASE_SECONDS", 3)
+    monkeypatch.setattr("zkp_nb.server.node.LEASE_SECONDS", 1)
+    async with AsyncExitStack() as stack:
+        with services.etcd() as endpoint:
+            app = join("node-0", cluster={"etcd_endpoints": (endpoint,)})
+            client = await stack.enter_async_context(client_of(app))
+            assert (await client.get("/api/v1/log")).status_code == 200
+        name, run = (
+            app.state.node.settings.database.name,
+            partial(postgres.run, "psql", "-d", "postgres", "-c"),
+        )
+        run(f"ALTER DATABASE {name} ALLOW_CONNECTIONS false")
+        stack.callback(run, f"ALTER DATABASE {name} ALLOW_CONNECTIONS true")
+        run(f"SELECT pg_terminate_backend(pid) FROM pg_stat_activity WHERE datname = '{name}'")
+        await asyncio.to_thread(until, lambda: app.state.node.is_cut_off, "the node does not notice")
+        assert "cut off" in problem(await client.get("/api/v1/log"), "unavailable", 503)["detail"]
+        assert (await client.get("/health")).status_code == 200
 
 
 async def test_the_write_check_commits_but_adds_no_entry(join: Join, postgres: services.Postgres) -> None:
@@ -268,3 +292,24 @@ async def test_a_promoted_database_without_marks_is_fenced_until_it_is_resumed(
         assert "zkp_promotion_fenced 0.0" in (await client.get("/metrics")).text
         assert (await client.post("/api/v1/entries", json=entries[1])).json()["index"] == 1
         assert (await client.post("/api/v1/entries", json=entries[2])).status_code == 201
+
+
+async def test_a_node_that_loses_every_race_for_the_mark_still_answers(
+    join: Join, monkeypatch: pytest.MonkeyPatch
+) -> None:
+    """Whenever the far node is about to write the mark, the near one has just logged another entry."""
+    monkeypatch.setattr(Watch, "start", lambda _: None)
+    far, near = join("far"), join("near")
+    rival, etcd = near.state.node.sequencer, far.state.node.storage.coordination
+    swap, races = etcd.swap, []
+
+    def late_swap(*arguments: object) -> bool:
+        races.append(DatasetEntry(record=make_record(f"rival{len(races)}")))
+        assert len(races) < 5
+        rival._append(races[-1:], ["rival"])
+        return swap(*arguments)
+
+    async with client_of(far) as client, client_of(near):
+        monkeypatch.setattr(etcd, "swap", late_swap)
+        answer = await client.post("/api/v1/entries", json=body_of(DatasetEntry(record=make_record("a"))))
+        assert (answer.status_code, len(races)) == (201, 1)

@@ -57,6 +57,9 @@ class _Exchange:
             # Health is told in any case: a node that is busy must not be taken for dead.
             if node.in_flight > node.settings.server.max_connections and self._scope["path"] != "/health":
                 await self._fail(Problem("unavailable", "The node is busy.", {"Retry-After": "1"}))
+            elif node.is_cut_off and self._scope["path"] not in _SELF_REPORTS:
+                # Waiting for the database would only keep the client from an address that works.
+                await self._fail(Problem("unavailable", "The node is cut off.", {"Retry-After": "2"}))
             else:
                 await self._guarded()
         finally:
@@ -120,4 +123,5 @@ class _Exchange:
         note(told | {"zkp.request.id": self._id}, f"{method} {route}", failed=self._status >= 500)
 
 
+_SELF_REPORTS: Final = ("/health", "/metrics", "/api/cluster/status")
 _METHODS: Final = ("GET", "HEAD", "POST", "PUT", "PATCH", "DELETE", "OPTIONS")

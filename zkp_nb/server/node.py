@@ -24,7 +24,7 @@ from zkp_nb.server.auth import Authenticator
 from zkp_nb.server.backups.scheduler import Scheduler
 from zkp_nb.server.backups.single import scheduler_for
 from zkp_nb.server.cache import Cache
-from zkp_nb.server.cluster.members import Condition, Members
+from zkp_nb.server.cluster.members import LEASE_SECONDS, Condition, Members
 from zkp_nb.server.cluster.setups import ClusterSetups
 from zkp_nb.server.jobs import SqlJobs, Workers
 from zkp_nb.server.jobs.sent_setups import SentSetups
@@ -171,6 +171,13 @@ class Node:
     def condition(self) -> Condition:
         """Whether it takes requests."""
         return "draining" if self.draining else "running"
+
+    @property
+    def is_cut_off(self) -> bool:
+        """Whether neither etcd nor the database has answered for a while. In a mere failover, etcd answers."""
+        if self.members is None or self.members.present:
+            return False
+        return self.storage.silent_seconds() > LEASE_SECONDS
 
     @property
     def ledger(self) -> Ledger:

@@ -93,6 +93,7 @@ class Storage(NamespaceStorage):
         is_fenced: whether the database may lack entries and is not yet resumed. A single node does not start then.
         fence_cause: "restore" or "promotion" while it is fenced.
         rehearse_publishing: makes the writes with which a cluster publishes an entry, without an entry.
+        silent_seconds: how long ago the database last answered.
     """
 
     directory: Directory
@@ -106,6 +107,7 @@ class Storage(NamespaceStorage):
     is_fenced: Callable[[], bool] = lambda: False
     fence_cause: Callable[[], str | None] = lambda: None
     rehearse_publishing: Callable[[], None] = lambda: None
+    silent_seconds: Callable[[], float] = lambda: 0.0
 
     def close(self) -> None:
         """Release files and connections."""

@@ -18,7 +18,7 @@ from typing import Final, Literal
 
 from zkp_nb.errors import LedgerError, LedgerInconsistent
 from zkp_nb.formats.note import Checkpoint, VerifierKey
-from zkp_nb.server.cluster.coordination import Coordination
+from zkp_nb.server.cluster.coordination import Coordination, Kept
 from zkp_nb.storage.sql import Connection, Database, Schema
 from zkp_nb.verification.known import LogView, check_consistency
 
@@ -104,9 +104,7 @@ class HighWaterMark:
                     if self.is_fenced():
                         return head
                     raise
-            if (before is not None and before.value == shown) or (
-                self._replicate(log, head, shown) and self._coordination.swap(MARK_KEY, shown, before)
-            ):
+            if (before is not None and before.value == shown) or self._raise(log, head, shown, before):
                 self._publish(head.size)
                 return head
 
@@ -170,6 +168,22 @@ class HighWaterMark:
         with self._database.writing() as connection:
             query = f"UPDATE marked_timeline SET timeline = ? WHERE {_CURRENT_TIMELINE} = ?"
             connection.execute(query, (timeline, timeline))
+
+    def _raise(self, log: LogView, head: Checkpoint, shown: bytes, before: Kept | None) -> bool:
+        """Tries once to move the mark from `before` to a checkpoint. Returns whether the mark covers it now."""
+        if not self._replicate(log, head, shown):
+            return False
+        if self._coordination.swap(MARK_KEY, shown, before):
+            return True
+        # A node far from the database would lose every further race to one that is near it.
+        winner = self._coordination.get(MARK_KEY)
+        if winner is None:
+            return False
+        try:
+            check_consistency(log, self._key, shown, winner.value)
+        except LedgerInconsistent:  # The winner's checkpoint is older, or a failover has replaced this one.
+            return False
+        return True
 
     def _replicate(self, log: LogView, head: Checkpoint, shown: bytes) -> bool:
         """Waits until the standby holds a checkpoint; False if a failover has replaced that checkpoint.

@@ -87,6 +87,7 @@ def open_pool(settings: Settings) -> Pool:
         reconnect_timeout=5.0,
         open=True,
     )
+    _PRIMARIES[pool] = primary
     threading.Thread(target=primary.watch, args=(pool, conninfo), name="zkp-database", daemon=True).start()
     return pool
 
@@ -100,6 +101,7 @@ class _Primary:
     """
 
     def __init__(self) -> None:
+        self.last_seen = time.monotonic()
         self._newest = 0
         self._made: WeakKeyDictionary[psycopg.Connection[tuple[Any, ...]], int] = WeakKeyDictionary()
 
@@ -112,6 +114,7 @@ class _Primary:
             raise psycopg.OperationalError("this server was replaced")
         self._newest = max(self._newest, timeline)
         self._made[connection] = timeline
+        self.last_seen = time.monotonic()
 
     def check(self, connection: psycopg.Connection[tuple[Any, ...]]) -> None:
         """Refuse a connection that is broken, or to a server that was replaced since."""
@@ -119,6 +122,7 @@ class _Primary:
             connection.close()  # else the pool would keep it, and give it to the next one who asks
             raise psycopg.OperationalError("this server was replaced")
         ConnectionPool.check_connection(connection)
+        self.last_seen = time.monotonic()
 
     def watch(self, pool: Pool, conninfo: str) -> None:
         """Cut connections to a server that was replaced, until the pool is closed."""
@@ -134,6 +138,14 @@ class _Primary:
             for connection, timeline in self._made.copy().items():
                 if timeline < self._newest:
                     _cut(connection)
+
+
+_PRIMARIES: Final[WeakKeyDictionary[Pool, _Primary]] = WeakKeyDictionary()
+
+
+def silent_seconds(pool: Pool) -> float:
+    """How long ago a server that may write last answered. It is asked every few seconds."""
+    return time.monotonic() - _PRIMARIES[pool].last_seen
 
 
 def _cut(connection: psycopg.Connection[tuple[Any, ...]]) -> None:

@@ -20,7 +20,7 @@ from zkp_nb.server.cluster.coordination import Coordination, Kept
 from zkp_nb.server.cluster.log import ClusterStore
 from zkp_nb.server.cluster.mark import SCHEMA as MARK
 from zkp_nb.server.cluster.mark import TIMELINE_SCHEMA, HighWaterMark, published
-from zkp_nb.server.cluster.postgres import Pool, PostgresDatabase, failures, open_pool
+from zkp_nb.server.cluster.postgres import Pool, PostgresDatabase, failures, open_pool, silent_seconds
 from zkp_nb.server.cluster.setup_store import SCHEMA as SETUPS
 from zkp_nb.server.cluster.setup_store import SetupStore
 from zkp_nb.server.cluster.uploads import SharedUploads
@@ -65,6 +65,7 @@ def open_shared(settings: Settings) -> Storage:
             is_fenced=mark.is_fenced,
             fence_cause=mark.fence_cause,
             rehearse_publishing=mark.rehearse,
+            silent_seconds=partial(silent_seconds, pool),
             release=pool.close,
             replication_lag=log.replication_lag,
             archive_fails=log.archive_fails,
