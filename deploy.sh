@@ -32,6 +32,7 @@ On the Kubernetes cluster of the current kubectl context.
   kubernetes          Apply k8s/. ZKP_REGISTRY names the registry that holds the images.
                       ZKP_DASK_WORKERS=MIN-MAX adds Dask workers with an autoscaler; 0 removes them.
                       ZKP_SIZE=small, at the first run, fits 4 cores, 8 GB of memory and 50 GB of disk.
+                      ZKP_REGIONS=3, at the first run, spreads the ledger over three regions.
   kubernetes check | rollback | restore [OPTIONS] | export-secrets | import-secrets
 
 Options of restore:

@@ -2,7 +2,7 @@
 # Part of deploy.sh: its commands for Kubernetes.
 
 readonly -a kubernetes_options=("${common_options[@]}" ZKP_REGISTRY ZKP_TAG)
-revision=none dask_workers=0 size=standard has_registry_secret=''
+revision=none dask_workers=0 size=standard regions=1 has_registry_secret=''
 
 kube() { kubectl --namespace zkp-ledger "$@"; }
 field() { kube get "$1" --ignore-not-found -o "jsonpath={$2}"; } # of an object; empty if that does not exist
@@ -33,6 +33,8 @@ check_cluster() {
     [ -z "${DB_PASSWORD:-}${JWT_SECRET:-}${GRAFANA_ADMIN_PASSWORD:-}" ] || check_secrets
     [[ ${ZKP_ROLLOUT_SECONDS:-1} =~ ^[1-9][0-9]*$ ]] || problems+=("ZKP_ROLLOUT_SECONDS is not a positive number.")
     [[ ${ZKP_SIZE:-small} =~ ^(small|standard)$ ]] || problems+=("ZKP_SIZE is neither small nor standard.")
+    [[ ${ZKP_REGIONS:-1} =~ ^[13]$ ]] \
+        || problems+=("ZKP_REGIONS is neither 1 nor 3. With two regions, see Two regions in docs/regions.md.")
     command -v kubectl >/dev/null || problems+=("kubectl is not installed. See https://kubernetes.io/docs/tasks/tools/")
     report
     kubectl config current-context >/dev/null 2>&1 || fail "kubectl has no current context. Choose one: kubectl config use-context NAME"
@@ -52,16 +54,36 @@ load_cluster_options() {
         stored[ZKP_REGISTRY]=${BASH_REMATCH[2]}
         [ "${BASH_REMATCH[3]}" = latest ] || stored[ZKP_TAG]=${BASH_REMATCH[3]}
     fi
-    size=${ZKP_SIZE:-standard}
+    size=${ZKP_SIZE:-standard} regions=${ZKP_REGIONS:-1}
     if [ -n "$(field statefulset/postgres .kind)" ]; then
         size=$(field statefulset/postgres .metadata.labels.zkp-ledger/size)
         size=${size:-standard}
         [ "${ZKP_SIZE:-$size}" = "$size" ] \
             || problems+=("This ledger has the size $size, and Kubernetes cannot change the volumes of a stateful set. Run: unset ZKP_SIZE")
+        regions=$(field statefulset/postgres '.spec.template.spec.containers[0].env[?(@.name=="ZKP_REGIONS")].value')
+        regions=${regions:-1}
+        [ "${ZKP_REGIONS:-$regions}" = "$regions" ] \
+            || problems+=("This ledger was deployed with ZKP_REGIONS=$regions, and its volumes cannot move. Run: unset ZKP_REGIONS. To change it, restore a backup on a new cluster.")
     fi
     merge_options "${kubernetes_options[@]}"
     check_options
+    [ "$regions" = 1 ] || check_regions
     report
+}
+
+check_regions() {
+    local names
+    if [ -z "${S3_BUCKET:-}" ]; then
+        problems+=("With three regions, the backups must outlive any one. Export S3_ENDPOINT, S3_BUCKET, S3_ACCESS_KEY and S3_SECRET_KEY.")
+    fi
+    # Only at the first deployment: a later one may have to run while a region is lost.
+    [ -z "$(field statefulset/postgres .kind)" ] || return 0
+    names=$(kubectl get nodes -o 'jsonpath={range .items[*]}{.metadata.labels.topology\.kubernetes\.io/region}{"\n"}{end}' | sed '/^$/d' | sort -u)
+    [ "$(wc -l <<<"$names")" -ge 3 ] \
+        || problems+=("The machines are in fewer than three regions, so one region would hold etcd's majority. Give them the label topology.kubernetes.io/region, or run: unset ZKP_REGIONS")
+    if [ "${S3_REPLICATED:-}" != true ] && grep -qxF -- "${S3_REGION:-us-east-1}" <<<"$names"; then
+        problems+=("The bucket would be lost with the region ${S3_REGION:-us-east-1}. Choose one in another S3_REGION, or replicate it and export S3_REPLICATED=true.")
+    fi
 }
 
 save_cluster_options() {
@@ -79,12 +101,15 @@ save_cluster_options() {
     echo "{\"data\": {${data#, }}}" | kube patch secret zkp-ledger-options --type merge --patch-file /dev/stdin
 }
 
-sized() ( # prints a manifest in the deployment's size
-    [[ $size == small && $1 =~ /(30-.*|claim\.yaml)$ ]] || exec cat "$1"
+sized() ( # prints a manifest for the deployment's size and regions
+    components=''
+    [ "$size" != small ] || components+=small,
+    [ "$regions" = 1 ] || components+=regions,
+    [[ -n $components && $1 =~ /(30-.*|claim\.yaml)$ ]] || exec cat "$1"
     overlay=$(mktemp -d)
     trap 'rm -r "$overlay"' EXIT
-    cp -r k8s/small "$1" "$overlay"
-    printf 'resources: [%s]\ncomponents: [small]\n' "${1##*/}" >"$overlay/kustomization.yaml"
+    cp -r k8s/small k8s/regions "$1" "$overlay"
+    printf 'resources: [%s]\ncomponents: [%s]\n' "${1##*/}" "${components%,}" >"$overlay/kustomization.yaml"
     kubectl kustomize "$overlay"
 )
 

@@ -29,6 +29,7 @@ def configure(container: Container) -> Configuration:
         database_name=login.database,
         cluster_id=container.environment.get("ZKP_LEDGER_CLUSTER_ID") or defaults()["cluster_id"],
         python=sys.executable,
+        has_regions=layout.REGIONS_SETTING in container.environment,
     )
 
 

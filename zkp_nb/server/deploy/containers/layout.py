@@ -63,6 +63,8 @@ EXIT_REFUSED: Final = 4
 
 METRICS_SETTING: Final = "ZKP_LEDGER_PROMETHEUS_PORT"
 """The variable that moves the nodes' metrics port on Compose."""
+REGIONS_SETTING: Final = "ZKP_REGIONS"
+"""The variable that tells a database server that the others are in other regions."""
 DASK_SETTING: Final = "ZKP_LEDGER_DASK_SCHEDULER"
 """The variable with which the nodes use the Dask cluster."""
 DASK_WORKERS: Final = (2, 10)

@@ -33,6 +33,7 @@ def generated() -> dict[str, str]:
     # `kubectl apply -f k8s/` skips a file without a suffix.
     objects["Kustomization"] = [kustomize.base(objects)]
     objects["small/kustomization.yaml"] = [kustomize.small()]
+    objects["regions/kustomization.yaml"] = [kustomize.regions()]
     files |= {f"k8s/{name}": manifests for name, manifests in objects.items()}
     return {
         path: _HEADER + yaml.dump_all(documents, Dumper=_Dumper, sort_keys=False, width=120)
