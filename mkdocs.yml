@@ -82,6 +82,7 @@ nav:
       - server.md
       - deployment.md
       - backups.md
+      - regions.md
   - Reference:
       - supported.md
       - reference/operations.md

@@ -23,7 +23,7 @@ PAGES = [
 ]
 NOT_GUIDES = {
     # Their commands need servers or a download. The job `backups` runs those for a local cluster.
-    *("backups", "ceremony", "deployment", "register"),
+    *("backups", "ceremony", "deployment", "regions", "register"),
     # Its commands run benchmarks.
     "benchmarks",
 }

@@ -19,6 +19,7 @@ ROOT = Path(__file__).parents[2]
 SECRETS = {"DB_PASSWORD": "p", "JWT_SECRET": "j" * 32, "GRAFANA_ADMIN_PASSWORD": "g"}
 S3 = {"S3_ENDPOINT": "https://127.0.0.1:1", "S3_BUCKET": "b", "S3_ACCESS_KEY": "a", "S3_SECRET_KEY": "s3cret"}
 AWKWARD = 'it\'s a "$ecret" #1 \\ $$ \\" & ${HOME}\\'
+REGION = "topology.kubernetes.io/region"
 RUNNING = "postgres-primary postgres-standby zkp-ledger-primary"
 
 KUBECTL = r"""#!/usr/bin/env bash
@@ -29,6 +30,8 @@ case "$*" in
     "get --raw /version") echo '"minor": "34"' ;;
     *zkp-ledger-options*go-template*) echo "S3_ENDPOINT eA==" && printf '%s eA==\n' S3_{BUCKET,ACCESS_KEY,SECRET_KEY} ;;
     *"get statefulset/postgres"*replicas*) echo 3 ;;
+    *"get statefulset/postgres"*"{.kind}") echo "${DATABASE-present}" ;;
+    "get nodes -o"*) printf '%s\n' $REGIONS ;;
     *"logs job/check-backup") echo "${TRIAL-Restorable: 1 entries on timeline 1.}" ;;
     *"get deployment/zkp-ledger-primary"*replicas*) echo 1 ;;
     *"get deployment/zkp-ledger-secondary"*) echo 5 ;;
@@ -259,6 +262,46 @@ def test_a_small_manifest_keeps_the_operators_choices(registry_secret):
     assert ("imagePullSecrets" in pod) == bool(registry_secret)
 
 
+@pytest.mark.parametrize("size", ["standard", "small"])
+def test_three_regions_each_get_one_database_server_and_one_member_of_etcd(size):
+    script = f"source scripts/deploy/kubernetes.sh; size={size} regions=3"
+    script += "; for name in postgres etcd nginx zkp-ledger-secondary; do render k8s/30-$name.yaml; done"
+    variables = {"PATH": f"{Path(program('kubectl')).parent}:/usr/bin:/bin"}
+    rendered = yaml.safe_load_all(subprocess.check_output(["bash", "-ec", script], cwd=ROOT, env=variables))
+    specs = {item["metadata"]["name"]: item["spec"] for item in rendered if "template" in item["spec"]}
+    pods = {name: spec["template"]["spec"] for name, spec in specs.items()}
+    for name in ("postgres", "etcd"):
+        (rule,) = pods[name]["affinity"]["podAntiAffinity"]["requiredDuringSchedulingIgnoredDuringExecution"]
+        assert (rule["topologyKey"], rule["labelSelector"]) == (REGION, specs[name]["selector"])
+    for name in ("nginx", "zkp-ledger-secondary"):
+        rule = pods[name]["topologySpreadConstraints"][-1]
+        assert rule["topologyKey"] == REGION
+        assert (
+            rule["labelSelector"]["matchLabels"].items()
+            <= specs[name]["template"]["metadata"]["labels"].items()
+        )
+    assert specs["nginx"]["replicas"] == 3
+    assert {"name": "ZKP_REGIONS", "value": "3"} in pods["postgres"]["containers"][0]["env"]
+
+
+@pytest.mark.parametrize(
+    ("variables", "refusal"),
+    [
+        ({"REGIONS": "a b c"}, ""),
+        ({"REGIONS": "a b a"}, "in fewer than three regions"),
+        ({"REGIONS": "a b c", "S3_REGION": "b"}, "would be lost with the region b"),
+        ({"REGIONS": "a b c", "S3_REGION": "b", "S3_REPLICATED": "true"}, ""),
+        ({"ZKP_REGIONS": "2"}, "neither 1 nor 3"),
+        ({"DATABASE": "present"}, "its volumes cannot move"),
+    ],
+)
+def test_a_layout_that_needs_one_region_is_refused(server, variables, refusal):
+    given = S3 | {"ZKP_REGIONS": "3", "DATABASE": ""} | variables
+    assert server.deploy("kubernetes", "check", **given) == bool(refusal), server.output
+    assert refusal in server.output
+    assert bool(server.called("^apply")) != bool(refusal)
+
+
 def test_an_image_that_cannot_compare_a_backup_restores_nothing(server):
     assert server.recover("--kubernetes", TRIAL="It can be restored from.") == 1
     assert "Export the ZKP_TAG" in server.output
@@ -306,3 +349,20 @@ def test_kubernetes_starts_again_unless_its_data_was_replaced(server, location, 
     status = server.recover("--kubernetes", f"--restore-from={location}", FAILS=fails, CODE=code)
     assert (status == 0) == (location == "s3://b" and not fails), server.output
     assert "".join(call[-1] for call in server.called("^scale ")) == replicas
+
+
+def test_the_drill_of_a_region_gets_the_commands_of_its_platform(server):
+    """In place of `zkp`, a script runs both commands."""
+    for name, text in {
+        "zkp": 'sh -c "$4" && sh -c "$6"',
+        "ansible-playbook": 'echo "$#: $*" >>"$HOME/calls"',
+    }.items():
+        (server.folder / "bin" / name).write_text(f"#!/bin/sh\n{text}\n")
+        (server.folder / "bin" / name).chmod(0o755)
+    assert server.recover("--drill-region=west", "--inventory", "my hosts.yml", "--", "-v") == 0
+    playbook = f"8: -i my hosts.yml -v -e drill_region=west {server.checkout}/deploy/region.yml --tags"
+    assert server.calls == [f"{playbook} take-out", f"{playbook} bring-back"]
+    assert server.recover("--drill-region=west", "--kubernetes") == 1
+    assert f"No machine has the label {REGION}=west" in server.output
+    assert server.called("taint|delete") == []
+    assert server.recover("--drill-region=west") == 2

@@ -33,7 +33,9 @@ def network() -> Iterator[namespaces.Network | None]:
 
 
 @contextmanager
-def new_cluster(network: namespaces.Network | None) -> Iterator[LocalCluster]:
+def new_cluster(
+    network: namespaces.Network | None, regions: dict[str, str] | None = None
+) -> Iterator[LocalCluster]:
     try:
         programs.check_machine()
     except ZkpError as error:
@@ -46,7 +48,7 @@ def new_cluster(network: namespaces.Network | None) -> Iterator[LocalCluster]:
         "database_clients": list(addresses.values()),
     }
     cluster = LocalCluster.create(
-        folder, variables, addresses=addresses, launchers=network and network.launchers
+        folder, variables, addresses=addresses, launchers=network and network.launchers, regions=regions
     )
     resolve = socket.getaddrinfo
 

@@ -8,9 +8,12 @@ from __future__ import annotations
 
 import os
 import subprocess
+import tempfile
+import time
 from collections.abc import Iterator
 from contextlib import ExitStack, contextmanager
 from dataclasses import dataclass
+from pathlib import Path
 
 from zkp_nb.server.deploy.local.layout import LOOPBACK, MONITOR
 
@@ -46,6 +49,41 @@ class Network:
         finally:
             for source, target in pairs:
                 ip(f"neigh del {ADDRESSES[target]} dev eth0", inside=self.launchers[source])
+
+    @contextmanager
+    def distance(self, round_trip_ms: float) -> Iterator[None]:
+        """Delays every machine's link. A round trip between two machines crosses four such delays, a client's two."""
+        with ExitStack() as stack:
+            for number, name in enumerate(self.launchers):
+                stack.enter_context(_delayed(name, number, round_trip_ms / 4))
+            yield
+
+
+@contextmanager
+def _delayed(link: str, number: int, milliseconds: float) -> Iterator[None]:
+    """Puts wirefilter between a link and the bridge. Unlike netem, it needs no support in the kernel."""
+    near, far, bridge = f"near{number}", f"far{number}", f"region{number}"
+    with ExitStack() as stack:
+        hub = Path(stack.enter_context(tempfile.TemporaryDirectory(prefix="zkp-")), "hub")
+        ip(f"tuntap add {near} mode tap", f"tuntap add {far} mode tap", f"link add name {bridge} type bridge")
+        stack.callback(
+            ip, f"link set {link} master zkp", *(f"link del {name}" for name in (near, far, bridge))
+        )
+        ip(f"link set {near} master {bridge} up", f"link set {far} master zkp up")
+        ip(f"link set {link} master {bridge}", f"link set {bridge} up")
+        for words in (
+            ["vde_switch", "--hub", "--tap", near, "--sock", hub],
+            ["wirefilter", "-v", f"{hub}:tap://{far}", "-d", f"{milliseconds:g}"],
+        ):
+            # Each ends when its input is closed.
+            process = stack.enter_context(
+                subprocess.Popen(words, stdin=subprocess.PIPE, stdout=subprocess.DEVNULL)
+            )
+            stack.callback(process.kill)
+            while not (hub / "ctl").exists():
+                assert process.poll() is None
+                time.sleep(0.05)
+        yield
 
 
 @contextmanager

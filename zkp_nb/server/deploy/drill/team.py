@@ -2,7 +2,7 @@
 
 from __future__ import annotations
 
-import time
+import uuid
 from dataclasses import dataclass
 from datetime import UTC, datetime
 
@@ -26,6 +26,18 @@ class Acknowledged:
     time: datetime
 
 
+def new_entry() -> DatasetEntry:
+    """Returns the record of a table that does not exist."""
+    column = ColumnRecord(
+        name="x", type={"kind": "int", "bits": 64}, nullable=False, commitments={"value": "00" * 32}
+    )
+    record = DatasetRecord(
+        name=f"drill {uuid.uuid4().hex}", n_rows=1, depth=MIN_DEPTH, srs_id=srs_id_of(b"drill"),
+        columns=(column,), created=utc_now(),
+    )  # fmt: skip
+    return DatasetEntry(record=record)
+
+
 class Team:
     """Logs entries through nginx, and keeps every checkpoint that it is shown."""
 
@@ -37,14 +49,7 @@ class Team:
 
     def submit(self) -> httpx.Response:
         """Submits a new entry."""
-        column = ColumnRecord(
-            name="x", type={"kind": "int", "bits": 64}, nullable=False, commitments={"value": "00" * 32}
-        )
-        record = DatasetRecord(
-            name=f"drill {time.time_ns()}", n_rows=1, depth=MIN_DEPTH, srs_id=srs_id_of(b"drill"),
-            columns=(column,), created=utc_now(),
-        )  # fmt: skip
-        entry = DatasetEntry(record=record)
+        entry = new_entry()
         answer = self._ask("POST", "entries", {"entry": entry.model_dump(mode="json")})
         if answer.is_success:
             self.acknowledged.append(Acknowledged(entry, answer.json()["index"], datetime.now(UTC)))

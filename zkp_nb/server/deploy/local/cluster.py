@@ -154,8 +154,9 @@ class LocalCluster:
     def ask(self, machine: str, port: Port, path: str) -> httpx.Response | None:
         """Asks a service directly, with a machine's certificate. Returns None if it does not answer."""
         url = self.url_of(machine, port) + path
+        seconds = 15 if self._description.regions and port in ("node", "public") else 3
         with suppress(httpx.TransportError):
-            return httpx.get(url, verify=self._machine_tls, timeout=3, trust_env=False)
+            return httpx.get(url, verify=self._machine_tls, timeout=seconds, trust_env=False)
         return None
 
     def ready(self, machine: str, name: str) -> bool:

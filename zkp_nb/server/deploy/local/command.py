@@ -13,7 +13,7 @@ from typing import TYPE_CHECKING
 import click
 
 from zkp_nb.server.backups.command import RESUME_ADVICE
-from zkp_nb.server.deploy.drill.command import drill
+from zkp_nb.server.deploy.drill.command import drill, drill_region
 
 if TYPE_CHECKING:
     from zkp_nb.server.deploy.local.cluster import LocalCluster
@@ -37,7 +37,7 @@ _folder = click.option(
 )
 
 
-@click.group(commands=[drill])
+@click.group(commands=[drill, drill_region])
 def cluster() -> None:
     """Run a three-machine cluster as local processes."""
 
