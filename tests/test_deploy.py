@@ -131,8 +131,8 @@ def test_the_hint_for_a_further_program_keeps_the_installed_ones(tmp_path, monke
 
 
 def test_the_manual_lists_every_port_for_a_firewall():
-    manual = (Path(__file__).parents[1] / "docs/deployment.md").read_text("utf-8")
-    table = manual.partition("## Components")[2].partition("\n## ")[0]
+    manual = (Path(__file__).parents[1] / "docs/specification/stack.md").read_text("utf-8")
+    table = manual.partition("## Services on machines")[2].partition("\n## ")[0]
     assert set(PORTS.values()) <= set(map(int, re.findall(r"\d+", table)))
 
 

@@ -280,5 +280,6 @@ def test_a_single_node_exports_what_its_panels_ask_for(tmp_path: Path) -> None:
 
 
 def test_the_manual_lists_every_alert() -> None:
-    listed = re.findall(r"^\| `(\w+)` \| (page|ticket) \|", (ROOT / "docs/deployment.md").read_text(), re.M)
+    manual = (ROOT / "docs/specification/telemetry.md").read_text()
+    listed = re.findall(r"^\| `(\w+)` \| (page|ticket) \|", manual, re.M)
     assert dict(listed) == {rule["alert"]: rule["labels"]["severity"] for rule in rules()}
