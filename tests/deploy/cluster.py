@@ -18,6 +18,8 @@ from zkp_nb.verification.known import KnownLogs
 PUBLIC_NAME = "zkp-ledger"
 """In every machine's certificate. The fixture resolves it to all three, as the operator's DNS would."""
 
+REGIONS = {"ledger-1": "west", "ledger-2": "north", "ledger-3": "east"}
+
 PATIENCE = 300
 """Seconds to wait for anything."""
 

@@ -16,7 +16,7 @@ from contextlib import closing
 import httpx
 import pytest
 
-from tests.deploy.cluster import lasting_token, report, until
+from tests.deploy.cluster import REGIONS, lasting_token, report, until
 from tests.deploy.conftest import new_cluster
 from tests.deploy.network import Network
 from zkp_nb.ledger.remote import RemoteLedger
@@ -29,10 +29,9 @@ from zkp_nb.server.deploy.local.parts import kill_part
 
 pytestmark = pytest.mark.slow("regions")
 
-REGIONS = {"ledger-1": "west", "ledger-2": "north", "ledger-3": "east"}
 ROUND_TRIP_MS = 40
 LONGEST_PAUSE = 45
-"""The manual's promise, in seconds."""
+"""In seconds. A client retries for 60."""
 
 
 @pytest.fixture(scope="module")
@@ -149,11 +148,9 @@ def test_the_availability_under_a_fault_every_five_minutes(cluster: LocalCluster
             query(cluster, f'avg_over_time(zkp:available{{operation="{operation}"}}[{seconds}s])')[0]
             for operation in ("read", "write")
         )
+        figures = f"reads {reads:.2%}, writes {writes:.2%}; writes paused for {sum(pauses):.0f} s in all"
+        report(f"availability over {seconds} s with {faults} faults", figures)
         check_history(clients)
-    report(
-        f"availability over {seconds} s with {faults} faults",
-        f"reads {reads:.2%}, writes {writes:.2%}; writes paused for {sum(pauses):.0f} s in all",
-    )
     assert max(pauses) <= LONGEST_PAUSE
     assert 0.5 < writes < 1, "the probe must see the faults, and the recoveries"
     assert query(cluster, 'count_over_time(ALERTS{alertname="ErrorBudgetBurnsFast",alertstate="firing"}[1h])')

@@ -142,5 +142,6 @@ def test_regions_get_longer_timeouts_and_their_own_node(tmp_path: Path) -> None:
     files = render(tmp_path, inventory, make(inventory, {}))["ledger-2"]
     timeouts = yaml.safe_load(files["/etc/zkp-ledger/patroni.yml"])["bootstrap"]["dcs"]
     assert (timeouts["retry_timeout"], timeouts["ttl"]) == (12, 26)
+    assert timeouts["synchronous_mode"] == "quorum"
     stand_ins = re.findall(r"server (\S+):8080 .* backup;", files["/etc/zkp-ledger/nginx.conf"])
     assert stand_ins == ["10.0.0.1", "10.0.0.3"]

@@ -14,7 +14,7 @@ import psycopg
 import pytest
 import yaml
 
-from tests.deploy.cluster import PATIENCE, database, lasting_token, until
+from tests.deploy.cluster import PATIENCE, REGIONS, database, lasting_token, until
 from tests.deploy.conftest import new_cluster
 from tests.deploy.network import Network
 from tests.server.conftest import bearer, body_of, make_record
@@ -63,15 +63,17 @@ class Outage:
 
 
 @pytest.fixture
-def own_cluster(own_folders: None, network: Network | None) -> Iterator[LocalCluster]:
-    with new_cluster(network) as cluster:
+def own_cluster(
+    own_folders: None, network: Network | None, request: pytest.FixtureRequest
+) -> Iterator[LocalCluster]:
+    with new_cluster(network, getattr(request, "param", None)) as cluster:
         yield cluster
 
 
 @pytest.fixture
 def outage(own_cluster: LocalCluster, tmp_path: Path) -> Outage:
     cluster = own_cluster
-    (lagging,) = [machine for machine, role in cluster.database().items() if role == "replica"]
+    lagging, *_ = [name for name, role in cluster.database().items() if role in ("replica", "quorum_standby")]
     append(cluster, "first").raise_for_status()
     with database(cluster, lagging) as connection:
         until(lambda: connection.execute("SELECT size FROM published").fetchone() == (1,), "no replication")
@@ -92,6 +94,7 @@ def outage(own_cluster: LocalCluster, tmp_path: Path) -> Outage:
     return Outage(cluster, lagging, checkpoint)
 
 
+@pytest.mark.parametrize("own_cluster", [None, REGIONS], ids=["one_region", "three_regions"], indirect=True)
 def test_a_lagging_server_that_starts_first_does_not_take_over(outage: Outage) -> None:
     cluster = outage.cluster
     cluster.start()

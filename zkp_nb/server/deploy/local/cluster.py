@@ -218,8 +218,9 @@ class LocalCluster:
         return next((self.folder / machine / layout.DATA for machine in self._machines_with_data()), None)
 
     def replicated(self) -> bool:
-        """Whether there is a primary, a synchronous standby and one more."""
-        return sorted(self.database().values()) == ["leader", "replica", "sync_standby"]
+        """Whether there is a primary, a synchronous standby and one more. Between regions, either confirms a commit."""
+        standbys = ["quorum_standby"] * 2 if self._description.regions else ["replica", "sync_standby"]
+        return sorted(self.database().values()) == ["leader", *standbys]
 
     def postgres(self, machine: str) -> list[psutil.Process]:
         """Returns the processes of a machine's PostgreSQL, the postmaster first."""

@@ -17,7 +17,7 @@ _SHORT = {
     "zkp-nginx-exporter": "nginx-exporter", "zkp-backup": "backup",
 }  # fmt: skip
 _POSTGRES = "postgres"
-_ROLES = {"leader": "primary", "sync_standby": "standby"}
+_ROLES = {"leader": "primary", "sync_standby": "standby", "quorum_standby": "standby"}
 
 
 @dataclass(frozen=True)
@@ -63,7 +63,7 @@ def kill_part(cluster: LocalCluster, name: str) -> str:
         name = _name(machine, _POSTGRES)
     chosen = [(machine, service) for each, (machine, service) in names.items() if name in (each, machine)]
     if not chosen:
-        choices = ", ".join([*_ROLES.values(), *cluster.services, *names])
+        choices = ", ".join([*dict.fromkeys(_ROLES.values()), *cluster.services, *names])
         raise ZkpError(f"The cluster has no part {name}.", todo=f"Choose one of: {choices}.")
     processes = [each for machine, service in chosen for each in _processes(cluster, machine, service)]
     if not processes:
