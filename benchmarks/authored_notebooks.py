@@ -13,6 +13,8 @@ The notebook is executed, marked, published as a draft, and checked. A cell is c
 number of results. Each mark must agree with the checked result. A published number is wrong if the executed cell does
 not show, draw or write it; no code of zkp_nb decides that. A chart that plotly or Altair aggregates in the browser is
 reported as wrong, and must be compared separately. The exit code is 1 if a step fails or anything is wrong.
+Results from prepared data are compared too, but counted apart. An output that is kept as the author's words is not
+confirmed.
 
 --advised takes NAME.advised.ipynb where it exists, and counts its edited lines. New cells must be at its end.
 --timeout limits only the execution of each cell.
@@ -30,6 +32,7 @@ from collections import Counter
 from collections.abc import Iterator, Sequence
 from pathlib import Path
 from tempfile import TemporaryDirectory
+from typing import Final
 
 import nbclient
 import nbformat
@@ -55,6 +58,8 @@ from zkp_nb.parties.publication.publishing import publish
 from zkp_nb.verification.output_files.shown_tables import ShownTable
 from zkp_nb.verification.shown_cells import Passage, ShownNotebook
 
+PROVEN_STATES: Final = ("confirmable", "prepared")
+
 
 def publish_notebook(job: Path, work: Path, options: argparse.Namespace) -> Outcome:
     """Executes, marks, publishes and checks one notebook."""
@@ -76,9 +81,9 @@ def publish_notebook(job: Path, work: Path, options: argparse.Namespace) -> Outc
         publication = prepare(path)
         marks = publication.marked.marks
         (work / "marks.log").write_text("\n".join(map(str, marks)), encoding="utf-8")
-        credited = count_marked(marks, labels, outcome.causes)
+        confirmable, prepared = count_marked(marks, labels, outcome.causes)
         if options.marks_only:
-            outcome.confirmed = credited
+            outcome.confirmed, outcome.prepared = confirmable, prepared
             return outcome
         published = publish(publication)
         use_home(work.parent / "_reader")
@@ -88,7 +93,7 @@ def publish_notebook(job: Path, work: Path, options: argparse.Namespace) -> Outc
         outcome.failure = str(error)
         return outcome
     assert checked._shown
-    outcome.confirmed = credited
+    outcome.confirmed, outcome.prepared = confirmable, prepared
     outcome.wrong += disagreements(marks, checked._shown)
     confirmed_cells = (cell for cell in confirmed.cells if cell.cell_type == "code")
     shown_cells = (shown for shown in checked._shown.cells if shown.cell.kind == "code")
@@ -127,27 +132,39 @@ def count_edited_lines(original: Path, edited: Path) -> int:
     return sum(max(end - start, last - first) for kind, start, end, first, last in changes if kind != "equal")
 
 
-def count_marked(marks: Sequence[Mark], labels: Sequence[int], causes: Counter[str]) -> int:
-    """Counts the labelled results that can be confirmed, and adds the causes of the others."""
-    total = 0
+def count_marked(marks: Sequence[Mark], labels: Sequence[int], causes: Counter[str]) -> tuple[int, int]:
+    """Counts the confirmable and the prepared results among the labelled ones, and adds the causes of the others."""
+    total_confirmable = total_prepared = 0
     for number, labelled in enumerate(labels, 1):
         own = [mark for mark in marks if mark.cell == number and mark.kind != "file"]
-        credited = min(labelled, sum(mark.state == "confirmable" for mark in own))
-        reasons = [str(mark) for mark in own if mark.state != "confirmable"]
+        states = Counter(mark.state for mark in own)
+        confirmable = min(labelled, states["confirmable"])
+        prepared = min(labelled - confirmable, states["prepared"])
+        reasons = [str(mark) for mark in own if mark.state not in PROVEN_STATES]
         reasons += [f"Code cell {number} has fewer marks than labels."] * labelled
-        causes.update(reasons[: labelled - credited])
-        total += credited
-    return total
+        causes.update(reasons[: labelled - confirmable - prepared])
+        total_confirmable += confirmable
+        total_prepared += prepared
+    return total_confirmable, total_prepared
 
 
 def disagreements(marks: Sequence[Mark], shown: ShownNotebook) -> Iterator[str]:
     """Yields each result that is published against its mark, or is missing in spite of it."""
-    marked = {mark.name for mark in marks if mark.state == "confirmable" and mark.kind != "file"}
+    marked = {mark.name for mark in marks if mark.state in PROVEN_STATES and mark.kind != "file"}
     results = [result for cell in shown.cells if not cell.problem for result in cell.cell.results]
     published = {result.name for result in results if result.status == "confirmed" and result.kind != "file"}
     for name in sorted(marked ^ published):
         yield f"the mark of {name}, which is {'' if name in published else 'not '}published"
-    marked_files = any(mark.state == "confirmable" and mark.kind == "file" for mark in marks)
+    marked_prepared = {mark.name for mark in marks if mark.state == "prepared"}
+    shown_prepared = {name for passage in shown.passages() if passage.prepared for name in passage.names}
+    for name in sorted((marked_prepared ^ shown_prepared) & marked & published):
+        yield f"the mark of {name}, which is {'' if name in shown_prepared else 'not '}shown as prepared"
+    shown_code = [cell for cell, _, _ in shown.cells if cell.kind == "code"]
+    marked_kept = {mark.cell for mark in marks if mark.state == "kept"}
+    shown_kept = {number for number, cell in enumerate(shown_code, 1) if cell.kept}
+    for number in sorted(marked_kept - shown_kept):
+        yield f"the mark of code cell {number}, whose output is not kept"
+    marked_files = any(mark.state in PROVEN_STATES and mark.kind == "file" for mark in marks)
     if marked_files != any(passage.kind == "file" and passage.outputs for passage in shown.passages()):
         yield "the marks of the written files"
 

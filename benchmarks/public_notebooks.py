@@ -56,6 +56,7 @@ class Outcome:
 
     labelled: int
     confirmed: int = 0
+    prepared: int = 0
     agree_ratio: float | None = None
     failure: str = ""
     wrong: list[str] = field(default_factory=list)
@@ -206,6 +207,8 @@ def print_outcome(name: str, outcome: Outcome, goal: str) -> None:
         "" if outcome.agree_ratio is None else f", agree took {outcome.agree_ratio:.1f} times the README's"
     )
     print(f"{name}: {state}, {outcome.confirmed} of {outcome.labelled} aggregate results{ratio}")
+    if outcome.prepared:
+        print(f"  {outcome.prepared} more from prepared data")
     if outcome.failure:
         print(f"  FAILED at {outcome.failure}")
     for wrong in outcome.wrong:
@@ -227,6 +230,8 @@ def print_totals(outcomes: Sequence[Outcome], agree_only: bool) -> None:
         print(f"\n{finished} of {len(outcomes)} gave an agreement, with {fraction}. Nothing was proven.")
     else:
         print(f"\n{finished} of {len(outcomes)} gave a confirmed notebook, with {fraction}.")
+        if prepared := sum(outcome.prepared for outcome in outcomes):
+            print(f"{prepared} more came from prepared data.")
         print(f"{sum(bool(outcome.wrong) for outcome in outcomes)} had a wrong number or mark.")
     if ratios := [outcome.agree_ratio for outcome in outcomes if outcome.agree_ratio is not None]:
         print(
