@@ -252,6 +252,24 @@ def test_the_review_knows_the_people_of_prepared_rows(mark, tmp_path, step):
 
 
 @pytest.mark.parametrize(
+    "step",
+    [
+        "rows['pay'] = rows.pay.map(checksum)",
+        "rows = rows.merge(pd.read_csv('teams.csv'), on='team')",
+    ],
+    ids=["its own prepared column", "a lookup"],
+)
+def test_prepared_people_stay_people_in_a_join(mark, tmp_path, step):
+    records = [{"team": 1 if row < 3 else 2, "pay": 3000 + row} for row in range(60)]
+    (tmp_path / "members.json").write_text(json.dumps(records))
+    pd.DataFrame({"team": [1, 2, 3, 4], "floor": [1, 1, 2, 2]}).to_csv(tmp_path / "teams.csv", index=False)
+    read = "import json, pathlib\nrows = pd.DataFrame(json.loads(pathlib.Path('members.json').read_text()))"
+    marked = mark(read, step, "rows.groupby('team').pay.agg(['mean', 'size'])")
+    assert states(marked) == {4: "prepared"}
+    assert "the smallest about 3 people" in detail(marked, 4)
+
+
+@pytest.mark.parametrize(
     "steps",
     [
         "rows = eval('staff[[\"pay\"]].tail(36).reset_index(drop=True)')",

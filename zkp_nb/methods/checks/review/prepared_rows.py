@@ -16,6 +16,7 @@ import numpy as np
 from zkp_nb.circuits.plans.integers import Places
 from zkp_nb.errors import StatementError, ZkpError
 from zkp_nb.formats.cells.vectors import Mask
+from zkp_nb.formats.plan.operators import tables_of
 from zkp_nb.methods.checks.review.figures import Figures, trace_figures
 from zkp_nb.methods.checks.review.origins import Role
 from zkp_nb.methods.checks.review.people import People, find_people
@@ -49,6 +50,20 @@ class PreparedPeople(NamedTuple):
     unknown: set[str]
 
 
+class _JoinSide(NamedTuple):
+    """What one input contributes to the live rows of a join.
+
+    Attributes:
+        tables: the sources that the input reads.
+        places: its row in each row of the join, or -1 for none.
+        sets: the source rows behind each of those rows.
+    """
+
+    tables: Collection[str]
+    places: Places
+    sets: Places
+
+
 def people_with_prepared(
     evaluation: Evaluation,
     unread: Mapping[str, Table],
@@ -75,7 +90,7 @@ def people_with_prepared(
         unsettled.remove(name)
         if numbers is not None:
             people[name] = replace(people[name], numbers=numbers, sentence=_INHERITED)
-        elif any(other in unknown or _has_repeated_people(people[other]) for other in lineage.ancestors):
+        elif any(other in unknown or _has_repeats(people[other].numbers) for other in lineage.ancestors):
             unknown.add(name)
     return PreparedPeople(_restricted(people, sources), unknown)
 
@@ -127,9 +142,10 @@ def _repeats_rows(figures: Figures, sets: RowSets, tables: Places, is_prepared: 
     return bool((is_repeating & ~is_label).any() or (is_repeating.any() and is_label.all()))
 
 
-def _has_repeated_people(people: People) -> bool:
-    numbers = people.numbers[people.numbers >= 0]
-    return len(np.unique(numbers)) < len(numbers)
+def _has_repeats(numbers: Places) -> bool:
+    """Whether a number other than -1 occurs twice."""
+    present = numbers[numbers >= 0]
+    return len(np.unique(present)) < len(present)
 
 
 def _inherited_numbers(
@@ -173,25 +189,40 @@ def _joined_numbers(
     original = np.concatenate([people[name].numbers for name in traced])
     numbers = people[source].numbers.copy()
     is_joined = False
-    for sides in _joined_sets(evaluation, tracer):
-        for place, sets in enumerate(sides):
-            rows = sets - start
-            is_own = (sets != EMPTY) & (rows >= 0) & (rows < len(numbers))
-            if not is_own.any() or len(np.unique(rows[is_own])) < is_own.sum():
+    for sides in _join_sides(evaluation, tracer):
+        for side in sides:
+            rows = side.sets - start
+            is_own = (side.sets != EMPTY) & (rows >= 0) & (rows < len(numbers))
+            own_rows = rows[is_own]
+            if not is_own.any() or _has_repeats(own_rows):
                 continue
-            partners = np.max([other for number, other in enumerate(sides) if number != place], axis=0)[
-                is_own
-            ]
+            others = [other for other in sides if other is not side]
+            partners = np.max([other.sets for other in others], axis=0)[is_own]
             is_one = tracer.sets.count_people(partners) == 1
             # The partner of a row that stands for a group, or for no person, makes it about nobody.
-            numbers[rows[is_own]] = -1
-            numbers[rows[is_own][is_one]] = original[tracer.sets.first_rows(partners[is_one])]
-            is_joined = True
+            is_paired = _has_own_partner(others, is_own, unsettled)
+            numbers[own_rows[is_paired]] = -1
+            numbers[own_rows[is_one]] = original[tracer.sets.first_rows(partners[is_one])]
+            is_joined |= bool(is_paired.any() or is_one.any())
     return numbers if is_joined else None
 
 
-def _joined_sets(evaluation: Evaluation, tracer: Tracer) -> Iterator[list[Places]]:
-    """Yields, for each join, the source rows that each input contributes to its live rows."""
+def _has_own_partner(others: Iterable[_JoinSide], is_own: Mask, unsettled: Collection[str]) -> Mask:
+    """Which of some rows of a join are paired one to one with a settled row.
+
+    A partner that several rows share, as in a lookup, does not tell whom they are about. Nor does an unsettled one.
+    """
+    is_paired = np.zeros(is_own.sum(), np.bool_)
+    for other in others:
+        places = other.places[is_own]
+        if set(other.tables).issubset(unsettled) or _has_repeats(places):
+            continue
+        is_paired |= places >= 0
+    return is_paired
+
+
+def _join_sides(evaluation: Evaluation, tracer: Tracer) -> Iterator[list[_JoinSide]]:
+    """Yields the inputs of each join."""
     evaluated = evaluation.evaluated(evaluation.method.outputs).values()
     lowerings = {
         own.lowered.lowering: None for own in evaluated if not isinstance(own, ZkpError) and own.lowered
@@ -209,7 +240,8 @@ def _joined_sets(evaluation: Evaluation, tracer: Tracer) -> Iterator[list[Places
                     places = np.where(rows.values(numbers.present), rows.values(numbers.number), -1)[
                         rows.mask
                     ]
-                    sides.append(tracer.step(lowering, source).rows.take(places).spread(len(places)).sets)
+                    sets = tracer.step(lowering, source).rows.take(places).spread(len(places)).sets
+                    sides.append(_JoinSide(tables_of(source), places, sets))
             except (StatementError, RecursionError, KeyError):
                 continue
             yield sides
