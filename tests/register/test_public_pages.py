@@ -52,7 +52,7 @@ def test_a_custodian_unpublishes_the_current_result(job, server):
     assert "took this result off the public pages" in public
     assert server.anyone.get(f"{page}/latest.result").status_code == 401
     assert "<h2>Result</h2>" in server.client.get(page).text
-    download = server.client.get(f"{page}/latest.result").content
+    download = server.client.get(f"{page}/2.result").content
     assert zkp.check_result(download, agreement.id, online=True).status == "confirmed"
 
 
