@@ -74,7 +74,7 @@ data:
     rate_limit_requests_per_minute = 1000
     rate_limit_storage = "memory://"
     public_reads = false
-    strict_register = true                # default false
+    strict_register = false               # turn it on in a new deployment
     jwt_issuer = "zkp-ledger"
     jwt_audience = "zkp-ledger"
     jwt_algorithms = ["HS256", "Ed25519", "ES256"]

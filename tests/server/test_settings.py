@@ -44,7 +44,7 @@ def production(tmp_path: Path, monkeypatch: pytest.MonkeyPatch) -> Path:
 def test_the_file_that_ships_has_every_key_and_its_default(secrets: dict[str, str], production: Path) -> None:
     settings = Settings.load(production)
     document = tomllib.loads(PRODUCTION.read_text())
-    said_otherwise = {"environment", "data_folder", "drain_delay_seconds", "enable_tls", "strict_register"}
+    said_otherwise = {"environment", "data_folder", "drain_delay_seconds", "enable_tls"}
     for section, field in Settings.model_fields.items():
         if section == "secrets":
             continue
