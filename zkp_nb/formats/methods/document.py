@@ -76,6 +76,8 @@ def least_version(fields: Mapping[str, object]) -> Literal[2, 3, 4, 5]:
     sources = fields.get("sources")
     if isinstance(sources, Mapping) and any(source.prepared or source.dataset for source in sources.values()):
         return 5
+    if fields.get("about"):
+        return 5
     if isinstance(setup := fields.get("setup"), MethodSetup) and setup.development:
         return 5
     notebook = fields.get("notebook")
@@ -206,6 +208,7 @@ class Method(Document):
         organisation, period: what the handovers of its sources must state; "" for anything.
         named_in_handovers: they must also name this method.
         author_vouches: the author holds the data, and no independent custodian signs them.
+        about: in a question and in its answer, the `reference` of the article. From version 5 on.
         setup: the only trusted setup that its proofs may use.
         nonce: random digits, which give each new agreement a new id.
         ledger: where its handovers and results must be filed.
@@ -227,6 +230,7 @@ class Method(Document):
     period: Label = Field(default="", exclude_if=lambda text: not text)
     named_in_handovers: bool = Field(default=False, exclude_if=lambda is_named: not is_named)
     author_vouches: bool = Field(default=False, exclude_if=lambda vouches: not vouches)
+    about: str = Field(default="", pattern="^([0-9a-f]{40})?$", exclude_if=lambda reference: not reference)
     setup: MethodSetup | None = Field(default=None, exclude_if=lambda setup: setup is None)
     nonce: str = Field(default="", pattern="^([0-9a-f]{32})?$", exclude_if=lambda nonce: not nonce)
     ledger: MethodLedger | None = Field(default=None, exclude_if=lambda ledger: ledger is None)
@@ -389,6 +393,8 @@ class Method(Document):
         names_dataset = any(source.dataset for source in self.sources.values())
         if not self.author_vouches and (names_dataset or (self.setup and self.setup.development)):
             raise MethodError("Only an author's own method can name a dataset or a development setup.")
+        if self.about and not all(source.dataset for source in self.sources.values()):
+            raise MethodError("A question or an answer must name the dataset of each source.")
 
     def _prepared_sources(self, outputs: Iterable[str]) -> dict[str, PreparedStep]:
         """The prepared sources that any of these outputs reads, for a value, a filter, a weight or a key."""
