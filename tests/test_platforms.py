@@ -1,14 +1,20 @@
-"""The package uses only those parts of the standard library that every platform of the release has."""
+"""What differs between the platforms of a release, as far as Linux can show it."""
 
 import ast
+import json
 import ntpath
 import subprocess
 import sys
+import tomllib
 from pathlib import Path
 from types import SimpleNamespace
 
+import pytest
+
 from zkp_nb.notebook import graphcomm
 from zkp_nb.util import files
+from zkp_nb.util.commands import shell_command, shell_word, users_shell
+from zkp_nb.util.version import package_version
 
 PACKAGE = Path(__file__).parents[1] / "zkp_nb"
 
@@ -64,3 +70,40 @@ def test_the_side_panel_is_skipped_in_a_kernel_without_comms(monkeypatch):
     monkeypatch.setattr(graphcomm, "_open", None)
     graphcomm.open_comm(SimpleNamespace(kernel=object()))
     assert graphcomm._open is None
+
+
+@pytest.mark.parametrize(
+    ("word", "posix", "cmd", "powershell"),
+    [
+        ("pay.result", "pay.result", "pay.result", "pay.result"),
+        ("pay gap", "'pay gap'", '"pay gap"', '"pay gap"'),
+        ("a,b", "a,b", '"a,b"', '"a,b"'),
+        (r"C:\data", r"'C:\data'", r"C:\data", r"C:\data"),
+        ("$5 o'clock", """'$5 o'"'"'clock'""", '"$5 o\'clock"', "'$5 o''clock'"),
+        ("%PATH%", "%PATH%", '""^%"PATH"^%""', '"%PATH%"'),
+        ('a" & b', """'a" & b'""", '"a"" & b"', """'a" & b'"""),
+    ],
+)
+def test_a_printed_word_stays_one_word_in_each_shell(word, posix, cmd, powershell):
+    assert [shell_word(word, shell) for shell in ("posix", "cmd", "powershell")] == [posix, cmd, powershell]
+
+
+def test_commands_are_printed_for_the_users_shell(monkeypatch):
+    monkeypatch.delenv("MSYSTEM", raising=False)
+    monkeypatch.delenv("PROMPT", raising=False)
+    with monkeypatch.context() as windows:
+        windows.setattr(sys, "platform", "win32")
+        assert shell_command(r"C:\My env\zkp", "demo") == r'& "C:\My env\zkp" demo'
+        windows.setenv("PROMPT", "$P$G")
+        assert shell_command(r"C:\My env\zkp", "demo") == r'"C:\My env\zkp" demo'
+        windows.setenv("MSYSTEM", "MINGW64")
+        assert users_shell() == "posix"
+
+
+def test_every_part_of_a_release_has_the_same_version():
+    root = PACKAGE.parent
+    version = package_version()
+    assert tomllib.loads((root / "pyproject.toml").read_text("utf-8"))["project"]["version"] == version
+    assert json.loads((root / "extension/package.json").read_text("utf-8"))["version"] == version
+    assert f"=={version}\n" in (root / ".github/actions/audit/action.yml").read_text("utf-8")
+    assert f"\n## {version}\n" in (root / "CHANGELOG.md").read_text("utf-8")

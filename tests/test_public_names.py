@@ -46,7 +46,7 @@ except ZkpError as error:
     print(error)
 """
     run = subprocess.run([sys.executable, "-c", code], capture_output=True, text=True, check=False)
-    assert run.stdout == "Distributed proving needs Dask. Install it: pip install 'zkp-nb[distributed]'.\n", (
+    assert run.stdout == 'Distributed proving needs Dask. Install it: pip install "zkp-nb[distributed]".\n', (
         run.stderr
     )
 

@@ -203,5 +203,5 @@ def test_a_metric_key_means_one_column_whatever_else_is_exported(project) -> Non
 
 def test_a_missing_library_names_its_extra(pipeline: Path, monkeypatch: pytest.MonkeyPatch) -> None:
     monkeypatch.setitem(sys.modules, "mlcroissant", None)
-    with pytest.raises(zkp.ZkpError, match=r"pip install 'zkp-nb\[croissant\]'"):
+    with pytest.raises(zkp.ZkpError, match=r'pip install "zkp-nb\[croissant\]"'):
         integrations.write_croissant(pipeline / "receipts")

@@ -9,6 +9,7 @@ import pytest
 import zkp_nb as zkp
 from tests.parties.conftest import party, repack
 from zkp_nb.cli import run
+from zkp_nb.proving.project import PROVER
 from zkp_nb.verification.auditing.conclusions import risks
 
 MAX_LINES = 12
@@ -59,7 +60,9 @@ def test_a_short_check_keeps_every_limit_of_trust(job, printed):
     full = printed(f"{command} --details")
     assert "✓ lineage" in full
     assert "From proving `total`: pay in `payroll` is not negative" in full
-    assert json.loads(printed(f"{command} --json"))["status"] == "confirmed"
+    assert f"were made with {PROVER}." in full
+    fields = json.loads(printed(f"{command} --json"))
+    assert (fields["status"], fields["made_with"]) == ("confirmed", [PROVER])
 
 
 def test_a_short_check_says_all_that_did_not_pass(job, printed):

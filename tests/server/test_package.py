@@ -28,4 +28,4 @@ try:
 except ZkpError as error:
     print(error)
 """
-    assert "pip install 'zkp-nb[server]'" in python(code)
+    assert 'pip install "zkp-nb[server]"' in python(code)

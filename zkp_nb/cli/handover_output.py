@@ -2,7 +2,6 @@
 
 from __future__ import annotations
 
-import shlex
 from collections.abc import Iterator, Sequence
 from dataclasses import dataclass
 from typing import TYPE_CHECKING, Final
@@ -12,6 +11,7 @@ from zkp_nb.circuits.wording import count_of, listed
 from zkp_nb.cli.output import say, tell
 from zkp_nb.cli.step_output import agreed_method_lines, filed_lines
 from zkp_nb.parties.custody.corrections import DIFFERENCING_RISK
+from zkp_nb.util.commands import shell_word
 from zkp_nb.verification.handovers import accepted_sentence, handover_sentence
 
 if TYPE_CHECKING:
@@ -150,7 +150,7 @@ def _print_statements(handover: HandoverFile, *, details: bool) -> None:
     for line in filed_lines(handover.method):
         say(line)
     say(
-        f"Send {handover.path.name} only to the analyst, who runs: zkp prove {shlex.quote(handover.path.name)}"
+        f"Send {handover.path.name} only to the analyst, who runs: zkp prove {shell_word(handover.path.name)}"
     )
 
 

@@ -2,7 +2,6 @@
 
 from __future__ import annotations
 
-import shlex
 from collections.abc import Sequence
 from pathlib import Path
 from typing import TYPE_CHECKING
@@ -12,6 +11,7 @@ import click
 from zkp_nb.cli.output import data_file, say
 from zkp_nb.cli.verify import verifier_option
 from zkp_nb.errors import ZkpError
+from zkp_nb.util.commands import shell_command
 from zkp_nb.util.files import path_from
 
 if TYPE_CHECKING:
@@ -71,4 +71,4 @@ def init(paths: Sequence[Path], out: Path, method: Path | None, force: bool, ver
     else:
         say(f"Wrote {out}. It trusts no id or key yet, and its thresholds are the sender's results.")
     say("Edit the lines marked ASK and REVIEW, then run:")
-    say(f"  {shlex.join(['zkp', 'audit', *map(str, paths), '--policy', str(out)])}")
+    say(f"  {shell_command('zkp', 'audit', *paths, '--policy', out)}")

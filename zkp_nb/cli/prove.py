@@ -2,7 +2,6 @@
 
 from __future__ import annotations
 
-import shlex
 from collections.abc import Sequence
 from contextlib import nullcontext
 from functools import partial
@@ -18,6 +17,7 @@ from zkp_nb.cli.parties import write_result
 from zkp_nb.cli.publishing import OPTIONS, NotebookOptions, publish_notebook
 from zkp_nb.cli.reading import FileOptions, Limits, Source, file_options, limit_options, table_source
 from zkp_nb.errors import StatementError
+from zkp_nb.util.commands import shell_word
 
 if TYPE_CHECKING:
     from zkp_nb.receipt import Receipt
@@ -165,7 +165,7 @@ def _warn_of_handover(child: Source) -> None:
         handover = max(sorted(nearby), key=lambda path: path.stem == table_name(child))
         say(
             "Warning: this receipt is only about the table itself, and is not the result of an agreed method. "
-            f"For that result, run: zkp prove {shlex.quote(handover.as_posix())}",
+            f"For that result, run: zkp prove {shell_word(handover.as_posix())}",
             err=True,
         )
 

@@ -7,13 +7,13 @@ failure, an exception or a limit of trust must never depend on it.
 from __future__ import annotations
 
 import re
-import shlex
 from collections.abc import Iterator, Sequence
 from pathlib import Path
 from typing import TYPE_CHECKING, Final
 
 from zkp_nb.circuits.naming import fence
 from zkp_nb.circuits.wording import count_of, first_few, listed, rows_text
+from zkp_nb.util.commands import shell_word
 from zkp_nb.verification.auditing.conclusions import is_authors_draft, outcomes, risks
 from zkp_nb.verification.auditing.datasets import dataset_sentence
 from zkp_nb.verification.auditing.findings import _bullet_lines
@@ -23,6 +23,7 @@ from zkp_nb.verification.shown_text import PROVEN, notebook_lines
 from zkp_nb.verification.standard.description import CAVEAT, CUSTOM
 from zkp_nb.verification.standard.recognition import recognise
 from zkp_nb.verification.standard.summary import sign_of_gaps
+from zkp_nb.views.words import made_with_lines
 
 if TYPE_CHECKING:
     from zkp_nb.formats.methods.document import Method
@@ -171,6 +172,7 @@ def check_lines(audit: Audit, *, details: bool) -> Iterator[str]:
     if audit.method is None or details:
         yield from audit.lines()
         if audit.method and audit.status != "failed":
+            yield from made_with_lines(audit.trace)
             yield from disclosure_lines(disclosure_of(audit.trace), details=True)
         return
     yield from _figure_lines(audit)
@@ -267,4 +269,4 @@ def _table_lines(caption: str, table: PublishedTable) -> Iterator[str]:
 
 
 def _argument(path: str | Path) -> str:
-    return shlex.quote(Path(path).as_posix())
+    return shell_word(Path(path).as_posix())

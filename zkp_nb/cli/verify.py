@@ -4,7 +4,6 @@ from __future__ import annotations
 
 import json
 import os
-import shlex
 import shutil
 import sys
 import textwrap
@@ -17,6 +16,7 @@ import click
 from zkp_nb.cli.output import data_file, say, tell
 from zkp_nb.cli.reading import FileOptions, Source, file_options, table_source
 from zkp_nb.errors import ReceiptError
+from zkp_nb.util.commands import shell_word
 from zkp_nb.views.words import SHAPES, grade_of_verdict, grade_words, limits
 
 if TYPE_CHECKING:
@@ -359,7 +359,7 @@ def _print_unchecked(verdicts: Sequence[tuple[str, Verdict]], table: Source | No
         if beside := _unchecked_file(file, table):
             say(
                 f"Note: {beside} was NOT checked, and may differ from its receipt. "
-                f"For a line that compares them, among other checks, run: zkp audit {shlex.quote(file)}"
+                f"For a line that compares them, among other checks, run: zkp audit {shell_word(file)}"
             )
     if not all(verdict.log_known for verdict in accepted.values()):
         say(
@@ -374,7 +374,7 @@ def _complaint(file: str, verdict: Verdict, allow_asserted: bool) -> str:
 
     if not verdict.ok and not file.endswith(SUFFIX) and os.path.isfile(file + SUFFIX):
         return (
-            f"If it is a data file, run `zkp verify {shlex.quote(file + SUFFIX)}` instead. {verdict.failure}"
+            f"If it is a data file, run `zkp verify {shell_word(file + SUFFIX)}` instead. {verdict.failure}"
         )
     if verdict.status == "asserted" and verdict.ok and not allow_asserted:
         return "It holds no proof; --allow-asserted accepts it."

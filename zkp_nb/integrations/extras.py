@@ -20,5 +20,5 @@ def needs(extra: str) -> Iterator[None]:
     except ImportError as error:
         raise IntegrationError(
             f"This needs {error.name or extra}, which is not installed.",
-            todo=f"Run pip install 'zkp-nb[{extra}]'.",
+            todo=f'Run pip install "zkp-nb[{extra}]".',
         ) from None

@@ -80,7 +80,7 @@ class GraphComm:
             try:
                 state["graph"] = graph_json(graph, down=True)
             except ImportError:
-                state["trouble"] = "The picture needs the package quickjs-ng: pip install 'zkp-nb[notebook]'."
+                state["trouble"] = "The picture needs the package quickjs-ng: pip install quickjs-ng."
         return state
 
     def _asked(self, message: Any) -> None:

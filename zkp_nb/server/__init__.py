@@ -41,5 +41,5 @@ def optional_part(place: str, whose: str, extra: str) -> ModuleType:
         raise SetupError(
             f"The libraries of {whose} are not installed.",
             why=f"There is no {error.name}.",
-            todo=f"Run: pip install 'zkp-nb[{extra}]'",
+            todo=f'Run: pip install "zkp-nb[{extra}]"',
         ) from None

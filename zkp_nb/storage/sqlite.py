@@ -17,6 +17,7 @@ import random
 import sqlite3
 import sys
 import time
+import weakref
 from collections.abc import Callable, Iterator
 from contextlib import AbstractContextManager, closing, contextmanager, suppress
 from dataclasses import dataclass, field
@@ -43,6 +44,13 @@ _PRAGMAS: Final = (
 )
 
 
+def _close_own(connections: list[tuple[int, sqlite3.Connection]]) -> None:
+    """Closes the connections that this process has opened, and not those that it inherited."""
+    for owner, connection in connections:
+        if owner == os.getpid():
+            connection.close()
+
+
 @dataclass
 class Database:
     """One SQLite file. Safe to use from several threads and processes, also across a fork.
@@ -60,6 +68,10 @@ class Database:
     _inherited: list[sqlite3.Connection] = field(default_factory=list, init=False, repr=False)
     _opened: tuple[int, int] | None = field(default=None, init=False, repr=False)
     """Device and number of the file that was opened first."""
+
+    def __post_init__(self) -> None:
+        # From Python 3.13 on, a connection that is collected while open gives a warning.
+        weakref.finalize(self, _close_own, self._idle)
 
     @property
     def place(self) -> str:

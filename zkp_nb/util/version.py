@@ -9,11 +9,8 @@ _VERIFIER_EXTRAS: Final = {"sqlglot": "query", "py_ecc": "reference"}
 
 
 def package_version() -> str:
-    """That of `zkp-nb`, or else of `zkp-nb-verifier`."""
-    try:
-        return version("zkp-nb")
-    except PackageNotFoundError:
-        return version("zkp-nb-verifier")
+    """The version of this code. The metadata of an editable install keep the one that was first installed."""
+    return "0.3.0"
 
 
 def install_advice(module: str | None) -> str:
@@ -23,6 +20,6 @@ def install_advice(module: str | None) -> str:
     except PackageNotFoundError:
         extra = _VERIFIER_EXTRAS.get((module or "").partition(".")[0])
         if extra:
-            return f"Run pip install 'zkp-nb-verifier[{extra}]'."
+            return f'Run pip install "zkp-nb-verifier[{extra}]".'
         return "This installation only verifies; for the rest, install zkp-nb in another environment."
     return ""

@@ -64,6 +64,7 @@ from zkp_nb.views.picture import is_strip, legend, page_svg
 from zkp_nb.views.published import all_values
 from zkp_nb.views.summary import summarize
 from zkp_nb.views.traceview import trace_graph
+from zkp_nb.views.words import made_with_lines
 
 _POLICY: Final = (
     "default-src 'none'; style-src 'unsafe-inline'; img-src data:; base-uri 'none'; form-action 'none'"
@@ -269,9 +270,7 @@ def _picture(trace: Trace) -> tuple[str, bool]:
     try:
         svg = page_svg(graph)
     except ImportError:
-        return to_html(
-            quiet(["The picture needs the package quickjs-ng: pip install 'zkp-nb[notebook]'."])
-        ), True
+        return to_html(quiet(["The picture needs the package quickjs-ng: pip install quickjs-ng."])), True
     return f"<figure>{svg}{to_html(legend(graph))}</figure>", is_strip(graph)
 
 
@@ -354,6 +353,7 @@ def _who_and_when(audit: Audit) -> Content:
     return [
         table("", ("Of", "Signatures and timestamps"), rows, "zkp-ruled zkp-halves"),
         table("", ("Log", "Entries", "Key", "Verification key"), logs, "zkp-ruled"),
+        quiet(made_with_lines(trace)),
     ]
 
 

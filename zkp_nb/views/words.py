@@ -9,6 +9,7 @@ if TYPE_CHECKING:
     from zkp_nb.proving.project import LogLine
     from zkp_nb.receipt import Receipt
     from zkp_nb.verification.disclosure.report import Disclosure
+    from zkp_nb.verification.provenance.tables import Trace
     from zkp_nb.verification.verdict import Verdict
 
 _MAX_ASSUMPTIONS: Final = 12
@@ -118,3 +119,9 @@ def type_words(written: dict[str, Any], nullable: bool) -> str:
     if nullable:
         words.append("with nulls")
     return ", ".join(words)
+
+
+def made_with_lines(trace: Trace) -> list[str]:
+    """A line that names the versions which made the proofs, if there are proofs."""
+    names = " and ".join(trace._provers)
+    return [f"The proofs say that they were made with {names}."] if names else []

@@ -57,7 +57,7 @@ def lineitem(rows: int) -> pa.Table:
     tool = shutil.which("tpchgen-cli", path=Path(sys.executable).parent) or shutil.which("tpchgen-cli")
     if tool is None:
         raise ZkpError(
-            "The TPC-H generator is not installed.", todo="Install it: pip install 'zkp-nb[bench]'."
+            "The TPC-H generator is not installed.", todo='Install it: pip install "zkp-nb[bench]".'
         )
     scale = max(0.01, rows / _LINEITEM_ROWS)
     with TemporaryDirectory(prefix="zkp-bench-") as folder:

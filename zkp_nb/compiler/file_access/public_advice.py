@@ -2,7 +2,6 @@
 
 from __future__ import annotations
 
-import shlex
 from collections.abc import Sequence
 from contextlib import suppress
 from pathlib import Path
@@ -17,12 +16,13 @@ from zkp_nb.frontends.pandas.scalars import Scalar
 from zkp_nb.frontends.relations.combining import one_row
 from zkp_nb.frontends.relations.rows import Rows
 from zkp_nb.frontends.symbolic import Symbolic
+from zkp_nb.util.commands import shell_word
 from zkp_nb.util.files import path_from
 
 
 def public_option_advice(names: Sequence[str]) -> str:
     """The sentences that suggest `--public` for some files."""
-    options = " ".join(f"--public {shlex.quote(name)}" for name in names)
+    options = " ".join(f"--public {shell_word(name)}" for name in names)
     return (
         f"If there is nothing confidential in {listed(names, 'or')}, add {options}."
         " A public file is part of the method, and every reader sees it."

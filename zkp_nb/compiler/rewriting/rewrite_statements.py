@@ -179,6 +179,10 @@ class _StatementRewriter(ExpressionRewriter):
                 self._import(node)
             case ast.Global() | ast.Nonlocal() | ast.Pass() | ast.AnnAssign():
                 emit(ast.Pass())
+            case _ if type(node).__name__ == "TypeAlias":  # Python 3.11 lacks this class.
+                emit(hook("admit_type_alias"))
+                vars(node)["value"] = rewrite(vars(node)["value"])
+                emit(node)
             case _:
                 emit(hook("refuse_statement", type(node).__name__))
 

@@ -22,7 +22,7 @@ from collections.abc import Callable, Iterator
 from contextlib import contextmanager, suppress
 from functools import wraps
 from importlib.machinery import SOURCE_SUFFIXES, FileFinder, SourceFileLoader
-from itertools import islice
+from itertools import islice, takewhile
 from pathlib import Path
 from typing import Final, Self, TypeAlias
 
@@ -34,6 +34,12 @@ _JOURNALS: Final = ("-wal", "-shm", "-journal", ".wal")
 _PATTERN: Final = re.compile(r"[*?[]")
 _MAX_LINKS: Final = 2_000
 """A larger folder would take too long to link in every run."""
+
+_MAX_FOLDER_LENGTH: Final = 160
+"""Of the working folder in the mirror. Windows limits a path to 260 characters, and files need the rest."""
+
+_SHORT_NAME: Final = ".z~"
+"""Stands in the mirror for each name at the start of a longer folder. The depth stays, so `..` still works."""
 
 _EARLY_BINDERS: Final = ("bz2", "glob", "pathlib", "pathlib._local", "tarfile", "tempfile")
 """These keep functions such as `os.scandir` under names of their own, from before they were patched."""
@@ -59,6 +65,7 @@ class Overlay:
         self._root = Path(tempfile.mkdtemp(dir=scratch))
         self._written: set[Path] = set()
         self._removed: set[Path] = set()
+        self._shortened: Path | None = None
         self._thread = threading.local()
         self._replaced: dict[int, Function] = {}
 
@@ -68,6 +75,7 @@ class Overlay:
             old, self._root = self._root, Path(tempfile.mkdtemp(dir=self._scratch))
             self._written.clear()
             self._removed.clear()
+            self._shorten(folder)
             self._change_folder(folder)
             if self._root in Path.cwd().parents:
                 self._add_subfolders()
@@ -79,6 +87,9 @@ class Overlay:
         if self._root not in absolute.parents:
             return str(absolute)
         anchor, *parts = absolute.relative_to(self._root).parts
+        if self._shortened:
+            short_names = list(takewhile(_SHORT_NAME.__eq__, parts))
+            parts[: len(short_names)] = self._shortened.parts[1 : len(short_names) + 1]
         return str(Path(bytes.fromhex(anchor).decode(), *parts))
 
     def mirror(self, path: AnyPath) -> Path:
@@ -86,7 +97,11 @@ class Overlay:
         original = Path(self.original(path))
         if original.is_relative_to(self._scratch):
             return original
-        return self._root.joinpath(original.anchor.encode().hex(), *original.parts[1:])
+        parts = list(original.parts[1:])
+        if self._shortened and self._shortened.anchor.lower() == original.anchor.lower():
+            count = len(Path(os.path.commonpath([original, self._shortened])).parts) - 1
+            parts[:count] = [_SHORT_NAME] * count
+        return self._root.joinpath(original.anchor.encode().hex(), *parts)
 
     def install(self) -> None:
         """Patches the functions that take paths."""
@@ -271,6 +286,15 @@ class Overlay:
             elif isinstance(member, type) and member.__module__ == getattr(owner, "__name__", None):
                 self._rebind(member)
 
+    def _shorten(self, folder: Path) -> None:
+        """Chooses the shortest start of a folder whose short names make its mirror fit."""
+        self._shortened = None
+        folder = Path(self.original(folder))
+        for start in (*reversed(folder.parents), folder):
+            if len(str(self.mirror(folder))) <= _MAX_FOLDER_LENGTH:
+                return
+            self._shortened = start
+
     def _copy_in(self, original: str, mirror: Path) -> None:
         if mirror.is_symlink():
             mirror.unlink()
@@ -348,12 +372,12 @@ class Overlay:
         entries = {
             entry.name: entry
             for entry in os.scandir(self.readable(folder))
-            if not self._is_removed(mirror / entry.name)
+            if not (self._removed and self._is_removed(self.mirror(mirror / entry.name)))
         }
         if mirror.is_dir() and self.is_in_scratch(mirror):
             for entry in os.scandir(mirror):
                 is_users = entry.name in entries and (entry.is_symlink() or entry.is_dir())
-                if not is_users:
+                if not is_users and entry.name != _SHORT_NAME:
                     entries[entry.name] = entry
         return _Entries(_Entry(entry, folder) for entry in entries.values())
 

@@ -2,7 +2,6 @@
 
 from __future__ import annotations
 
-import shlex
 from collections.abc import Iterator, Mapping
 from contextlib import contextmanager
 from datetime import UTC, datetime
@@ -20,6 +19,7 @@ from zkp_nb.proving.project.publications import (
     draft_setups_folder,
     prepared_rows_file,
 )
+from zkp_nb.util.commands import shell_command
 from zkp_nb.util.files import write_private
 from zkp_nb.verification.auditing.conclusions import is_authors_draft
 from zkp_nb.verification.openings import Opening
@@ -113,8 +113,8 @@ class Keeper:
             table = self._project / source.file
             opening = record.opening_path(self._project, name)
             result, table_path, opening_path = map(_short_path, (Path(record.result), table, opening))
-            yield "  " + shlex.join(
-                ["zkp", "verify", result, "--table", table_path, "--opening", opening_path]
+            yield "  " + shell_command(
+                "zkp", "verify", result, "--table", table_path, "--opening", opening_path
             )
 
     @contextmanager

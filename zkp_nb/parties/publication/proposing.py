@@ -2,7 +2,6 @@
 
 from __future__ import annotations
 
-import shlex
 from collections.abc import Iterator, Mapping
 from dataclasses import dataclass, field
 from pathlib import Path
@@ -14,6 +13,7 @@ from zkp_nb.methods.marks.mark import Mark
 from zkp_nb.parties.publication.disclosure import method_value_sentences
 from zkp_nb.parties.publication.preparing import Publication, required_method
 from zkp_nb.progress import Progress
+from zkp_nb.util.commands import shell_word
 
 
 @dataclass(frozen=True, repr=False)
@@ -43,7 +43,7 @@ class Proposal:
             )
         yield f"Wrote the proposal {self.path}. It holds the notebook's text and steps, and no proven figure."
         yield from (f"  - {sentence}" for sentence in method_value_sentences(self.method))
-        command = f"zkp agree {shlex.quote(self.path.name)} --rows {self.rows} --by NAME --custodian KEY"
+        command = f"zkp agree {shell_word(self.path.name)} --rows {self.rows} --by NAME --custodian KEY"
         yield f"Send it to the reader, who approves it with: {command}"
 
 

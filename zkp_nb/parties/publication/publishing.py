@@ -2,7 +2,6 @@
 
 from __future__ import annotations
 
-import shlex
 from collections.abc import Iterator, Mapping
 from contextlib import ExitStack, closing
 from dataclasses import dataclass, replace
@@ -30,6 +29,7 @@ from zkp_nb.progress import Progress
 from zkp_nb.proving import Prover
 from zkp_nb.srs import srs_id_of
 from zkp_nb.table.files import data_file
+from zkp_nb.util.commands import shell_command, shell_word
 from zkp_nb.util.connection import using_connection
 from zkp_nb.util.files import data_folder, write_private
 from zkp_nb.util.scratch import confidential_folder
@@ -67,11 +67,11 @@ class Published:
         if self.is_draft:
             yield "It is a draft, because you made its trusted setup. Publish with the public setup to convince others."
         if self.link:
-            kept = shlex.quote(str(_kept_path(self.method)))
+            kept = shell_word(_kept_path(self.method))
             yield f"To withdraw it, run: zkp handover --method {kept} --withdraw REASON --unpublish"
             yield f"Give readers this link: {self.link}"
         else:
-            command = shlex.join(["zkp", "check", self.result.name, "--method", self.method.agreement_id])
+            command = shell_command("zkp", "check", self.result.name, "--method", self.method.agreement_id)
             yield f"Give readers the page. To check the result with their own program, they run: {command}"
 
 

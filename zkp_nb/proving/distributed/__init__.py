@@ -6,7 +6,7 @@ try:
     import distributed  # noqa: F401
 except ImportError:
     raise SetupError(
-        "Distributed proving needs Dask.", todo="Install it: pip install 'zkp-nb[distributed]'."
+        "Distributed proving needs Dask.", todo='Install it: pip install "zkp-nb[distributed]".'
     ) from None
 
 from zkp_nb.proving.distributed.prover import Distributed

@@ -7,7 +7,6 @@ import time
 from collections.abc import Mapping, Sequence
 from contextlib import suppress
 from functools import partial
-from importlib.metadata import version
 from itertools import chain
 from typing import TYPE_CHECKING, Final
 
@@ -33,6 +32,7 @@ from zkp_nb.proving.types import TypeProver, blank_proofs
 from zkp_nb.receipt import Dataset, Receipt, Timings
 from zkp_nb.srs import known_key, srs_id_of
 from zkp_nb.util.interruption import interruptible, uninterruptible
+from zkp_nb.util.version import package_version
 from zkp_nb.verification.entries import assumes_types, entry_version
 from zkp_nb.verification.known import KnownLogs
 from zkp_nb.verification.verdict import verify_entry
@@ -40,7 +40,7 @@ from zkp_nb.verification.verdict import verify_entry
 if TYPE_CHECKING:
     from zkp_nb.ledger.remote import RemoteLedger
 
-PROVER: Final = f"zkp-nb/{version('zkp-nb')}"
+PROVER: Final = f"zkp-nb/{package_version()}"
 
 
 def proof_entry(

@@ -79,7 +79,7 @@ def _parse(
     except ImportError:
         raise TableError(
             f"Reading {file.name!r} needs a package that is not installed.",
-            todo="Run pip install 'zkp-nb[readstat]'.",
+            todo='Run pip install "zkp-nb[readstat]".',
         ) from None
     encoding = file.encoding and _iconv_name(file.encoding)
     try:

@@ -272,7 +272,7 @@ def access_error(error: BaseException, path: str | os.PathLike[str]) -> TableErr
         extra = extra or ("s3" if scheme_of(path) in S3_SCHEMES else None)
         return TableError(
             f"Reading {name!r} needs a package that is not installed.",
-            todo=f"Run pip install 'zkp-nb[{extra}]'."
+            todo=f'Run pip install "zkp-nb[{extra}]".'
             if extra
             else f"Install fsspec, and its package for {scheme_of(path)}:// addresses.",
         )

@@ -463,6 +463,7 @@ class Audit:
             **({"draft": True} if is_authors_draft(self.method) else {}),
             "unconfirmed": [*map(asdict, self.unconfirmed)],
             "policy": self.policy_name,
+            "made_with": self.trace._provers,
             **({"method": {"name": self.method.name, "id": self.method.id}} if self.method else {}),
             **({"standard": self.standard.to_json()} if self.standard else {}),
             "published": [

@@ -11,7 +11,7 @@ from collections import Counter
 from collections.abc import Callable, Iterable, Mapping
 from dataclasses import dataclass, field
 from functools import cached_property
-from typing import Literal
+from typing import Final, Literal
 
 from zkp_nb.circuits.freedom import UNLIMITED, Bound
 from zkp_nb.circuits.lineage import Step, tainted_columns
@@ -20,12 +20,14 @@ from zkp_nb.circuits.naming import imitates_id
 from zkp_nb.circuits.wording import name_of
 from zkp_nb.errors import ZkpError
 from zkp_nb.formats.receipt import ReceiptFile
-from zkp_nb.formats.records import DatasetRecord
+from zkp_nb.formats.records import DatasetRecord, ProofEntry
 from zkp_nb.verification.edges import Order, ProvenanceEdge, order_edges
 from zkp_nb.verification.provenance import words
 from zkp_nb.verification.provenance.accumulation import Accumulation
 from zkp_nb.verification.published import PublishedTable
 from zkp_nb.verification.verdict import Verdict
+
+_OWN_PROVER: Final = re.compile(r"zkp-nb/[0-9]{1,3}(\.[0-9]{1,3}){2}")
 
 Origin = Callable[[str], ProvenanceEdge | None]
 """Returns the step that produced a table, or None for a source."""
@@ -155,6 +157,13 @@ class Trace:
     def ok(self) -> bool:
         """Whether every receipt verifies, and every step is proven and uncontested."""
         return not words.why_unproven(self)
+
+    @property
+    def _provers(self) -> list[str]:
+        """The versions that made the proofs. A sender chooses that text, so only a plain version is repeated."""
+        entries = (entry for receipt in self.receipts if receipt.file for entry in receipt.file.entries)
+        names = {entry.prover for entry in entries if isinstance(entry, ProofEntry)}
+        return sorted({name if _OWN_PROVER.fullmatch(name) else "another program" for name in names})
 
     @cached_property
     def tables(self) -> tuple[Table, ...]:

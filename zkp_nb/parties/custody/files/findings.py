@@ -2,7 +2,6 @@
 
 from __future__ import annotations
 
-import shlex
 from collections.abc import Callable, Collection, Iterable, Iterator, Sequence
 from dataclasses import dataclass, field
 from itertools import islice
@@ -12,6 +11,7 @@ from zkp_nb.circuits.naming import fence
 from zkp_nb.circuits.wording import count_of, listed
 from zkp_nb.errors import MethodError, TableError
 from zkp_nb.formats.handovers import FINDING_KINDS
+from zkp_nb.util.commands import shell_word
 from zkp_nb.util.text import printable
 
 if TYPE_CHECKING:
@@ -161,7 +161,7 @@ class DataRefused(MethodError, TableError):
             if finding.advice:
                 yield f"   {finding.advice}"
             if finding.kind:
-                yield f"   If the file is right as it is, add: --accept {shlex.quote(finding.name)}"
+                yield f"   If the file is right as it is, add: --accept {shell_word(finding.name)}"
         yield ""
         yield from (f"Note: {note}" for note in self._notes)
         if self._advice:
