@@ -14,11 +14,13 @@ import io
 import runpy
 import sys
 import tomllib
+from collections.abc import Iterable, Iterator
 from email.parser import BytesParser
 from pathlib import Path
 from zipfile import ZIP_DEFLATED, ZipFile, ZipInfo
 
 ROOT = Path(__file__).parents[1]
+OLD_NAME, NEW_NAME = "zkp_nb-", "zkp_nb_verifier-"
 
 INCLUDED = (
     *runpy.run_path(str(ROOT / "zkp_nb" / "views" / "page" / "runtime.py"))["INCLUDED"],
@@ -60,32 +62,45 @@ def metadata(original: bytes) -> bytes:
     return ("".join(f"{name}: {value}\n" for name, value in fields) + f"\n{DESCRIPTION}").encode()
 
 
+def write_wheel(target: Path, files: Iterable[tuple[ZipInfo, bytes]]) -> None:
+    """Writes a wheel of these files, with a new RECORD."""
+    record = io.StringIO()
+    rows = csv.writer(record, lineterminator="\n")
+    with ZipFile(target, "w") as packed:
+        for entry, content in files:
+            if entry.filename.endswith(".dist-info/RECORD"):
+                record_name = entry.filename
+            elif not entry.is_dir():
+                packed.writestr(entry, content, ZIP_DEFLATED)
+                digest = base64.urlsafe_b64encode(hashlib.sha256(content).digest()).rstrip(b"=").decode()
+                rows.writerow([entry.filename, f"sha256={digest}", len(content)])
+        rows.writerow([record_name, "", ""])
+        packed.writestr(ZipInfo(record_name), record.getvalue(), ZIP_DEFLATED)
+
+
+def verifier_files(source: ZipFile) -> Iterator[tuple[ZipInfo, bytes]]:
+    """Yields the files of the verifier's wheel."""
+    for entry in source.infolist():
+        folder, _, inner = entry.filename.partition("/")
+        is_info = folder.endswith(".dist-info")
+        if is_info:
+            folder = folder.replace(OLD_NAME, NEW_NAME, 1)
+        # The data folder holds the JupyterLab extension.
+        if folder.endswith(".data") or not (is_info or inner.startswith(INCLUDED)):
+            continue
+        content = metadata(source.read(entry)) if is_info and inner == "METADATA" else source.read(entry)
+        copy = ZipInfo(f"{folder}/{inner}", entry.date_time)
+        copy.external_attr = entry.external_attr
+        yield copy, content
+
+
 def repack(wheel: Path) -> Path:
     """Writes the verifier's wheel and returns its path."""
-    old, new = "zkp_nb-", "zkp_nb_verifier-"
-    if not wheel.name.startswith(old):
+    if not wheel.name.startswith(OLD_NAME):
         sys.exit(f"{wheel} is not a wheel of zkp-nb.")
-    target, record = wheel.with_name(wheel.name.replace(old, new, 1)), io.StringIO()
-    rows = csv.writer(record, lineterminator="\n")
-    with ZipFile(wheel) as source, ZipFile(target, "w") as packed:
-        for entry in source.infolist():
-            folder, _, inner = entry.filename.partition("/")
-            is_info = folder.endswith(".dist-info")
-            if is_info:
-                folder = info = folder.replace(old, new, 1)
-            # The data folder holds the JupyterLab extension.
-            if entry.is_dir() or folder.endswith(".data") or (is_info and inner == "RECORD"):
-                continue
-            if not is_info and not inner.startswith(INCLUDED):
-                continue
-            content = metadata(source.read(entry)) if is_info and inner == "METADATA" else source.read(entry)
-            copy = ZipInfo(f"{folder}/{inner}", entry.date_time)
-            copy.external_attr = entry.external_attr
-            packed.writestr(copy, content, ZIP_DEFLATED)
-            digest = base64.urlsafe_b64encode(hashlib.sha256(content).digest()).rstrip(b"=").decode()
-            rows.writerow([copy.filename, f"sha256={digest}", len(content)])
-        rows.writerow([f"{info}/RECORD", "", ""])
-        packed.writestr(ZipInfo(f"{info}/RECORD"), record.getvalue(), ZIP_DEFLATED)
+    target = wheel.with_name(wheel.name.replace(OLD_NAME, NEW_NAME, 1))
+    with ZipFile(wheel) as source:
+        write_wheel(target, verifier_files(source))
     return target
 
 

@@ -61,6 +61,8 @@ def own_folders(tmp_path_factory: pytest.TempPathFactory) -> Iterator[None]:
         if "ZKP_NB_CACHE" not in os.environ:
             patch.setenv("ZKP_NB_CACHE", str(tmp_path_factory.mktemp("cache")))
         patch.setenv("ZKP_NB_DATA", str(tmp_path_factory.mktemp("data")))
+        # No test, and no process that it starts, may reach the hosts of the public setup.
+        patch.setenv("ZKP_NB_PTAU_MIRROR", str(tmp_path_factory.mktemp("empty-mirror")))
         yield
 
 

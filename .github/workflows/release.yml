@@ -35,6 +35,14 @@ jobs:
       - name: Install the linker for Windows
         run: sudo apt-get update -qq && sudo apt-get install -y -qq gcc-mingw-w64-x86-64
       - run: scripts/wheels.sh
+      # The only step that contacts the ceremony's host. Forged points are refused, so the host need not be trusted.
+      - name: Add the public setup to the wheels
+        run: |
+          python3 -m venv "$RUNNER_TEMP/bases"
+          "$RUNNER_TEMP/bases/bin/pip" install -q dist/zkp_nb-*manylinux*x86_64.whl
+          "$RUNNER_TEMP/bases/bin/python" scripts/public_bases.py "$SOURCE" dist/zkp_nb-*.whl
+        env:
+          SOURCE: ${{ vars.PTAU_MIRROR || 'https://pse-trusted-setup-ppot.s3.eu-central-1.amazonaws.com/pot28_0080' }}
       # The versions inside gh-action-pypi-publish v1.13.0, which refuse metadata newer than 2.4. Update them together.
       - name: The publishing action can read the metadata
         run: |

@@ -14,6 +14,7 @@ import zkp_nb as zkp
 from tests.methods.marks.authoring import READ, edit_cells, run_notebook, staff_table
 from tests.parties.conftest import members_of, party
 from tests.parties.powers_of_two import write_ptau
+from tests.proving.bundled_bases import unpack_wheel_with_bases
 from tests.register.conftest import TOKEN, member_of, running_node
 from zkp_nb import cli, srs
 from zkp_nb.errors import MethodError, SetupError, TableError
@@ -37,6 +38,7 @@ CELLS = [
     "print(staff.pay.max())",
     "print(staff.age.sum())",
 ]
+TWICE_THE_GENERATOR = bytes.fromhex("830644e72e131a029b85045b68181585d97816a916871ca8d3c208c16d87cfd3")
 STAFF = staff_table()
 FIGURES = [str(STAFF[STAFF.sex == "F"].pay.sum()), str(STAFF.pay.max())]
 
@@ -160,8 +162,7 @@ def test_a_missing_public_setup_is_not_replaced_by_a_draft(publication):
 def test_with_the_public_setup_the_result_is_no_draft(publication, tmp_path, monkeypatch):
     """The genuine file is too large to keep, so one of its size stands in, with its point on the list."""
     write_ptau(tmp_path / "ppot_0080_16.ptau", 16)
-    twice_the_generator = "830644e72e131a029b85045b68181585d97816a916871ca8d3c208c16d87cfd3"
-    monkeypatch.setitem(POINTS, bytes.fromhex(twice_the_generator), PSE)
+    monkeypatch.setitem(POINTS, TWICE_THE_GENERATOR, PSE)
     published, _ = ask(publication, lambda _: True)
     assert replace(publication).download_bytes == 0
     prover = CountingProver()
@@ -176,6 +177,20 @@ def test_with_the_public_setup_the_result_is_no_draft(publication, tmp_path, mon
     assert "draft" not in checked.summary.lower()
     assert "vouches" in checked.summary
     assert [*figure_texts(checked._shown)] == FIGURES
+
+
+@pytest.mark.slow("methods")
+def test_the_bases_of_a_wheel_are_the_default_and_give_no_draft(publication, tmp_path, monkeypatch):
+    monkeypatch.setenv("ZKP_NB_CACHE", str(tmp_path / "cache"))
+    monkeypatch.setitem(POINTS, TWICE_THE_GENERATOR, PSE)
+    write_ptau(tmp_path / "powers.ptau", 16)
+    bases = unpack_wheel_with_bases(tmp_path / "powers.ptau", tmp_path / "site")
+    monkeypatch.setattr("zkp_nb.proving.public_setup.BUNDLED_BASES", bases)
+    answers = iter([True])
+    published, _ = ask(replace(publication), lambda _: next(answers))
+    with party("reader"):
+        checked = zkp.check_result(published.result, published.method.agreement_id)
+    assert checked.verdict == "confirmed"
 
 
 class CountingProver(LocalProver):

@@ -15,6 +15,7 @@ import pytest
 from py_ecc.optimized_bn128 import G1, G2, neg
 
 from tests.parties.conftest import DUMMY, SCRIPT
+from tests.proving.bundled_bases import unpack_wheel_with_bases
 from zkp_nb import _core, agree, create_key, srs
 from zkp_nb.cli import run
 from zkp_nb.errors import SetupError
@@ -93,6 +94,7 @@ def small(tmp_path, monkeypatch, mirror):
         monkeypatch.delenv(name, raising=False)
     monkeypatch.setattr(public_setup, "grids_for", lambda _: GRIDS)
     monkeypatch.setattr(public_setup, "MIRROR", mirror.url)
+    monkeypatch.setattr(public_setup, "BUNDLED_BASES", tmp_path / "site/zkp_nb/proving/public.bases")
 
 
 @pytest.fixture
@@ -220,3 +222,55 @@ def test_an_installed_setup_of_another_ceremony_needs_no_download(key, mirror, m
     installed = public_setup.install_public(1, PTAU, None, None)
     monkeypatch.setattr(public_setup, "MIRROR", "no such folder")
     assert public_setup.usable_public(1, None) == installed.srs_id
+    assert use_public(1) == installed
+
+
+def test_a_second_host_is_tried_and_then_the_way_without_internet_is_named(key, mirror, monkeypatch):
+    closed = f"{mirror.url}/closed"
+    monkeypatch.setattr(public_setup, "MIRROR", closed)
+    monkeypatch.setattr(public_setup, "_SECOND_HOSTS", {closed: mirror.url + "/ppot_0080_{power:02}.ptau"})
+    mirror.budget = 0
+    with pytest.raises(
+        SetupError, match=r"status 404.*connection failed.*without internet.*--rows 9 --from FILE"
+    ):
+        use_public(9)
+    mirror.budget = 10**9
+    assert use_public(9).srs_id == srs.srs_id_of(key)
+
+
+@pytest.fixture
+def bundled(key, mirror, tmp_path) -> Path:
+    """The bases of a wheel that was made from the mirror, which then closes."""
+    file = unpack_wheel_with_bases(mirror.url, tmp_path / "site")
+    mirror.content = b""
+    return file
+
+
+def test_the_bases_of_a_wheel_need_no_download_if_the_tables_fit(bundled, key):
+    assert public_setup.bytes_to_download(srs.MAX_SMALL_ROWS) == 0
+    assert public_setup.bytes_to_download(srs.MAX_SMALL_ROWS + 1) > 0
+    assert public_setup.usable_public(srs.MAX_SMALL_ROWS, None) == srs.srs_id_of(key)
+    assert srs.chosen() is None
+
+
+@pytest.mark.parametrize("change", ["another point", "the key", "truncated", "empty", "a stranger's"])
+def test_altered_bases_are_refused(bundled, change):
+    genuine = bundled.read_bytes()
+    if change == "a stranger's":
+        _core.Bases.generate(*GRIDS, GRIDS[0], "Mallory").write(bundled)
+    else:
+        altered = {
+            "another point": genuine[:-64] + genuine[-32:] + genuine[-64:-32],
+            "the key": genuine[:100] + bytes([genuine[100] ^ 1]) + genuine[101:],
+            "truncated": genuine[:-32],
+            "empty": b"",
+        }
+        bundled.write_bytes(altered[change])
+    with pytest.raises(SetupError, match="damaged or forged"):
+        public_setup.usable_public(1, None)
+    assert not [*srs.setups_folder().glob("*/vk")]
+
+
+def test_no_wheel_gets_the_bases_of_a_home_made_ceremony(mirror, tmp_path):
+    with pytest.raises(SetupError, match="not from a public ceremony"):
+        unpack_wheel_with_bases(mirror.url, tmp_path / "site")

@@ -15,7 +15,7 @@ from zkp_nb.formats.methods.setup import MethodSetup
 from zkp_nb.progress import Progress, stage
 from zkp_nb.proving import ceremony
 from zkp_nb.proving.project.publications import draft_setups_folder
-from zkp_nb.proving.public_setup import install_public, installed_public
+from zkp_nb.proving.public_setup import installed_public, offline_advice, usable_public
 from zkp_nb.proving.setup_headers import held_lanes, key_of_bases
 from zkp_nb.proving.setup_size import has_room, installed_has_room, key_grids
 from zkp_nb.verification.agreed_setup import describe_setup
@@ -74,18 +74,18 @@ def own_setups(rows: int, *, is_remote: bool) -> list[UsableSetup]:
 
 
 def new_setup(choice: SetupChoice, rows: int, scratch: Path, progress: Progress | None) -> UsableSetup:
-    """Downloads the public setup, or makes one for drafts in the scratch folder."""
+    """Installs the public setup, or makes one for drafts in the scratch folder."""
     if choice == "draft":
         file = scratch / BASES
         ceremony.write_new_bases(file, _CONTRIBUTOR, rows, stage(progress, "contribute"))
         return UsableSetup(srs.srs_id_of(key_of_bases(file)), file=file)
     try:
-        return UsableSetup(install_public(rows, None, None, progress).srs_id)
+        return UsableSetup(usable_public(rows, progress))
     except SetupError as error:
         raise SetupError(
             "The public setup cannot be installed, so nothing was published.",
             why=f"{error.what} {error.why}".strip(),
-            todo="Try again, name another mirror in ZKP_NB_PTAU_MIRROR, or publish a draft.",
+            todo=f"Try again, name another mirror in ZKP_NB_PTAU_MIRROR, or publish a draft. {offline_advice(rows)}",
         ) from None
 
 
