@@ -88,8 +88,10 @@ def withdraw(agreement: Path, reason: str, source: str | None, *, ask: bool) -> 
 
     for name in withdraw_handover(agreement, reason, sources=source or (), ask=ask):
         tell("✓", f"The handover of {fence(name)} is withdrawn, so no result from it is current.")
-    if Method.read(agreement).author_vouches:
-        say("To replace it, publish the notebook again.")
+    method = Method.read(agreement)
+    if method.author_vouches:
+        say("To replace it at the same link, publish the notebook again with --edition REASON.")
+        say(f"To withdraw any other editions and answers too, run: zkp prove {method.page} --withdraw REASON")
     else:
         say(f"To replace it, run: zkp handover FILE --method {agreement} --correction REASON --to KEY")
 

@@ -14,7 +14,7 @@ from click.core import ParameterSource
 from zkp_nb.cli.common import open_project, print_receipt, table_name
 from zkp_nb.cli.output import data_file, details_option, project_option, quiet_option, say, tell
 from zkp_nb.cli.parties import write_result
-from zkp_nb.cli.publishing import OPTIONS, NotebookOptions, publish_notebook
+from zkp_nb.cli.publishing import OPTIONS, NotebookOptions, publish_notebook, withdraw_notebook
 from zkp_nb.cli.reading import FileOptions, Limits, Source, file_options, limit_options, table_source
 from zkp_nb.errors import StatementError
 from zkp_nb.util.commands import shell_word
@@ -51,6 +51,12 @@ if TYPE_CHECKING:
     type=data_file,
     help="With a handover: first RUN this script or notebook on its data, and prove only if the figures agree.",
 )
+@click.option(
+    "--withdraw",
+    "withdrawal",
+    metavar="REASON",
+    help="Withdraw your publication, given by its notebook, result or link. The reason is public.",
+)
 @file_options
 @limit_options
 @click.option(
@@ -66,6 +72,7 @@ def prove(
     where: str | None,
     out: Path | None,
     script: Path | None,
+    withdrawal: str | None,
     dry_run: bool,
     reading: FileOptions,
     limits: Limits,
@@ -89,13 +96,19 @@ def prove(
     """
     from zkp_nb.formats.bundles import bundle_kind
 
+    is_default = click.get_current_context().get_parameter_source("folder") is ParameterSource.DEFAULT
+    given_project = None if is_default else folder
+    if withdrawal is not None:
+        others = (value for name, value in publishing.items() if name != "yes")
+        if any((*children[1:], parents, wanted, where, out, script, dry_run, reading, *limits, *others)):
+            raise click.UsageError("--withdraw takes one notebook, result or link, and no other option.")
+        withdraw_notebook(children[0], withdrawal, given_project)
+        return
     if any(str(child).lower().endswith(".ipynb") for child in children):
         if len(children) > 1 or parents or wanted or where or script or reading or any(limits):
             raise click.UsageError(
                 "A notebook decides what is read and proven. Give one, and no option for tables."
             )
-        is_default = click.get_current_context().get_parameter_source("folder") is ParameterSource.DEFAULT
-        given_project = None if is_default else folder
         publish_notebook(Path(children[0]), publishing, out, given_project, dry_run=dry_run, quiet=quiet)
         return
     if given := [name for name, value in publishing.items() if value]:

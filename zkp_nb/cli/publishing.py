@@ -27,6 +27,8 @@ class NotebookOptions(TypedDict):
     with_rows: Sequence[str]
     with_code: bool
     fresh_id: bool
+    edition: str | None
+    edition_of: str | None
     preview: str | None
     propose: bool
     yes: bool
@@ -56,12 +58,23 @@ OPTIONS: Final[Sequence[click.Parameter]] = (
     _value("--with-rows", "NAME", "publish this result, if its rows are not people.", multiple=True),
     _flag("--with-code", "publish its code too."),
     _flag("--fresh-id", "give its data new ids, which link it to no other publication."),
+    _value("--edition", "REASON", "replace its last publication, at the same link. The reason is public."),
+    _value("--edition-of", "LINK", "with --edition, the link or result of the publication to replace."),
     _value(
         "--preview", "FILE", "first write the article as readers would get it, as a page with your warnings."
     ),
     _flag("--propose", "write a proposal for a reader and a custodian instead."),
     _flag("--yes", "accept the warnings, and ask nothing."),
 )
+
+
+def withdraw_notebook(name: str | Path, reason: str, project: Path | None) -> None:
+    """`zkp prove --withdraw`."""
+    from zkp_nb.parties.publication.preparing import project_of
+    from zkp_nb.parties.publication.withdrawing import withdraw_publication
+
+    for line in withdraw_publication(name, reason, project_of(Path(name), project)):
+        say(line)
 
 
 def publish_notebook(
@@ -76,6 +89,7 @@ def publish_notebook(
     """Shows what becomes public, and then writes the result and its page."""
     from zkp_nb.compiler.source.script import ShownOptions
     from zkp_nb.parties.publication.asking import publish_after_asking
+    from zkp_nb.parties.publication.editions import edition_request
     from zkp_nb.parties.publication.preparing import prepare
     from zkp_nb.parties.publication.proposing import propose
     from zkp_nb.progress import progress_bar
@@ -84,6 +98,7 @@ def publish_notebook(
         raise click.UsageError(
             "The reader of a proposal chooses --setup, --organisation and --period. Leave them out."
         )
+    edition = edition_request(options["edition"], options["edition_of"], is_proposal=options["propose"])
     has_terminal = sys.stdin.isatty() and sys.stdout.isatty()
     with progress_bar(quiet) as progress:
         publication = prepare(
@@ -118,6 +133,7 @@ def publish_notebook(
             period=options["period"] or "",
             out=out,
             fresh_id=options["fresh_id"],
+            edition=edition,
             is_confirmed=options["yes"],
             say=say,
             confirm=click.confirm if has_terminal else None,

@@ -17,9 +17,11 @@ REFERENCE: Final = "[0-9a-f]{40}"
 """The form of `Method.reference`, under which a ledger files an agreement."""
 
 AGREEMENT_ROLE: Final = "agreement"
+ARTICLE_ROLE: Final = "article"
 
 Reference: TypeAlias = Annotated[str, Field(pattern=f"^{REFERENCE}$")]
 Time: TypeAlias = Annotated[str, AfterValidator(check_time)]
+_OptionalReference: TypeAlias = Annotated[str, Field(pattern=f"^({REFERENCE})?$")]
 _Digest: TypeAlias = Annotated[str, Field(pattern="^[0-9a-f]{64}$")]
 _Text: TypeAlias = Annotated[str, Field(max_length=300)]
 
@@ -37,6 +39,8 @@ class AgreementEvent(Document):
         custodians: the keys that may hand over each source.
         key, signature: the approval of the party that filed it.
         file: the SHA-256 of the method file, which the ledger stores.
+        replaces: the reference of the previous edition, if it is an edition of a publication.
+        about: the reference of the article, if it is an answer.
     """
 
     kind: Literal["agreement"] = "agreement"
@@ -49,6 +53,8 @@ class AgreementEvent(Document):
     key: _Text
     signature: _Text
     file: _Digest
+    replaces: _OptionalReference = Field(default="", exclude_if=lambda reference: not reference)
+    about: _OptionalReference = Field(default="", exclude_if=lambda reference: not reference)
 
 
 class HandoverEvent(Document):
@@ -79,23 +85,35 @@ class WithdrawalEvent(Document):
         unsigned = cls(
             withdraws=statement.id, reason=reason, date=utc_now(), key=str(signer.key), signature=""
         )
-        signature = base64.b64encode(signer.private.sign(unsigned._message())).decode()
-        return unsigned.model_copy(update={"signature": signature})
+        return unsigned.model_copy(update={"signature": _signature(signer, _message("withdrawal", unsigned))})
 
     @property
     def id(self) -> str:
         """The id by which a later event names this one."""
-        return sha256_hex(self._message())
+        return sha256_hex(_message("withdrawal", self))
 
     def check_signature(self) -> None:
         """Raises `NoteError` unless its key signed it."""
-        key = VerifierKey.parse(self.key, "signer")
-        if not key.verify(self._message(), decode_base64(self.signature, "a signature")):
-            raise NoteError(f"The signature of {key.name} on a withdrawal is wrong.")
+        _check_signature(self, _message("withdrawal", self), "a withdrawal")
 
-    def _message(self) -> bytes:
-        content = canonical_json(self.model_dump(mode="json", exclude={"signature"}))
-        return f"zkp-nb/withdrawal/v1\n{sha256_hex(content)}\n".encode()
+
+class EditionEvent(Document):
+    """An author replaced the publication `replaced` with the edition `successor`."""
+
+    kind: Literal["edition"] = "edition"
+    replaced: Reference
+    successor: Reference
+    reason: Annotated[Reason, Field(min_length=1)]
+    key: _Text
+    signature: _Text
+
+    def signed_by(self, signer: Signer) -> EditionEvent:
+        """The event with its signature."""
+        return self.model_copy(update={"signature": _signature(signer, _message("edition", self))})
+
+    def check_signature(self) -> None:
+        """Raises `NoteError` unless its key signed it."""
+        _check_signature(self, _message("edition", self), "an edition")
 
 
 class ResultEvent(Document):
@@ -131,22 +149,60 @@ class UnpublishRequest(Document):
     def sign(cls, signer: Signer, agreement: str, positions: tuple[int, ...]) -> UnpublishRequest:
         """Signs a request."""
         unsigned = cls(agreement=agreement, positions=positions, key=str(signer.key), signature="")
-        signature = base64.b64encode(signer.private.sign(unsigned._message())).decode()
-        return unsigned.model_copy(update={"signature": signature})
+        return unsigned.model_copy(update={"signature": _signature(signer, _message("unpublish", unsigned))})
 
     def check_signature(self) -> None:
         """Raises `NoteError` unless its key signed it."""
-        key = VerifierKey.parse(self.key, "signer")
-        if not key.verify(self._message(), decode_base64(self.signature, "a signature")):
-            raise NoteError(f"The signature of {key.name} on the request is wrong.")
+        _check_signature(self, _message("unpublish", self), "the request")
 
-    def _message(self) -> bytes:
-        content = canonical_json(self.model_dump(mode="json", exclude={"signature"}))
-        return f"zkp-nb/unpublish/v1\n{sha256_hex(content)}\n".encode()
+
+def _message(purpose: str, signed: Document) -> bytes:
+    content = canonical_json(signed.model_dump(mode="json", exclude={"signature"}))
+    return f"zkp-nb/{purpose}/v1\n{sha256_hex(content)}\n".encode()
+
+
+def _signature(signer: Signer, message: bytes) -> str:
+    return base64.b64encode(signer.private.sign(message)).decode()
+
+
+def _check_signature(
+    signed: WithdrawalEvent | EditionEvent | UnpublishRequest, message: bytes, subject: str
+) -> None:
+    key = VerifierKey.parse(signed.key, "signer")
+    if not key.verify(message, decode_base64(signed.signature, "a signature")):
+        raise NoteError(f"The signature of {key.name} on {subject} is wrong.")
+
+
+class ListedAnswer(Document):
+    """An answer whose result was filed.
+
+    Attributes:
+        about: the edition that it is about.
+        time: when its result was filed.
+        is_current: it is not withdrawn.
+    """
+
+    reference: Reference
+    about: Reference
+    title: _Text
+    time: Time
+    is_current: bool
+
+
+class Story(Document):
+    """A register's index of one publication. It is unsigned, so a client checks each method that it names.
+
+    Attributes:
+        newest: the reference of its newest edition.
+        answers: the answers about any of its editions, the oldest first.
+    """
+
+    newest: Reference
+    answers: tuple[ListedAnswer, ...] = ()
 
 
 CustodyEvent: TypeAlias = HandoverEvent | WithdrawalEvent
-Event: TypeAlias = AgreementEvent | HandoverEvent | WithdrawalEvent | ResultEvent
+Event: TypeAlias = AgreementEvent | HandoverEvent | WithdrawalEvent | ResultEvent | EditionEvent
 
 
 class RegisterEntry(Document):
@@ -165,7 +221,9 @@ class RegisterEntry(Document):
     event: Annotated[Event, Field(discriminator="kind")]
 
     def named(self) -> dict[str, tuple[str, ...]]:
-        """The key under which the log indexes it. It names no dataset, since the log need not hold any."""
+        """The keys under which the log indexes it. It names no dataset, since the log need not hold any."""
+        if isinstance(self.event, AgreementEvent) and self.event.about:
+            return {AGREEMENT_ROLE: (self.agreement,), ARTICLE_ROLE: (self.event.about,)}
         return {AGREEMENT_ROLE: (self.agreement,)}
 
     def leaf(self) -> bytes:

@@ -14,7 +14,7 @@ from zkp_nb.formats.history import History
 from zkp_nb.formats.methods.document import Method
 from zkp_nb.formats.methods.ledger import MethodLedger, server_of
 from zkp_nb.formats.note import Checkpoint, VerifierKey
-from zkp_nb.formats.register import CustodyEvent, RegisterError, UnpublishRequest
+from zkp_nb.formats.register import CustodyEvent, RegisterError, Story, UnpublishRequest
 from zkp_nb.ledger.http import Http, Refused, nonsense, safe_url
 from zkp_nb.ledger.remote import PATIENCE, RemoteLedger
 from zkp_nb.progress import Progress
@@ -46,6 +46,20 @@ def describe_ledger(url: str) -> MethodLedger:
         raise nonsense() from None
 
 
+def download_method(address: str, reference: str) -> Method:
+    """The method that the server in ZKP_NB_SERVER has filed under a reference."""
+    address = safe_url(address)
+    _require_own_server(address)
+    with closing(_connect(address)) as http:
+        content = http.content(f"/register/{reference}/method", missing=True)
+    if not content:
+        raise RegisterError(f"The register {address} does not hold {reference}.", todo="Check the link.")
+    method = Method.from_bytes(content, "in the register")
+    if method.reference != reference:
+        raise nonsense()
+    return method
+
+
 class RegisterClient:
     """The ledger of one agreement.
 
@@ -65,6 +79,15 @@ class RegisterClient:
         """The agreement as the ledger has it now."""
         history = self._history(f"/register/{self._method.reference}/history")
         return AgreementState(history.entries)
+
+    def story(self) -> Story:
+        """The index of the publication. A server of an earlier release has no editions."""
+        with closing(_connect(self._address)) as http:
+            answer = http.content(f"/register/{self._method.reference}/story", missing=True)
+        try:
+            return Story.model_validate_json(answer) if answer else Story(newest=self._method.reference)
+        except ValidationError:
+            raise nonsense() from None
 
     def is_public(self) -> bool:
         """Whether readers can ask the ledger without a token."""
@@ -90,10 +113,11 @@ class RegisterClient:
         if not all(event in filed for event in events):
             raise nonsense()
 
-    def file_result(self, result: bytes) -> History:
+    def file_result(self, result: bytes, edition_signature: str = "") -> History:
         """Files a result, and returns the history that it should carry."""
         headers = {"Content-Type": "application/octet-stream"}
-        history = self._history(f"{_API}/results", method="POST", content=result, headers=headers)
+        query = {"edition_signature": edition_signature} if edition_signature else {}
+        history = self._history(f"{_API}/results", query, method="POST", content=result, headers=headers)
         if not AgreementState(history.entries).result:
             raise RegisterError(
                 "The result is no longer current.", todo="Ask each custodian for their latest handover."

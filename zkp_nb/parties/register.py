@@ -12,11 +12,12 @@ from zkp_nb.errors import LedgerError, MethodError
 from zkp_nb.formats.bundles import open_bundle, with_history
 from zkp_nb.formats.handovers import HandoverStatement
 from zkp_nb.formats.methods.document import AnyMethod, Method
-from zkp_nb.formats.register import HandoverEvent, RegisterError, UnpublishRequest, WithdrawalEvent
-from zkp_nb.ledger.keys import required_signer
+from zkp_nb.formats.register import HandoverEvent, RegisterError, Story, UnpublishRequest, WithdrawalEvent
+from zkp_nb.ledger.keys import own_signer, required_signer
 from zkp_nb.parties.custody.corrections import parse_reason
 from zkp_nb.parties.custody.questions import may_ask, wants_to_unpublish
 from zkp_nb.util.files import save
+from zkp_nb.verification.register.rules import edition_event
 
 if TYPE_CHECKING:
     from zkp_nb.ledger.register import RegisterClient
@@ -26,6 +27,19 @@ if TYPE_CHECKING:
 def filed_state(method: Method) -> AgreementState | None:
     """What the agreement's ledger holds now; None if it names no ledger."""
     return _client(method).state() if method.ledger else None
+
+
+def filed_story(method: Method) -> Story:
+    """The register's index of a publication."""
+    return _client(method).story()
+
+
+def filed_method(known: Method, reference: str) -> Method:
+    """The method with a reference, from the register of a known one. That one is returned as it is."""
+    from zkp_nb.ledger.register import download_method
+
+    assert known.ledger
+    return known if reference == known.reference else download_method(known.ledger.address, reference)
 
 
 def file_handovers(method: Method, statements: Sequence[HandoverStatement]) -> None:
@@ -163,7 +177,7 @@ def file_result(result: str | os.PathLike[str]) -> Method:
         )
     path = os.fspath(result)
     try:
-        history = _client(method).file_result(with_history(result, None))
+        history = _client(method).file_result(with_history(result, None), _edition_signature(method))
     except LedgerError as error:
         todo = (
             ""
@@ -173,6 +187,12 @@ def file_result(result: str | os.PathLike[str]) -> Method:
         raise LedgerError(f"{path} is not filed in its ledger.", why=str(error), todo=todo) from None
     save(Path(result), "", with_history(result, history.canonical()), "The result")
     return method
+
+
+def _edition_signature(method: Method) -> str:
+    """Anyone may ask for a fresh history of an edition that is filed, but only its author can file it."""
+    signer = own_signer() if method.replaces else None
+    return edition_event(method).signed_by(signer).signature if signer else ""
 
 
 def _client(method: Method, *, is_typed: bool = False) -> RegisterClient:

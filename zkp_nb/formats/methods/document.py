@@ -31,6 +31,7 @@ from zkp_nb.formats.bundles import METHOD, SETUP, Bundle, BundleError, bundle_ki
 from zkp_nb.formats.canonical import canonical_json
 from zkp_nb.formats.documents import Document, Frozen, first_error_text, is_printable
 from zkp_nb.formats.handovers import Label
+from zkp_nb.formats.methods.editions import MAX_EDITIONS, EarlierEdition
 from zkp_nb.formats.methods.files import OutputFile
 from zkp_nb.formats.methods.ids import AGREED, reference_of, with_check_digits
 from zkp_nb.formats.methods.ledger import MethodLedger
@@ -79,6 +80,8 @@ def least_version(fields: Mapping[str, object]) -> Literal[2, 3, 4, 5]:
     if fields.get("about"):
         return 5
     if isinstance(setup := fields.get("setup"), MethodSetup) and setup.development:
+        return 5
+    if fields.get("replaces"):
         return 5
     notebook = fields.get("notebook")
     if isinstance(notebook, Notebook) and notebook._has_unproven_content:
@@ -212,6 +215,7 @@ class Method(Document):
         setup: the only trusted setup that its proofs may use.
         nonce: random digits, which give each new agreement a new id.
         ledger: where its handovers and results must be filed.
+        replaces: the earlier editions of an author's publication, the first one first.
         notebook: the cells of the analysis with what they show, if its shown results are outputs.
         public_files: the files, such as code lists, whose values its script uses as constants.
         timestamps: RFC 3161 responses for `message`, in base64.
@@ -234,6 +238,9 @@ class Method(Document):
     setup: MethodSetup | None = Field(default=None, exclude_if=lambda setup: setup is None)
     nonce: str = Field(default="", pattern="^([0-9a-f]{32})?$", exclude_if=lambda nonce: not nonce)
     ledger: MethodLedger | None = Field(default=None, exclude_if=lambda ledger: ledger is None)
+    replaces: tuple[EarlierEdition, ...] = Field(
+        default=(), max_length=MAX_EDITIONS - 1, exclude_if=lambda editions: not editions
+    )
     sources: Mapping[_Name, MethodSource]
     public_files: PublicFiles = Field(default=(), exclude_if=lambda files: not files)
     approvals: Annotated[tuple[Approval, ...], Field(max_length=64)] = ()
@@ -291,6 +298,7 @@ class Method(Document):
         self._check_sources()
         self._check_authors_additions()
         self._check_kept_datasets()
+        self._check_editions()
         self._check_endorsements()
         return self
 
@@ -395,6 +403,16 @@ class Method(Document):
             raise MethodError("Only an author's own method can name a dataset or a development setup.")
         if self.about and not all(source.dataset for source in self.sources.values()):
             raise MethodError("A question or an answer must name the dataset of each source.")
+
+    def _check_editions(self) -> None:
+        if self.replaces and (self.about or not (self._author_key and self.ledger)):
+            raise MethodError("Only an author's own article in a ledger can have editions.")
+
+    @property
+    def _author_key(self) -> str:
+        """The one key that signs all data of an author's own publication; "" for any other method."""
+        keys = {key for source in self.sources.values() for key in source.signed_by}
+        return keys.pop() if self.author_vouches and len(keys) == 1 else ""
 
     def _prepared_sources(self, outputs: Iterable[str]) -> dict[str, PreparedStep]:
         """The prepared sources that any of these outputs reads, for a value, a filter, a weight or a key."""

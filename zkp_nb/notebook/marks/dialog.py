@@ -62,7 +62,7 @@ class _Dialog:
         published = publish(
             self._reviewed(), by=author, setup=choice, fresh_id=fresh_id, progress=self.report
         )
-        self._finish([*published.lines()], published.page.name, published.link)
+        self._finish([*published.lines()], published.page.name if published.page else "", published.link)
 
     def propose(self) -> None:
         self._finish([*propose(self._reviewed(), progress=self.report).lines()])

@@ -92,6 +92,9 @@ def zkp_marks(magics: _Magics, line: str) -> MarksTable | None:
 )
 @argument("--with-code", action="store_true", help="publish the code too")
 @argument("--fresh-id", action="store_true", help="new dataset ids, which link it to no other publication")
+@argument("--edition", type=unquoted, metavar="REASON", help="replace the last publication, at its link")
+@argument("--edition-of", type=unquoted, metavar="LINK", help="the publication that --edition replaces")
+@argument("--withdraw", type=unquoted, metavar="REASON", help="withdraw the publication, and do nothing else")
 @argument("--propose", action="store_true", help="write a proposal for a reader and a custodian instead")
 @argument("--notebook", type=unquoted, metavar="FILE", help="the saved notebook; by default this one")
 @argument("--out", type=unquoted, metavar="FILE", help="by default beside the notebook")
@@ -112,7 +115,7 @@ def zkp_publish(magics: _Magics, line: str) -> None:
         Wrote the proposal ages.method. ...
     """
     given = read_arguments(zkp_publish, line)
-    if has_extension(magics._shell) and not any(vars(given).values()):
+    if has_extension(magics._shell) and not any(value or value == "" for value in vars(given).values()):
         page.open("publish")
         return
     from zkp_nb.notebook.marks.text_dialog import publish_saved_notebook

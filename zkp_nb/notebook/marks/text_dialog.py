@@ -13,16 +13,23 @@ from zkp_nb.notebook import session
 from zkp_nb.notebook.marks.frames import frame_files, save_variables
 from zkp_nb.notebook.marks.front_end import saved_notebook
 from zkp_nb.parties.publication.asking import publish_after_asking
+from zkp_nb.parties.publication.editions import edition_request
 from zkp_nb.parties.publication.preparing import prepare
 from zkp_nb.parties.publication.proposing import propose
+from zkp_nb.parties.publication.withdrawing import withdraw_publication
 from zkp_nb.progress import progress_bar
 from zkp_nb.proving.project import project_folder
+from zkp_nb.util.connection import using_connection
 from zkp_nb.util.text import printable
 
 
 def publish_saved_notebook(shell: Any, given: Namespace) -> None:
-    """Publishes the notebook's file, or writes a proposal, with the options of the magic."""
+    """Publishes the notebook's file, withdraws it or writes a proposal, with the options of the magic."""
     path = saved_notebook(shell, given.notebook)
+    if given.withdraw is not None:
+        _withdraw(path, given)
+        return
+    edition = edition_request(given.edition, given.edition_of, is_proposal=given.propose)
     out = Path(given.out) if given.out else None
     _say(f"This uses {path.name} as last saved.")
     with session.lock, progress_bar(given.quiet) as progress:
@@ -48,11 +55,22 @@ def publish_saved_notebook(shell: Any, given: Namespace) -> None:
             setup=given.setup,
             out=out,
             fresh_id=given.fresh_id,
+            edition=edition,
             is_confirmed=given.yes,
             say=_say,
             confirm=_confirm,
             progress_bar=partial(progress_bar, given.quiet),
         )
+
+
+def _withdraw(notebook: Path, given: Namespace) -> None:
+    # The line may stay in the notebook, and Run All would then withdraw a later edition.
+    if not (given.yes or _confirm(f"Withdraw the publication of {notebook.name}?")):
+        _say("Nothing was withdrawn.")
+        return
+    with using_connection(session.open_connection()):
+        for line in withdraw_publication(notebook, given.withdraw, project_folder()):
+            _say(line)
 
 
 def _say(line: str) -> None:
@@ -64,5 +82,5 @@ def _confirm(question: str) -> bool:
         return input(f"{question} [y/N] ").strip().lower() in ("y", "yes")
     except (EOFError, OSError, NotImplementedError):  # The last is a kernel's, as under nbconvert.
         raise ZkpError(
-            "Nothing was published, because nobody can be asked here.", todo="Add --yes."
+            "Nothing was done, because nobody can be asked here.", todo="Add --yes."
         ) from None

@@ -2,11 +2,14 @@
 
 from __future__ import annotations
 
-from collections.abc import Callable
-from contextlib import AbstractContextManager
+from collections.abc import Callable, Iterator
+from contextlib import AbstractContextManager, contextmanager
 from pathlib import Path
 
+from zkp_nb.circuits.naming import fence
 from zkp_nb.errors import MethodError
+from zkp_nb.formats.methods.headline import headline_of
+from zkp_nb.parties.publication.editions import EditionRequest, replaceable_publication
 from zkp_nb.parties.publication.preparing import Publication
 from zkp_nb.parties.publication.publishing import Published, publish
 from zkp_nb.parties.publication.setups import SetupChoice
@@ -22,9 +25,11 @@ def publish_after_asking(
     period: str = "",
     out: Path | None = None,
     fresh_id: bool = False,
+    edition: EditionRequest | None = None,
     is_confirmed: bool = False,
     say: Callable[[str], object],
     confirm: Callable[[str], bool] | None,
+    prompt: Callable[[str], str] = input,
     progress_bar: Callable[[], AbstractContextManager[Progress | None]],
 ) -> Published | None:
     """Shows what becomes public, and publishes it unless the author declines.
@@ -33,6 +38,7 @@ def publish_after_asking(
         setup: by default the public one if it is installed, or if the author agrees to its download.
         is_confirmed: the author gave `--yes`, so nothing is asked.
         confirm: asks a question; None if nobody could answer.
+        prompt: asks for a line of text, after `confirm` has had an answer.
 
     Raises:
         MethodError: there are warnings, and nobody can accept them.
@@ -52,7 +58,8 @@ def publish_after_asking(
             todo="Add --yes to accept them. --without NAME leaves a result out.",
         )
     setup = setup or _choose_setup(publication, say, ask)
-    with progress_bar() as progress:
+    edition = edition or _offer_edition(publication, say, ask, prompt)
+    with _saying_notes(say), progress_bar() as progress:
         published = publish(
             publication,
             by=by,
@@ -61,11 +68,42 @@ def publish_after_asking(
             period=period,
             out=out,
             fresh_id=fresh_id,
+            edition=edition,
             progress=progress,
         )
     for line in published.lines():
         say(line)
     return published
+
+
+@contextmanager
+def _saying_notes(say: Callable[[str], object]) -> Iterator[None]:
+    """An interruption is reported without its notes, which say what is already public."""
+    try:
+        yield
+    except BaseException as error:
+        for note in getattr(error, "__notes__", ()):
+            say(note)
+        raise
+
+
+def _offer_edition(
+    publication: Publication,
+    say: Callable[[str], object],
+    ask: Callable[[str], bool] | None,
+    prompt: Callable[[str], str],
+) -> EditionRequest | None:
+    earlier = replaceable_publication(publication)
+    if earlier is None:
+        return None
+    known = f"You have published this notebook before, as {fence(headline_of(earlier))}."
+    if ask is None:
+        say(f"{known} This is a separate publication. --edition REASON would replace that one at its link.")
+        return None
+    say(known)
+    if not ask("Replace it with a new edition at the same link? Otherwise this is a separate publication."):
+        return None
+    return EditionRequest(prompt("What changed, and why? Every reader will see this: "))
 
 
 def _choose_setup(

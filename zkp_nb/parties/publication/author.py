@@ -14,7 +14,7 @@ from zkp_nb.ledger.keys import create_key, key_path, own_signer
 def default_author() -> str:
     """The name of the user's signing key, or else of their account."""
     if signer := own_signer():
-        return _typed_name(signer.name)
+        return _remembered_name(str(signer.key)) or signer.name
     try:
         return getpass.getuser()
     except (KeyError, OSError):  # A container may run under an id without a name.
@@ -22,12 +22,15 @@ def default_author() -> str:
 
 
 def ensure_key(author: str) -> str:
-    """Returns the user's public key. If they have none, one is created with a name like the author's."""
-    if signer := own_signer():
-        return str(signer.key)
-    key = create_key(_key_name(author))
-    with suppress(OSError):  # It only saves typing the name again.
-        _name_file().write_text(author, "utf-8")
+    """Returns the user's public key. If they have none, one is created with a name like the author's.
+
+    The first name that they give is remembered, so that a register lists them under one spelling.
+    """
+    signer = own_signer()
+    key = str(signer.key) if signer else create_key(_key_name(author))
+    if not _remembered_name(key) and author != key.partition("+")[0]:
+        with suppress(OSError):  # It only saves typing the name again.
+            _name_file().write_text(f"{key}\n{author}", "utf-8")
     return key
 
 
@@ -36,13 +39,12 @@ def _key_name(author: str) -> str:
     return re.sub(r"[^\w@.]+", "-", letters).strip("-")[:100] or "author"
 
 
-def _typed_name(key_name: str) -> str:
-    """The name that a key was created for, so that a register lists its author under one spelling."""
+def _remembered_name(key: str) -> str:
     with suppress(OSError, ValueError):
-        author = _name_file().read_text("utf-8")
-        if _key_name(author) == key_name:
+        owner, _, author = _name_file().read_text("utf-8").partition("\n")
+        if owner == key:
             return author
-    return key_name
+    return ""
 
 
 def _name_file() -> Path:

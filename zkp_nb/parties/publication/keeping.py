@@ -23,7 +23,6 @@ from zkp_nb.util.commands import shell_command
 from zkp_nb.util.files import write_private
 from zkp_nb.verification.auditing.conclusions import is_authors_draft
 from zkp_nb.verification.openings import Opening
-from zkp_nb.verification.register.wording import verdict_link
 
 
 class Keeper:
@@ -71,7 +70,7 @@ class Keeper:
             if setup.file and setup.file != bases:
                 write_private(bases, setup.file.read_bytes())
 
-    def keep_publication(self, notebook: Path, result: Path, digests: Mapping[str, str]) -> None:
+    def keep_publication(self, notebook: Path, result: Path, digests: Mapping[str, str], link: str) -> None:
         """Remembers the method, the openings, the places of the data files, and the prepared rows.
 
         Args:
@@ -86,7 +85,7 @@ class Keeper:
                 time=datetime.now(UTC).isoformat(timespec="microseconds"),
                 notebook=str(notebook.absolute()),
                 result=str(result.absolute()),
-                link=verdict_link(self._method),
+                link=link,
                 is_draft=is_authors_draft(self._method),
                 has_fresh_ids=self._is_fresh,
                 sources={name: self._keep_source(name, digests[name]) for name in self._method.sources},

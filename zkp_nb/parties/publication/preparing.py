@@ -68,12 +68,8 @@ class Publication:
 
     @property
     def project(self) -> Path:
-        """The folder of the author's project. By default it is beside the notebook, where its kernel has it."""
-        folder = project_folder(self.given_project)
-        if self.given_project or os.environ.get("ZKP_NB_PROJECT"):
-            return folder
-        beside = self.notebook.absolute().with_name(folder.name)
-        return folder if is_project(folder) and not is_project(beside) else beside
+        """The folder of the author's project."""
+        return project_of(self.notebook, self.given_project)
 
     def dataset_plan(self, setup: SetupChoice, *, fresh_id: bool = False) -> DatasetPlan:
         """Which sources would keep their ids, as the project stands now."""
@@ -225,6 +221,15 @@ def prepare(
         values=values,
         given_project=project,
     )
+
+
+def project_of(notebook: Path, given: Path | None) -> Path:
+    """The folder of an author's project. By default it is beside the notebook, where its kernel has it."""
+    folder = project_folder(given)
+    if given or os.environ.get("ZKP_NB_PROJECT"):
+        return folder
+    beside = notebook.absolute().parent / folder.name
+    return folder if is_project(folder) and not is_project(beside) else beside
 
 
 def required_method(notebook: Path, marked: MarkedNotebook) -> Method:

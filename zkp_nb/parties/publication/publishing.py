@@ -3,15 +3,16 @@
 from __future__ import annotations
 
 from collections.abc import Iterator, Mapping
-from contextlib import ExitStack, closing
+from contextlib import ExitStack, closing, contextmanager
 from dataclasses import dataclass, replace
 from datetime import date
 from pathlib import Path
 from typing import TypeVar, cast
 
-from zkp_nb.errors import MethodError
+from zkp_nb.errors import MethodError, ProvingInterrupted, ZkpError
 from zkp_nb.formats.bundles import bundle_path
 from zkp_nb.formats.methods.document import Method
+from zkp_nb.formats.methods.editions import EarlierEdition
 from zkp_nb.ledger.keys import required_signer
 from zkp_nb.parties.custody.driver import Examination, HandoverOptions, hand_over
 from zkp_nb.parties.custody.handover import Handover
@@ -19,6 +20,7 @@ from zkp_nb.parties.handover import analysts_review, open_signing_project
 from zkp_nb.parties.proposals import approved_ledger
 from zkp_nb.parties.publication.author import ensure_key
 from zkp_nb.parties.publication.datasets import DatasetPlan, with_datasets
+from zkp_nb.parties.publication.editions import EditionRequest, plan_edition
 from zkp_nb.parties.publication.keeping import Keeper
 from zkp_nb.parties.publication.preparing import Publication
 from zkp_nb.parties.publication.setups import SetupChoice, new_setup, using_setup
@@ -31,7 +33,6 @@ from zkp_nb.srs import srs_id_of
 from zkp_nb.table.files import data_file
 from zkp_nb.util.commands import shell_command, shell_word
 from zkp_nb.util.connection import using_connection
-from zkp_nb.util.files import data_folder, write_private
 from zkp_nb.util.scratch import confidential_folder
 from zkp_nb.verification.register.wording import verdict_link
 from zkp_nb.views.page.result_page import write_result_page
@@ -44,31 +45,30 @@ class Published:
     """The files of a published notebook.
 
     Attributes:
-        page: holds the result, and checks it when it is opened.
+        page: holds the result, and checks it when it is opened. None if it could not be written for a filed result.
+        link: the address of its verdict, which all editions share; "" if no ledger has filed it.
         notes: what the ledger said when the agreement was filed, why a custom prover was not used, and what the
             project has kept.
     """
 
     result: Path
-    page: Path
+    page: Path | None
     method: Method
     is_draft: bool
     notes: tuple[str, ...] = ()
-
-    @property
-    def link(self) -> str:
-        """The address of its verdict; "" if no ledger has filed it."""
-        return verdict_link(self.method)
+    link: str = ""
 
     def lines(self) -> Iterator[str]:
         """Yields what was written, and what to give readers."""
-        yield f"Wrote {self.result}, and the page {self.page}, which checks it in a reader's browser."
+        page = f", and the page {self.page}, which checks it in a reader's browser" if self.page else ""
+        yield f"Wrote {self.result}{page}."
         yield from self.notes
         if self.is_draft:
             yield "It is a draft, because you made its trusted setup. Publish with the public setup to convince others."
+        if self.method.replaces:
+            yield f"It is edition {len(self.method.replaces) + 1}, and the links of the earlier ones lead to it."
         if self.link:
-            kept = shell_word(_kept_path(self.method))
-            yield f"To withdraw it, run: zkp handover --method {kept} --withdraw REASON --unpublish"
+            yield _withdrawal_advice(self.method)
             yield f"Give readers this link: {self.link}"
         else:
             command = shell_command("zkp", "check", self.result.name, "--method", self.method.agreement_id)
@@ -84,6 +84,7 @@ def publish(
     period: str = "",
     out: Path | None = None,
     fresh_id: bool = False,
+    edition: EditionRequest | None = None,
     progress: Progress | None = None,
 ) -> Published:
     """Publishes what the author has reviewed, and so accepts its warnings.
@@ -93,11 +94,16 @@ def publish(
         organisation, period: under which a register lists it; by default the author and today.
         out: the result; by default beside the notebook. The page has the same name with `.html` added.
         fresh_id: give each source a new id, which no other publication shares.
+        edition: replace an earlier publication at its link. Without it, this is a separate publication.
     """
     author = (by or "").strip() or publication.author
     target = bundle_path(out or publication.notebook.with_suffix(".result"), "result")
     if setup not in ("public", "draft"):
         raise MethodError(f"There is no setup {setup!r}.", todo='Choose "public" or "draft".')
+    with using_connection(publication.connection):
+        earlier = plan_edition(edition, publication.notebook, publication.project) if edition else None
+    if earlier and author == publication.author:
+        organisation = organisation or earlier.previous.organisation
     plan = publication.dataset_plan(setup, fresh_id=fresh_id)
     # It is asked first, since a prover without a setup would take the publication's for good.
     prover = cast("Prover | None", publication.connection.custom_prover)
@@ -118,11 +124,13 @@ def publish(
             organisation or author,
             period or date.today().isoformat(),
             publication.server,
+            earlier.replaces if earlier else (),
         )
+        link = verdict_link(earlier.first if earlier else method)
         notes = []
         if method.ledger:
             notes += file_agreement(method, None)
-            write_private(_kept_path(method), method.to_bytes())
+            stack.enter_context(_telling_what_is_filed(method, link))
         if provers_setup == chosen.srs_id:
             stack.enter_context(using_connection(publication.connection))
         elif provers_setup:
@@ -133,25 +141,53 @@ def publish(
         keeper = Keeper(publication.project, method, values, signed, is_fresh=fresh_id)
         keeper.keep_datasets(chosen)
         prove_signed_files(method, files.values(), review, target, progress)
-        keeper.keep_publication(publication.notebook, target, _by_public_name(publication.digests, plan))
-    if method.ledger:
-        with using_connection(publication.connection):
+        keeper.keep_publication(publication.notebook, target, _by_public_name(publication.digests, plan), link)
+        if method.ledger:
             file_result(target)
-    page = write_result_page(target.with_name(f"{target.name}.html"), target, method.agreement_id)
-    return Published(target, page, method, setup == "draft", (*notes, *keeper.notes))
+        page = _write_page(target, method, notes)
+    return Published(target, page, method, setup == "draft", (*notes, *keeper.notes), link)
+
+
+def _write_page(result: Path, method: Method, notes: list[str]) -> Path | None:
+    """A filed result is public with or without its page, so a failure is then only a note."""
+    try:
+        return write_result_page(result.with_name(f"{result.name}.html"), result, method.agreement_id)
+    except (ZkpError, OSError) as error:
+        if method.ledger is None:
+            raise
+        notes.append(f"Warning: it is published, but its page was not written. {error}")
+        return None
+
+
+@contextmanager
+def _telling_what_is_filed(method: Method, link: str) -> Iterator[None]:
+    """Adds the link and the way to withdraw to any error. Even a request that fails may have filed the figures."""
+    try:
+        yield
+    except BaseException as error:
+        notice = f"Its text and steps are filed, and so may be its figures: see {link} {_withdrawal_advice(method)}"
+        if isinstance(error, ZkpError) and not isinstance(error, ProvingInterrupted):
+            error.todo = f"{error.todo} {notice}".lstrip()
+        else:
+            error.add_note(notice)
+        raise
+
+
+def _withdrawal_advice(method: Method) -> str:
+    return f"To withdraw it, run: zkp prove {shell_word(method.page)} --withdraw REASON"
 
 
 def _by_public_name(by_source: Mapping[str, _Value], plan: DatasetPlan) -> dict[str, _Value]:
     return {plan.public_name(name): value for name, value in by_source.items()}
 
 
-def _agree(method: Method, author: str, organisation: str, period: str, server: str) -> Method:
+def _agree(method: Method, author: str, organisation: str, period: str, server: str, replaces: tuple[EarlierEdition, ...] = ()) -> Method:
     """The agreement of an author who is also its only custodian. It needs no file, since the setup is at hand."""
     key = ensure_key(author)
     method = method.with_custodians(dict.fromkeys(method.sources, (key,)))
     method = method.with_handover_terms(organisation, period, named=True).with_new_nonce()
     if ledger := approved_ledger(server or None, None, organisation, period):
-        return method.with_ledger(ledger).with_approval(required_signer())
+        return method._with_fields(ledger=ledger, replaces=replaces).with_approval(required_signer())
     return method
 
 
@@ -179,8 +215,3 @@ def _handover_options(publication: Publication, plan: DatasetPlan) -> HandoverOp
     accepted += (finding.name for finding in publication.review.findings)
     examined = Examination(_by_public_name(publication.file_findings, plan), publication.review)
     return HandoverOptions(accept=accepted, examined=examined, kept=_by_public_name(plan.kept, plan))
-
-
-def _kept_path(method: Method) -> Path:
-    """A withdrawal needs the method, also after a later result has replaced this one's file."""
-    return data_folder() / "publications" / f"{method.reference}.method"

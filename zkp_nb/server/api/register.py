@@ -10,7 +10,7 @@ from pydantic import BaseModel, Field
 
 from zkp_nb.formats.documents import Frozen
 from zkp_nb.formats.history import CHALLENGE, History
-from zkp_nb.formats.register import REFERENCE, CustodyEvent, Reference, UnpublishRequest
+from zkp_nb.formats.register import REFERENCE, CustodyEvent, Reference, Story, UnpublishRequest
 from zkp_nb.server.http import Admin, Submitter, allow, created, json_body, node_of, parse_body, read_body
 from zkp_nb.server.namespaces import Access
 from zkp_nb.server.problems import responses
@@ -128,13 +128,21 @@ async def file_handovers(request: Request, caller: Submitter, challenge: Challen
     openapi_extra=_FILE_BODY,
     operation_id="fileResult",
 )
-async def file_result(request: Request, caller: Submitter, challenge: Challenge = "") -> Response:
-    """Check a result file, and store it if it rests on the current handovers."""
+async def file_result(
+    request: Request,
+    caller: Submitter,
+    challenge: Challenge = "",
+    edition_signature: Annotated[str, Query(pattern="^[A-Za-z0-9+/=]{0,100}$")] = "",
+) -> Response:
+    """Check a result file, and store it if it rests on the current handovers.
+
+    An edition replaces the one before it in the same commit, for which it needs its author's signature.
+    """
     node = node_of(request)
     register = Register(node, caller.namespace)
     content = await _body(request)
     async with node.turn:
-        reference = await node.work(register.file_result, content, caller.subject)
+        reference = await node.work(register.file_result, content, caller.subject, edition_signature)
     return await get_history(request, register, reference, challenge)
 
 
@@ -170,6 +178,20 @@ async def get_history(
 ) -> Response:
     """All entries of an agreement, signed now. A public register needs no token."""
     return created(await node_of(request).work(register.history, reference, challenge), 200)
+
+
+@router.get(
+    "/register/{reference}/story",
+    response_model=Story,
+    responses=responses(404),
+    openapi_extra={"security": [{}]},
+    operation_id="getStory",
+)
+async def get_story(
+    request: Request, register: ReadableRegister, reference: Annotated[str, Path(pattern=f"^{REFERENCE}$")]
+) -> Response:
+    """The newest edition of a publication, and its answers. A public register needs no token."""
+    return created(await node_of(request).work(register.story, reference), 200)
 
 
 async def _body(request: Request, media_type: str = _OCTETS) -> bytes:

@@ -20,6 +20,7 @@ _BADGES: Final[Mapping[Progress, tuple[str, str]]] = {
     "agreed": ("Not reported", "zkp-asserted"),
     "handed over": ("Awaiting result", "zkp-asserted"),
     "withdrawn": ("Withdrawn", "zkp-refused"),
+    "superseded": ("Superseded", "zkp-asserted"),
     "reported": ("Reported", "zkp-committed"),
     "corrected": ("Reported, corrected", "zkp-committed"),
 }

@@ -99,7 +99,7 @@ def agreements_table(rows: Sequence[Listed]) -> Element:
             row.period,
             badge(row.progress),
             element("time", row.updated[:10]),
-            [row.title, quiet([f"Filed by {signer_name(row.approver)}"])],
+            [element("a", row.title, href=row.reference), quiet([f"Filed by {signer_name(row.approver)}"])],
         )
         for row in rows
     ]

@@ -10,7 +10,7 @@ from urllib.parse import quote
 
 from fastapi import APIRouter, Path, Query, Request
 from fastapi.exceptions import RequestValidationError
-from fastapi.responses import RedirectResponse, Response
+from fastapi.responses import PlainTextResponse, RedirectResponse, Response
 from fastapi.routing import APIRoute
 
 from zkp_nb.errors import MethodError, ZkpError
@@ -26,7 +26,7 @@ from zkp_nb.server.register.layout import page_response
 from zkp_nb.server.register.list_page import Search, list_html
 from zkp_nb.server.register.verifier_page import verifier_response
 from zkp_nb.verification.result_check import parse_id
-from zkp_nb.views.markup import element, prose, to_html
+from zkp_nb.views.markup import element, prose, to_html, without_fences
 
 
 class _PageRoute(APIRoute):
@@ -123,12 +123,13 @@ async def download_method(request: Request, register: ReadableRegister, referenc
 
 @router.get("/register/{reference}/latest.result")
 async def go_to_latest_result(request: Request, register: ReadableRegister, reference: Reference) -> Response:
-    """Leads to the last result that was filed, so that a published link outlasts a correction."""
-    state = await node_of(request).work(register.state, reference)
-    for entry in reversed(state.entries):
-        if isinstance(entry.event, ResultEvent):
-            return RedirectResponse(f"{entry.position}.result", headers={"Cache-Control": "no-store"})
-    raise Problem("not-found", "The agreement has no result yet.")
+    """Leads to the last result that was filed, so that a published link outlasts a correction or an edition."""
+    newest = await node_of(request).work(register.newest_edition, reference)
+    if newest.last_result is None:
+        raise Problem("not-found", "The agreement has no result yet.")
+    folder = "" if newest.reference == reference else f"../{newest.reference}/"
+    path = f"{folder}{newest.last_result.position}.result"
+    return RedirectResponse(path, headers={"Cache-Control": "no-store"})
 
 
 @router.get("/register/{reference}/{position}.result")
@@ -141,8 +142,12 @@ async def download_result(
     event = state.entries[position].event if 0 <= position < len(state.entries) else None
     if not isinstance(event, ResultEvent):
         raise Problem("not-found", "The agreement has no such result.")
-    restriction = partial(register.restriction, is_for_page="Zkp-For-Page" in request.headers)
+    is_for_page = "Zkp-For-Page" in request.headers
+    restriction = partial(register.restriction, is_for_page=is_for_page)
     if register.is_anonymous and (why := await node.work(restriction, state, state.entries[position])):
+        # A browser would ask for a password, and its reader would never learn what became of the result.
+        if is_for_page and (ending := await node.work(register.ending, state)):
+            return PlainTextResponse(without_fences(ending), 410, {"Cache-Control": "no-store"})
         raise token_needed(f"{why} It needs a token with the role reader.")
     content = await node.work(register.stored_file, event.file)
     history = await node.work(register.history, reference)

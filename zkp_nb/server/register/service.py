@@ -2,7 +2,7 @@
 
 from __future__ import annotations
 
-from collections.abc import Iterator, Sequence
+from collections.abc import Iterator, Mapping, Sequence
 from contextlib import contextmanager
 from typing import TYPE_CHECKING
 
@@ -12,15 +12,19 @@ from zkp_nb.formats.documents import sha256_hex, utc_now
 from zkp_nb.formats.history import History, IncludedEntry
 from zkp_nb.formats.leaves import parse_leaf
 from zkp_nb.formats.methods.document import Method
+from zkp_nb.formats.methods.headline import headline_of
 from zkp_nb.formats.receipt import Inclusion
 from zkp_nb.formats.records import MAX_LEAF_BYTES
 from zkp_nb.formats.register import (
     AGREEMENT_ROLE,
+    ARTICLE_ROLE,
     Event,
     HandoverEvent,
+    ListedAnswer,
     RegisterEntry,
     RegisterError,
     ResultEvent,
+    Story,
     UnpublishRequest,
 )
 from zkp_nb.ledger import tree
@@ -28,8 +32,9 @@ from zkp_nb.ledger.store import LogReader
 from zkp_nb.server.problems import Problem
 from zkp_nb.server.register.tables import RegisterTables
 from zkp_nb.verification.auditing import Audit
-from zkp_nb.verification.register.rules import AgreementState, agreement_event, statement_ids
+from zkp_nb.verification.register.rules import AgreementState, agreement_event, check_next_edition, edition_event, statement_ids
 from zkp_nb.verification.register.standing import values_digest, without_standing
+from zkp_nb.verification.register.wording import ending_clause
 from zkp_nb.verification.result_check import check_result
 
 if TYPE_CHECKING:
@@ -72,6 +77,54 @@ class Register:
         if not entries:
             raise Problem("not-found", "This register does not hold that agreement.")
         return AgreementState(entries.values())
+
+    def method(self, state: AgreementState) -> Method:
+        """The stored method of an agreement."""
+        return Method.from_bytes(self.stored_file(state.agreement.file), "in the register")
+
+    def editions(self, reference: str) -> list[AgreementState]:
+        """All editions of a publication, the first one first. One that was given up ends its own list."""
+        states = [self.newest_edition(reference)]
+        while states[-1].agreement.replaces:
+            states.append(self.state(states[-1].agreement.replaces))
+        return states[::-1]
+
+    def newest_edition(self, reference: str) -> AgreementState:
+        """The agreement itself, unless editions have followed it."""
+        state = self.state(reference)
+        while state.successor:
+            state = self.state(state.successor)
+        return state
+
+    def story(self, reference: str) -> Story:
+        """The index of a publication."""
+        editions = self.editions(reference)
+        answers = (answer for edition in editions for answer in self.answers(edition.reference))
+        return Story(newest=editions[-1].reference, answers=tuple(answers))
+
+    def answers(self, reference: str) -> list[ListedAnswer]:
+        """The answers about one edition, the oldest first."""
+        with self._namespace.store.reading() as reader:
+            filings = _entries(reader, reference, ARTICLE_ROLE).values()
+        states = (self.state(filing.agreement) for filing in filings)
+        return [
+            ListedAnswer(
+                reference=state.reference,
+                about=reference,
+                title=state.agreement.title,
+                time=state.last_result.time,
+                is_current=state.result is not None,
+            )
+            for state in states
+            if state.last_result
+        ]
+
+    def ending(self, state: AgreementState) -> str:
+        """The sentence on a result that was withdrawn or replaced; otherwise ""."""
+        if not (state.withdrawal or state.replacement):
+            return ""
+        clause = ending_clause(state, is_authors=self.method(state).author_vouches)
+        return f"{clause[0].upper()}{clause[1:]}."
 
     def is_unpublished(self, entry: RegisterEntry) -> bool:
         """Whether a custodian has taken a result off the public pages."""
@@ -148,12 +201,44 @@ class Register:
             approval = next((signed for signed in method.approvals if signed.key == approver), None)
             if approval is None:
                 raise RegisterError("The agreement is not signed by its approver.")
+            if (method.replaces or method.about) and approver != method._author_key:
+                raise RegisterError("An edition or an answer must be filed by its author.")
             event = agreement_event(method, approval, sha256_hex(content))
-        self.file(method.reference, [event], subject, content)
+        if method.replaces:
+            self._check_edition(method)
+        if method.about:
+            self._check_answer(method)
+        # An author's publication is listed with its result, so an attempt that was given up leaves no row.
+        title = "" if method.author_vouches else method.name
+        self._file_all({method.reference: [event]}, subject, content, title)
         return method.reference
 
-    def file_result(self, content: bytes, subject: str) -> str:
-        """Checks and files a result, and returns the reference of its agreement."""
+    def _check_edition(self, method: Method) -> None:
+        state = self.state(method.replaces[-1].reference)
+        previous = self.method(state)
+        with _refusing():
+            check_next_edition(method, previous)
+            if state.successor != method.reference:
+                state.check_not_replaced()
+
+    def _check_answer(self, method: Method) -> None:
+        state = self.state(method.about)
+        article = self.method(state)
+        datasets = {statement.dataset for statement in state.handovers.values()}
+        with _refusing():
+            if not article._author_key or method._author_key != article._author_key:
+                raise RegisterError("Only the key of an article's author can add an answer to it.")
+            if article.about or state.withdrawal or not state.last_result:
+                raise RegisterError("An answer must be about an article that is published and not withdrawn.")
+            if not all(source.dataset in datasets for source in method.sources.values()):
+                raise RegisterError("The answer is not on the datasets of its article.")
+
+    def file_result(self, content: bytes, subject: str, edition_signature: str = "") -> str:
+        """Checks and files a result, and returns the reference of its agreement.
+
+        Args:
+            edition_signature: for an edition, the author's signature on the event that ends the one before it.
+        """
         with _refusing(), open_bundle(content, "result") as bundle:
             # This also limits how far it expands, before anything is unpacked.
             if HISTORY in bundle.names or not bundle.holds_only_members():
@@ -168,22 +253,36 @@ class Register:
             audit = audit_result(content, method)
         handovers = statement_ids(audit.handovers.values())
         event = ResultEvent(handovers=handovers, values=values_digest(audit), file=digest)
-        self.file(method.reference, [event], subject, content)
+        events: dict[str, Sequence[Event]] = {method.reference: [event]}
+        if method.replaces:
+            ending = edition_event(method, edition_signature)
+            events[ending.replaced] = [ending]
+        is_article = method.author_vouches and not method.about
+        self._file_all(events, subject, content, headline_of(method) if is_article else "")
         return method.reference
 
     def file(self, reference: str, events: Sequence[Event], subject: str, content: bytes = b"") -> None:
         """Appends all events or none, and stores the file that they name."""
+        self._file_all({reference: events}, subject, content)
+
+    def _file_all(
+        self, events: Mapping[str, Sequence[Event]], subject: str, content: bytes, title: str = ""
+    ) -> None:
+        """As `file`, for the events of several agreements. `title` lists the first of these."""
         namespace = self._namespace
         namespace.sequencer.check()
         # The rules are applied under the lock that orders the appends of all nodes.
         with namespace.written.writing() as writer:
-            state = AgreementState(_entries(writer, reference).values())
+            states = [AgreementState(_entries(writer, reference).values()) for reference in events]
+            entries = []
             with _refusing():
-                entries = _apply(state, reference, events)
+                for state, reference in zip(states, events, strict=True):
+                    entries += _apply(state, reference, events[reference])
             places = namespace.ledger._append_within(writer, entries, subject)
             if entries:
                 tables = RegisterTables(writer)
-                tables.update(state)
+                for state in states:
+                    tables.update(state, title if state is states[0] else "")
                 if content:
                     tables.add_file(content)
         namespace.sequencer.publish(places)
@@ -218,9 +317,9 @@ def _apply(state: AgreementState, reference: str, events: Sequence[Event]) -> li
     return entries
 
 
-def _entries(reader: LogReader, reference: str) -> dict[int, RegisterEntry]:
+def _entries(reader: LogReader, reference: str, role: str = AGREEMENT_ROLE) -> dict[int, RegisterEntry]:
     entries = {}
-    for index in reader.naming(reference, (AGREEMENT_ROLE,)):
+    for index in reader.naming(reference, (role,)):
         (stored,) = reader.leaves(index, 1)
         entry = parse_leaf(stored.leaf)
         assert isinstance(entry, RegisterEntry)

@@ -11,12 +11,11 @@ from typing import Final, Literal, NamedTuple, TypeAlias
 
 from zkp_nb.errors import LedgerInconsistent
 from zkp_nb.formats.documents import sha256_hex
-from zkp_nb.formats.register import WithdrawalEvent
 from zkp_nb.ledger.rows import LogRows
 from zkp_nb.ledger.store import LogReader
 from zkp_nb.verification.register.rules import AgreementState
 
-Progress: TypeAlias = Literal["agreed", "handed over", "withdrawn", "reported", "corrected"]
+Progress: TypeAlias = Literal["agreed", "handed over", "withdrawn", "superseded", "reported", "corrected"]
 
 # Outside the versioned schema, so that a node of an earlier release still starts during an upgrade.
 # Each combination of filters has an index, so that a page reads only its own rows.
@@ -80,8 +79,10 @@ def progress_of(state: AgreementState) -> Progress:
     """How far an agreement has come."""
     if state.result:
         return "corrected" if any(statement.reason for statement in state.handovers.values()) else "reported"
-    if any(isinstance(event, WithdrawalEvent) for event in state.latest.values()):
+    if state.withdrawal:
         return "withdrawn"
+    if state.successor:
+        return "superseded"
     return "handed over" if len(state.handovers) == len(state.agreement.custodians) else "agreed"
 
 
@@ -132,22 +133,36 @@ class RegisterTables:
             )
         return bytes(row[0])
 
-    def update(self, state: AgreementState) -> None:
-        """Brings the row of an agreement and the counts of its period up to date."""
-        row = listed(state)
+    def update(self, state: AgreementState, title: str = "") -> None:
+        """Brings the row of an agreement and the counts of its period up to date.
+
+        Args:
+            title: lists it under this title. Without one, an agreement that has no row gets none.
+        """
+        row = listed(state)._replace(title=title)
         before = self._execute("SELECT reported FROM register_list WHERE reference = ?", row[:1]).fetchone()
+        if before is None and not title:
+            return
+        if before and state.successor:
+            self._execute("DELETE FROM register_list WHERE reference = ?", row[:1])
+            self._count(row.period, -1, -before[0])
+            return
         reported = int(state.result is not None)
         self._execute(
             "INSERT INTO register_list VALUES (?, ?, ?, ?, ?, ?, ?, ?, ?) ON CONFLICT (reference) DO UPDATE"
             " SET progress = excluded.progress, updated = excluded.updated, reported = excluded.reported",
             (*row, reported, _terms_key(row) + row.reference.encode()),
         )
+        self._count(row.period, int(before is None), reported - (before[0] if before else 0))
+
+    def _count(self, period: str, agreements: int, reported: int) -> None:
         self._execute(
             "INSERT INTO register_periods VALUES (?, ?, ?) ON CONFLICT (period) DO UPDATE"
             " SET agreements = register_periods.agreements + excluded.agreements,"
             " reported = register_periods.reported + excluded.reported",
-            (row.period, int(before is None), reported - (before[0] if before else 0)),
+            (period, agreements, reported),
         )
+        self._execute("DELETE FROM register_periods WHERE period = ? AND agreements = 0", (period,))
 
     def periods(self, limit: int) -> list[PeriodCount]:
         """The last periods in the order of their names, the last one first."""

@@ -152,7 +152,7 @@ class Standing:
         page: the agreement's page in the register; "" until the reader has confirmed the agreement.
     """
 
-    state: Literal["current", "corrected", "withdrawn", "unlisted", "unknown"]
+    state: Literal["current", "corrected", "withdrawn", "superseded", "unlisted", "unknown"]
     verdict: str
     history: History | None = field(default=None, repr=False)
     is_online: bool = False

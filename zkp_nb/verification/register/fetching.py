@@ -1,4 +1,4 @@
-"""Asks a ledger for a history. It uses the standard library, because the verifier's package has no HTTP client."""
+"""Asks a ledger for a history or a file. It uses the standard library, because the verifier's package has no HTTP client."""
 
 from __future__ import annotations
 
@@ -25,17 +25,22 @@ _UNAVAILABLE: Final = (502, 503, 504)
 
 def fetch_history(address: str, reference: str, challenge: str) -> tuple[int, bytes]:
     """Returns the HTTP status and the body of the ledger's answer. Raises `LedgerError` if there is none."""
+    return fetch_file(address, f"{reference}/history?challenge={challenge}")
+
+
+def fetch_file(address: str, path: str) -> tuple[int, bytes]:
+    """As `fetch_history`, for any path below the register."""
     *earlier, last = [address, *other_addresses(address)]
     for candidate in earlier:
         with suppress(LedgerError):
-            status, body = _fetch(candidate, reference, challenge)
+            status, body = _fetch(candidate, path)
             if status not in _UNAVAILABLE:
                 return status, body
-    return _fetch(last, reference, challenge)
+    return _fetch(last, path)
 
 
-def _fetch(address: str, reference: str, challenge: str) -> tuple[int, bytes]:
-    asking = request.Request(f"{address}/register/{reference}/history?challenge={challenge}")
+def _fetch(address: str, path: str) -> tuple[int, bytes]:
+    asking = request.Request(f"{address}/register/{path}")
     token = (current_connection().token or "").strip()
     if is_own_server(address) and re.fullmatch("[!-~]+", token):
         asking.add_header("Authorization", f"Bearer {token}")

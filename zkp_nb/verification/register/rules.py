@@ -5,6 +5,9 @@ Each source has a chain, in which every event names the one before it:
     handover A  <-  correction B  <-  withdrawal  <-  correction C
 
 A result is current while the handovers on which it rests are the last events of all chains.
+
+Each edition of an author's publication is an agreement of its own. The event that names the next edition ends it:
+after that, it has no current result, and can only be withdrawn.
 """
 
 from __future__ import annotations
@@ -22,6 +25,7 @@ from zkp_nb.formats.note import VerifierKey
 from zkp_nb.formats.register import (
     AgreementEvent,
     CustodyEvent,
+    EditionEvent,
     Event,
     HandoverEvent,
     RegisterEntry,
@@ -44,12 +48,14 @@ class AgreementState:
     Attributes:
         chains: the handovers and withdrawals of each source, the oldest first.
         result: the entry of the current result, if there is one.
+        replacement: the entry of the `EditionEvent`, if there is one.
     """
 
     def __init__(self, entries: Iterable[RegisterEntry] = ()) -> None:
         self.entries: list[RegisterEntry] = []
         self.chains: dict[str, list[CustodyEvent]] = defaultdict(list)
         self.result: RegisterEntry | None = None
+        self.replacement: RegisterEntry | None = None
         for entry in entries:
             self.apply(entry)
 
@@ -65,6 +71,11 @@ class AgreementState:
         return first
 
     @property
+    def reference(self) -> str:
+        """The name under which it is filed."""
+        return self.entries[0].agreement
+
+    @property
     def latest(self) -> dict[str, CustodyEvent]:
         """The last event of each source that has one."""
         return {source: chain[-1] for source, chain in self.chains.items() if chain}
@@ -77,6 +88,23 @@ class AgreementState:
             for source, event in self.latest.items()
             if isinstance(event, HandoverEvent)
         }
+
+    @property
+    def successor(self) -> str:
+        """The reference of the edition that replaced it, or ""."""
+        event = self.replacement.event if self.replacement else None
+        return event.successor if isinstance(event, EditionEvent) else ""
+
+    @property
+    def last_result(self) -> RegisterEntry | None:
+        """The entry of the last result, even if that is no longer current."""
+        return next((entry for entry in reversed(self.entries) if isinstance(entry.event, ResultEvent)), None)
+
+    @property
+    def withdrawal(self) -> RegisterEntry | None:
+        """The entry of the last withdrawal that no correction has followed."""
+        in_force = [event for event in self.latest.values() if isinstance(event, WithdrawalEvent)]
+        return next((entry for entry in reversed(self.entries) if entry.event in in_force), None)
 
     @property
     def earlier_results(self) -> tuple[int, ...]:
@@ -95,6 +123,8 @@ class AgreementState:
             return bool(self.entries) and event.method == self.agreement.method
         if isinstance(event, ResultEvent):
             return self.has_result(event.handovers, event.values)
+        if isinstance(event, EditionEvent):
+            return self.replacement is not None and self.replacement.event == event
         return event in self.latest.values()
 
     def apply(self, entry: RegisterEntry) -> None:
@@ -102,8 +132,14 @@ class AgreementState:
         if entry.position != len(self.entries):
             raise RegisterError(f"Entry {len(self.entries)} of the agreement is left out.")
         event = entry.event
+        if not isinstance(event, WithdrawalEvent):
+            self.check_not_replaced()
         if isinstance(event, AgreementEvent):
             self._check_agreement(event)
+        elif isinstance(event, EditionEvent):
+            self._check_edition(event, entry.agreement)
+            self.replacement = entry
+            self.result = None
         elif isinstance(event, ResultEvent):
             self._check_result(event)
             self.result = entry
@@ -115,6 +151,21 @@ class AgreementState:
             self.chains[source].append(event)
             self.result = None
         self.entries.append(entry)
+
+    def check_not_replaced(self) -> None:
+        """Raises `RegisterError` if there is a later edition."""
+        if self.replacement:
+            raise RegisterError(
+                "A later edition has replaced that publication.",
+                todo="Publish again, as an edition of the newest one.",
+            )
+
+    def _check_edition(self, event: EditionEvent, reference: str) -> None:
+        for source in self.agreement.custodians:
+            self._check_custodian(source, event.key)
+        event.check_signature()
+        if event.replaced != reference or self.last_result is None:
+            raise RegisterError("The edition does not replace a result of this agreement.")
 
     def _check_agreement(self, event: AgreementEvent) -> None:
         if self.entries:
@@ -197,7 +248,42 @@ def agreement_event(method: Method, approval: Approval, file: str) -> AgreementE
         key=approval.key,
         signature=approval.signature,
         file=file,
+        replaces=method.replaces[-1].reference if method.replaces else "",
+        about=method.about,
     )
+
+
+def edition_event(method: Method, signature: str = "") -> EditionEvent:
+    """The event with which an edition ends the one before it."""
+    previous = method.replaces[-1]
+    return EditionEvent(
+        replaced=previous.reference,
+        successor=method.reference,
+        reason=previous.reason,
+        key=method._author_key,
+        signature=signature,
+    )
+
+
+def check_later_edition(later: Method, earlier: Method) -> None:
+    """Raises `RegisterError` unless `later` is by the author of `earlier`, and continues its list of editions."""
+    if not earlier._author_key or later._author_key != earlier._author_key:
+        raise RegisterError("Only the key of a publication's author can add an edition to it.")
+    if earlier.about:
+        raise RegisterError("An answer has no editions.")
+    if not (later.ledger and earlier.ledger and later.ledger.key == earlier.ledger.key):
+        raise RegisterError("An edition must be in the ledger of the editions before it.")
+    count = len(earlier.replaces)
+    references = [edition.reference for edition in later.replaces]
+    if later.replaces[:count] != earlier.replaces or references[count : count + 1] != [earlier.reference]:
+        raise RegisterError("The edition hides or misstates an edition before it.")
+
+
+def check_next_edition(method: Method, previous: Method) -> None:
+    """As `check_later_edition`, with no edition between the two."""
+    check_later_edition(method, previous)
+    if len(method.replaces) != len(previous.replaces) + 1:
+        raise RegisterError("The edition hides or misstates an edition before it.")
 
 
 def verified_state(history: History, method: Method) -> AgreementState:
@@ -211,4 +297,6 @@ def verified_state(history: History, method: Method) -> AgreementState:
         filed = state.agreement
         if filed != agreement_event(method, Approval(key=filed.key, signature=filed.signature), filed.file):
             raise RegisterError("The ledger states other terms or custodians than the agreement does.")
+    if state.replacement and not method._author_key:
+        raise RegisterError("The ledger states an edition of an agreement that is no author's publication.")
     return state

@@ -30,7 +30,7 @@ from zkp_nb.verification.register.remembered import (
     remembered_path,
 )
 from zkp_nb.verification.register.rules import AgreementState, statement_ids, verified_state
-from zkp_nb.verification.register.wording import minute_text
+from zkp_nb.verification.register.wording import ending_clause, minute_text, verdict_link
 
 Fetch: TypeAlias = Callable[[str, str, str], tuple[int, bytes]]
 """A function like `fetching.fetch_history`."""
@@ -104,7 +104,7 @@ def with_standing(
     # Until the reader has confirmed the agreement, its address is only the sender's word.
     if online is not False and audit.status == "confirmed":
         try:
-            answer = _ask(method, fetch)
+            answer = ask_ledger(method, fetch)
         except _PrivateLedger:
             # Unlike an outage, this lasts. A fallback would confirm a corrected result for ever.
             verdict = (
@@ -131,7 +131,7 @@ def with_standing(
     return _judge(audit, history, state, why_offline)
 
 
-def _ask(method: Method, fetch: Fetch | None) -> History:
+def ask_ledger(method: Method, fetch: Fetch | None) -> History:
     """Raises `LedgerError` unless the ledger signed an answer to this very question."""
     assert method.ledger
     if fetch is None:
@@ -183,15 +183,20 @@ def _judge(audit: Audit, history: History, state: AgreementState, why_offline: s
             verdict = f"Confirmed as of {when}; a later correction would not show. {why_offline}"
         detail = f"The ledger listed this as the current result on {when}. See {_page(audit)}"
         return _with(audit, Finding("ledger", True, detail), Standing("current", verdict, history, is_online))
-    if state.result:
+    if state.successor:
+        next_step = f"Get the newest edition from {_link(audit)}"
+    elif state.result:
         next_step = f"Get the current result, filed on {state.result.time[:10]}, from {_page(audit)}"
     else:
         next_step = f"There is no current result. Look for one later on {_page(audit)}"
-    standing = replace(_why_not_current(state, handovers), history=history, is_online=is_online)
-    return _not_confirmed(audit, standing, next_step)
+    assert audit.method
+    standing = _why_not_current(state, handovers, is_authors=audit.method.author_vouches)
+    return _not_confirmed(audit, replace(standing, history=history, is_online=is_online), next_step)
 
 
-def _why_not_current(state: AgreementState, handovers: Collection[str]) -> Standing:
+def _why_not_current(state: AgreementState, handovers: Collection[str], *, is_authors: bool) -> Standing:
+    if is_authors and (ending := ending_clause(state, is_authors=True)):
+        return Standing("withdrawn" if state.withdrawal else "superseded", f"Not confirmed: {ending}.")
     for entry in state.entries:
         event = entry.event
         when = f"the data on {entry.time[:10]}, with the reason"
@@ -208,6 +213,11 @@ def _why_not_current(state: AgreementState, handovers: Collection[str]) -> Stand
 def _page(audit: Audit) -> str:
     assert audit.method
     return audit.method.page if audit.status == "confirmed" else "the agreement's page."
+
+
+def _link(audit: Audit) -> str:
+    assert audit.method
+    return verdict_link(audit.method) if audit.status == "confirmed" else "the publication's link."
 
 
 def _not_confirmed(audit: Audit, standing: Standing, next_step: str) -> Audit:

@@ -4,7 +4,8 @@ from __future__ import annotations
 
 import json
 from collections import defaultdict
-from collections.abc import Iterable
+from collections.abc import Iterable, Iterator, Mapping
+from contextlib import contextmanager
 from typing import Final
 
 from zkp_nb.errors import LedgerError, LedgerInconsistent
@@ -15,7 +16,7 @@ from zkp_nb.formats.log_export import merkle_root
 from zkp_nb.formats.merkle import leaf_hash
 from zkp_nb.formats.note import Checkpoint, VerifierKey
 from zkp_nb.formats.records import UnreadableEntry
-from zkp_nb.formats.register import RegisterEntry
+from zkp_nb.formats.register import RegisterEntry, RegisterError
 from zkp_nb.verification.register.rules import AgreementState
 from zkp_nb.verification.register.wording import event_sentence
 
@@ -48,12 +49,21 @@ class WholeLog:
             raise LedgerInconsistent("The entries of the log are not those of its checkpoint.")
         if self._times and is_later(max(self._times.values()), utc_now()):
             raise LedgerInconsistent("An entry of the log is dated in the future.", todo="Check your clock.")
+        states = {}
         for reference, entries in self.agreements.items():
-            try:
-                AgreementState(entries.values())
-            except LedgerError as error:
-                what = f"The ledger broke its rules for the agreement filed as {reference}."
-                raise LedgerInconsistent(what, why=error.what, evidence=(checkpoint,)) from None
+            with self._blaming_ledger(reference):
+                states[reference] = AgreementState(entries.values())
+        for reference in states:
+            with self._blaming_ledger(reference):
+                _check_editions(reference, states)
+
+    @contextmanager
+    def _blaming_ledger(self, reference: str) -> Iterator[None]:
+        try:
+            yield
+        except LedgerError as error:
+            what = f"The ledger broke its rules for the agreement filed as {reference}."
+            raise LedgerInconsistent(what, why=error.what, evidence=(self._checkpoint,)) from None
 
     @property
     def size(self) -> int:
@@ -77,6 +87,19 @@ class WholeLog:
                 raise LedgerInconsistent(
                     what, why=event_sentence(entry.event), evidence=evidence, todo=_EVIDENCE
                 )
+
+
+def _check_editions(reference: str, states: Mapping[str, AgreementState]) -> None:
+    """An edition with a result and the edition before it must name each other."""
+    state = states[reference]
+    if state.agreement.replaces and state.last_result:
+        previous = states.get(state.agreement.replaces)
+        if previous is None or previous.successor != reference:
+            raise RegisterError("It has a result, but has not replaced the edition before it.")
+    if state.successor:
+        successor = states.get(state.successor)
+        if successor is None or successor.agreement.replaces != reference or not successor.last_result:
+            raise RegisterError("The edition that replaced it does not name it, or has no result.")
 
 
 def _register_entry(leaf: bytes) -> RegisterEntry | None:

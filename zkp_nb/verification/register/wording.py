@@ -5,11 +5,12 @@ from __future__ import annotations
 from typing import TYPE_CHECKING
 
 from zkp_nb.circuits.naming import fence
-from zkp_nb.formats.register import AgreementEvent, Event, HandoverEvent, WithdrawalEvent
+from zkp_nb.formats.register import AgreementEvent, EditionEvent, Event, HandoverEvent, WithdrawalEvent
 from zkp_nb.verification.handovers import handover_sentence, signer_name
 
 if TYPE_CHECKING:
     from zkp_nb.formats.methods.document import Method
+    from zkp_nb.verification.register.rules import AgreementState
 
 
 def event_sentence(event: Event) -> str:
@@ -23,7 +24,21 @@ def event_sentence(event: Event) -> str:
         return handover_sentence(event.statement, names_method=False)
     if isinstance(event, WithdrawalEvent):
         return f"{signer_name(event.key)} withdrew a handover, with the reason {fence(event.reason)}."
+    if isinstance(event, EditionEvent):
+        return f"{signer_name(event.key)} published a new edition, with the reason {fence(event.reason)}."
     return "A result passed the ledger's check and was filed."
+
+
+def ending_clause(state: AgreementState, *, is_authors: bool) -> str:
+    """Who withdrew or replaced a result, when and why, as the end of a sentence; "" if nobody did."""
+    actions = []
+    for entry in state.withdrawal, state.replacement:
+        if entry and isinstance(entry.event, WithdrawalEvent | EditionEvent):
+            action = "withdrew this publication" if is_authors else "withdrew the data"
+            if entry is state.replacement:
+                action = "replaced it with a new edition"
+            actions.append(f"{action} on {entry.time[:10]}, with the reason {fence(entry.event.reason)}")
+    return f"the {'author' if is_authors else 'custodian'} {', and '.join(actions)}" if actions else ""
 
 
 def verdict_link(method: Method) -> str:
