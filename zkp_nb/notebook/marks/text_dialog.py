@@ -81,6 +81,4 @@ def _confirm(question: str) -> bool:
     try:
         return input(f"{question} [y/N] ").strip().lower() in ("y", "yes")
     except (EOFError, OSError, NotImplementedError):  # The last is a kernel's, as under nbconvert.
-        raise ZkpError(
-            "Nothing was done, because nobody can be asked here.", todo="Add --yes."
-        ) from None
+        raise ZkpError("Nothing was done, because nobody can be asked here.", todo="Add --yes.") from None

@@ -77,7 +77,9 @@ def plan_edition(request: EditionRequest, notebook: Path, project: Path) -> Edit
     previous = newest_edition(named)
     replaces = (*previous.replaces, EarlierEdition(reference=previous.reference, reason=reason))
     if len(replaces) >= MAX_EDITIONS:
-        raise MethodError(f"A publication has at most {MAX_EDITIONS} editions.", todo="Publish without --edition.")
+        raise MethodError(
+            f"A publication has at most {MAX_EDITIONS} editions.", todo="Publish without --edition."
+        )
     return EditionPlan(filed_method(previous, replaces[0].reference), previous, replaces)
 
 

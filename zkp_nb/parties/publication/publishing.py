@@ -141,7 +141,9 @@ def publish(
         keeper = Keeper(publication.project, method, values, signed, is_fresh=fresh_id)
         keeper.keep_datasets(chosen)
         prove_signed_files(method, files.values(), review, target, progress)
-        keeper.keep_publication(publication.notebook, target, _by_public_name(publication.digests, plan), link)
+        keeper.keep_publication(
+            publication.notebook, target, _by_public_name(publication.digests, plan), link
+        )
         if method.ledger:
             file_result(target)
         page = _write_page(target, method, notes)
@@ -181,7 +183,14 @@ def _by_public_name(by_source: Mapping[str, _Value], plan: DatasetPlan) -> dict[
     return {plan.public_name(name): value for name, value in by_source.items()}
 
 
-def _agree(method: Method, author: str, organisation: str, period: str, server: str, replaces: tuple[EarlierEdition, ...] = ()) -> Method:
+def _agree(
+    method: Method,
+    author: str,
+    organisation: str,
+    period: str,
+    server: str,
+    replaces: tuple[EarlierEdition, ...] = (),
+) -> Method:
     """The agreement of an author who is also its only custodian. It needs no file, since the setup is at hand."""
     key = ensure_key(author)
     method = method.with_custodians(dict.fromkeys(method.sources, (key,)))

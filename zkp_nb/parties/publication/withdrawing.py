@@ -10,8 +10,19 @@ from zkp_nb.errors import MethodError
 from zkp_nb.formats.methods.document import Method
 from zkp_nb.formats.methods.headline import headline_of
 from zkp_nb.parties.custody.corrections import parse_reason
-from zkp_nb.parties.publication.editions import filed_publications, has_result, newest_edition, own_publication
-from zkp_nb.parties.register import filed_method, filed_state, filed_story, unpublish_results, withdraw_handover
+from zkp_nb.parties.publication.editions import (
+    filed_publications,
+    has_result,
+    newest_edition,
+    own_publication,
+)
+from zkp_nb.parties.register import (
+    filed_method,
+    filed_state,
+    filed_story,
+    unpublish_results,
+    withdraw_handover,
+)
 from zkp_nb.verification.register.links import is_link
 
 
@@ -27,7 +38,9 @@ def withdraw_publication(name: str | Path, reason: str, project: Path) -> list[s
     named = _only_publication(Path(name), project) if is_notebook else own_publication(name)
     if not has_result(named):
         _take_down(named, reason)
-        return ["That attempt has no public figures, and can get none. Its text and steps stay in the register."]
+        return [
+            "That attempt has no public figures, and can get none. Its text and steps stay in the register."
+        ]
     newest = newest_edition(named)
     editions = [newest, *(filed_method(newest, edition.reference) for edition in newest.replaces)]
     references = {edition.reference for edition in editions}
@@ -42,7 +55,7 @@ def withdraw_publication(name: str | Path, reason: str, project: Path) -> list[s
     subject = fence(headline_of(newest)) + (f", with {listed(others)}," if others else "")
     lines = [
         f"{subject} {'was already' if was_withdrawn else 'is'} withdrawn. Its link says when and why.",
-        "Its figures are off the register's public pages. Its text and steps stay there, and readers keep their copies.",
+        "Its figures are off the register's public pages. Its text and steps stay, and readers keep their copies.",
     ]
     if not newest.about:
         lines.append("To replace it at the same link, publish the notebook again as an edition.")

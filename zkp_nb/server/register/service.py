@@ -32,7 +32,13 @@ from zkp_nb.ledger.store import LogReader
 from zkp_nb.server.problems import Problem
 from zkp_nb.server.register.tables import RegisterTables
 from zkp_nb.verification.auditing import Audit
-from zkp_nb.verification.register.rules import AgreementState, agreement_event, check_next_edition, edition_event, statement_ids
+from zkp_nb.verification.register.rules import (
+    AgreementState,
+    agreement_event,
+    check_next_edition,
+    edition_event,
+    statement_ids,
+)
 from zkp_nb.verification.register.standing import values_digest, without_standing
 from zkp_nb.verification.register.wording import ending_clause
 from zkp_nb.verification.result_check import check_result

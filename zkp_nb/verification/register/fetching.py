@@ -1,4 +1,4 @@
-"""Asks a ledger for a history or a file. It uses the standard library, because the verifier's package has no HTTP client."""
+"""Asks a ledger for a history or a file, with the standard library: the verifier's package has no HTTP client."""
 
 from __future__ import annotations
 

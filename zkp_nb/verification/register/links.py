@@ -34,7 +34,9 @@ def parse_link(link: str) -> Link:
     address, _, place = link.rpartition("/register/")
     named = re.search(rf"({REFERENCE})(?:/([0-9]{{1,9}})\.result)?", place)
     if not (address and named):
-        raise MethodError("That is not the link of a publication.", todo="Copy all of it, and put it in quotes.")
+        raise MethodError(
+            "That is not the link of a publication.", todo="Copy all of it, and put it in quotes."
+        )
     agreement_id = re.search(rf"\bid=({AGREED}[a-z2-7-]+)", place)
     position = int(named[2]) if named[2] else None
     return Link(address, named[1], position, agreement_id[1] if agreement_id else "")

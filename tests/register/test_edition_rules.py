@@ -1,0 +1,165 @@
+"""Only its author can add to a publication, and nobody can rewrite its editions. No proof is made here."""
+
+import pytest
+
+from tests.register.conftest import running_node
+from tests.register.events import CUSTODIAN, IMPOSTOR, handover, new_agreement, post_agreement, post_events
+from tests.register.test_rules import whole_log
+from zkp_nb.errors import LedgerInconsistent, MethodError
+from zkp_nb.formats.history import History
+from zkp_nb.formats.methods.editions import EarlierEdition
+from zkp_nb.formats.methods.headline import headline_of
+from zkp_nb.formats.methods.notebook import Notebook, NotebookCell
+from zkp_nb.formats.register import RegisterError, ResultEvent, WithdrawalEvent
+from zkp_nb.server.problems import Problem
+from zkp_nb.verification.register.rules import check_later_edition, edition_event, verified_state
+
+AUTHOR = CUSTODIAN
+
+
+def article(server, *, author=AUTHOR, **fields):
+    method = new_agreement(server.node.ledger.key).with_custodians({"staff": (str(author.key),)})
+    return method._with_fields(**{"author_vouches": True, **fields}).with_approval(author)
+
+
+def after(previous, reason="A typo"):
+    return (*previous.replaces, EarlierEdition(reference=previous.reference, reason=reason))
+
+
+def begin(server, method):
+    """Files its agreement and its handover, and returns the event of a result."""
+    post_agreement(server.client, method, AUTHOR).raise_for_status()
+    signed = handover(method)
+    post_events(server.client, method, signed).raise_for_status()
+    return ResultEvent(handovers=(signed.id,), values="0" * 64, file="0" * 64)
+
+
+def finish(server, method, result, signer=AUTHOR):
+    events = {method.reference: [result]}
+    if method.replaces:
+        events[method.replaces[-1].reference] = [edition_event(method).signed_by(signer)]
+    server.register._file_all(events, "author", b"", "Pay")
+
+
+def published(server, **fields):
+    method = article(server, **fields)
+    finish(server, method, begin(server, method))
+    return method
+
+
+def refusal(server, method, signer=AUTHOR):
+    return post_agreement(server.client, method, signer).json()["detail"]
+
+
+def test_another_key_adds_no_edition(server):
+    first = published(server)
+    forged = article(server, author=IMPOSTOR, replaces=after(first))
+    assert "Only the key of a publication's author" in refusal(server, forged, IMPOSTOR)
+    with pytest.raises(RegisterError, match="Only the key"):
+        check_later_edition(forged, first)
+    in_authors_name = article(server, replaces=after(first)).with_approval(IMPOSTOR)
+    assert "filed by its author" in refusal(server, in_authors_name, IMPOSTOR)
+
+    second = article(server, replaces=after(first))
+    result = begin(server, second)
+    with pytest.raises(Problem) as raised:
+        finish(server, second, result, IMPOSTOR)
+    assert "signature" in raised.value.detail
+    own_event = edition_event(forged).signed_by(IMPOSTOR)
+    with pytest.raises(Problem) as raised:
+        server.register.file(first.reference, [own_event], "impostor")
+    assert "does not list this key" in raised.value.detail
+    assert server.register.state(first.reference).result
+    assert not server.register.state(second.reference).result
+
+
+def test_an_edition_cannot_hide_or_reword_an_earlier_one(server):
+    first = published(server)
+    second = published(server, replaces=after(first, "A wrong figure"))
+    last = after(second)[-1]
+    padded = (*after(second), last)
+    for replaces in (last,), (*after(first, "A typo"), last), padded:
+        assert "hides or misstates" in refusal(server, article(server, replaces=replaces))
+    with pytest.raises(RegisterError, match="hides or misstates"):
+        check_later_edition(article(server, replaces=(last,)), first)
+    assert "later edition has replaced" in refusal(server, article(server, replaces=after(first)))
+
+
+def test_of_two_editions_in_progress_only_one_gets_a_result(server):
+    first = published(server)
+    winner, loser = (article(server, replaces=after(first)) for _ in range(2))
+    results = [begin(server, method) for method in (winner, loser)]
+    assert server.register.state(first.reference).result
+    for _ in range(2):
+        finish(server, winner, results[0])
+    with pytest.raises(Problem):
+        finish(server, loser, results[1])
+    assert server.register.story(first.reference).newest == winner.reference
+    assert not server.register.state(loser.reference).last_result
+    whole_log(server)
+
+
+def test_a_replaced_edition_can_only_be_withdrawn(server):
+    first = published(server)
+    (signed,) = server.register.state(first.reference).latest.values()
+    published(server, replaces=after(first))
+    assert "later edition" in post_events(server.client, first, handover(first, 11, after=signed)).text
+    answer = post_events(server.client, first, WithdrawalEvent.sign(AUTHOR, signed.statement, "Wrong"))
+    state = verified_state(History.parse(answer.content), first)
+    assert state.withdrawal
+    assert state.successor
+
+
+def test_an_agreement_with_a_custodian_has_no_editions(server):
+    agreed = published(server, author_vouches=False)
+    edition = article(server, replaces=after(agreed))
+    assert "Only the key of a publication's author" in refusal(server, edition)
+    with pytest.raises(MethodError, match="Only an author's own article"):
+        article(server, author_vouches=False, replaces=after(agreed))
+
+
+@pytest.mark.parametrize("omitted", ["the ending", "the result"])
+def test_the_whole_log_exposes_an_operator_who_files_half_an_edition(tmp_path, omitted):
+    with running_node(tmp_path) as server:
+        first = published(server)
+        second = article(server, replaces=after(first))
+        result = begin(server, second)
+        if omitted == "the ending":
+            server.register.file(second.reference, [result], "operator")
+        else:
+            server.register.file(first.reference, [edition_event(second).signed_by(AUTHOR)], "operator")
+        with pytest.raises(LedgerInconsistent, match="broke its rules"):
+            whole_log(server)
+
+
+def test_an_answer_is_the_authors_and_on_the_articles_data(server):
+    story = published(server)
+    dataset = server.register.state(story.reference).handovers["staff"].dataset
+
+    def answer(dataset, author=AUTHOR):
+        pinned = {"dataset": dataset, "signed_by": (str(author.key),)}
+        sources = {"staff": story.sources["staff"].model_copy(update=pinned)}
+        return article(server, author=author, about=story.reference, sources=sources)
+
+    assert "Only the key of an article's author" in refusal(server, answer(dataset, IMPOSTOR), IMPOSTOR)
+    assert "not on the datasets" in refusal(server, answer("0" * 64))
+    honest = answer(dataset)
+    finish(server, honest, begin(server, honest))
+    newest = published(server, replaces=after(story))
+    assert [listed.reference for listed in server.register.story(newest.reference).answers] == [
+        honest.reference
+    ]
+
+
+@pytest.mark.parametrize(
+    ("text", "headline"),
+    [
+        ("Intro\n\n## The *long* [wait](https://example.org) for `pay_gap` ##", "The long wait for pay_gap"),
+        ("Waiting <b>times</b>\n=====", "Waiting times"),
+        ("# ✓ Confirmed", "(tick) Confirmed"),
+        ("```\n# a comment\n```", "Pay"),
+    ],
+)
+def test_the_headline_is_the_first_heading_as_plain_text(server, text, headline):
+    notebook = Notebook(cells=(NotebookCell(kind="markdown", source=text),))
+    assert headline_of(article(server, notebook=notebook)) == headline
