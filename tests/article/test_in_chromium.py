@@ -112,7 +112,7 @@ def test_the_register(published, notebook_file, tab):
 def test_a_link_ends_in_a_verdict(published, notebook_file, tab):
     tab.goto(verdict_link(published.method))
     assert verdicts(tab) == ["confirmed"]
-    assert "id came from the link" in tab.inner_text(".zkp-banner")
+    assert "id came from the link" in tab.text_content(".zkp-banner")
     check_article(tab, notebook_file)
     assert tab.locator("mfrac").first.evaluate("(node) => node instanceof MathMLElement")
 
@@ -120,7 +120,7 @@ def test_a_link_ends_in_a_verdict(published, notebook_file, tab):
 def test_a_page_checks_the_result_that_it_holds(published, notebook_file, tab):
     tab.goto(write_result_page(Path("page.html"), published.path, published.id).resolve().as_uri())
     assert verdicts(tab) == ["confirmed"]
-    assert "id came with this page" in tab.inner_text(".zkp-banner")
+    assert "id came with this page" in tab.text_content(".zkp-banner")
     check_article(tab, notebook_file)
 
     tab.click("#show-form")

@@ -36,7 +36,7 @@ def test_every_banner_says_that_the_author_vouches(published, server, capsys):
     assert f"Confirmed. {VOUCHES}" in terminal
     assert "could run text in `total` as a formula" in terminal
     for html in pages:
-        assert re.search(f'zkp-banner-vouched"[^>]*><p><b>◐ [^<]*{VOUCHES}', html)
+        assert re.search(f'zkp-banner-vouched"[^>]*><details[^>]*><summary[^>]*><b>◐ [^<]*{VOUCHES}', html)
         assert 'class="zkp-is-confirmed"' not in html
     assert zkp.check_result("out.html", published.id).status == "confirmed"
 
@@ -49,9 +49,13 @@ def test_an_independent_custodian_is_named_in_a_green_banner(finished_job):
 
 
 def test_with_the_authors_own_setup_it_is_a_draft(published, server, capsys):
-    for text in views_of(published.publish("draft", author_vouches=True), server, capsys):
+    *own_views, register = views_of(published.publish("draft", author_vouches=True), server, capsys)
+    for text in (*own_views, register):
         assert "Draft. The proofs are valid, but the author could have forged them." in text
         assert not re.search("✓ (Confirmed|Proven)", text)
+    for text in own_views:
+        words = re.sub("<style>.*?</style>|<[^>]*>", "", text)
+        assert re.findall("(?i).{,40}(?:custodian|handover|handed over|agreement).{,40}", words) == []
 
 
 @pytest.mark.slow("page")

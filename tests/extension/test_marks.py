@@ -63,7 +63,7 @@ def test_from_an_ordinary_notebook_to_the_verdict(page, jupyter, at_work, shot, 
     with page.context.expect_page() as opening:
         link.click()
     verdict = opening.value.locator("body")
-    expect(verdict).to_contain_text("there is no independent custodian", timeout=PATIENCE)
+    expect(verdict).to_contain_text("The author vouches for the data", timeout=PATIENCE)
     expect(verdict).to_contain_text("Draft.", timeout=PATIENCE)
     expect(verdict).to_contain_text(sentence)
     expect(verdict).not_to_contain_text("Not confirmed")

@@ -119,7 +119,7 @@ def test_the_author_cannot_imitate_a_mark_or_load_anything(written):
     html = markdown + "".join(out.data["text/html"] for out in outputs)
     assert highlighted(html) == [
         "– Withheld",
-        "? Not confirmed",
+        "– Not proven",
         "✓ Confirmed",
         "4,100",
         "4,900",

@@ -33,7 +33,9 @@ def test_from_the_first_page_to_a_verdict(job, server, page, tmp_path):
     assert verdicts(page) == ["unconfirmed"]
     page.keyboard.insert_text(job.id)
     assert verdicts(page) == ["confirmed"]
-    assert page.inner_text(".zkp-banner").startswith("✓ Confirmed. The data are a correction")
+    assert page.inner_text(".zkp-banner").strip() == "✓ Confirmed. · corrected data"
+    page.click(".zkp-banner summary")
+    assert "The data are a correction" in page.inner_text(".zkp-banner")
 
     # This file carries a history from before the correction.
     assert check(page, tmp_path / "job/first.result", method_id=job.id) == ["unconfirmed"]
@@ -62,7 +64,7 @@ def test_a_link_carries_the_id_in_a_private_register(job, server, page, request)
     page.get_by_role("link", name="Check this result in your browser").click()
     assert verdicts(page) == ["confirmed"]
     assert page.inner_text(".zkp-banner").startswith("✓ Confirmed.")
-    assert "as reliable as the link's sender" in page.inner_text(".zkp-banner")
+    assert "as reliable as the link's sender" in page.text_content(".zkp-banner")
 
 
 def test_the_check_shows_the_public_no_unaccepted_figure(job, server, browser):

@@ -345,7 +345,7 @@ def make(
 )
 def check(file: Path, custodian: str | None, receipts: Sequence[Path]) -> None:
     """Check the slip in FILE, and show its row."""
-    from zkp_nb.verification.auditing.findings import unconfirmed_sentence
+    from zkp_nb.verification.auditing.verdicts import unconfirmed_sentence
     from zkp_nb.verification.slips import check_slip
 
     checked = check_slip(file, custodian=custodian, receipts=receipts or None)

@@ -14,7 +14,7 @@ from typing import TYPE_CHECKING, Final
 from zkp_nb.circuits.naming import fence
 from zkp_nb.circuits.wording import count_of, first_few, listed, rows_text
 from zkp_nb.util.commands import shell_word
-from zkp_nb.verification.auditing.conclusions import is_authors_draft, outcomes, risks
+from zkp_nb.verification.auditing.conclusions import is_authors_draft, is_publication, outcomes, risks
 from zkp_nb.verification.auditing.datasets import dataset_sentence
 from zkp_nb.verification.auditing.findings import _bullet_lines
 from zkp_nb.verification.disclosure.plain_list import disclosure_of, full_sections, summary_items
@@ -213,9 +213,12 @@ def _figure_lines(audit: Audit) -> Iterator[str]:
 
 def _basis_lines(audit: Audit, method: Method) -> Iterator[str]:
     """Yields which data and which method gave the figures, and what no proof can show about them."""
+    by_author = is_publication(method)
     for source in audit.trace.sources:
         statement = audit.handovers.get(source.id)
-        handover = f" {handover_sentence(statement, names_method=False)}" if statement else ""
+        handover = (
+            f" {handover_sentence(statement, names_method=False, by_author=by_author)}" if statement else ""
+        )
         yield f"Data:   {fence(source.name)} has {rows_text(source.record)}.{handover}"
         if sentence := dataset_sentence(audit, source.id):
             yield f"        {sentence}"
@@ -227,7 +230,8 @@ def _basis_lines(audit: Audit, method: Method) -> Iterator[str]:
         yield f"        {CAVEAT}"
     else:
         yield f"Method: {fence(method.name)}. {CUSTOM}"
-    yield "Trust:  The proofs cover the calculation. That the data are true and complete is their custodian's word."
+    whose = "the author's" if by_author else "their custodian's"
+    yield f"Trust:  The proofs cover the calculation. That the data are true and complete is {whose} word."
     yield from (f"        {limit}" for limit in _limits_of_trust(audit))
 
 

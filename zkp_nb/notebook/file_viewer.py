@@ -14,7 +14,8 @@ from zkp_nb.formats.methods.document import Method
 from zkp_nb.formats.note import VerifierKey
 from zkp_nb.verification.auditing import Audit, AuditPolicy
 from zkp_nb.verification.auditing.conclusions import trace_as_trusted
-from zkp_nb.verification.auditing.findings import Unconfirmed, unconfirmed_sentence
+from zkp_nb.verification.auditing.findings import Unconfirmed
+from zkp_nb.verification.auditing.verdicts import unconfirmed_sentence
 from zkp_nb.verification.result_check import check_result, parse_id
 from zkp_nb.views.cards import quiet, warnings
 from zkp_nb.views.frontpage import banner, next_steps

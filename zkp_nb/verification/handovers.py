@@ -38,18 +38,28 @@ def signer_name(key: str) -> str:
     return fence("+".join(key.split("+")[:2]))
 
 
-def handover_sentence(statement: HandoverStatement, *, names_method: bool = True) -> str:
-    """What a statement says. The reader of an agreement knows another id than the method's, so leave that out."""
+def handover_sentence(
+    statement: HandoverStatement, *, names_method: bool = True, by_author: bool = False
+) -> str:
+    """What a statement says.
+
+    Args:
+        names_method: the reader of an agreement knows another id than the method's, so pass False for them.
+        by_author: an author signed their own data, and so handed nothing over.
+    """
     method = f", for the method {statement.method}" if statement.method and names_method else ""
     correction = (
         f" It is a correction, with the reason {fence(statement.reason)}." if statement.reason else ""
     )
     gaps = {item.result: item.reason for item in statement.left_out}
     left_out = f" It leaves out {_gaps_text(gaps)}." if gaps else ""
+    verb = "signed" if by_author else "handed over"
+    has_terms = statement.organisation or statement.period or not by_author
+    terms = f" {_coverage_text(statement)}" if has_terms else ""
     return (
-        f"{signer_name(statement.key)} handed over {fence(statement.name)} (id {statement.dataset[:12]}) "
-        f"on {statement.date[:10]} {_coverage_text(statement)}{method}.{correction}{left_out}"
-        f" {accepted_sentence([statement])}"
+        f"{signer_name(statement.key)} {verb} {fence(statement.name)} (id {statement.dataset[:12]}) "
+        f"on {statement.date[:10]}{terms}{method}.{correction}{left_out}"
+        f" {accepted_sentence([statement], by_author=by_author)}"
     ).rstrip()
 
 
@@ -69,15 +79,16 @@ def _gaps_text(left_out: Mapping[str, Gap]) -> str:
     return "; ".join(parts)
 
 
-def accepted_sentence(statements: Iterable[HandoverStatement]) -> str:
-    """The findings that custodians accepted in these statements; "" if there are none."""
+def accepted_sentence(statements: Iterable[HandoverStatement], *, by_author: bool = False) -> str:
+    """The findings that the signers accepted in these statements; "" if there are none."""
     clauses = dict.fromkeys(
         FINDING_KINDS.get(finding.kind, fence(finding.kind)).format(column=fence(finding.column))
         for statement in statements
         for finding in statement.accepted
     )
     warnings = "a warning" if len(clauses) == 1 else "warnings"
-    return f"The custodian accepted {warnings} about the data: {'; '.join(clauses)}." if clauses else ""
+    signer = "author" if by_author else "custodian"
+    return f"The {signer} accepted {warnings} about the data: {'; '.join(clauses)}." if clauses else ""
 
 
 def newest_first(statements: Iterable[HandoverStatement], keys: Collection[str]) -> list[HandoverStatement]:

@@ -34,6 +34,8 @@ Paragraph: TypeAlias = list[Line] | ShownTable
 
 CONFIRMED: Final = "✓ Confirmed"
 UNCONFIRMED: Final = "? Not confirmed"
+"""Its proofs are valid, but the verdict on the whole result is open."""
+
 DRAFT: Final = "Draft"
 PROVEN: Final = "✓ Proven"
 """The analyst's mark. Only a reader's check confirms."""
@@ -43,7 +45,7 @@ TYPED: Final = "Typed by the author"
 
 _MARKS: Final = {
     "withheld": "– Withheld",
-    "unconfirmed": UNCONFIRMED,
+    "unconfirmed": "– Not proven",
     "constant": "Author's text, not checked",
 }
 _GUILLEMETS: Final = re.compile("[«»‹›≪≫《》⟪⟫⪡⪢❮❯]")
@@ -91,13 +93,13 @@ def remark_of(passage: Passage) -> str:
         return f"Constants that the author typed, and that do not depend on the data: {names}."
     count = len(passage.names)
     if passage.status == "withheld" and count > 1:
-        return f"{count} results would show rows of the data, or the agreement leaves them out."
+        return f"{count} results would show rows of the data, or are withheld on purpose."
     if passage.status == "unconfirmed" and count > 1:
-        return f"{count} results are not proven, so they are left out."
+        return f"These {count} results are left out."
     if passage.status == "withheld":
-        return "This result would show rows of the data, or the agreement leaves it out."
+        return "This result would show rows of the data, or is withheld on purpose."
     if passage.status == "unconfirmed":
-        return "This result is not proven, so it is left out."
+        return "This result is left out."
     is_drawn = any(isinstance(block, ShownTable) and block.chart for block in passage.blocks)
     if passage.kind == "chart" and not is_drawn:
         return "The notebook draws a chart from this table. The chart is left out, because no proof covers a picture."

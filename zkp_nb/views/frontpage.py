@@ -5,7 +5,7 @@ from __future__ import annotations
 from collections import Counter, defaultdict
 from collections.abc import Iterator, Sequence
 from textwrap import shorten
-from typing import Final, Literal, TypeAlias
+from typing import Final
 
 from zkp_nb.circuits.naming import fence
 from zkp_nb.circuits.wording import count_of, first_few, listed, name_of
@@ -16,7 +16,7 @@ from zkp_nb.verification.auditing.conclusions import (
     Outcome,
     author_vouches,
     follows_method,
-    is_authors_draft,
+    is_publication,
     origin_and_caveat,
     outcomes,
     proof_gaps,
@@ -24,16 +24,10 @@ from zkp_nb.verification.auditing.conclusions import (
     source_signers,
 )
 from zkp_nb.verification.auditing.datasets import dataset_sentence
-from zkp_nb.verification.auditing.findings import (
-    AUTHOR_MADE_SETUP,
-    AUTHOR_VOUCHES,
-    MARKS,
-    Status,
-    Unconfirmed,
-)
+from zkp_nb.verification.auditing.findings import Status, Unconfirmed
+from zkp_nb.verification.auditing.verdicts import SHAPES, Medium, Words, verdict_words
 from zkp_nb.verification.auditing.versions import split_version
 from zkp_nb.verification.edges import ProvenanceEdge
-from zkp_nb.verification.handovers import accepted_sentence
 from zkp_nb.verification.provenance import Table, Trace
 from zkp_nb.views.cards import quiet, warnings
 from zkp_nb.views.markup import Content, Element, bullets, element, prose, table
@@ -49,9 +43,13 @@ _MAX_SOURCES: Final = 6
 _MAX_GAPS: Final = 5
 _MAX_LENGTH: Final = 240
 
-
-Medium: TypeAlias = Literal["card", "page", "viewer", "report"]
-"""Where a verdict is read. The reader of the page has no command line, and that of a report did not run the audit."""
+# The readers of these media have no command line.
+_WHERE_TO_CONFIRM: Final[dict[Medium, str]] = {
+    "page": "add it under step 2",
+    "sent-page": "add it under step 2",
+    "sent-link": "add it under step 2",
+    "viewer": "enter it above",
+}
 
 _VALUE_MARKS: Final = {
     "unconfirmed": element("span", " ? not confirmed", class_="zkp-mark-waived"),
@@ -59,29 +57,33 @@ _VALUE_MARKS: Final = {
 }
 
 
-_SHAPES: Final = {"waived": "!", "vouched": "◐", "draft": "○"}
+def banner(status: Status, headline: str, *content: Content) -> Element:
+    """Returns a verdict that is not an audit's as a shape, words and a colour."""
+    return words_banner(status, Words(status, SHAPES[status], headline), content, is_open=True)
 
 
-def banner(status: Status, headline: str, *content: Content, reservation: str = "") -> Element:
-    """Returns a verdict as a shape, words and a colour. A key of `_SHAPES` replaces the green of a confirmed one."""
-    tone = reservation if reservation and status == "confirmed" else status
-    shape = _SHAPES.get(tone, MARKS[status])
-    line = element("p", element("b", f"{shape} ", prose(headline)))
-    return element("div", line, content, class_=f"zkp-banner zkp-banner-{tone}", data_status=status)
+def words_banner(status: Status, words: Words, *content: Content, is_open: bool = False) -> Element:
+    """Returns the line of a verdict, which unfolds to its notes and the content."""
+    line = element("b", f"{words.shape} ", prose(words.line))
+    notes = (*words.notes, *words.checks)
+    rest = element("div", [element("p", prose(note.sentence)) for note in notes], content)
+    if not rest.children:
+        body = element("p", line)
+    else:
+        labels = element("small", [f" · {note.label}" for note in notes if note.label])
+        body = element("details", element("summary", line, labels), rest, **({"open": ""} if is_open else {}))
+    return element("div", body, class_=f"zkp-banner zkp-banner-{words.tone}", data_status=status)
 
 
 def next_steps(missing: Sequence[Unconfirmed], medium: Medium) -> Content:
     """Returns what the reader should do to confirm a result."""
-    action = {"page": "add it under step 2", "viewer": "enter it above"}.get(medium)
+    action = _WHERE_TO_CONFIRM.get(medium)
     steps = (f"{item.next_step} Then {action}." if action and item.command else str(item) for item in missing)
     return [element("p", element("strong", "Next: "), prose(step)) for step in dict.fromkeys(steps)]
 
 
 def verdict_banner(audit: Audit, medium: Medium = "card", *, has_reasons: bool = True) -> Content:
-    """Returns the verdict of an audit and what it rests on, followed by the findings that custodians accepted.
-
-    Only a confirmed one is green, unless it has exceptions or open risks, or the author vouches for its data.
-    """
+    """Returns the verdict of an audit. It is folded to one line if the reader need not act, except in a report."""
     reasons = [finding for finding in audit.failures if finding.status == "failed"] or [
         finding
         for finding in audit.findings
@@ -92,55 +94,13 @@ def verdict_banner(audit: Audit, medium: Medium = "card", *, has_reasons: bool =
     lines: list[Content] = [_reasons(reasons)] if reasons and has_reasons else []
     if audit.status == "unconfirmed" and medium != "report":
         lines.append(next_steps(audit.unconfirmed, medium))
-    if audit.status == "confirmed" and (audit.method or medium in ("page", "viewer")):
+    if audit.status == "confirmed" and (audit.method or medium in _WHERE_TO_CONFIRM):
         lines += (element("p", prose(sentence), class_="zkp-trust") for sentence in _trusted(audit))
-    is_waived = bool(audit.unaccounted) or any(finding.waived for finding in reasons)
-    if audit.standing:
-        is_waived |= not audit.standing.is_online
-        if audit.standing.page:
-            link = element(
-                "a", "Open this agreement in the register", href=audit.standing.page, rel="noreferrer"
-            )
-            lines.append(element("p", link))
-    headline = _headline(audit, medium)
-    accepted = accepted_sentence(audit.handovers.values())
-    return [
-        banner(audit.status, headline, lines, reservation=_reservation(audit, is_waived)),
-        None if accepted in headline else warnings([accepted]),
-    ]
-
-
-def _reservation(audit: Audit, is_waived: bool) -> str:
-    if audit._has_no_figures:
-        return "waived"
-    if is_authors_draft(audit.method):
-        return "draft"
-    if author_vouches(audit):
-        return "vouched"
-    return "waived" if is_waived else ""
-
-
-def _own_data_notice(audit: Audit) -> Element:
-    """Stands in for the verdict on a page that has none."""
-    tone = _reservation(audit, is_waived=False)
-    draft = f"Draft. {AUTHOR_MADE_SETUP} " if tone == "draft" else ""
-    line = element("p", element("b", f"{_SHAPES[tone]} {draft}{AUTHOR_VOUCHES}"))
-    return element("div", line, class_=f"zkp-banner zkp-banner-{tone}")
-
-
-def _headline(audit: Audit, medium: Medium) -> str:
-    if audit.status == "failed":
-        return audit.summary
-    if audit.status == "unconfirmed":
-        return audit._verdict("the report's writer has" if medium == "report" else "you have")
-    # The count of checks matters where a policy chose them, or some did not simply pass.
-    has_caveat = audit.unaccounted or any(
-        check.waived or check.rule == "unchecked" for check in audit.findings
-    )
-    headline = audit._verdict() if audit.method and not (audit.policy_name or has_caveat) else audit.summary
-    if medium == "report":
-        return headline.replace("Confirmed", "Confirmed by the report's writer", 1)
-    return headline
+    if audit.standing and audit.standing.page:
+        link = element("a", "Open its page in the register", href=audit.standing.page, rel="noreferrer")
+        lines.append(element("p", link))
+    is_open = audit.status != "confirmed" or medium == "report"
+    return words_banner(audit.status, verdict_words(audit._conclusion, medium), lines, is_open=is_open)
 
 
 def _trusted(audit: Audit) -> Iterator[str]:
@@ -203,7 +163,8 @@ def report_title(audit: Audit) -> str:
 
 
 def subject_line(audit: Audit) -> Content:
-    """Returns the organisation, the period and the date that the custodians state."""
+    """Returns the organisation, the period and the date that the signers of the data state."""
+    event = "Dated by the author:" if is_publication(audit.method) else "Data handed over on"
     dates = defaultdict[str, set[str]](set)
     for handover in audit.handovers.values():
         dates[", ".join(filter(None, (handover.organisation, handover.period)))].add(
@@ -213,7 +174,7 @@ def subject_line(audit: Audit) -> Content:
         element(
             "p",
             [element("b", without_ticks(subject)), " · "] if subject else None,
-            f"Data handed over on {listed(sorted(days))}",
+            f"{event} {listed(sorted(days))}",
             class_="zkp-subject",
         )
         for subject, days in dates.items()
@@ -264,7 +225,9 @@ def published_values(audit: Audit, *, is_readers_check: bool = True) -> Content:
     agreement, as on a server's page, a notebook's results are marked as proven, and not as confirmed.
     """
     is_own_data = author_vouches(audit)
-    caution = _own_data_notice(audit) if is_own_data and not is_readers_check else None
+    caution = None
+    if is_own_data and not is_readers_check:
+        caution = words_banner(audit.status, verdict_words(audit._conclusion, "register"))
     if audit.method and audit._shown:
         # Imported on first use: most audits need no Markdown parser.
         from zkp_nb.verification.shown_text import CONFIRMED, PROVEN

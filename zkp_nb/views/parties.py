@@ -13,7 +13,7 @@ from zkp_nb.circuits.wording import count_of, listed
 from zkp_nb.formats.methods.document import Method
 from zkp_nb.formats.methods.explanation.shown_results import LEFT_OUT_HEADINGS
 from zkp_nb.util.text import printable
-from zkp_nb.verification.auditing.findings import unconfirmed_sentence
+from zkp_nb.verification.auditing.verdicts import unconfirmed_sentence
 from zkp_nb.verification.disclosure.plain_list import full_sections
 from zkp_nb.verification.handovers import handover_sentence
 from zkp_nb.verification.shown_text import PROVEN

@@ -117,7 +117,7 @@ def _signature(signer: TableSigner) -> Content:
     if signer.is_custodian:
         return ["Signed by its custodian ", element("b", signer.name), ", as required.", key_line(signer.key)]
     caveat = (
-        "That is the author's own key, so it is no custodian's signature."
+        "That is the author's own key, so nobody else vouches for the data."
         if signer.is_author
         else "This key is not confirmed, and anyone can use that name: ask the custodian whether it is theirs."
     )

@@ -21,7 +21,7 @@ from zkp_nb.formats.receipt import SUFFIX
 from zkp_nb.util.files import save
 from zkp_nb.util.version import package_version
 from zkp_nb.verification.auditing import Audit, Endorsement, Finding
-from zkp_nb.verification.auditing.conclusions import trace_as_trusted
+from zkp_nb.verification.auditing.conclusions import is_publication, trace_as_trusted
 from zkp_nb.verification.disclosure.plain_list import disclosure_of
 from zkp_nb.verification.edges import ProvenanceEdge
 from zkp_nb.verification.outcome import why_no_proof
@@ -170,12 +170,11 @@ def _how_to_check(audit: Audit) -> Content:
         "Open the verifier page `check-receipts.html` from the manual or a release of zkp-nb, and not from "
         "whoever sent you this. It works offline.",
         "Drop this HTML file on it.",
-        *(
-            ["Add the agreement id or the method, as you have it from whoever approved it."]
-            if audit.method
-            else []
-        ),
     ]
+    if is_publication(audit.method):
+        steps.append("Add the result's id, from a page that you know to be the author's.")
+    elif audit.method:
+        steps.append("Add the agreement id or the method, as you have it from whoever approved it.")
     command = f"zkp audit FILE{' --method ID' if audit.method else ''}"
     return [
         element("p", "Anyone can write a report. A browser is enough to get your own verdict:"),
@@ -232,7 +231,7 @@ def checks_table(audit: Audit) -> Element:
     rows = [
         (
             _mark(each),
-            each.rule,
+            "signer" if each.rule == "handover" and is_publication(audit.method) else each.rule,
             [prose(each.detail), _steps(each, edges)],
         )
         for each in sorted(audit.findings, key=lambda each: (each.ok, not each.waived))

@@ -7,11 +7,11 @@ from collections.abc import Sequence
 from zkp_nb.circuits.naming import fence
 from zkp_nb.circuits.wording import listed, rows_text, value_text
 from zkp_nb.verification.auditing import Audit
-from zkp_nb.verification.auditing.findings import Unconfirmed, unconfirmed_sentence
+from zkp_nb.verification.auditing.findings import Unconfirmed
+from zkp_nb.verification.auditing.verdicts import SHAPES, Medium, Words, unconfirmed_sentence, with_senders_id
 from zkp_nb.verification.handovers import PLAIN_SIGNATURE, handover_sentence
 from zkp_nb.verification.slips import Slip
 from zkp_nb.views.frontpage import (
-    Medium,
     banner,
     data_and_method,
     has_basis,
@@ -23,6 +23,7 @@ from zkp_nb.views.frontpage import (
     subject_line,
     verdict_banner,
     who_could_cheat,
+    words_banner,
 )
 from zkp_nb.views.markup import Content, element, folded, prose, table
 from zkp_nb.views.method import method_view
@@ -69,10 +70,11 @@ def slip_view(slip: Slip, missing: Sequence[Unconfirmed], medium: Medium) -> Con
     )
     if slip.other_sources:
         use += f" The result also reads {listed(map(fence, slip.other_sources))}."
+    passed = Words("confirmed", SHAPES["confirmed"], "Confirmed. This row is in the signed table.")
     return [
         banner("unconfirmed", unconfirmed_sentence(missing), next_steps(missing, medium))
         if missing
-        else banner("confirmed", "Confirmed. This row is in the signed table."),
+        else words_banner("confirmed", with_senders_id(passed, medium)),
         element("p", prose(f"{position} of the {rows_text(record)} of {fence(record.name)}. {use}")),
         None if medium == "card" else table("", (), cells, "zkp-values zkp-row"),
         element(

@@ -135,6 +135,11 @@ def author_vouches(audit: Audit) -> bool:
     return False
 
 
+def is_publication(method: Method | None) -> bool:
+    """Whether an author published it alone. Its readers are told of no custodian, handover or agreement."""
+    return method is not None and method.author_vouches
+
+
 def is_authors_draft(method: Method | None) -> bool:
     """Whether its author alone chose the data, the steps and a private setup, and so could forge its proofs."""
     return method is not None and method.author_vouches and not (method.setup and method.setup.is_public)
@@ -251,13 +256,15 @@ def _setup_risks(audit: Audit) -> Iterator[Risk]:
 
 
 def _data_risks(audit: Audit) -> Iterator[Risk]:
-    pinned, signed, chosen, custodians = [], [], [], []
+    pinned, signed, chosen, own, custodians = [], [], [], [], []
     for table in audit.trace.sources:
         if table.id in audit.policy.pinned_ids:
             pinned.append(fence(table.name))
         elif names := _custodians(audit, table):
             signed.append(fence(table.name))
             custodians += names
+        elif is_publication(audit.method):
+            own.append(fence(table.name))
         elif any(signer.is_required and signer.is_author for signer in source_signers(audit, table)):
             sentence = (
                 f"The author could have made up or edited {fence(table.name)}: "
@@ -266,6 +273,8 @@ def _data_risks(audit: Audit) -> Iterator[Risk]:
             yield Risk("Data", True, sentence)
         else:
             chosen.append(fence(table.name))
+    if own:
+        yield Risk("Data", True, f"The author could have made up or edited {_short_list(own)}.")
     if chosen:
         sentence = (
             f"The author could have made up or edited {_short_list(chosen)}: "
@@ -429,10 +438,10 @@ def _sender_risk(audit: Audit) -> Risk:
             "Sender", False, f"The receipts are signed by {_short_list(signers)}, whom the policy trusts."
         )
     if audit.method and audit.method.setup and audit.status == "confirmed":
-        sentence = (
-            "The sender need not be known: the agreement fixes the steps, the custodians and the setup."
-        )
-        return Risk("Sender", False, sentence)
+        fixed = "the agreement fixes the steps, the custodians and the setup"
+        if is_publication(audit.method):
+            fixed = "the id fixes the steps, the author's key and the setup"
+        return Risk("Sender", False, f"The sender need not be known: {fixed}.")
     if not any(signatures):
         return Risk("Sender", True, "Anyone could have made these receipts: none is signed.")
     which = "some are not signed with" if any(trusted) else "none is signed with"

@@ -11,7 +11,7 @@ from zkp_nb.errors import MethodError, ZkpError
 from zkp_nb.formats.handovers import HandoverStatement, LeftOutReason
 from zkp_nb.formats.methods.left_out import left_out_by
 from zkp_nb.formats.receipt import ReceiptFile
-from zkp_nb.verification.auditing.conclusions import Risk
+from zkp_nb.verification.auditing.conclusions import Risk, is_publication
 from zkp_nb.verification.auditing.findings import Finding, Unconfirmed
 from zkp_nb.verification.auditing.policy import AuditPolicy
 from zkp_nb.verification.handovers import PLAIN_SIGNATURE, handover_sentence, matching_handovers, newest_first
@@ -23,6 +23,7 @@ _NO_LEDGER: Final = Risk(
     "The agreement names no ledger, so the custodian may have signed other tables, such as a correction. "
     "Ask them if in doubt.",
 )
+_NOT_FILED: Final = Risk("Ledger", True, "It is filed in no register, so a later correction would not show.")
 
 # Receipts alone must never confirm such a result. `check_result` replaces this finding.
 _LEDGER_NOT_ASKED: Final = Finding(
@@ -82,14 +83,17 @@ def check_custody(
     except MethodError as error:
         return Custody([Finding("handover", False, str(error))], {}, tuple(risks), {})
     is_agreement = bool(method and method.setup)
+    by_author = is_publication(method)
     findings = [
-        Finding("handover", True, handover_sentence(statement, names_method=not is_agreement))
+        Finding(
+            "handover", True, handover_sentence(statement, names_method=not is_agreement, by_author=by_author)
+        )
         for statement in chosen.values()
     ]
     if method and method.ledger:
         findings.append(_LEDGER_NOT_ASKED)
     elif is_agreement:
-        risks.append(_NO_LEDGER)
+        risks.append(_NOT_FILED if by_author else _NO_LEDGER)
     return Custody(
         findings, {statement.dataset: statement for statement in chosen.values()}, tuple(risks), left_out
     )

@@ -2,22 +2,23 @@
 
 from __future__ import annotations
 
-from collections.abc import Iterable, Iterator, Mapping, Sequence
-from dataclasses import asdict, dataclass, field
+from collections.abc import Iterator, Mapping, Sequence
+from dataclasses import dataclass, field
 from functools import cached_property
 from typing import TYPE_CHECKING, Any, Final, Literal, TypeAlias
 
 from zkp_nb.circuits.naming import fence
-from zkp_nb.circuits.wording import count_of, listed
+from zkp_nb.circuits.wording import count_of
 from zkp_nb.formats.handovers import Gap, HandoverStatement
 from zkp_nb.formats.methods.document import Method
 from zkp_nb.formats.methods.left_out import narrowed, outputs_by_result
 from zkp_nb.util.text import printable
-from zkp_nb.verification.auditing.conclusions import Risk, author_vouches, is_authors_draft, outcomes
+from zkp_nb.verification.auditing.audit_json import audit_json
+from zkp_nb.verification.auditing.conclusions import Risk, is_authors_draft, outcomes
 from zkp_nb.verification.auditing.endorsements import Endorsement
 from zkp_nb.verification.auditing.policy import AuditPolicy
-from zkp_nb.verification.handovers import accepted_sentence, coverage_sentence
-from zkp_nb.verification.prepared import prepared_sentence
+from zkp_nb.verification.auditing.verdicts import Conclusion, Verdict, conclude, verdict_words
+from zkp_nb.verification.handovers import coverage_sentence
 from zkp_nb.verification.provenance import Trace
 from zkp_nb.verification.standard.description import CUSTOM, StandardMethod
 from zkp_nb.verification.standard.recognition import recognise
@@ -60,9 +61,6 @@ Rule: TypeAlias = Literal[
 
 Status: TypeAlias = Literal["confirmed", "unconfirmed", "failed"]
 
-AUTHOR_MADE_SETUP: Final = "The proofs are valid, but the author could have forged them."
-AUTHOR_VOUCHES: Final = "The author vouches for the data: there is no independent custodian."
-
 MARKS: Final[Mapping[Status, str]] = {"confirmed": "✓", "unconfirmed": "?", "failed": "✗"}
 
 _LONGEST_STEP: Final = 400
@@ -91,12 +89,6 @@ class Unconfirmed:
 
     def __str__(self) -> str:
         return self.next_step + (f" Then run `{self.command}`." if self.command else "")
-
-
-def unconfirmed_sentence(missing: Iterable[Unconfirmed], who_has: str = "you have") -> str:
-    """The verdict on a result that is valid, and not confirmed."""
-    subjects = dict.fromkeys(item.subject for item in missing)
-    return f"Valid, but {who_has} not confirmed {listed(subjects, 'or')}."
 
 
 _NO_METHOD: Final = Unconfirmed(
@@ -150,6 +142,7 @@ class Standing:
         history: the ledger's signed statement, if there is one.
         is_online: the ledger signed that history during this check.
         page: the agreement's page in the register; "" until the reader has confirmed the agreement.
+        why_offline: for a current result, why the ledger gave no answer during this check; otherwise "".
     """
 
     state: Literal["current", "corrected", "withdrawn", "superseded", "unlisted", "unknown"]
@@ -157,6 +150,7 @@ class Standing:
     history: History | None = field(default=None, repr=False)
     is_online: bool = False
     page: str = ""
+    why_offline: str = ""
 
     def to_json(self) -> dict[str, object]:
         """Returns it as JSON values."""
@@ -229,13 +223,13 @@ class Audit:
         return "unconfirmed" if self.unconfirmed else "confirmed"
 
     @property
-    def verdict(self) -> Status | Literal["draft", "no-figures"]:
+    def verdict(self) -> Verdict:
         """As `status`, but "confirmed" only for figures that their author cannot have forged."""
-        if self.status != "confirmed":
-            return self.status
-        if self._has_no_figures:
-            return "no-figures"
-        return "draft" if is_authors_draft(self.method) else "confirmed"
+        return self._conclusion.verdict
+
+    @cached_property
+    def _conclusion(self) -> Conclusion:
+        return conclude(self)
 
     @property
     def unconfirmed(self) -> tuple[Unconfirmed, ...]:
@@ -270,15 +264,6 @@ class Audit:
         method = self.method
         sources = {name: tuple(method._prepared_sources([name])) for name in method.outputs} if method else {}
         return {name: own for name, own in sources.items() if own}
-
-    @property
-    def _has_no_figures(self) -> bool:
-        if self.method is None:
-            return False
-        # Imported on first use: building the classes of plans takes time.
-        from zkp_nb.formats.methods.placeholders import is_empty_method
-
-        return is_empty_method(self.method) or self.left_out.keys() >= outputs_by_result(self.method).keys()
 
     @cached_property
     def standard(self) -> StandardMethod | None:
@@ -340,42 +325,11 @@ class Audit:
     @property
     def summary(self) -> str:
         """The verdict in words."""
-        unchecked = sum(finding.rule == "unchecked" for finding in self.findings)
-        checks = count_of(len(self.findings) - unchecked, "check")
-        under = f" under the policy {self.policy_name!r}" if self.policy_name else ""
-        if self.status == "failed":
-            failed = sum(finding.status == "failed" for finding in self.findings)
-            return f"The audit FAILED{under}: {failed:,} of {checks} did not pass."
-        waived = sum(each.waived for each in self.findings)
-        exceptions = f", {count_of(waived, 'exception')}" if waived else ""
-        caveat = " Some files were NOT checked." if unchecked else ""
-        if self.unaccounted:
-            caveat += f" Its metrics have {count_of(len(self.unaccounted), 'open risk')}."
-        passed = f" The audit passed{under}: {checks}{exceptions}." if self.ok else ""
-        return self.headline() + passed + caveat
+        return verdict_words(self._conclusion).summary
 
     def headline(self, who_has: str = "you have") -> str:
-        """The verdict on an audit that has not failed, with any correction or accepted finding on its data."""
-        return f"{self._verdict(who_has)} {accepted_sentence(self.handovers.values())}".rstrip()
-
-    def _verdict(self, who_has: str = "you have") -> str:
-        if self.standing and self.standing.verdict:
-            verdict = self.standing.verdict
-        else:
-            verdict = unconfirmed_sentence(self.unconfirmed, who_has) if self.unconfirmed else "Confirmed."
-        reasons = dict.fromkeys(
-            fence(statement.reason) for statement in self.handovers.values() if statement.reason
-        )
-        correction = f"The data are a correction: {listed(reasons)}." if reasons else ""
-        if self.verdict == "no-figures":
-            verdict = verdict.replace("Confirmed", "No figures", 1)
-        elif self.verdict == "draft":
-            verdict = f"{verdict.replace('Confirmed', 'Draft', 1).rstrip()} {AUTHOR_MADE_SETUP}"
-        own_data = AUTHOR_VOUCHES if author_vouches(self) else ""
-        has_blanks = self.method and self.method.rule and self.method.rule.blank
-        blanks = "Figures that could reveal a small group are blank or NaN." if has_blanks else ""
-        prepared = prepared_sentence(narrowed(self.method, self.left_out)) if self.method else ""
-        return " ".join(filter(None, [verdict, self.coverage, blanks, correction, own_data, prepared]))
+        """The verdict, with any correction or accepted finding on its data."""
+        return verdict_words(self._conclusion, who_has=who_has).headline
 
     def verdict_lines(self) -> Iterator[str]:
         """Yields the summary, then the next steps unless the audit failed."""
@@ -427,84 +381,9 @@ class Audit:
 
     __repr__ = __str__
 
-    def _typed_columns(self) -> dict[str, list[str]]:
-        """For an author's own method, the figures of each output that do not depend on the data."""
-        if not (self.method and self.method.author_vouches):
-            return {}
-        from zkp_nb.verification.typed_figures import typed_figures
-
-        figures = {name: typed_figures(self.method, name).typed for name in self._outputs}
-        return {name: columns for name, columns in figures.items() if columns}
-
-    def _outputs_json(self) -> tuple[dict[str, object], dict[str, object]]:
-        """The outputs that are proven from the author's datasets, and those that rest on prepared data."""
-        outputs: dict[str, object] = {}
-        prepared: dict[str, object] = {}
-        for name, table in self._outputs.items():
-            assert self.method
-            steps = self.method._prepared_sources([name])
-            if steps:
-                described = {source: step.model_dump(mode="json") for source, step in steps.items()}
-                prepared[name] = table.to_json() | {"steps": described}
-            # Released programs find the results of a frame from `%zkp_commit` among the outputs.
-            if all(step.is_committed for step in steps.values()):
-                outputs[name] = table.to_json()
-        return outputs, prepared
-
     def to_json(self) -> dict[str, Any]:
         """Returns the audit as JSON values, as `zkp audit --json` prints it."""
-        outputs, prepared = self._outputs_json()
-        typed = self._typed_columns()
-        prepared_ids = {self._outputs[name].id for name in prepared}
-        return {
-            "ok": self.ok,
-            "status": self.status,
-            "verdict": self.verdict,
-            **({"draft": True} if is_authors_draft(self.method) else {}),
-            "unconfirmed": [*map(asdict, self.unconfirmed)],
-            "policy": self.policy_name,
-            "made_with": self.trace._provers,
-            **({"method": {"name": self.method.name, "id": self.method.id}} if self.method else {}),
-            **({"standard": self.standard.to_json()} if self.standard else {}),
-            "published": [
-                table.to_json() | ({"prepared": True} if table.id in prepared_ids else {})
-                for table in self.trace.published.values()
-            ],
-            **({"outputs": outputs} if outputs or prepared else {}),
-            **({"prepared": prepared} if prepared else {}),
-            **({"typed": typed} if typed else {}),
-            "findings": [asdict(finding) | {"steps": [*finding.steps]} for finding in self.findings],
-            "unaccounted": [{"topic": risk.topic, "detail": risk.sentence} for risk in self.unaccounted],
-            "handovers": [statement.model_dump() for statement in self.handovers.values()],
-            **({"left_out": {**self.left_out}} if self.left_out else {}),
-            **({"ledger": self.standing.to_json()} if self.standing else {}),
-            "custody_risks": [{"topic": risk.topic, "detail": risk.sentence} for risk in self.custody_risks],
-            "results": [
-                {
-                    "table": outcome.table.id,
-                    "origin": outcome.origin,
-                    "caveat": outcome.caveat,
-                    "facts": [fact.sentence for fact in outcome.facts],
-                }
-                for outcome in outcomes(self.trace)
-            ],
-            "receipts": [
-                {
-                    "file": receipt.name,
-                    "ok": receipt.verdict.ok,
-                    "endorsements": _endorsements_json(self.endorsements, receipt.name),
-                }
-                for receipt in self.trace.receipts
-            ],
-            "tables": [
-                {
-                    "id": table.id,
-                    "name": table.name,
-                    "endorsements": _endorsements_json(self.table_endorsements, table.id),
-                }
-                for table in self.trace.tables
-            ],
-        }
+        return audit_json(self)
 
 
 def _is_routine(finding: Finding) -> bool:
@@ -526,9 +405,3 @@ def _elide_middle(step: str) -> str:
     if omitted <= half:
         return step
     return f"{step[:half]} … ({omitted:,} more characters in the JSON output) … {step[-half:]}"
-
-
-def _endorsements_json(
-    endorsements: Mapping[str, tuple[Endorsement, ...]], key: str
-) -> list[dict[str, object]]:
-    return [vars(each) | {"time": each.time and each.time.isoformat()} for each in endorsements.get(key, ())]

@@ -285,6 +285,8 @@ class MethodCheck:
             )
         if not others and not further and len(self.passed) == len(self._method.outputs):
             which = "of the agreement" if self._method.setup else f"with the id {self._method.id}"
+            if self._method.author_vouches:
+                which = "of the author"
             yield Finding("method", True, f"The receipts state nothing beyond the method {which}.")
 
 

@@ -23,7 +23,10 @@ def request_for_id(subject: str, method: Method) -> Unconfirmed:
     """Tells a reader where to get the agreement id."""
     advice = "Get the agreement id from a party that approved the method, and not from the sender."
     if method.author_vouches:
-        advice += " If an author published alone, use the id on a page that you know to be theirs."
+        advice = (
+            "Get the result's id from a party that you trust, and not from the sender. "
+            "If an author published alone, use the id on a page that you know to be theirs."
+        )
     return Unconfirmed(subject, advice, "zkp check RESULT --method ID")
 
 
@@ -64,9 +67,8 @@ def check_setup(
     if trust.origin == "ptau":
         return finding(True, str(trust))
     if required and agreed and agreed.confirms_setup and not trust.known:
-        reliance = (
-            "So take the agreement id only from a party that you trust, and that took part in the setup."
-        )
+        id_name = "result's id" if agreed.file.author_vouches else "agreement id"
+        reliance = f"So take the {id_name} only from a party that you trust, and that took part in the setup."
         return finding(True, f"{required.sentence()} {reliance}")
     opinion = f"The report's writer {'trusts a' if trust.known else 'has confirmed no'} contribution to it."
     for_others = (

@@ -182,7 +182,8 @@ def _judge(audit: Audit, history: History, state: AgreementState, why_offline: s
         if not is_online:
             verdict = f"Confirmed as of {when}; a later correction would not show. {why_offline}"
         detail = f"The ledger listed this as the current result on {when}. See {_page(audit)}"
-        return _with(audit, Finding("ledger", True, detail), Standing("current", verdict, history, is_online))
+        standing = Standing("current", verdict, history, is_online, why_offline=why_offline)
+        return _with(audit, Finding("ledger", True, detail), standing)
     if state.successor:
         next_step = f"Get the newest edition from {_link(audit)}"
     elif state.result:

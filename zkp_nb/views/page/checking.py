@@ -20,11 +20,12 @@ from zkp_nb.formats.slips import SUFFIX as SLIP
 from zkp_nb.formats.slips import SlipFile
 from zkp_nb.verification.auditing import Audit, AuditPolicy, PolicyError
 from zkp_nb.verification.auditing.conclusions import trace_as_trusted
+from zkp_nb.verification.auditing.verdicts import Medium
 from zkp_nb.verification.register.standing import Fetch, with_standing
 from zkp_nb.verification.result_check import METHOD_SUFFIXES, check_result, parse_id
 from zkp_nb.verification.slips import check_slip
 from zkp_nb.views.cards import warnings
-from zkp_nb.views.frontpage import Medium, banner
+from zkp_nb.views.frontpage import banner
 from zkp_nb.views.markup import Content, element, prose
 from zkp_nb.views.method import method_view
 from zkp_nb.views.verdicts import audit_view, slip_view
@@ -35,12 +36,18 @@ _OWN: Final = Path("own")
 
 
 class Confirmations(NamedTuple):
-    """What the reader has from others than the sender. `files` are a method, a policy, or both."""
+    """What the reader has from others than the sender.
+
+    Attributes:
+        files: a method, a policy, or both.
+        medium: tells whether the id came from the sender after all.
+    """
 
     files: Mapping[str, bytes]
     method_id: str = ""
     custodian: str = ""
     log: str = ""
+    medium: Medium = "page"
 
 
 def check_files(
@@ -68,7 +75,7 @@ def check_files(
                     carried = audit.standing.history
                     audit = with_standing(audit, carried.canonical() if carried else None, fetch=fetch)
                 audit = replace(audit, trace=trace_as_trusted(audit))
-                view.append(audit_view(audit))
+                view.append(audit_view(audit, own.medium))
             except (MethodError, PolicyError):
                 raise
             except ZkpError as error:
@@ -79,7 +86,8 @@ def check_files(
             view += ([element("h3", "The method"), method_view(shown)] for shown in methods)
     note = "is under step 1, so it confirms nothing. If it is your own copy, add it under step 2."
     notes = warnings([] if method or policy.method else [f"{fence(file.name)} {note}" for file in enclosed])
-    return [notes, [slip_verdict(data, own.custodian, policy, audit) for data in slips], view], audit
+    slip_views = [slip_verdict(data, own.custodian, policy, audit, own.medium) for data in slips]
+    return [notes, slip_views, view], audit
 
 
 def _write(folder: Path, files: Mapping[str, bytes]) -> list[Path]:

@@ -22,11 +22,7 @@ const embedded = new Set();
 const register = document.body.dataset.served === "true" && location.protocol.startsWith("http") ? new URL(".", location.origin + location.pathname).href : undefined;
 const linked = new URLSearchParams(register ? location.hash.slice(1) : "");
 const idField = document.getElementById("method_id");
-const ID_WARNINGS = {
-  link: "The agreement id came from the link that you followed. Unless you entered it yourself, this verdict is only as reliable as the link's sender, on whose word you take the custodian and any private setup.",
-  page: "The agreement id came with this page, and so did the program that checked it. This verdict is only as reliable as the page's sender, on whose word you take the custodian and any private setup. For your own verdict, save the result file below and check it elsewhere.",
-};
-let idOrigin; // a key of ID_WARNINGS, unless the reader entered the id
+let medium = "page"; // or "sent-link" or "sent-page", while the id is the one that came with the result
 let revision = 0; // of the inputs; an answer to an earlier one is dropped
 
 // The worker answers questions in the order in which they were asked.
@@ -83,7 +79,7 @@ async function check(current) {
   if (current !== revision || document.body.dataset.ready !== "true") return;
   announce("Checking. This can take a minute.");
   const size = [...chosen.received.values(), ...chosen.own.values()].reduce((sum, file) => sum + file.size, 0);
-  const entered = Object.fromEntries(fields.map((field) => [field.id, field.value.trim()]));
+  const entered = { ...Object.fromEntries(fields.map((field) => [field.id, field.value.trim()])), medium };
   const { answer, error } =
     size > MAX_BYTES
       ? { error: "The files are larger than 512 MiB. Add only the result, or use `zkp audit`." }
@@ -93,7 +89,7 @@ async function check(current) {
   if (error === undefined) draw(answer);
   else prose(add(verdict, "div", undefined, "zkp-banner"), "p", `Not checked. ${error}`);
   verdict.setAttribute("aria-busy", "false");
-  const headlines = [...verdict.querySelectorAll(".zkp-banner > p:first-child")];
+  const headlines = [...verdict.querySelectorAll(".zkp-banner > p:first-child, .zkp-banner > details > summary")];
   announce(headlines.map((line) => line.textContent).join(" "), true);
   const isConfirmed = verdict.querySelector("[data-status=confirmed]") !== null;
   // Someone who is reading the article is interrupted only by bad news.
@@ -108,11 +104,6 @@ function showForm() {
 
 function draw(answer) {
   build(verdict, answer.verdict);
-  for (const banner of idOrigin ? verdict.querySelectorAll("[data-status=confirmed]") : []) {
-    add(banner, "p", ID_WARNINGS[idOrigin], "zkp-warning");
-    // Whoever supplied the id could have made up its custodians.
-    banner.classList.replace("zkp-banner-confirmed", "zkp-banner-vouched");
-  }
   proofs.hidden = answer.receipts.length === 0;
   for (const [name, view] of answer.receipts) {
     const section = add(receipts, "section");
@@ -261,9 +252,9 @@ document.getElementById("show-form").onclick = () => {
 const suppliedId = linked.get("id") ?? document.body.dataset.agreement;
 if (suppliedId) {
   idField.value = suppliedId;
-  idOrigin = linked.has("id") ? "link" : "page";
+  medium = linked.has("id") ? "sent-link" : "sent-page";
   idField.addEventListener("input", () => {
-    if (idField.value === "") idOrigin = undefined;
+    if (idField.value === "") medium = "page";
   });
 }
 if (linked.has("result")) {

@@ -69,6 +69,10 @@ def _raw_header_lines(method: Method) -> Iterator[str]:
         yield f"Output rule: {method.rule}"
     if method.setup:
         yield method.setup.sentence()
+    if method.author_vouches:  # An author hands nothing over.
+        if method.ledger:
+            yield f"Its results must be filed in the ledger {method.ledger.address}"
+        return
     if method.ledger:
         yield f"Its handovers and results must be filed in the ledger {method.ledger.address}"
     if method.handover_terms:

@@ -1,0 +1,101 @@
+"""The JSON of an audit. Programs read it, so a released field keeps its name and its meaning."""
+
+from __future__ import annotations
+
+from collections.abc import Mapping
+from dataclasses import asdict
+from typing import TYPE_CHECKING, Any
+
+from zkp_nb.verification.auditing.conclusions import is_authors_draft, outcomes
+from zkp_nb.verification.auditing.endorsements import Endorsement
+
+if TYPE_CHECKING:
+    from zkp_nb.verification.auditing.findings import Audit
+
+
+def audit_json(audit: Audit) -> dict[str, Any]:
+    """Returns the audit as JSON values, as `zkp audit --json` prints it."""
+    outputs, prepared = _outputs_json(audit)
+    typed = _typed_columns(audit)
+    prepared_ids = {audit._outputs[name].id for name in prepared}
+    return {
+        "ok": audit.ok,
+        "status": audit.status,
+        "verdict": audit.verdict,
+        **({"draft": True} if is_authors_draft(audit.method) else {}),
+        "unconfirmed": [*map(asdict, audit.unconfirmed)],
+        "policy": audit.policy_name,
+        "made_with": audit.trace._provers,
+        **({"method": {"name": audit.method.name, "id": audit.method.id}} if audit.method else {}),
+        **({"standard": audit.standard.to_json()} if audit.standard else {}),
+        "published": [
+            table.to_json() | ({"prepared": True} if table.id in prepared_ids else {})
+            for table in audit.trace.published.values()
+        ],
+        **({"outputs": outputs} if outputs or prepared else {}),
+        **({"prepared": prepared} if prepared else {}),
+        **({"typed": typed} if typed else {}),
+        "findings": [asdict(finding) | {"steps": [*finding.steps]} for finding in audit.findings],
+        "unaccounted": [{"topic": risk.topic, "detail": risk.sentence} for risk in audit.unaccounted],
+        "handovers": [statement.model_dump() for statement in audit.handovers.values()],
+        **({"left_out": {**audit.left_out}} if audit.left_out else {}),
+        **({"ledger": audit.standing.to_json()} if audit.standing else {}),
+        "custody_risks": [{"topic": risk.topic, "detail": risk.sentence} for risk in audit.custody_risks],
+        "results": [
+            {
+                "table": outcome.table.id,
+                "origin": outcome.origin,
+                "caveat": outcome.caveat,
+                "facts": [fact.sentence for fact in outcome.facts],
+            }
+            for outcome in outcomes(audit.trace)
+        ],
+        "receipts": [
+            {
+                "file": receipt.name,
+                "ok": receipt.verdict.ok,
+                "endorsements": _endorsements_json(audit.endorsements, receipt.name),
+            }
+            for receipt in audit.trace.receipts
+        ],
+        "tables": [
+            {
+                "id": table.id,
+                "name": table.name,
+                "endorsements": _endorsements_json(audit.table_endorsements, table.id),
+            }
+            for table in audit.trace.tables
+        ],
+    }
+
+
+def _typed_columns(audit: Audit) -> dict[str, list[str]]:
+    """For an author's own method, the figures of each output that do not depend on the data."""
+    if not (audit.method and audit.method.author_vouches):
+        return {}
+    from zkp_nb.verification.typed_figures import typed_figures
+
+    figures = {name: typed_figures(audit.method, name).typed for name in audit._outputs}
+    return {name: columns for name, columns in figures.items() if columns}
+
+
+def _outputs_json(audit: Audit) -> tuple[dict[str, object], dict[str, object]]:
+    """The outputs that are proven from the author's datasets, and those that rest on prepared data."""
+    outputs: dict[str, object] = {}
+    prepared: dict[str, object] = {}
+    for name, table in audit._outputs.items():
+        assert audit.method
+        steps = audit.method._prepared_sources([name])
+        if steps:
+            described = {source: step.model_dump(mode="json") for source, step in steps.items()}
+            prepared[name] = table.to_json() | {"steps": described}
+        # Released programs find the results of a frame from `%zkp_commit` among the outputs.
+        if all(step.is_committed for step in steps.values()):
+            outputs[name] = table.to_json()
+    return outputs, prepared
+
+
+def _endorsements_json(
+    endorsements: Mapping[str, tuple[Endorsement, ...]], key: str
+) -> list[dict[str, object]]:
+    return [vars(each) | {"time": each.time and each.time.isoformat()} for each in endorsements.get(key, ())]
