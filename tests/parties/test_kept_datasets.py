@@ -104,7 +104,7 @@ def test_drafts_keep_the_setup_and_the_id(publication):
     assert all(call.args[1].names != tuple(STAFF.columns) for call in commits.call_args_list)
     assert ids_in(second) == ids_in(first)
     assert second.method.setup == first.method.setup
-    assert second.method.version == 4
+    assert first.method.sources["staff"].dataset == ids_in(first)["staff"]
     assert len(check(second).trace.receipts[0].file.handovers) == 1
 
 

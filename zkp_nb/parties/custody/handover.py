@@ -110,7 +110,7 @@ def sign_source(
     """
     table = source.table
     receipt_path = place_for(source.file, name, table.reading)
-    dataset = _restore(project, table, kept) if kept else _commit(project, name, table, progress)
+    dataset = source_dataset(project, name, table, kept, progress)
     opening = project.opening(dataset, progress).model_copy(
         update={"reading": table.reading.model_dump_json(exclude_defaults=True)}
     )
@@ -127,6 +127,13 @@ def sign_source(
     if signature not in receipt.signatures:
         project.endorser.keep(sent.signatures_on(dataset.id))
     return Handover(dataset, receipt_path, opening_path, tuple(table.notes), statement=statement)
+
+
+def source_dataset(
+    project: Project, name: str, table: ReadTable, kept: KeptDataset | None, progress: Progress | None
+) -> Dataset:
+    """Commits a table, or loads it as the kept dataset that has its values."""
+    return _restore(project, table, kept) if kept else _commit(project, name, table, progress)
 
 
 def _restore(project: Project, table: ReadTable, kept: KeptDataset) -> Dataset:

@@ -19,6 +19,7 @@ from zkp_nb.parties.custody.handover import Handover
 from zkp_nb.parties.handover import analysts_review, open_signing_project
 from zkp_nb.parties.proposals import approved_ledger
 from zkp_nb.parties.publication.author import ensure_key
+from zkp_nb.parties.publication.committing import commit_sources, with_dataset_ids
 from zkp_nb.parties.publication.datasets import DatasetPlan, with_datasets
 from zkp_nb.parties.publication.editions import EditionRequest, plan_edition
 from zkp_nb.parties.publication.keeping import Keeper
@@ -118,8 +119,11 @@ def publish(
         files = _by_public_name(copies, plan)
         chosen = plan.setup or new_setup(setup, publication.setup_rows, scratch, progress)
         description = stack.enter_context(using_setup(chosen, publication.setup_rows, progress))
+        method = with_datasets(publication.method, plan).with_setup(description)
+        kept = _by_public_name(plan.kept, plan)
+        datasets = commit_sources(method, files, kept, scratch / "commitments", progress)
         method = _agree(
-            with_datasets(publication.method, plan).with_setup(description),
+            with_dataset_ids(method, datasets),
             author,
             organisation or author,
             period or date.today().isoformat(),
@@ -135,7 +139,7 @@ def publish(
             stack.enter_context(using_connection(publication.connection))
         elif provers_setup:
             notes.append("The session's prover has another trusted setup, so this process made the proofs.")
-        options = _handover_options(publication, plan)
+        options = replace(_handover_options(publication, plan), kept=datasets)
         signed, review = _hand_over(method, files, options, scratch / "project", progress)
         values = _by_public_name(publication.values, plan)
         keeper = Keeper(publication.project, method, values, signed, is_fresh=fresh_id)
@@ -223,4 +227,4 @@ def _handover_options(publication: Publication, plan: DatasetPlan) -> HandoverOp
     accepted = [finding.name for findings in publication.file_findings.values() for finding in findings]
     accepted += (finding.name for finding in publication.review.findings)
     examined = Examination(_by_public_name(publication.file_findings, plan), publication.review)
-    return HandoverOptions(accept=accepted, examined=examined, kept=_by_public_name(plan.kept, plan))
+    return HandoverOptions(accept=accepted, examined=examined)
