@@ -8,7 +8,7 @@ those of the dummy data.
 from __future__ import annotations
 
 import re
-from collections.abc import Callable, Iterator, Mapping, Sequence
+from collections.abc import Callable, Hashable, Iterator, Mapping, Sequence
 from contextlib import suppress
 from dataclasses import dataclass, replace
 from functools import cache, cached_property, partial
@@ -32,6 +32,7 @@ from zkp_nb.compiler.probing import relevant_pivots
 from zkp_nb.compiler.restriction_search import least_restricted
 from zkp_nb.compiler.schema.empty_columns import EmptyColumns
 from zkp_nb.compiler.session import MAX_OPERATIONS, Session
+from zkp_nb.compiler.shown.log import LOG
 from zkp_nb.compiler.shown.results import draft_shown, without_dummy_texts
 from zkp_nb.compiler.source.script import Script, read_source
 from zkp_nb.compiler.state import Doubts, EnvironmentState, Libraries, Restrictions, Site, Skipping
@@ -46,6 +47,7 @@ from zkp_nb.frontends.pandas.frame import DataFrame
 from zkp_nb.frontends.symbolic import Emptied, TypeUses
 from zkp_nb.proving.planner.templates import canonical_plan, general_template, listing_template
 from zkp_nb.util.files import path_from
+from zkp_nb.util.shared_work import shared_by
 
 _MAX_PROBING: Final = 2 * MAX_OPERATIONS
 """Operations of the runs that find the spreads which an output ignores. Beyond that, all are taken to matter."""
@@ -87,6 +89,7 @@ class _Run:
     drafts: Mapping[Path, Draft]
     variables: tuple[str, ...]
     shown: Sequence[CompiledResult] = ()
+    spread_cells: Sequence[int] = ()
 
     @property
     def problems(self) -> list[Problem]:
@@ -258,7 +261,7 @@ class _Passes:
     def _guard_against_empty_columns(self) -> None:
         """See `schema.empty_columns`."""
         asked = self._first.session.types.texts
-        if not asked:
+        if not asked or self._script.shown.is_own_data:  # An author's method gets no other data.
             return
         columns = EmptyColumns(self._plans_if_empty, frozenset(asked), self._files)
         for path, names in columns.release_harmless(self._first.written).items():
@@ -307,7 +310,11 @@ class _Passes:
             types=TypeUses(emptied=emptied or Emptied()),
         )
 
-        def values_of(_: int | None, plan: op.Project) -> list[Literal]:
+        spread_cells: dict[int, int] = {}
+
+        def values_of(number: int | None, plan: op.Project) -> list[Literal]:
+            if number is not None and self._script.shown.is_on:
+                spread_cells[number] = LOG.get().statement.cell
             exprs = (expr for operator in op.operators_of(plan) for expr in op.expressions_of(operator))
             if columns_of(*exprs) & session.control.parameters:
                 raise Unsupported(
@@ -320,9 +327,9 @@ class _Passes:
         try:
             with executed(session, spreads):
                 shown, drafts = draft_shown() if self._script.shown.is_on else ([], draft_outputs())
-                return _Run(
-                    session, spreads.all, self._with_guards(drafts), tuple(computed_variables()), shown
-                )
+                variables = tuple(computed_variables())
+                cells = list(spread_cells.values())
+                return _Run(session, spreads.all, self._with_guards(drafts), variables, shown, cells)
         except TooManyPaths as error:
             cause = "The tests of the data up to here have too many combinations."
             rewrite = "List the columns or values by name, or filter a table instead of a list."
@@ -398,7 +405,7 @@ class _Passes:
             template = general_template(general, self._general.spreads, listing, schemas)
             if template and not self._must_list_order(path, general):
                 return self._general, general, template
-        numbers = relevant_pivots(len(self._first.spreads), partial(self._ignored_among, path, listing.plan))
+        numbers = relevant_pivots(len(self._first.spreads), partial(self._ignored_by, path, listing.plan))
         spreads = [self._first.spreads[number] for number in numbers]
         if not all(spread.is_ordered for spread in spreads):
             raise Unsupported(
@@ -412,7 +419,8 @@ class _Passes:
             if spread.is_unstacked
         )
         is_shown = any(path in result.outputs for result in self._first.shown)
-        if is_shown and any(map(self._has_rare_category, spreads)):
+        # Unlike dummy data, an author's data lack no category.
+        if is_shown and not self._script.is_copy and any(map(self._has_rare_category, spreads)):
             self._with_rare_categories.add(path)
         return self._first, plan, listing_template(plan, spreads, schemas)
 
@@ -432,6 +440,31 @@ class _Passes:
 
     def _has_rare_category(self, spread: Spread) -> bool:
         return spread.has_empty_category or self._files.has_rare_value(self._canonical(spread.rows))
+
+    def _ignored_by(self, path: Path, plan: op.Project, numbers: frozenset[int]) -> set[int]:
+        """As `_ignored_among`. An author's result needs no run for the pivots below it, or after an edit there."""
+        first = self._first
+        cells = [(own.changed_at or own.site.statement).cell for own in first.shown if path in own.outputs]
+        # An `assert` is a condition of the results above it too.
+        has_asserts = any(failure.is_explicit for failure in first.session.control.failures)
+        if not (self._script.shown.is_own_data and cells) or has_asserts:
+            return self._ignored_among(path, plan, numbers)
+        below = {number for number in numbers if first.spread_cells[number] > max(cells)}
+        if below == numbers:
+            return below
+        return below | self._ignored_above(max(cells), path, plan, numbers - below)
+
+    def _key_above(self, cell: int, *arguments: Hashable) -> Hashable:
+        """All that decides what a run does up to the end of a cell."""
+        first = self._first
+        code = tuple(text.cells[:cell] or text.code for text in first.session.code.texts.values())
+        spreads = zip(first.spreads, first.spread_cells, strict=False)
+        values = tuple(tuple(spread.values) for spread, own in spreads if own <= cell)
+        return code, values, self._restrictions, self._assumed, self._libraries, arguments
+
+    @shared_by(_key_above)
+    def _ignored_above(self, cell: int, path: Path, plan: op.Project, numbers: frozenset[int]) -> set[int]:
+        return self._ignored_among(path, plan, numbers)
 
     def _ignored_among(self, path: Path, plan: op.Project, numbers: frozenset[int]) -> set[int]:
         """The spreads among these that an output ignores, as far as one run with placeholders for them shows."""

@@ -2,7 +2,7 @@
 
 from __future__ import annotations
 
-from collections.abc import Callable, Iterable
+from collections.abc import Callable, Hashable, Iterable
 from contextlib import suppress
 from dataclasses import dataclass, field
 from functools import cached_property
@@ -16,7 +16,7 @@ from zkp_nb.circuits.programs.compare import hash_rows
 from zkp_nb.circuits.programs.sources import Source
 from zkp_nb.errors import ParentMissing, StatementError
 from zkp_nb.formats.cells import vectors
-from zkp_nb.formats.records import ColumnRecord, DatasetRecord, utc_now
+from zkp_nb.formats.records import ColumnRecord, DatasetRecord, canonical_json, utc_now
 from zkp_nb.srs import table_depth
 from zkp_nb.table import Table
 from zkp_nb.table.categories import ordered_categories
@@ -97,6 +97,16 @@ class BoundTable:
     def source(self) -> Source:
         """The table with its data, in the form that programs use."""
         return Source(self.dataset_id, self.record, self.table)
+
+    @cached_property
+    def _content(self) -> Hashable:
+        """All that a plan's result and its witness depend on. It is the same before and after the commitment."""
+        record = self.record
+        columns = tuple(
+            (column.name, canonical_json(column.type), column.nullable) for column in record.columns
+        )
+        float32 = tuple(column.was_float32 for column in self.table.columns)
+        return self.table.digest, record.depth, record.is_padded, columns, float32
 
     @cached_property
     def likeness(self) -> dict[str, float]:

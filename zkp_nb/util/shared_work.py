@@ -9,26 +9,52 @@ from collections.abc import Callable, Hashable, Iterator
 from contextlib import contextmanager
 from contextvars import ContextVar
 from functools import wraps
-from typing import Final, ParamSpec, TypeVar, cast
+from typing import Any, Final, ParamSpec, TypeAlias, TypeVar, cast
 
 Params = ParamSpec("Params")
 Result = TypeVar("Result")
 
 MAX_RESULTS: Final = 512
-"""Of one function. The oldest is dropped first, which bounds the memory for a large folder of receipts."""
+"""Of one function. The one that was used longest ago is dropped first, which bounds the memory."""
 
-_RESULTS: Final = ContextVar[dict[object, dict[Hashable, object]] | None]("shared_work", default=None)
+SharedResults: TypeAlias = dict[object, dict[Hashable, Any]]
+
+_RESULTS: Final = ContextVar[SharedResults | None]("shared_work", default=None)
+_MISSING: Final = object()
 
 
 @contextmanager
-def sharing_work() -> Iterator[None]:
-    """Inside it, `shared_by` functions reuse their results. It can be nested, and can decorate a function."""
-    outer = _RESULTS.get()
-    token = _RESULTS.set({} if outer is None else outer)
+def sharing_work(kept: SharedResults | None = None) -> Iterator[None]:
+    """Inside it, `shared_by` functions reuse their results. It can be nested, and can decorate a function.
+
+    Args:
+        kept: holds the results, for a caller that keeps them from one command to the next.
+    """
+    results = _RESULTS.get() if kept is None else kept
+    token = _RESULTS.set({} if results is None else results)
     try:
         yield
     finally:
         _RESULTS.reset(token)
+
+
+def shared_store(owner: object) -> dict[Hashable, Any]:
+    """A dictionary through which one step hands results to a later one. Outside `sharing_work` it is a new one."""
+    scope = _RESULTS.get()
+    return {} if scope is None else scope.setdefault(owner, {})
+
+
+class Identity:
+    """A key that stands for one object, which it keeps alive."""
+
+    def __init__(self, value: object) -> None:
+        self._value = value
+
+    def __hash__(self) -> int:
+        return id(self._value)
+
+    def __eq__(self, other: object) -> bool:
+        return isinstance(other, Identity) and other._value is self._value
 
 
 def _key_of_arguments(*args: object, **kwargs: object) -> Hashable:
@@ -64,14 +90,13 @@ def shared_by(
                 return function(*args, **kwargs)
             results = scope.setdefault(function, {})
             key = key_of(*args, **kwargs)
-            try:
-                return cast(Result, results[key])
-            except KeyError:
-                pass
-            result = results[key] = function(*args, **kwargs)
+            result = results.pop(key, _MISSING)
+            if result is _MISSING:
+                result = function(*args, **kwargs)
+            results[key] = result
             if len(results) > (limit or MAX_RESULTS):
                 results.pop(next(iter(results)), None)
-            return result
+            return cast(Result, result)
 
         return cached
 

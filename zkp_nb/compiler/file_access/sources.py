@@ -22,18 +22,29 @@ from zkp_nb.formats.plan.expressions import Literal, Unsupported
 from zkp_nb.frontends.relations.rows import Rows
 from zkp_nb.frontends.symbolic import Source
 from zkp_nb.proving.evaluation.cells import Cell
-from zkp_nb.proving.evaluation.plans import Tables, bind_frames, evaluate_plan, evaluate_plans, unwrap
+from zkp_nb.proving.evaluation.plans import (
+    Tables,
+    bind_frames,
+    bind_shared_frames,
+    evaluate_plan,
+    evaluate_plans,
+    key_on,
+    shared_table,
+    unwrap,
+)
 from zkp_nb.proving.planner.sources import Layout, general_source
 from zkp_nb.proving.planner.templates import canonical_plan
 from zkp_nb.proving.statements.plans.distinct import distinct_values
-from zkp_nb.table import from_frame
 from zkp_nb.table.recorded.columns import label_orders, stated_order
-from zkp_nb.table.recorded.libraries import Frame, read_source
+from zkp_nb.table.recorded.libraries import Frame, read_shared_source
 from zkp_nb.table.recorded.names import distinct_tail, format_suffix, source_names
 from zkp_nb.table.recorded.options import option_texts
 from zkp_nb.table.sources.patterns import is_pattern, matching_files
+from zkp_nb.util.shared_work import shared_by
 
 _FOLDS: Final = 4
+
+_distinct_values = shared_by(key_on)(distinct_values)
 
 
 @dataclass(frozen=True, eq=False)
@@ -91,7 +102,7 @@ class SourceFiles:
     def distinct_values(self, plan: op.Project) -> list[Literal]:
         """The values of a plan's only column on the data in the files."""
         if plan not in self._values:
-            self._values[plan] = distinct_values(plan, self._tables_for(plan))
+            self._values[plan] = _distinct_values(plan, self._tables_for(plan))
         return self._values[plan]
 
     def has_rare_value(self, plan: op.Project) -> bool:
@@ -124,7 +135,8 @@ class SourceFiles:
                 frames[name] = (
                     largest[is_kept] if isinstance(largest, pd.DataFrame) else largest.filter(is_kept)
                 )
-            self._bound[names, fold] = bind_frames(frames)
+            bind = bind_shared_frames if fold is None else bind_frames
+            self._bound[names, fold] = bind(frames)
         return self._bound[names, fold]
 
     def rows_of(self, plan: op.Project) -> list[tuple[Cell, ...]]:
@@ -219,9 +231,9 @@ class SourceFiles:
             if (table.file.path, table.reading) == (path, reading):
                 self.reads.append(table.source.table)
                 return table.source
-        frame = read_source(reading, path)
+        frame = read_shared_source(reading, path)
         name = f"{path.name} ({len(self._tables) + 1})" if path.name in self._tables else path.name
-        source = general_source(name, from_frame(frame), Layout.of(frame))
+        source = general_source(name, shared_table(frame), Layout.of(frame))
         is_parsed = reading.reader.endswith(("read_csv", "read_table", "read_fwf", "read_excel"))
         source = replace(source, null_is_nan=is_parsed)
         columns = {column: type_family(kind) for column, kind in source.kinds.items()}

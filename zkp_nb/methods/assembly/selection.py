@@ -31,13 +31,16 @@ from zkp_nb.methods.assembly.cells import removed_cells
 from zkp_nb.methods.assembly.choosing import joined_files
 from zkp_nb.methods.evaluation.identifiers import Identifiers
 from zkp_nb.methods.evaluation.rows import always_shows_rows, distinct_rows, shows_rows
-from zkp_nb.proving.evaluation.plans import bind_frames, instantiate
+from zkp_nb.proving.evaluation.plans import bind_shared_frames, instantiate, key_on
+from zkp_nb.util.shared_work import shared_by
 
 _MAX_OUTPUTS: Final = 500
 _MAX_REASON: Final = 600
 _ERROR_MESSAGE: Final = re.compile(r"(?s)(?<=Error): .*")
 """It may quote a path or a literal of the code, and a reason is published."""
 _RARE_CATEGORY: Final = "It needs a fixed list of categories, and one is rare or missing in the dummy data."
+
+_instantiate = shared_by(key_on)(instantiate)
 
 
 class ShownSelection:
@@ -69,7 +72,7 @@ class ShownSelection:
                 f"{script.path} shows no result called {listed(sorted(unknown), 'or')}.",
                 todo="Run the command without --with-rows and --without to see the names, such as cell_4.",
             )
-        self.tables = bind_frames({name: source.frame for name, source in compilation.sources.items()})
+        self.tables = bind_shared_frames({name: source.frame for name, source in compilation.sources.items()})
         self._identifiers = Identifiers(self.tables, is_version_3=options.is_version_3)
         self._removed_cells = removed_cells(script)
         for name in self._results:
@@ -186,7 +189,7 @@ class ShownSelection:
         assert output.template
         # The categories of a pivot are published as the names of its columns.
         categories = [distinct_rows(rule.rows) for rule in output.template.categories]
-        plans = [*categories, instantiate(output.template, self.tables)]
+        plans = [*categories, _instantiate(output.template, self.tables)]
         return [plan for plan in plans if shows_rows(plan, self._identifiers)]
 
     def leave_out(self, name: str, status: Status, reason: str = "") -> None:

@@ -2,9 +2,10 @@
 
 from __future__ import annotations
 
-from collections.abc import Iterator, Mapping, Sequence
+from collections.abc import Hashable, Iterator, Mapping, Sequence
 from contextlib import nullcontext, suppress
 from dataclasses import replace
+from typing import NamedTuple, TypeAlias
 
 from zkp_nb.errors import ZkpError
 from zkp_nb.formats.methods.document import Method
@@ -21,20 +22,41 @@ from zkp_nb.methods.evaluation.comparison import typed_like_sources
 from zkp_nb.methods.evaluation.output_files import files_of, rehearse_writing
 from zkp_nb.methods.evaluation.outputs import Evaluation
 from zkp_nb.methods.evaluation.published import published_rows
+from zkp_nb.methods.proving.committed_outputs import hand_on_results
 from zkp_nb.methods.proving.shared_proofs import can_share_proofs
 from zkp_nb.proving.bound_table import uncommitted
 from zkp_nb.proving.evaluation.plans import (
     ConditionFailed,
     Result,
     Tables,
+    key_on,
     unwrap,
 )
 from zkp_nb.proving.project.output_rules import fit_with_rule
 from zkp_nb.proving.project.outputs import fit_plan
-from zkp_nb.proving.statements.plans.settings import strict_plans, withholding_choices
+from zkp_nb.proving.statements.plans.settings import publishing_values, strict_plans, withholding_choices
 from zkp_nb.proving.statements.plans.shared import PlanResult, share_circuits
+from zkp_nb.proving.statements.plans.statement import Evaluation as CircuitEvaluation
 from zkp_nb.proving.statements.plans.strict_types import with_strict_types
 from zkp_nb.table import from_frame
+
+
+class CircuitSize(NamedTuple):
+    """The rows of a circuit's largest witness table, and the cells of all."""
+
+    rows: int
+    cells: int
+
+    @classmethod
+    def of(cls, evaluation: CircuitEvaluation) -> CircuitSize:
+        """The size of a circuit that was built."""
+        tables = evaluation.witnesses
+        rows = max((table.n_rows for table in tables), default=1)
+        return cls(rows, sum(table.n_rows * len(table.columns) for table in tables))
+
+
+Circuit: TypeAlias = CircuitSize | str
+"""The size of an output's circuit, or why it has none."""
 
 
 def rehearse(evaluation: Evaluation, report: CheckReport) -> CheckReport:
@@ -52,35 +74,107 @@ def rehearse(evaluation: Evaluation, report: CheckReport) -> CheckReport:
         f"{overlap.subject}. The run proves that no small group follows from them, or publishes nothing."
         for overlap in overlaps
     )
-    differences = [*_rehearse_files(evaluation, [overlap.guard for overlap in overlaps])]
+    claims = _claims_of(evaluation)
+    guards = {guarded_output(method): [overlap.guard for overlap in overlaps]}
+    circuits = _build_circuits(method, claims, evaluation.tables, guards)
+    differences = [*_rehearse_files(method, claims, circuits)]
     return replace(report, notes=(*report.notes, *notes)).with_differences(differences or refusals)
 
 
-def _rehearse_files(evaluation: Evaluation, guards: Sequence[Plan]) -> Iterator[Difference]:
+def rehearse_figures(evaluation: Evaluation) -> CheckReport:
+    """The cheap part of `rehearse`, for a method without an output rule. It builds no circuit."""
+    return CheckReport().with_differences(_rehearse_files(evaluation.method, _claims_of(evaluation), {}))
+
+
+def rehearse_for_proof(evaluation: Evaluation) -> dict[str, Circuit]:
+    """The other part. If the same command then proves this method, it takes over the figures and the witness."""
+    method = evaluation.method
+    hand_on_results(map(evaluation.result_of, method.outputs), evaluation.tables)
+    with publishing_values():
+        return _build_circuits(method, _claims_of(evaluation), evaluation.tables, {}, keeps_witness=True)
+
+
+def rehearse_new_circuits(evaluation: Evaluation, known: dict[Hashable, Circuit]) -> dict[str, Circuit]:
+    """As `rehearse_for_proof`, but only for the outputs that are not known, which it adds. No witness is kept."""
     method = evaluation.method
     tables = evaluation.tables
-    claims = {
-        name: evaluated if isinstance(evaluated, ZkpError) else _claim_of(name, evaluated.result, tables)
-        for name, evaluated in evaluation.evaluated(method.outputs).items()
+    claims = _claims_of(evaluation)
+    keys = {
+        name: (key_on(unwrap(claim).plan, tables), can_share_proofs(method)) for name, claim in claims.items()
     }
-    guards_by_output = {guarded_output(method): guards}
-    shared = _rehearse_together(method, claims, tables, guards_by_output)
+    new = {name: claim for name, claim in claims.items() if keys[name] not in known}
+    with publishing_values():
+        circuits = _build_circuits(method, new, tables, {})
+        has_failed = any(isinstance(circuit, str) for circuit in circuits.values())
+        if has_failed and len(new) < len(claims) and can_share_proofs(method):
+            circuits = _build_circuits(method, claims, tables, {})  # It may pass in a shared circuit.
+    for name, key in keys.items():
+        earlier = known.pop(key, "")  # The latest come last.
+        known[key] = circuits.get(name, earlier)
+    return {name: known[key] for name, key in keys.items()}
+
+
+def report_on(circuits: Mapping[str, Circuit]) -> CheckReport:
+    """The report of the outputs that have no circuit."""
+    failures = {name: cause for name, cause in circuits.items() if isinstance(cause, str)}
+    return CheckReport(tuple(Difference(name, DUMMY, cause) for name, cause in failures.items()))
+
+
+def _claims_of(evaluation: Evaluation) -> dict[str, PlanResult | ZkpError]:
+    """In the order in which they are proven."""
+    method = evaluation.method
+    evaluated = evaluation.evaluated(method.outputs)
+    claims: dict[str, PlanResult | ZkpError] = {}
+    for name in dict.fromkeys(table.output for file in files_of(method) for table in file.tables):
+        own = evaluated[name]
+        claims[name] = own if isinstance(own, ZkpError) else _claim_of(name, own.result, evaluation.tables)
+    return claims
+
+
+def _rehearse_files(
+    method: Method, claims: Mapping[str, PlanResult | ZkpError], circuits: Mapping[str, Circuit]
+) -> Iterator[Difference]:
     for file in files_of(method):
         values = {}
         for name in (table.output for table in file.tables):
             try:
                 claim = unwrap(claims[name])
                 rows = published_rows(claim.output.table, name)
-                if name not in shared:
-                    with strict_plans():
-                        _rehearse_alone(name, claim, tables, method.rule, guards_by_output.get(name, ()))
+                if isinstance(cause := circuits.get(name), str):
+                    yield Difference(name, DUMMY, cause)
+                    continue
                 values[name] = claim.output.record, rows
                 if len(values) == len(file.tables):
                     rehearse_writing(file, values)
-            except ConditionFailed as error:
-                yield Difference(name, DUMMY, condition_cause(error.describe(method.outputs[name])))
             except ZkpError as error:
-                yield Difference(name, DUMMY, f"it cannot be published. {error}")
+                yield Difference(name, DUMMY, _cause_of(error, method, name))
+
+
+def _cause_of(error: ZkpError, method: Method, output: str) -> str:
+    if isinstance(error, ConditionFailed):
+        return condition_cause(error.describe(method.outputs[output]))
+    return f"it cannot be published. {error}"
+
+
+def _build_circuits(
+    method: Method,
+    claims: Mapping[str, PlanResult | ZkpError],
+    tables: Tables,
+    guards: Mapping[str, Sequence[Plan]],
+    *,
+    keeps_witness: bool = False,
+) -> dict[str, Circuit]:
+    circuits: dict[str, Circuit] = dict(_rehearse_together(method, claims, tables, guards, keeps_witness))
+    for name, claim in claims.items():
+        if name in circuits or isinstance(claim, ZkpError):
+            continue
+        try:
+            published_rows(claim.output.table, name)  # An output that is too large takes long to fail later.
+            with strict_plans():
+                circuits[name] = _rehearse_alone(name, claim, tables, method.rule, guards.get(name, ()))
+        except ZkpError as error:
+            circuits[name] = _cause_of(error, method, name)
+    return circuits
 
 
 def _claim_of(name: str, result: Result, tables: Tables) -> PlanResult | ZkpError:
@@ -101,10 +195,15 @@ def _rehearse_together(
     claims: Mapping[str, PlanResult | ZkpError],
     tables: Tables,
     guards: Mapping[str, Sequence[Plan]],
-) -> set[str]:
-    """Builds the shared circuits of a run, and returns the outputs that they prove."""
+    keeps_witness: bool,
+) -> dict[str, CircuitSize]:
+    """Builds the shared circuits of a run, and returns the size for each output that they prove."""
+
+    def sizes_of(group: Mapping[str, CircuitEvaluation]) -> dict[str, CircuitSize]:
+        return dict.fromkeys(group, CircuitSize.of(next(iter(group.values()))))
+
     if not can_share_proofs(method):
-        return set()
+        return {}
     checked = {}
     for name, claim in claims.items():
         with suppress(ZkpError):  # Its own rehearsal reports it.
@@ -113,17 +212,18 @@ def _rehearse_together(
             check_limits(plan)
             checked[name] = PlanResult(plan, {source: tables[source] for source in tables_of(plan)}, output)
     with withholding_choices() if method.rule else nullcontext():
-        return {name for names in share_circuits(checked, list) for name in names}
+        groups = share_circuits(checked, sizes_of, is_rehearsal=keeps_witness)
+        return {name: size for sizes in groups for name, size in sizes.items()}
 
 
 def _rehearse_alone(
     name: str, claim: PlanResult, tables: Tables, rule: OutputRule | None, guards: Sequence[Plan]
-) -> None:
+) -> CircuitSize:
     """Builds the whole circuit with its witness, which also counts its constraints."""
     plan = claim.plan
     sources = {**claim.tables}
     output = claim.output.table
-    fit_plan(plan, sources, output)
+    size = CircuitSize.of(fit_plan(plan, sources, output).evaluate(output))
     if rule:
         schemas = {source: table.data_names for source, table in sources.items()}
         sources |= {source: tables[source] for guard in guards for source in tables_of(guard)}
@@ -135,3 +235,4 @@ def _rehearse_alone(
                 name,
                 lambda checked: fit_plan(with_guards(checked, guards), sources, output),
             )
+    return size

@@ -9,10 +9,11 @@ from zkp_nb.formats.plan import operators as op
 from zkp_nb.formats.plan.conditions import without_checks
 from zkp_nb.formats.plan.expressions import Column
 from zkp_nb.formats.plan.ranges import find_ranges
-from zkp_nb.proving.evaluation.plans import Tables, evaluate_plan
+from zkp_nb.proving.bound_table import BoundTable
+from zkp_nb.proving.evaluation.plans import Tables, evaluate_plan, key_on
 from zkp_nb.proving.planner.rewriting import pruned
-from zkp_nb.table import Table
 from zkp_nb.table.cell_texts import cell_texts
+from zkp_nb.util.shared_work import shared_by
 
 _MIN_GROUPS: Final = 4
 
@@ -29,7 +30,7 @@ class Identifiers:
         self.is_version_3 = is_version_3
         self._tables = tables
         self.schemas = {name: table.data_names for name, table in tables.items()}
-        self.names = {name: _name_columns(table.table) for name, table in tables.items()}
+        self.names = {name: _name_columns(table) for name, table in tables.items()}
         self._counts: dict[op.Plan, int] = {}
 
     def identifies(self, aggregate: op.Aggregate) -> bool:
@@ -47,9 +48,7 @@ class Identifiers:
         plan = pruned(op.Project(input=counted, columns=(column,)), ["count"], self.schemas)
         assert isinstance(plan, op.Project)
         if plan not in self._counts:
-            ((count,),) = evaluate_plan(plan, self._tables).rows
-            assert isinstance(count, int)
-            self._counts[plan] = count
+            self._counts[plan] = _count(plan, self._tables)
         return self._counts[plan]
 
 
@@ -72,7 +71,16 @@ def _are_many(values: int, rows: int) -> bool:
     return values >= _MIN_GROUPS and 2 * values > rows
 
 
-def _name_columns(table: Table) -> frozenset[str]:
+@shared_by(key_on)
+def _count(plan: op.Project, tables: Tables) -> int:
+    ((count,),) = evaluate_plan(plan, tables).rows
+    assert isinstance(count, int)
+    return count
+
+
+@shared_by(lambda bound: bound._content)
+def _name_columns(bound: BoundTable) -> frozenset[str]:
+    table = bound.table
     strings = (column for column in table.columns if type_family(column.type.kind) == "string")
     return frozenset(column.name for column in strings if _are_many(len({*cell_texts(column)}), table.n_rows))
 

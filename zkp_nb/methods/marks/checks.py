@@ -8,10 +8,10 @@ from typing import Final
 
 from zkp_nb.circuits.naming import fence
 from zkp_nb.circuits.wording import first_few, listed
+from zkp_nb.compiler.compilation import CompiledResult
 from zkp_nb.formats.methods.left_out import outputs_by_result
 from zkp_nb.formats.published import output_name
-from zkp_nb.methods.checks.rehearsal import rehearse
-from zkp_nb.methods.checks.report import CheckReport
+from zkp_nb.methods.checks.rehearsal import CircuitSize, rehearse_figures, rehearse_for_proof, report_on
 from zkp_nb.methods.checks.review.findings import ReviewFinding
 from zkp_nb.methods.checks.review.prepared_rows import people_with_prepared, repeats_prepared_rows
 from zkp_nb.methods.checks.review.reviewing import Review, Reviewer, people_in
@@ -43,12 +43,24 @@ _UNACCEPTED: Final = (
     "A result from prepared data with such a finding needs your answer: publish from the open notebook, "
     "or from a terminal without `--yes`."
 )
+_UNANSWERED: Final = "To publish it all the same, answer the question in a terminal or in the open notebook."
 
 
-def check_provable(draft: Draft) -> None:
-    """Leaves out the results that fail a step of proving."""
-    report = rehearse(draft.evaluation(), CheckReport())
+def check_figures(draft: Draft) -> None:
+    """Leaves out the results whose figures cannot be computed or published."""
+    draft.drop_differences(rehearse_figures(draft.evaluation()), draft.selection.unprovable_reason)
+
+
+def check_provable(draft: Draft) -> bool:
+    """Leaves out the results that have no circuit, and returns whether all have one.
+
+    It comes after every other change of the method, since the proof can then take over its witness.
+    """
+    circuits = rehearse_for_proof(draft.evaluation())
+    draft.circuits = {circuit for circuit in circuits.values() if isinstance(circuit, CircuitSize)}
+    report = report_on(circuits)
     draft.drop_differences(report, draft.selection.unprovable_reason)
+    return not report.differences
 
 
 def check_on_generated_tables(draft: Draft, progress: Progress | None) -> None:
@@ -109,13 +121,16 @@ def check_privacy(draft: Draft, person: Sequence[str], *, is_attended: bool) -> 
     Args:
         is_attended: the author will be asked about the findings. Otherwise some results with one are left out.
     """
+    for name, outcome in draft.outcomes.items():
+        if outcome.state == "confirmable":  # It may have the warning of an earlier review.
+            draft.outcomes[name] = outcome._replace(detail=draft.remarks.get(name, ""))
     while True:
         review = _review(draft, person)
         results = draft.selection.all_results
         outcomes = apply_findings(draft.outcomes, results, draft.evaluation().method, review)
         left_out = {name: outcome for name, outcome in outcomes.items() if outcome.state in LEFT_OUT_AS}
         if not (left_out or is_attended):
-            left_out = _unaccepted_prepared(draft, review) or _unaccepted_differences(draft, review)
+            left_out = _unaccepted(draft, review)
         draft.record(left_out or outcomes)
         if not left_out:
             return review
@@ -192,30 +207,31 @@ def _review(draft: Draft, person: Sequence[str]) -> Review:
     return replace(review, findings=tuple(findings))
 
 
-def _unaccepted_differences(draft: Draft, review: Review) -> dict[str, Outcome]:
-    """One of each two results that give a person's value, if that finding does not stop the command."""
-    findings = [finding for finding in review.findings if finding._is_advisory and finding.others]
-    flagged = {finding.result for finding in findings}
-    # The other result stays, so the notebook never loses its last one.
-    sentences = {finding.result: finding.sentence for finding in findings if set(finding.others) - flagged}
-    outcomes = {}
-    for compiled in draft.selection.all_results:
-        for name in sentences.keys() & {compiled.result.name, *map(output_name, compiled.outputs)}:
-            advice = "To publish it all the same, answer the question in a terminal or in the open notebook."
-            outcomes[compiled.result.name] = Outcome("withheld", f"{sentences[name]} {advice}")
-    return outcomes
+def _unaccepted(draft: Draft, review: Review) -> dict[str, Outcome]:
+    """The results that are left out because nobody can be asked about their findings."""
+    results = [compiled for compiled in draft.selection.all_results if compiled.outputs]
+    # A frame from `%zkp_commit` is the author's own choice, as a file is.
+    prepared = [
+        compiled
+        for compiled in results
+        if not all(draft.prepared[name].is_committed for name in draft.prepared_behind(compiled))
+    ]
+    # A prepared result that differs from another result by one person has that finding too.
+    on_prepared = [({finding.result, *finding.others}, finding) for finding in review.findings]
+    # Of two results that give a person's value, the other one stays, so the notebook never loses its last one.
+    advisory = [finding for finding in review.findings if finding._is_advisory and finding.others]
+    flagged = {finding.result for finding in advisory}
+    on_pairs = [({finding.result}, finding) for finding in advisory if set(finding.others) - flagged]
+    return _withheld(prepared, on_prepared, _UNACCEPTED) or _withheld(results, on_pairs, _UNANSWERED)
 
 
-def _unaccepted_prepared(draft: Draft, review: Review) -> dict[str, Outcome]:
-    """The prepared results with a finding. One that differs from another result by one person has a finding too."""
+def _withheld(
+    results: Sequence[CompiledResult], findings: Sequence[tuple[set[str], ReviewFinding]], advice: str
+) -> dict[str, Outcome]:
+    """An outcome for each result that has a finding, given the names that each finding is about."""
     outcomes = {}
-    for compiled in draft.selection.all_results:
-        steps = [draft.prepared[name] for name in draft.prepared_behind(compiled) if compiled.outputs]
-        # A frame from `%zkp_commit` is the author's own choice, as a file is.
-        if all(step.is_committed for step in steps):
-            continue
+    for compiled in results:
         names = {compiled.result.name, *map(output_name, compiled.outputs)}
-        own = [finding for finding in review.findings if names & {finding.result, *finding.others}]
-        if own:
-            outcomes[compiled.result.name] = Outcome("withheld", f"{own[0].sentence} {_UNACCEPTED}")
+        if sentences := [finding.sentence for subjects, finding in findings if names & subjects]:
+            outcomes[compiled.result.name] = Outcome("withheld", f"{sentences[0]} {advice}")
     return outcomes

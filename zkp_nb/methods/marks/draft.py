@@ -7,15 +7,17 @@ from dataclasses import replace
 from typing import Final
 
 from zkp_nb.compiler import compile_script
-from zkp_nb.compiler.compilation import Compilation, CompiledResult
+from zkp_nb.compiler.compilation import CompiledResult
 from zkp_nb.compiler.conventions.cut_points import CutPoint
 from zkp_nb.compiler.prepared.plain_values import Preparation
 from zkp_nb.compiler.prepared.tables import HIDDEN_LABEL
 from zkp_nb.compiler.source.document import Document
 from zkp_nb.compiler.source.script import Script
+from zkp_nb.formats.methods.document import Method
 from zkp_nb.formats.methods.notebook import Status
 from zkp_nb.methods.assembly.cells import removed_cells
 from zkp_nb.methods.assembly.selection import ShownSelection
+from zkp_nb.methods.checks.rehearsal import CircuitSize
 from zkp_nb.methods.checks.report import CheckReport
 from zkp_nb.methods.checks.review.people import EACH_ROW, NO_PEOPLE
 from zkp_nb.methods.checks.review.reviewing import traced_evaluation
@@ -51,6 +53,7 @@ class Draft:
         outcomes: what the checks have found so far, by the name of a result.
         remarks: what the comparison says about a result that passes it, by its name.
         unrepeated: the prepared sources for which a second run gave other values.
+        circuits: the sizes of the circuits that prove the results.
     """
 
     def __init__(
@@ -65,9 +68,10 @@ class Draft:
         self.document = document
         self.analysis = analysis
         self.preparation = preparation
-        self.compilation = _with_complete_categories(compile_script(script, _preparation=preparation))
+        self.compilation = compile_script(script, _preparation=preparation)
         self.prepared = prepared_files(self.compilation)
         self.unrepeated: set[str] = set()
+        self.circuits: Collection[CircuitSize] = ()
         self.remarks: dict[str, str] = {}
         self.script = replace(script, answers=self.compilation.answers)
         self.removed_cells = removed_cells(script)
@@ -85,6 +89,7 @@ class Draft:
         self._maker = ShownMaker(self.script, self.compilation, self.selection, title, {}, signers, None)
         self._evaluation: Evaluation | None = None
         self._evaluated_results: object = None
+        self._typed: tuple[Method, TypedWords] | None = None
 
     def evaluation(self) -> Evaluation:
         """The method of the results that are left, on the author's data.
@@ -124,7 +129,13 @@ class Draft:
 
     def typed_words(self) -> TypedWords:
         """The author's own words, given the results that are left. Raises as `evaluation`."""
-        return TypedWords([self.document, self.analysis.document], self.compilation, self.evaluation().method)
+        method = self.evaluation().method
+        if self._typed is None or self._typed[0] is not method:
+            self._typed = (
+                method,
+                TypedWords([self.document, self.analysis.document], self.compilation, method),
+            )
+        return self._typed[1]
 
     def kept_outputs(self) -> OwnContent:
         """The outputs that the author keeps as their own words, given the results that have proofs so far."""
@@ -162,16 +173,15 @@ class Draft:
 
     def drop_differences(self, report: CheckReport, reason: str) -> None:
         """Leaves out the results that fail a check, with this public reason. Raises as `evaluation`."""
-        self._maker.without(self.evaluation().method, report, reason)
+        try:
+            self._maker.without(self.evaluation().method, report, reason)
+        finally:
+            for name in self.selection.details:
+                if name in self.outcomes and self.outcomes[name].state not in LEFT_OUT_AS:
+                    del self.outcomes[name]
 
 
 def _person_texts(source: str, columns: Iterable[str]) -> list[str]:
     """The values of `--person` that apply to a table."""
     choices = [*columns, EACH_ROW, NO_PEOPLE]
     return [*choices, *(f"{source}={choice}" for choice in choices)]
-
-
-def _with_complete_categories(compilation: Compilation) -> Compilation:
-    """Unlike dummy data, the real data lack no category."""
-    outputs = (replace(output, lists_rare_category=False) for output in compilation.outputs)
-    return replace(compilation, outputs=tuple(outputs))

@@ -18,12 +18,13 @@ from zkp_nb.formats.methods.public_files import PublicFile
 from zkp_nb.methods.assembly.assembling import ScriptRefused, method_notes
 from zkp_nb.methods.assembly.cells import notebook_of
 from zkp_nb.methods.assembly.public_files import read_public_files, require_public_files_read
+from zkp_nb.methods.checks.rehearsal import CircuitSize
 from zkp_nb.methods.checks.review import Review
-from zkp_nb.methods.evaluation.outputs import Evaluation
 from zkp_nb.methods.marks.analysis import extract_analysis
 from zkp_nb.methods.marks.checks import (
     check_against_notebook,
     check_aggregates,
+    check_figures,
     check_fixed_text,
     check_on_generated_tables,
     check_privacy,
@@ -57,7 +58,7 @@ class MarkedNotebook:
         notes: what the method assumes.
         review: of the results that are in the method.
         person: who counts as a person in it, from the caller and from the notebook.
-        evaluation: of the method. Its witnesses give the size of the setup.
+        circuits: the sizes of the circuits that prove the method.
         prepared_folder: holds the files of the prepared sources for as long as this record lives.
         own_content: what the method publishes without a proof, beside the text.
         cautions: what else the author should know before publishing. None of them stops it.
@@ -73,7 +74,7 @@ class MarkedNotebook:
     notes: Sequence[str] = ()
     review: Review = field(default_factory=Review)
     person: Sequence[str] = ()
-    evaluation: Evaluation | None = field(default=None, repr=False)
+    circuits: Collection[CircuitSize] = ()
     prepared_folder: LastingFolder | None = field(default=None, repr=False)
     own_content: OwnContent = field(default_factory=OwnContent, repr=False)
     cautions: Sequence[str] = ()
@@ -162,17 +163,20 @@ def mark_notebook(
                 show_first(list_marks(draft))
             try:
                 _report_stage(progress, "Computing the figures")
-                check_provable(draft)
+                check_figures(draft)
                 if check:
                     check_on_generated_tables(draft, progress)
                 _report_stage(progress, "Comparing them with the notebook")
                 check_against_notebook(draft, worker, edited)
                 _report_stage(progress, "Counting the people behind them")
                 check_aggregates(draft)
-                review = check_privacy(draft, person, is_attended=is_attended)
-                if not check:
-                    check_fixed_text(draft, edited)
-                return draft, review
+                while True:
+                    review = check_privacy(draft, person, is_attended=is_attended)
+                    if not check:
+                        check_fixed_text(draft, edited)
+                    _report_stage(progress, "Building their circuits")
+                    if check_provable(draft):
+                        return draft, review
             except ScriptRefused:
                 if draft.selection.outputs:
                     raise
@@ -201,7 +205,7 @@ def mark_notebook(
         [*method_notes(method, compilation)],
         review,
         draft.person_in(person, method.sources),
-        evaluation,
+        draft.circuits,
         prepared_folder,
         own_content,
         [*list_cautions(draft)],

@@ -27,6 +27,7 @@ from zkp_nb.proving.evaluation.plans import (
     Result,
     Tables,
     instantiate_outputs,
+    key_on,
     read_plans,
     result_of,
     unwrap,
@@ -36,6 +37,7 @@ from zkp_nb.proving.project.outputs import OutputStep, unmet_condition_error
 from zkp_nb.proving.project.workspace import Workspace
 from zkp_nb.proving.statements.plans.evaluator import Reading
 from zkp_nb.proving.statements.plans.shared import PlanResult
+from zkp_nb.util.shared_work import shared_store
 from zkp_nb.verification.disclosure.small_groups import FEW_ROWS
 
 
@@ -98,6 +100,13 @@ def commit_outputs(
     return outputs
 
 
+def hand_on_results(results: Iterable[Result], tables: Tables) -> None:
+    """Saves `commit_outputs` the evaluation of these results, if the same command goes on to prove them."""
+    known = shared_store(hand_on_results)
+    known.clear()
+    known.update({key_on(result.plan, tables): result for result in results if result.plan})
+
+
 def _evaluate(
     plans: Mapping[str, op.Project], supports: Iterable[op.Project], tables: Tables, progress: Progress | None
 ) -> dict[op.Project, Result | ZkpError]:
@@ -110,7 +119,11 @@ def _evaluate(
             progress("Computing the results", sum(plan in computed for plan in plans.values()), len(plans))
         return result
 
-    return read_plans({plan: plan for plan in (*plans.values(), *supports) if plan.columns}, tables, read)
+    wanted = [plan for plan in (*plans.values(), *supports) if plan.columns]
+    results: dict[op.Project, Result | ZkpError] = {}
+    if known := shared_store(hand_on_results):
+        results = {plan: known[key] for plan in wanted if (key := key_on(plan, tables)) in known}
+    return results | read_plans({plan: plan for plan in wanted if plan not in results}, tables, read)
 
 
 def _unless_failed(entry: Reading | ZkpError, method: Method, name: str) -> Reading:

@@ -32,6 +32,7 @@ from zkp_nb.srs import MAX_ROWS
 from zkp_nb.table import DataFile, Table, from_frame
 from zkp_nb.table.recorded.columns import typed_table
 from zkp_nb.table.recorded.stored import StoredReading
+from zkp_nb.util.shared_work import sharing_work
 from zkp_nb.verification.agreed_setup import require_setup
 
 if TYPE_CHECKING:
@@ -132,7 +133,8 @@ def hand_over(
         notes += (finding.summary() for finding in inspection.condition_findings(trial.violations))
     for name, source in sources.items():
         signer.check(name, source.table.cells, terms)
-        _read_back(source.file, source.table)
+        if not examined:  # An author's files are private copies, which are adopted next.
+            _read_back(source.file, source.table)
     preview = None
     lists = dict.fromkeys(sources, ResultLists())
     if trial:
@@ -247,7 +249,9 @@ def _signed_earlier(project: Project, method: Method, replaced: Container[str]) 
 def _read_back(file: DataFile, table: ReadTable) -> None:
     """Reads the file as `adopt` will. It comes before the commitment, since logging that signs it too."""
     stored = StoredReading.model_validate_json(table.reading.model_dump_json())
-    if from_frame(stored.read(file)[0]).digest != table.cells.digest:
+    with sharing_work({}):
+        frame, _ = stored.read(file)
+    if from_frame(frame).digest != table.cells.digest:
         raise TableError(
             f"{file.name} gave another table when it was read again, so it is not signed.",
             todo="Hand over a copy that no program is writing to.",

@@ -5,7 +5,7 @@ from __future__ import annotations
 import os
 import time
 from collections.abc import Callable, Iterator, Mapping, Sequence
-from dataclasses import dataclass, replace
+from dataclasses import dataclass
 from functools import cached_property, partial
 from math import ceil
 from pathlib import Path
@@ -15,9 +15,6 @@ from zkp_nb.compiler.source.script import ShownOptions
 from zkp_nb.formats.methods.document import Method
 from zkp_nb.methods.assembly.assembling import ScriptRefused
 from zkp_nb.methods.checks.review import Review
-from zkp_nb.methods.checks.review.reviewing import traced_evaluation
-from zkp_nb.methods.checks.sizing.evaluated import proof_sizes
-from zkp_nb.methods.evaluation.outputs import Evaluation
 from zkp_nb.methods.marks.mark import tally
 from zkp_nb.methods.marks.marking import KernelValues, MarkedNotebook, mark_notebook
 from zkp_nb.parties.custody.files.findings import Finding
@@ -27,7 +24,6 @@ from zkp_nb.parties.publication.disclosure import disclosed_sentences, naming_wa
 from zkp_nb.parties.publication.setups import SetupChoice
 from zkp_nb.parties.publication.sources import SourceValues, digest_of, inspect_sources, refuse_written_since
 from zkp_nb.progress import Progress
-from zkp_nb.proving.evaluation.plans import unwrap
 from zkp_nb.proving.project import is_project, project_folder
 from zkp_nb.proving.public_setup import bytes_to_download
 from zkp_nb.srs import MAX_SMALL_ROWS
@@ -209,12 +205,12 @@ def prepare(
     file_findings, values = inspect_sources(method, marked.sources)
     return Publication(
         notebook=notebook,
-        marked=replace(marked, evaluation=None),  # A kernel must not keep the witnesses.
+        marked=marked,
         method=method,
         review=marked.review,
         digests=digests,
         file_findings=file_findings,
-        setup_rows=_setup_rows(method, marked),
+        setup_rows=_setup_rows(marked),
         connection=connection or current_connection(),
         author=default_author(),
         mark_again=mark,
@@ -243,18 +239,7 @@ def required_method(notebook: Path, marked: MarkedNotebook) -> Method:
     return marked.method
 
 
-def _setup_rows(method: Method, marked: MarkedNotebook) -> int:
+def _setup_rows(marked: MarkedNotebook) -> int:
     """The real data give the exact size, which `agree` can only estimate."""
-    assert marked.evaluation
-    least = max(MAX_SMALL_ROWS, *(bound.table.n_rows for bound in marked.tables.values()))
-    rows = _largest_table(marked.evaluation)
-    if rows > least and not all(mark.is_published for mark in marked.marks):
-        # The witnesses also hold the tables of the results that were left out.
-        rows = _largest_table(traced_evaluation(method, marked.tables))
-    return max(least, rows)
-
-
-def _largest_table(evaluation: Evaluation) -> int:
-    method = evaluation.method
-    outputs = evaluation.evaluated(method.outputs).values()
-    return max(max(proof_sizes(method, unwrap(output), evaluation.tables)) for output in outputs)
+    sources = (bound.table.n_rows for bound in marked.tables.values())
+    return max(MAX_SMALL_ROWS, *sources, *(circuit.rows for circuit in marked.circuits))

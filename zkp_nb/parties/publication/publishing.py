@@ -35,6 +35,7 @@ from zkp_nb.table.files import data_file
 from zkp_nb.util.commands import shell_command, shell_word
 from zkp_nb.util.connection import using_connection
 from zkp_nb.util.scratch import confidential_folder
+from zkp_nb.util.shared_work import sharing_work
 from zkp_nb.verification.register.wording import verdict_link
 from zkp_nb.views.page.result_page import write_result_page
 
@@ -76,6 +77,7 @@ class Published:
             yield f"Give readers the page. To check the result with their own program, they run: {command}"
 
 
+@sharing_work()
 def publish(
     publication: Publication,
     *,

@@ -6,7 +6,7 @@ the same tables in one call, since their common steps are then computed once.
 
 from __future__ import annotations
 
-from collections.abc import Callable, Mapping, Sequence
+from collections.abc import Callable, Hashable, Mapping, Sequence
 from dataclasses import dataclass, field, replace
 from datetime import date
 from decimal import Decimal
@@ -32,7 +32,7 @@ from zkp_nb.proving.statements.plans.evaluator import Evaluator as Evaluator
 from zkp_nb.proving.statements.plans.evaluator import Key, Reading, read_witnesses
 from zkp_nb.proving.statements.plans.evaluator import LoweredPlan as LoweredPlan
 from zkp_nb.table import ColumnType, Table, from_frame
-from zkp_nb.util.shared_work import shared_by
+from zkp_nb.util.shared_work import Identity, shared_by
 
 Tables: TypeAlias = Mapping[str, BoundTable]
 
@@ -114,10 +114,38 @@ def bind_frames(frames: Mapping[str, object]) -> dict[str, BoundTable]:
     """The frames with the types that they would be committed with."""
     tables: dict[str, BoundTable] = {}
     for name, frame in frames.items():
-        others = [other.table for other in tables.values()]
-        table = frame if isinstance(frame, Table) else from_frame(frame)
-        tables[name] = uncommitted(with_default_encodings(table, set(), [], others), name)
+        tables[name] = _bind(name, frame if isinstance(frame, Table) else from_frame(frame), tables)
     return tables
+
+
+def bind_shared_frames(frames: Mapping[str, object]) -> dict[str, BoundTable]:
+    """As `bind_frames`, for frames that nobody changes. One command converts each of them once."""
+    tables: dict[str, BoundTable] = {}
+    for name, frame in frames.items():
+        tables[name] = _bind_once(name, shared_table(frame), tables)
+    return tables
+
+
+@shared_by(Identity, limit=16)
+def shared_table(frame: object) -> Table:
+    """The table of a frame that nobody changes."""
+    return from_frame(frame)
+
+
+def _bind(name: str, table: Table, earlier: Tables) -> BoundTable:
+    others = [other.table for other in earlier.values()]
+    return uncommitted(with_default_encodings(table, set(), [], others), name)
+
+
+_bind_once = shared_by(lambda name, table, earlier: (name, Identity(table), *earlier.values()), limit=16)(
+    _bind
+)
+
+
+def key_on(plan: op.Plan | Template, tables: Tables) -> Hashable:
+    """Stands for a plan or a template on these data, in a cache. It holds none of the data."""
+    names = plan.sources if isinstance(plan, Template) else op.tables_of(plan)
+    return plan, tuple(tables[name]._content for name in names)
 
 
 def instantiate(template: Template, tables: Tables, columns: Sequence[str] = ()) -> op.Project:

@@ -4,7 +4,7 @@ from __future__ import annotations
 
 import sqlite3
 import warnings
-from collections.abc import Collection, Sequence
+from collections.abc import Collection, Hashable, Sequence
 from contextlib import closing, suppress
 from pathlib import Path
 from pkgutil import resolve_name
@@ -19,6 +19,8 @@ from zkp_nb.formats.methods.reading import SourceReading
 from zkp_nb.table.exports import is_of
 from zkp_nb.table.recorded.options import library_arguments
 from zkp_nb.table.sources.patterns import is_pattern, matching_files
+from zkp_nb.util.shared_work import shared_by
+from zkp_nb.util.stamps import stamp_of
 
 if TYPE_CHECKING:  # A pandas job does not import polars.
     import polars as pl
@@ -35,6 +37,24 @@ def read_source(reading: SourceReading, path: Path, needed: Collection[str] = ()
     Raises:
         TableError, MethodError: the file or the options cannot be read.
     """
+    frame = read_shared_source(reading, path, needed)
+    return frame.copy(deep=False) if isinstance(frame, pd.DataFrame) else frame.clone()
+
+
+def _state_of(reading: SourceReading, path: Path, needed: Collection[str] = ()) -> Hashable:
+    path = path.absolute()
+    files = list(matching_files(path).values()) if is_pattern(path) else [path]
+    if not all(file.is_file() for file in files):
+        return object()
+    # SQLite keeps the latest changes in a file beside the database.
+    stamps = tuple((file, stamp_of(file), stamp_of(f"{file}-wal")) for file in files)
+    options = reading.model_dump_json(include={"reader", "options"})
+    return stamps, options, frozenset(needed if files[1:] else ())
+
+
+@shared_by(_state_of, limit=16)
+def read_shared_source(reading: SourceReading, path: Path, needed: Collection[str] = ()) -> Frame:
+    """As `read_source`. One command gets the same frame for an unchanged file, and must not change it."""
     path = path.absolute()  # No library takes that for an address.
     files = [*matching_files(path).values()] if is_pattern(path) else [path]
     if not files[0].exists():

@@ -2,7 +2,7 @@
 
 from __future__ import annotations
 
-from collections.abc import Callable, Iterator, Mapping, Sequence
+from collections.abc import Callable, Hashable, Iterator, Mapping, Sequence
 from contextlib import suppress
 from typing import Final, NamedTuple, TypeVar
 
@@ -33,6 +33,7 @@ from zkp_nb.proving.statements.plans import settings
 from zkp_nb.proving.statements.plans.evaluator import suits_merging
 from zkp_nb.proving.statements.plans.published_order import count_ordering_keys
 from zkp_nb.proving.statements.plans.statement import Evaluation, needs_tight_windows
+from zkp_nb.util.shared_work import shared_store
 from zkp_nb.verification.disclosure.choices import residual_leaks
 
 Outcome = TypeVar("Outcome")
@@ -62,31 +63,76 @@ class _BoundedCircuit(Circuit):
 
 
 def share_circuits(
-    results: Mapping[str, PlanResult], use: Callable[[dict[str, Evaluation]], Outcome]
+    results: Mapping[str, PlanResult],
+    use: Callable[[dict[str, Evaluation]], Outcome],
+    *,
+    is_rehearsal: bool = False,
 ) -> Iterator[Outcome]:
     """Yields what `use` gives for each group of plans that share a circuit. Any other plan needs its own.
 
     Args:
         use: gets the evaluation of each plan of a group. If it finds their proof too large, the group is split.
+        is_rehearsal: the same command will prove these plans, and then takes over the first witness.
     """
     names = [name for name, result in results.items() if suits_merging(result.plan)]
     withholds = settings.withholds_choices()
     # Whether plans with different margins can share a circuit depends on ties in the data.
     groups = _by_margin(names, results) if withholds else [names]
     pending = [group[at : at + MAX_CLAIMS] for group in groups for at in range(0, len(group), MAX_CLAIMS)]
+    evaluate = _evaluate_for_later if is_rehearsal else _evaluate_unless_rehearsed
+    if is_rehearsal:
+        shared_store(share_circuits).clear()
     while pending:
         group = pending.pop(0)
         if len(group) < 2:
             continue
         halves = [group[: len(group) // 2], group[len(group) // 2 :]]
         try:
-            yield use(dict(zip(group, evaluate_shared([results[name] for name in group]), strict=True)))
+            yield use(dict(zip(group, evaluate([results[name] for name in group]), strict=True)))
         except _TOO_LARGE:
             pending[:0] = halves
         except StatementError:
             if not withholds:  # The groups are public, and would show which plan the data do not suit.
                 parts = _by_margin(group, results)
                 pending[:0] = parts if len(parts) > 1 else halves
+
+
+def _evaluate_for_later(results: Sequence[PlanResult]) -> list[Evaluation]:
+    rehearsed = shared_store(share_circuits)
+    try:
+        evaluations = evaluate_shared(results)
+    except StatementError as error:
+        # The error itself would keep its circuit alive.
+        kind = TooManyConstraints if isinstance(error, _TOO_LARGE) else StatementError
+        rehearsed[_key_of(results)] = kind(error.what)
+        raise
+    # The groups are split to bound the memory, so only one witness may wait.
+    if all(isinstance(outcome, StatementError) for outcome in rehearsed.values()):
+        rehearsed[_key_of(results)] = evaluations
+    return evaluations
+
+
+def _evaluate_unless_rehearsed(results: Sequence[PlanResult]) -> list[Evaluation]:
+    rehearsed = shared_store(share_circuits)
+    if not rehearsed:
+        return evaluate_shared(results)
+    outcome: list[Evaluation] | StatementError | None = rehearsed.pop(_key_of(results), None)
+    if isinstance(outcome, StatementError):
+        raise outcome
+    if outcome is None:
+        rehearsed.clear()
+        return evaluate_shared(results)
+    return outcome
+
+
+def _key_of(results: Sequence[PlanResult]) -> Hashable:
+    tables = [table for result in results for table in (*result.tables.values(), result.output)]
+    ids = [table.dataset_id for table in tables]
+    return (
+        tuple(result.plan for result in results),
+        tuple((table._content, ids.index(table.dataset_id)) for table in tables),
+        (settings.withholds_choices(), settings.publishes_values(), settings.hides_magnitudes()),
+    )
 
 
 def _by_margin(names: Sequence[str], results: Mapping[str, PlanResult]) -> list[list[str]]:
