@@ -7,11 +7,11 @@ declare module '*/static/graph.js' {
     readonly nodes: readonly object[];
   }
 
-  /** Draws a graph into an element. With more than `listAbove` frames it opens as a list. */
+  /** Draws a graph into an element. With more than `listAbove` frames it opens as a list. `fitsWidth` is for a narrow element. */
   export function showGraph(
     element: HTMLElement,
     graph: IGraph,
-    actions?: { saveReceipt?: (entry: number) => void; listAbove?: number }
+    actions?: { saveReceipt?: (entry: number) => void; listAbove?: number; fitsWidth?: boolean }
   ): { update(graph: IGraph): void; remove(): void };
 
   /** Keeps keys without Ctrl, Cmd or Alt from the notebook, whose commands they are. */

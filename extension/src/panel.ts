@@ -84,7 +84,7 @@ export class GraphPanel extends Widget {
     this._drawn = {
       of: now,
       server: now.server,
-      shown: showGraph(add(this.node, 'div'), graph, { saveReceipt, listAbove: LIST_ABOVE })
+      shown: showGraph(add(this.node, 'div'), graph, { saveReceipt, listAbove: LIST_ABOVE, fitsWidth: true })
     };
     this._enter();
   }

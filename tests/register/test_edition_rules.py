@@ -10,8 +10,12 @@ from zkp_nb.formats.history import History
 from zkp_nb.formats.methods.editions import EarlierEdition
 from zkp_nb.formats.methods.headline import headline_of
 from zkp_nb.formats.methods.notebook import Notebook, NotebookCell
+from zkp_nb.formats.methods.reading import SourceReading
 from zkp_nb.formats.register import RegisterError, ResultEvent, WithdrawalEvent
 from zkp_nb.server.problems import Problem
+from zkp_nb.verification.editions.comparing import Edition, compare_editions
+from zkp_nb.verification.editions.following import id_of_edition
+from zkp_nb.verification.register.fetching import fetch_file
 from zkp_nb.verification.register.rules import check_later_edition, edition_event, verified_state
 
 AUTHOR = CUSTODIAN
@@ -83,6 +87,46 @@ def test_an_edition_cannot_hide_or_reword_an_earlier_one(server):
     with pytest.raises(RegisterError, match="hides or misstates"):
         check_later_edition(article(server, replaces=(last,)), first)
     assert "later edition has replaced" in refusal(server, article(server, replaces=after(first)))
+
+
+def test_a_link_leads_only_to_an_edition_that_continues_its_own(server):
+    first = published(server)
+    second = article(server, replaces=after(first))
+
+    def follow(method):
+        return id_of_edition(method, first.agreement_id, server.url, fetch_file)
+
+    assert follow(article(server, replaces=after(second))).startswith("agreed-")
+    assert follow(second) == second.agreement_id
+    assert follow(article(server)) == first.agreement_id
+    with pytest.raises(RegisterError, match="Only the key"):
+        follow(article(server, author=IMPOSTOR, replaces=after(first)))
+    with pytest.raises(RegisterError, match="hides or misstates"):
+        follow(article(server, replaces=(*after(article(server)), *after(first))))
+    elsewhere = first.ledger.model_copy(update={"key": str(IMPOSTOR.key)})
+    with pytest.raises(RegisterError, match="must be in the ledger"):
+        follow(article(server, ledger=elsewhere, replaces=after(first)))
+
+
+def test_swapped_or_differently_read_sources_are_changed_steps(server):
+    method = new_agreement(server.node.ledger.key, sources=("staff", "temps"))
+    earlier = Edition(method, {"staff": "1", "temps": "2"})
+
+    def gist(method, **datasets):
+        return compare_editions(earlier, Edition(method, datasets)).gist
+
+    assert gist(method, staff="1", temps="2") == "same steps, same data"
+    assert gist(method, staff="1", temps="3") == "same steps, new data"
+    renamed = new_agreement(server.node.ledger.key, sources=("june", "temps"))
+    assert gist(renamed, june="3", temps="2") == "same steps, new data"
+    swapped = compare_editions(earlier, Edition(method, {"staff": "2", "temps": "1"}))
+    assert not (swapped.has_same_steps and swapped.has_same_text)
+    reading = SourceReading(file="staff.csv", reader="pandas.read_csv", options={"skiprows": "[1, 2]"})
+    sources = {**method.sources, "staff": method.sources["staff"].model_copy(update={"reading": reading})}
+    assert (
+        gist(method._with_fields(sources=sources, approvals=()), staff="3", temps="2")
+        == "changed steps, new data"
+    )
 
 
 def test_of_two_editions_in_progress_only_one_gets_a_result(server):

@@ -11,6 +11,7 @@ import click
 from zkp_nb.cli.audit import audit, print_audit
 from zkp_nb.cli.method import make, parse_rename
 from zkp_nb.cli.output import data_file, details_option, say, tell
+from zkp_nb.cli.reading import Source, table_source
 from zkp_nb.errors import MethodError
 
 if TYPE_CHECKING:
@@ -149,7 +150,7 @@ def write_result(
 
 
 @click.command(params=[option for option in audit.params if option.name in _OF_AUDIT])
-@click.argument("result", type=data_file)
+@click.argument("result", type=table_source)
 @click.option(
     "--method", metavar="FILE|ID", help="Your agreement or method, or its id from a party that you trust."
 )
@@ -178,7 +179,7 @@ def check(
     details: bool,
     notebook: Path | None,
     online: bool | None,
-    result: Path,
+    result: Source,
     method: str | None,
     policy: Path | None,
     report: Path | None,
@@ -189,17 +190,22 @@ def check(
 
     The exit code is 0 only if it is confirmed. RESULT is a ZIP archive, with the outputs in its folder files.
 
-    RESULT may also be a folder or a report. The command prints the figures, their data and method, what you must
-    still trust, any failed check, and the verdict. --details adds the checks that passed, and all that the result
-    makes public.
+    RESULT may also be a folder, a report, or a link, which supplies the id and leads to the newest edition. The
+    command prints the figures, their data and method, what you must still trust, any failed check, and the verdict.
+    --details adds the checks that passed, and all that the result makes public.
     """
     from zkp_nb.cli.step_output import check_lines, next_step_after_check
     from zkp_nb.verification.auditing import PolicyError
     from zkp_nb.verification.auditing.requirements import with_requirements
+    from zkp_nb.verification.register.links import is_link
     from zkp_nb.verification.result_check import check_result
 
     try:
-        checked = check_result(result, method, policy, verifier=verifier, online=online)
+        if is_link(result):
+            content, method = _linked_result(str(result), method, online=online)
+            checked = check_result(content, method, policy, verifier=verifier, online=True)
+        else:
+            checked = check_result(result, method, policy, verifier=verifier, online=online)
     except (PolicyError, MethodError) as error:
         say(f"Error: {error}", err=True)
         return click.UsageError.exit_code
@@ -217,3 +223,20 @@ def check(
     if next_step and not as_json:
         say(next_step, err=not checked)
     return exit_code
+
+
+def _linked_result(text: str, method: str | None, *, online: bool | None) -> tuple[bytes, str | None]:
+    """The result to which a link leads, and the method or id under which to check it."""
+    from zkp_nb.verification.editions.following import fetch_linked
+    from zkp_nb.verification.register.fetching import fetch_file
+    from zkp_nb.verification.register.links import parse_link
+    from zkp_nb.verification.result_check import parse_id
+
+    if online is False:
+        raise MethodError("A link cannot be checked offline.", todo="Leave out --offline, or give a file.")
+    link = parse_link(text)
+    given_id = parse_id(method or link.agreement_id)
+    content, own_id = fetch_linked(link, given_id, fetch_file)
+    if given_id and not method:
+        say("The id came from the link, so the verdict is only as reliable as the link's sender.", err=True)
+    return content, own_id or method

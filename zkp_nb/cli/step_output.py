@@ -18,6 +18,7 @@ from zkp_nb.verification.auditing.conclusions import is_authors_draft, is_public
 from zkp_nb.verification.auditing.datasets import dataset_sentence
 from zkp_nb.verification.auditing.findings import _bullet_lines
 from zkp_nb.verification.disclosure.plain_list import disclosure_of, full_sections, summary_items
+from zkp_nb.verification.editions.words import change_sentences, reason_sentences
 from zkp_nb.verification.handovers import handover_sentence
 from zkp_nb.verification.shown_text import PROVEN, notebook_lines
 from zkp_nb.verification.standard.description import CAVEAT, CUSTOM
@@ -174,10 +175,12 @@ def check_lines(audit: Audit, *, details: bool) -> Iterator[str]:
         if audit.method and audit.status != "failed":
             yield from made_with_lines(audit.trace)
             yield from disclosure_lines(disclosure_of(audit.trace), details=True)
+            yield from _edition_lines(audit)
         return
     yield from _figure_lines(audit)
     if audit.status != "failed":
         yield from _basis_lines(audit, audit.method)
+        yield from _edition_lines(audit)
     for finding in audit.findings:
         if finding.rule == "ledger" and audit.summary.startswith(finding.detail):
             continue  # The verdict follows in the same words.
@@ -233,6 +236,13 @@ def _basis_lines(audit: Audit, method: Method) -> Iterator[str]:
     whose = "the author's" if by_author else "their custodian's"
     yield f"Trust:  The proofs cover the calculation. That the data are true and complete is {whose} word."
     yield from (f"        {limit}" for limit in _limits_of_trust(audit))
+
+
+def _edition_lines(audit: Audit) -> Iterator[str]:
+    if audit.method and audit.method.replaces:
+        yield f"What changed in edition {len(audit.method.replaces) + 1}:"
+        sentences = (*change_sentences(audit.changes), *reason_sentences(audit.method))
+        yield from (f"        {sentence}" for sentence in sentences)
 
 
 def _limits_of_trust(audit: Audit) -> Iterator[str]:

@@ -157,6 +157,11 @@ def _switched_to(opened: Project) -> Project:
     return opened
 
 
+def opened_project() -> Project | None:
+    """The project of this session, if it is open already."""
+    return _projects.get(project_folder())
+
+
 def is_outputs_only() -> bool:
     """Whether this session logs only sources and outputs. It opens no project."""
     opened = _projects.get(project_folder())

@@ -2,17 +2,24 @@
 
 from __future__ import annotations
 
+import ast
 import linecache
+import re
 import sys
 from collections.abc import Mapping
+from functools import lru_cache
 from itertools import islice
 from traceback import walk_stack
 from types import FrameType, SimpleNamespace
-from typing import Any
+from typing import Any, Final
 
-from zkp_nb.frontends.python.files import moved_line, one_per_line
+from zkp_nb.frontends.python.files import moved_line, one_per_line, statements_of
 from zkp_nb.notebook.code.marimo import cells_of
 from zkp_nb.util.modules import imported
+
+_STRING: Final = r"""('(?:[^'\\\n]|\\.)*'|"(?:[^"\\\n]|\\.)*")"""
+_TIMED_CELL: Final = re.compile(rf"get_ipython\(\)\.run_cell_magic\('time', '', {_STRING}\)\s*")
+_TIMED_LINE: Final = re.compile(rf"get_ipython\(\)\.run_line_magic\('time', {_STRING}\)$", re.MULTILINE)
 
 _cells: list[str] = []
 _script: Any = None
@@ -69,7 +76,20 @@ def position_of(frame: FrameType, instruction: int | None = None) -> tuple[int, 
 
 def _typed_cells() -> list[str]:
     shell = current_shell()
-    return list(_cells or (shell.history_manager.input_hist_parsed if shell is not None else ()))
+    return list(
+        map(untimed, _cells or (shell.history_manager.input_hist_parsed if shell is not None else ()))
+    )
+
+
+@lru_cache(maxsize=4096)
+def untimed(cell: str) -> str:
+    """A transformed cell with the code of `%%time` and `%time` in place of these magics, which run it once."""
+    if not (_TIMED_CELL.match(cell) or _TIMED_LINE.search(cell)) or not statements_of(cell):
+        return cell
+    if timed := _TIMED_CELL.fullmatch(cell):
+        return untimed(current_shell().transform_cell(ast.literal_eval(timed[1])))
+    plain = _TIMED_LINE.sub(lambda timed: ast.literal_eval(timed[1]), cell)
+    return plain if statements_of(plain) else cell
 
 
 def script_arguments() -> list[str]:
@@ -85,7 +105,15 @@ def variables() -> Mapping[str, Any]:
 
 def is_cell(frame: FrameType, variables: Mapping[str, Any] | None) -> bool:
     """Whether a frame of the interpreter runs a cell itself, and no function that it calls."""
-    return frame.f_globals is variables and frame.f_code.co_name.startswith(("<module>", "<cell line"))
+    if frame.f_globals is not variables or not frame.f_code.co_name.startswith(("<module>", "<cell line")):
+        return False
+    # The body of `%%time` is the cell. The statement of `%time` is one line of the cell around it.
+    return not is_timed(frame) or bool(frame.f_back and frame.f_back.f_locals.get("cell"))
+
+
+def is_timed(frame: FrameType) -> bool:
+    """Whether a frame runs the code of `%%time` or `%time`."""
+    return frame.f_code.co_filename.startswith("<timed ")
 
 
 def current_shell() -> Any:

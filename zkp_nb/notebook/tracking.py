@@ -29,11 +29,12 @@ from zkp_nb.notebook import reads, session
 from zkp_nb.notebook.background import Worker, committed
 from zkp_nb.notebook.change_detection import Held, Span, exposed_arrays, writes_past
 from zkp_nb.notebook.code.lineage import Made, globals_read, read_cell
-from zkp_nb.notebook.derivations import from_code, remember_layout
-from zkp_nb.notebook.origins import Origins
+from zkp_nb.notebook.derivations import from_code, layout_of, remember_layout
+from zkp_nb.notebook.earlier_steps import earlier_steps
+from zkp_nb.notebook.origins import Origin, Origins
 from zkp_nb.notebook.reads import Read
 from zkp_nb.notebook.scheduling import Job
-from zkp_nb.notebook.shell import cells, is_cell, running_line, shell_of
+from zkp_nb.notebook.shell import cells, is_cell, is_timed, running_line, shell_of, untimed
 from zkp_nb.notebook.shown import SHOWN, LastExpression, as_table, is_plain_column, last_expression
 from zkp_nb.notebook.sql.calls import with_tables
 from zkp_nb.notebook.versions import State, Version, copy_of, is_followed
@@ -151,7 +152,24 @@ class Tracker:
         # A script has no transformers: it is tracked statement by statement, also inside functions.
         getattr(self._shell, "ast_transformers", []).append(self._watcher)
         atexit.register(self.stop)
-        self._look({}, self._digests())
+        self._look(self._made_earlier(), self._digests())
+
+    def _made_earlier(self) -> Mapping[str, Made]:
+        """How the existing frames came from committed ones. A parent that no variable holds gets its version here."""
+        if not self.logs_steps:
+            return {}
+        try:
+            made, replaced = earlier_steps(self._frames())
+        except Exception as error:  # noqa: BLE001 - tracking must not break the user's cell
+            self._unread = f"The code of earlier cells could not be read ({type(error).__name__})."
+            return {}
+        for variable, dataset in replaced.items():
+            new = Version(dataset.name, dataset.id.encode(), state="committed", dataset=dataset)
+            version = self._versions.setdefault(new.digest, new)
+            version.variables += (variable,)
+            self._values[dataset.id] = frozenset({version})
+            self.origins.append(Origin(dataset.name, variable, layout_of(variable), version))
+        return made
 
     def stop(self) -> None:
         """Stops tracking: interrupts the running proof, drops the queued ones, and ends the thread."""
@@ -316,7 +334,7 @@ class Tracker:
         files = {f"read {number}": each for number, each in enumerate(reads.end(), 1)}
         try:
             failed_at = _failed_line(result, self._shell.user_ns)
-            cell = one_per_line(self._shell.transform_cell(code))
+            cell = one_per_line(untimed(self._shell.transform_cell(code)))
             read = partial(
                 read_cell,
                 globals_of=partial(globals_read, self._shell.user_ns),
@@ -621,11 +639,12 @@ def _failed_line(result: Any, user_ns: Mapping[str, Any]) -> int | None:
         return 0
     error = getattr(result, "error_in_exec", None)
     trace = None if error is None else error.__traceback__
+    line = None
     while trace is not None:
-        if is_cell(trace.tb_frame, user_ns):
-            return running_line(trace.tb_frame, trace.tb_lasti)
+        if is_cell(trace.tb_frame, user_ns) and (line is None or is_timed(trace.tb_frame)):
+            line = running_line(trace.tb_frame, trace.tb_lasti)
         trace = trace.tb_next
-    return None
+    return line
 
 
 def tracker(shell: Any) -> Tracker:

@@ -6,6 +6,7 @@ import os
 import re
 from collections.abc import Iterator, Sequence
 from dataclasses import replace
+from functools import partial
 from pathlib import Path
 from tempfile import TemporaryDirectory
 from typing import Final
@@ -26,7 +27,7 @@ from zkp_nb.formats.embedded import embedded_method, is_html, refuse_result_page
 from zkp_nb.formats.handovers import METHOD_ID
 from zkp_nb.formats.methods.document import AnyMethod, Method
 from zkp_nb.formats.methods.files import with_default_files
-from zkp_nb.formats.methods.ids import AGREED, is_mistyped, with_check_digits
+from zkp_nb.formats.methods.ids import AGREED, is_mistyped, reference_of, with_check_digits
 from zkp_nb.formats.methods.left_out import narrowed, unread_sources
 from zkp_nb.formats.receipt import SUFFIX
 from zkp_nb.util.files import is_apple_double
@@ -36,6 +37,7 @@ from zkp_nb.verification.auditing.policy import AnyPolicy
 from zkp_nb.verification.auditing.rules import audit_unpacked_result
 from zkp_nb.verification.auditing.setups import request_for_id
 from zkp_nb.verification.edges import order_edges, read_edges
+from zkp_nb.verification.editions.previous import with_changes
 from zkp_nb.verification.register.carried import carried_history
 from zkp_nb.verification.register.standing import with_standing
 from zkp_nb.verification.verdict import Verifier
@@ -89,6 +91,7 @@ def check_result(
     # 4. members: a result file holds only what the method writes, was not repacked, and encloses that method.
     # 5. method: the reader named the method, so that the sender did not choose it.
     # 6. ledger: if the method names one, the result is its current one. It is asked only if 1 to 5 have passed.
+    #    An edition must be the successor of the one that it names, with which it is then compared.
     # 7. completeness: there is a method at all, and a ledger if the reader requires its answer.
 
     # 1. input
@@ -118,7 +121,8 @@ def check_result(
     if checked.method and checked.method.ledger:
         sources: Sequence[AnyBundle] = [result] if isinstance(result, bytes) else paths
         histories = (history for history in map(carried_history, sources) if history is not None)
-        return with_standing(checked, next(histories, None), online)
+        checked = with_standing(_with_edition_hint(checked, given_id), next(histories, None), online)
+        return with_changes(checked, partial(check_result, verifier=verifier, online=False))
 
     # 7. completeness
     if online and checked.status == "confirmed":
@@ -127,6 +131,18 @@ def check_result(
         missing = Finding("method", False, "No method was given.", unconfirmed=checked.unconfirmed[0])
         return replace(checked, findings=(missing, *checked.findings))
     return checked
+
+
+def _with_edition_hint(checked: Audit, given_id: str) -> Audit:
+    """An id stands for one method, so a later edition fails under it. Only a link leads on."""
+    assert checked.method
+    if reference_of(given_id) not in (earlier.reference for earlier in checked.method.replaces):
+        return checked
+    hint = (
+        "It says that it is a later edition of the publication with your id. "
+        "To check the newest edition, give `zkp check` that publication's link in place of a file."
+    )
+    return replace(checked, findings=(Finding("method", False, hint), *checked.findings))
 
 
 def needs_result_check(paths: Sequence[Path], method: AnyMethod | None) -> bool:

@@ -30,6 +30,7 @@ from zkp_nb.verification.auditing.versions import split_version
 from zkp_nb.verification.edges import ProvenanceEdge
 from zkp_nb.verification.provenance import Table, Trace
 from zkp_nb.views.cards import quiet, warnings
+from zkp_nb.views.editions import changes_view
 from zkp_nb.views.markup import Content, Element, bullets, element, prose, table
 from zkp_nb.views.published import first_values, is_cut, key_line, source_lines
 from zkp_nb.views.standard import standard_view
@@ -329,6 +330,7 @@ def audit_answer(audit: Audit, *, has_reasons: bool = True) -> Content:
     return [
         subject_line(audit),
         [values, verdict] if audit.status == "confirmed" and not audit._shown else [verdict, values],
+        changes_view(audit),
         warnings([risk.sentence for risk in audit.unaccounted]),
         proven_results(audit.trace),
         data_and_method(audit) if has_basis(audit) else None,

@@ -11,6 +11,7 @@ from zkp_nb.verification.auditing.findings import Unconfirmed
 from zkp_nb.verification.auditing.verdicts import SHAPES, Medium, Words, unconfirmed_sentence, with_senders_id
 from zkp_nb.verification.handovers import PLAIN_SIGNATURE, handover_sentence
 from zkp_nb.verification.slips import Slip
+from zkp_nb.views.editions import changes_view
 from zkp_nb.views.frontpage import (
     banner,
     data_and_method,
@@ -45,6 +46,7 @@ def audit_view(audit: Audit, medium: Medium = "page") -> Content:
     return [
         element("h3", "The result"),
         verdict_banner(audit, medium),
+        changes_view(audit),
         subject_line(audit),
         published_values(audit) if trace.published else None,
         proven_results(trace),

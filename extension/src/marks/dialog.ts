@@ -29,10 +29,14 @@ interface IOutcome {
 
 interface IUpdate {
   readonly progress?: readonly [stage: string, done: number, total: number];
+  /** The headline of the notebook's last publication in the register. */
+  readonly earlier?: string;
   readonly review?: IReview;
   readonly outcome?: IOutcome;
   readonly error?: string;
 }
+
+const MAX_REASON = 300;
 
 /** Nothing is written until the author has seen the review and pressed a button. */
 export class PublishDialog {
@@ -43,6 +47,10 @@ export class PublishDialog {
   private readonly _status = add(this._node, 'p');
   private readonly _footer = add(this._node, 'footer');
   private readonly _actions = add(this._footer, 'fieldset');
+  private readonly _withdrawal = add(this._footer, 'fieldset');
+  private _earlier = '';
+  private _reason = '';
+  private _isSeparate = false;
   private _isWorking = false;
   private _without: string[] = [];
 
@@ -108,13 +116,18 @@ export class PublishDialog {
   private _setEnabled(isEnabled: boolean): void {
     this._choices.disabled = !isEnabled;
     this._actions.disabled = !isEnabled;
+    this._withdrawal.disabled = !isEnabled;
     this._body.querySelectorAll('input').forEach(input => (input.disabled = !isEnabled));
   }
 
-  private _update({ progress, review, outcome, error }: IUpdate): void {
+  private _update({ progress, earlier, review, outcome, error }: IUpdate): void {
     if (progress) {
       this._isWorking = true;
       this._showProgress(...progress);
+    } else if (earlier) {
+      this._earlier = earlier;
+      this._withdrawal.replaceChildren();
+      button(this._withdrawal, 'Withdraw…', () => this._showWithdrawal());
     } else if (review) {
       this._showReview(review);
     } else if (outcome) {
@@ -151,7 +164,14 @@ export class PublishDialog {
     const setup = add(add(this._choices, 'label', 'Trusted setup'), 'select');
     setups.forEach(([value, label]) => setup.add(new Option(label, value)));
     const choices = () => ({ author: name.value, setup: setup.value });
-    button(this._actions, 'Publish', () => void this._call('publish', choices));
+    const reason = this._earlier ? this._addEditionChoice() : null;
+    button(this._actions, 'Publish', () => {
+      if (reason === null || reason.disabled) {
+        void this._call('publish', choices);
+      } else if (reason.reportValidity()) {
+        void this._call('publish', () => ({ ...choices(), reason: reason.value }));
+      }
+    });
     if (flagged.length > 0) {
       const without = [...this._without, ...flagged];
       button(this._actions, 'Leave out results with warnings', () => void this._review(without));
@@ -159,8 +179,42 @@ export class PublishDialog {
     button(this._actions, 'Write a proposal instead', () => void this._call('propose', () => ({})));
   }
 
+  /** Returns the field for the reason, which is disabled for a separate publication. Both outlast a new review. */
+  private _addEditionChoice(): HTMLInputElement {
+    const kind = add(add(this._choices, 'label', 'Publish as'), 'select');
+    kind.add(new Option(`A new edition of “${this._earlier}”, at the same link`));
+    kind.add(new Option('A separate publication', undefined, false, this._isSeparate));
+    const reason = this._addReason('What changed, and why? Readers see this');
+    reason.value = this._reason;
+    reason.disabled = this._isSeparate;
+    reason.oninput = () => (this._reason = reason.value);
+    kind.onchange = () => (reason.disabled = this._isSeparate = kind.selectedIndex > 0);
+    return reason;
+  }
+
+  private _addReason(label: string): HTMLInputElement {
+    const reason = add(add(this._choices, 'label', label, 'zkp-publish-reason'), 'input');
+    return Object.assign(reason, { required: true, maxLength: MAX_REASON });
+  }
+
+  private _showWithdrawal(): void {
+    const warning =
+      `This withdraws “${this._earlier}” with all its editions and answers, and cannot be undone. ` +
+      'Its link will say when and why. Its text and steps stay in the register.';
+    this._showCard(['p', {}, [warning]]);
+    this._withdrawal.replaceChildren();
+    const reason = this._addReason('Why do you withdraw it? Readers see this');
+    button(this._actions, 'Withdraw', () => {
+      if (reason.reportValidity()) {
+        void this._call('withdraw', () => ({ reason: reason.value }));
+      }
+    });
+    reason.focus();
+  }
+
   private async _showOutcome({ card, page, link }: IOutcome): Promise<void> {
     this._showCard(card);
+    this._withdrawal.replaceChildren();
     if (page || link) {
       const path = PathExt.join(PathExt.dirname(this._panel.context.path), page);
       const address = /^https?:\/\//.test(link) ? link : await this._contents.getDownloadUrl(path);

@@ -11,16 +11,20 @@ from typing import Final, cast
 
 from zkp_nb.compiler.source.script import ShownOptions
 from zkp_nb.errors import ZkpError
+from zkp_nb.formats.methods.headline import headline_of
 from zkp_nb.notebook import session
 from zkp_nb.notebook.marks.comm import notebook_path, page
 from zkp_nb.notebook.marks.frames import frame_files, save_variables
+from zkp_nb.parties.publication.editions import EditionRequest, replaceable_publication
 from zkp_nb.parties.publication.preparing import LINKING, Publication, prepare
 from zkp_nb.parties.publication.preview import preview_content
 from zkp_nb.parties.publication.proposing import propose
 from zkp_nb.parties.publication.publishing import publish
 from zkp_nb.parties.publication.setups import SetupChoice
+from zkp_nb.parties.publication.withdrawing import withdraw_publication
 from zkp_nb.progress import REDRAW_S
 from zkp_nb.proving.project import project_folder
+from zkp_nb.util.connection import using_connection
 from zkp_nb.views.cards import quiet
 from zkp_nb.views.markup import Content, Element, bullets, element, prose
 
@@ -31,11 +35,18 @@ _FRESH: Final = " fresh"
 class _Dialog:
     def __init__(self) -> None:
         self._publication: Publication | None = None
+        self._earlier_page = ""
         self._stage = ""
         self._reported_at = 0.0
 
     def review(self, name: str, content: str, without: Sequence[str]) -> None:
         self._publication = None
+        # It is sent first, so that a notebook whose review fails can still be withdrawn.
+        if earlier := replaceable_publication(
+            notebook_path(name), project_folder(), session.open_connection()
+        ):
+            self._earlier_page = earlier.page
+            _send(earlier=headline_of(earlier))
         publication = self._publication = prepare(
             notebook_path(name),
             content=content.encode(),
@@ -56,13 +67,25 @@ class _Dialog:
             }
         )
 
-    def publish(self, author: str, setup: str) -> None:
+    def publish(self, author: str, setup: str, reason: str | None = None) -> None:
         choice = cast("SetupChoice", setup.removesuffix(_FRESH))
         fresh_id = setup.endswith(_FRESH)
+        edition = None if reason is None else EditionRequest(reason, self._earlier_page)
         published = publish(
-            self._reviewed(), by=author, setup=choice, fresh_id=fresh_id, progress=self.report
+            self._reviewed(),
+            by=author,
+            setup=choice,
+            fresh_id=fresh_id,
+            edition=edition,
+            progress=self.report,
         )
         self._finish([*published.lines()], published.page.name if published.page else "", published.link)
+
+    def withdraw(self, reason: str) -> None:
+        self._publication = None
+        with using_connection(session.open_connection()):
+            lines = withdraw_publication(self._earlier_page, reason, project_folder())
+        _send(outcome={"card": _card(element("p", prose(line)) for line in lines), "page": "", "link": ""})
 
     def propose(self) -> None:
         self._finish([*propose(self._reviewed(), progress=self.report).lines()])
@@ -90,6 +113,7 @@ _DIALOG: Final = _Dialog()
 _ACTIONS: Final[dict[str, Callable[..., None]]] = {
     "review": _DIALOG.review,
     "publish": _DIALOG.publish,
+    "withdraw": _DIALOG.withdraw,
     "propose": _DIALOG.propose,
 }
 

@@ -93,7 +93,7 @@ def _offer_edition(
     ask: Callable[[str], bool] | None,
     prompt: Callable[[str], str],
 ) -> EditionRequest | None:
-    earlier = replaceable_publication(publication)
+    earlier = replaceable_publication(publication.notebook, publication.project, publication.connection)
     if earlier is None:
         return None
     known = f"You have published this notebook before, as {fence(headline_of(earlier))}."

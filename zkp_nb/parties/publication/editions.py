@@ -13,10 +13,9 @@ from zkp_nb.formats.methods.document import Method
 from zkp_nb.formats.methods.editions import MAX_EDITIONS, EarlierEdition
 from zkp_nb.ledger.keys import own_signer
 from zkp_nb.parties.custody.corrections import parse_reason
-from zkp_nb.parties.publication.preparing import Publication
 from zkp_nb.parties.register import filed_method, filed_state, filed_story
 from zkp_nb.proving.project.publications import read_publications
-from zkp_nb.util.connection import current_connection, using_connection
+from zkp_nb.util.connection import Connection, current_connection, using_connection
 from zkp_nb.verification.register.fetching import is_own_server
 from zkp_nb.verification.register.links import is_link, parse_link
 from zkp_nb.verification.register.rules import check_later_edition
@@ -83,12 +82,12 @@ def plan_edition(request: EditionRequest, notebook: Path, project: Path) -> Edit
     return EditionPlan(filed_method(previous, replaces[0].reference), previous, replaces)
 
 
-def replaceable_publication(publication: Publication) -> Method | None:
-    """The last publication of the same notebook, which an edition would replace. No server is asked."""
-    if not publication.server:
+def replaceable_publication(notebook: Path, project: Path, connection: Connection) -> Method | None:
+    """The last publication of a notebook, which an edition would replace. No server is asked."""
+    if not connection.server:
         return None
-    with using_connection(publication.connection):
-        return next(filed_publications(publication.notebook, publication.project), None)
+    with using_connection(connection):
+        return next(filed_publications(notebook, project), None)
 
 
 def has_result(method: Method) -> bool:

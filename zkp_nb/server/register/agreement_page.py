@@ -10,12 +10,14 @@ from urllib.parse import urlencode
 
 from zkp_nb.circuits.naming import fence
 from zkp_nb.formats.methods.document import Method
+from zkp_nb.formats.methods.headline import headline_of
 from zkp_nb.formats.methods.left_out import narrowed, unaccepted_by
 from zkp_nb.formats.register import RegisterEntry, RegisterError, ResultEvent, WithdrawalEvent
 from zkp_nb.server.cache import Cache
 from zkp_nb.server.register.layout import badge
 from zkp_nb.server.register.list_page import agreements_table
 from zkp_nb.server.register.service import Register, audit_result
+from zkp_nb.server.register.story_page import story_sections
 from zkp_nb.server.register.tables import Progress, listed, progress_of
 from zkp_nb.verification.auditing import Audit
 from zkp_nb.verification.handovers import GAP_SENTENCES
@@ -55,22 +57,24 @@ class AgreementPage:
     def html(self) -> str:
         """The body of the page."""
         agreed = self._state.agreement
-        parts = [
-            to_html(
-                element("h1", agreed.organisation),
-                element("p", element("b", agreed.period), f" · {agreed.title}", class_="zkp-subject"),
-                self._standing(),
-                self._rivals(),
+        headline = self._cached(f"{agreed.file} headline", self._headline)
+        if headline:
+            byline = element(
+                "p", element("b", agreed.organisation), f" · {agreed.period}", class_="zkp-subject"
             )
-        ]
+            parts = [headline, to_html(byline, self._standing(is_authors=True))]
+        else:
+            subject = element("p", element("b", agreed.period), f" · {agreed.title}", class_="zkp-subject")
+            parts = [to_html(element("h1", agreed.organisation), subject, self._standing(), self._rivals())]
         current = self._state.result
         is_shown = current and not (self._register.is_anonymous and self._register.is_unpublished(current))
         if is_shown and current and isinstance(result := current.event, ResultEvent):
             key = f"{result.file} public part" if self._hidden else result.file
             parts.append(self._cached(key, lambda: self._result(result)))
-        parts.append(
-            to_html(element("h2", "History"), self._history(), element("h2", "Files"), self._files())
-        )
+        if headline:
+            parts.append(to_html(story_sections(self._register, self._state)))
+        history = self._history(is_authors=bool(headline))
+        parts.append(to_html(element("h2", "History"), history, element("h2", "Files"), self._files()))
         parts.append(
             self._cached(agreed.file, lambda: [element("h2", "Method"), method_view(self._method())])
         )
@@ -87,7 +91,12 @@ class AgreementPage:
         return html.decode()
 
     def _method(self) -> Method:
-        return Method.from_bytes(self._register.stored_file(self._state.agreement.file), "in the register")
+        return self._register.method(self._state)
+
+    def _headline(self) -> Content:
+        """Only an author's publication has one."""
+        method = self._method()
+        return element("h1", headline_of(method)) if method.author_vouches else None
 
     def _result(self, result: ResultEvent) -> Content:
         try:
@@ -123,25 +132,44 @@ class AgreementPage:
         why = self._register.restriction(self._state, entry, is_for_page=True)
         return f"{why} Viewing all of it here needs a token from the register's operator." if why else ""
 
-    def _standing(self) -> Element:
+    def _standing(self, *, is_authors: bool = False) -> Element:
         current = self._state.result
         progress = progress_of(self._state)
-        sentence = f"The result was filed on {current.time[:10]}." if current else _WITHOUT_RESULT[progress]
-        content: list[Content] = [element("p", badge(progress), " ", sentence)]
+        if current:
+            sentence = f"The result was filed on {current.time[:10]}."
+        elif is_authors:
+            sentence = self._register.ending(self._state) or "Its author has not finished publishing it."
+        else:
+            sentence = _WITHOUT_RESULT[progress]
+        content: list[Content] = [element("p", badge(progress), " ", prose(sentence))]
         for source, event in self._state.latest.items():
             if isinstance(event, WithdrawalEvent):
-                content.append(element("p", prose(f"{fence(source)} was withdrawn: {fence(event.reason)}")))
+                if not is_authors:
+                    content.append(
+                        element("p", prose(f"{fence(source)} was withdrawn: {fence(event.reason)}"))
+                    )
             elif reason := event.statement.reason:
                 content.append(element("p", prose(f"{fence(source)} was corrected: {fence(reason)}")))
+        if self._state.successor:
+            newest = self._register.newest_edition(self._state.reference)
+            link = (
+                self._link(f"{self._state.reference}/latest.result") if self._typed_id else newest.reference
+            )
+            content.append(
+                element("p", element("a", "Go to the newest edition", href=link, class_="zkp-button"))
+            )
         if current and (restriction := self._restriction(current)):
             content.append(element("p", restriction))
         if current:
             button = element(
                 "a", "Check this result in your browser", href=self._check_link(current), class_="zkp-button"
             )
+            needed = (
+                "the id from its author" if is_authors else "the agreement id from a party that you trust"
+            )
             advice = (
                 "This page is the word of the register's operator. The check verifies the proofs on your device, "
-                "and needs the agreement id from a party that you trust."
+                f"and needs {needed}."
             )
             content += [element("p", button), quiet([advice])]
         return element("div", content, class_="zkp-standing")
@@ -158,10 +186,10 @@ class AgreementPage:
             else None
         )
 
-    def _history(self) -> Element:
+    def _history(self, *, is_authors: bool) -> Element:
         rows: list[Sequence[Content]] = []
         for entry in reversed(self._state.entries):
-            text: list[Content] = [prose(event_sentence(entry.event))]
+            text: list[Content] = [prose(event_sentence(entry.event, is_authors=is_authors))]
             if entry.event.kind == "agreement":  # A key's name and short id can be imitated.
                 text += [" The whole key is ", element("code", entry.event.key), "."]
             elif entry is self._state.result:
@@ -198,7 +226,10 @@ class AgreementPage:
         return element("ul", items)
 
     def _check_link(self, entry: RegisterEntry) -> str:
-        fragment = {"result": _result_path(entry)} | ({"id": self._typed_id} if self._typed_id else {})
+        return self._link(_result_path(entry))
+
+    def _link(self, result: str) -> str:
+        fragment = {"result": result} | ({"id": self._typed_id} if self._typed_id else {})
         return f"check#{urlencode(fragment, safe='/')}"
 
 

@@ -40,6 +40,7 @@ def audit_json(audit: Audit) -> dict[str, Any]:
         "handovers": [statement.model_dump() for statement in audit.handovers.values()],
         **({"left_out": {**audit.left_out}} if audit.left_out else {}),
         **({"ledger": audit.standing.to_json()} if audit.standing else {}),
+        **({"edition": _edition_json(audit)} if audit.method and audit.method.replaces else {}),
         "custody_risks": [{"topic": risk.topic, "detail": risk.sentence} for risk in audit.custody_risks],
         "results": [
             {
@@ -66,6 +67,15 @@ def audit_json(audit: Audit) -> dict[str, Any]:
             }
             for table in audit.trace.tables
         ],
+    }
+
+
+def _edition_json(audit: Audit) -> dict[str, object]:
+    assert audit.method
+    return {
+        "number": len(audit.method.replaces) + 1,
+        "replaces": [earlier.model_dump() for earlier in audit.method.replaces],
+        "changes": audit.changes.to_json() if audit.changes else None,
     }
 
 

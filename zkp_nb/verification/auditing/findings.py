@@ -25,6 +25,7 @@ from zkp_nb.verification.standard.recognition import recognise
 
 if TYPE_CHECKING:
     from zkp_nb.formats.history import History
+    from zkp_nb.verification.editions.changes import Changes
     from zkp_nb.verification.published import PublishedTable
     from zkp_nb.verification.shown_cells import ShownNotebook
 
@@ -180,6 +181,7 @@ class Audit:
         standing: whether the result is current, if its agreement names a ledger.
         method_tables: the id of the table for each source and output of the method, by its name there.
         left_out: the shown results that the handovers leave out, each with its reason.
+        changes: for an edition whose register was asked, what differs from the previous one.
 
     Examples:
         >>> receipt = pd.DataFrame({"age": [17, 40, 65]}).zkp.prove(zkp.sum("age"))
@@ -206,6 +208,7 @@ class Audit:
     standing: Standing | None = None
     method_tables: Mapping[str, str] = field(default_factory=dict)
     left_out: Mapping[str, Gap] = field(default_factory=dict)
+    changes: Changes | None = None
 
     def __bool__(self) -> bool:
         return self.ok

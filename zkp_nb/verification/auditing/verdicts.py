@@ -28,6 +28,7 @@ from zkp_nb.circuits.wording import count_of, listed
 from zkp_nb.formats.handovers import HandoverStatement
 from zkp_nb.formats.methods.left_out import narrowed, outputs_by_result
 from zkp_nb.verification.auditing.conclusions import author_vouches, is_authors_draft, is_publication
+from zkp_nb.verification.editions.words import edition_label
 from zkp_nb.verification.handovers import accepted_sentence
 from zkp_nb.verification.prepared import prepared_sentence
 from zkp_nb.verification.register.wording import minute_text
@@ -83,6 +84,7 @@ class Conclusion:
         statements: what the signers stated about the data.
         coverage: a sentence on the results that are left out; "" if there are none.
         prepared: a sentence on the results that rest on prepared data; "" if there are none.
+        edition: its number and the gist of its changes; "" for a first edition.
     """
 
     verdict: Verdict
@@ -96,6 +98,7 @@ class Conclusion:
     statements: tuple[HandoverStatement, ...] = ()
     coverage: str = ""
     prepared: str = ""
+    edition: str = ""
 
 
 class Note(NamedTuple):
@@ -158,6 +161,7 @@ def conclude(audit: Audit) -> Conclusion:
         statements=tuple(audit.handovers.values()),
         coverage=audit.coverage,
         prepared=prepared_sentence(narrowed(method, audit.left_out)) if method else "",
+        edition=edition_label(method, audit.changes) if method else "",
     )
 
 
@@ -267,6 +271,8 @@ def _notes(conclusion: Conclusion) -> Iterator[Note]:
     """Yields what qualifies the result. A note without a sentence does not apply."""
     if conclusion.standing and conclusion.standing.why_offline:
         yield Note(f"A later correction would not show. {conclusion.standing.why_offline}")
+    if conclusion.edition:
+        yield Note(f"This is {conclusion.edition}.", conclusion.edition)
     yield Note(conclusion.coverage, "some results left out")
     if conclusion.has_blanks:
         yield Note("Figures that could reveal a small group are blank or NaN.", "small groups blanked")

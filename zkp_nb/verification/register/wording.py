@@ -13,17 +13,20 @@ if TYPE_CHECKING:
     from zkp_nb.verification.register.rules import AgreementState
 
 
-def event_sentence(event: Event) -> str:
+def event_sentence(event: Event, *, is_authors: bool = False) -> str:
     """What happened, and which key signed for it."""
+    if isinstance(event, AgreementEvent) and is_authors:
+        return f"{signer_name(event.key)} filed its text and steps."
     if isinstance(event, AgreementEvent):
         return (
             f"{signer_name(event.key)} filed the agreement {fence(event.title)} "
             f"for {fence(event.organisation)} and the period {fence(event.period)}."
         )
     if isinstance(event, HandoverEvent):
-        return handover_sentence(event.statement, names_method=False)
+        return handover_sentence(event.statement, names_method=False, by_author=is_authors)
     if isinstance(event, WithdrawalEvent):
-        return f"{signer_name(event.key)} withdrew a handover, with the reason {fence(event.reason)}."
+        subject = "the data" if is_authors else "a handover"
+        return f"{signer_name(event.key)} withdrew {subject}, with the reason {fence(event.reason)}."
     if isinstance(event, EditionEvent):
         return f"{signer_name(event.key)} published a new edition, with the reason {fence(event.reason)}."
     return "A result passed the ledger's check and was filed."

@@ -5,6 +5,7 @@ from __future__ import annotations
 from collections.abc import Mapping, Sequence
 from contextlib import chdir
 from dataclasses import replace
+from functools import partial
 from pathlib import Path, PurePosixPath
 from tempfile import TemporaryDirectory
 from typing import Final, NamedTuple
@@ -12,7 +13,7 @@ from typing import Final, NamedTuple
 from zkp_nb.circuits.naming import fence
 from zkp_nb.circuits.wording import first_few, listed
 from zkp_nb.errors import MethodError, ZkpError
-from zkp_nb.formats.bundles import bundle_kind
+from zkp_nb.formats.bundles import bundle_kind, open_bundle
 from zkp_nb.formats.embedded import is_html
 from zkp_nb.formats.methods.document import Method
 from zkp_nb.formats.receipt import SUFFIX
@@ -21,7 +22,9 @@ from zkp_nb.formats.slips import SlipFile
 from zkp_nb.verification.auditing import Audit, AuditPolicy, PolicyError
 from zkp_nb.verification.auditing.conclusions import trace_as_trusted
 from zkp_nb.verification.auditing.verdicts import Medium
-from zkp_nb.verification.register.standing import Fetch, with_standing
+from zkp_nb.verification.editions.following import id_of_edition
+from zkp_nb.verification.editions.previous import Download, history_fetch, with_changes
+from zkp_nb.verification.register.standing import with_standing
 from zkp_nb.verification.result_check import METHOD_SUFFIXES, check_result, parse_id
 from zkp_nb.verification.slips import check_slip
 from zkp_nb.views.cards import warnings
@@ -51,12 +54,12 @@ class Confirmations(NamedTuple):
 
 
 def check_files(
-    received: Mapping[str, bytes], own: Confirmations, fetch: Fetch | None = None
+    received: Mapping[str, bytes], own: Confirmations, download: Download | None = None
 ) -> tuple[Content, Audit | None]:
     """Returns the verdicts on a result and on slips, and the audit if there was a result.
 
     Args:
-        fetch: asks the register that serves the page for a history. A page on a disk has none.
+        download: asks the register that serves the page. A page on a disk has none.
 
     Raises:
         ZkpError: nothing was checked, because of a mistake of the reader's.
@@ -70,10 +73,7 @@ def check_files(
         audit, view = None, list[Content]()
         if paths := _result_paths(files):
             try:
-                audit = check_result(paths, method, policy, online=False)
-                if fetch and audit.standing:
-                    carried = audit.standing.history
-                    audit = with_standing(audit, carried.canonical() if carried else None, fetch=fetch)
+                audit = _audit(paths, method, policy, download)
                 audit = replace(audit, trace=trace_as_trusted(audit))
                 view.append(audit_view(audit, own.medium))
             except (MethodError, PolicyError):
@@ -88,6 +88,23 @@ def check_files(
     notes = warnings([] if method or policy.method else [f"{fence(file.name)} {note}" for file in enclosed])
     slip_views = [slip_verdict(data, own.custodian, policy, audit, own.medium) for data in slips]
     return [notes, slip_views, view], audit
+
+
+def _audit(
+    paths: Sequence[Path], given_id: str | None, policy: AuditPolicy, download: Download | None
+) -> Audit:
+    if download is None:
+        return check_result(paths, given_id, policy, online=False)
+    if given_id and len(paths) == 1 and bundle_kind(paths[0]) == "result":
+        with open_bundle(paths[0], "result") as bundle:
+            given_id = id_of_edition(Method.in_bundle(bundle), given_id, "", download)
+    audit = check_result(paths, given_id, policy, online=False)
+    if audit.standing:
+        carried = audit.standing.history
+        audit = with_standing(
+            audit, carried.canonical() if carried else None, fetch=history_fetch(download, "")
+        )
+    return with_changes(audit, partial(check_result, online=False), download)
 
 
 def _write(folder: Path, files: Mapping[str, bytes]) -> list[Path]:

@@ -94,14 +94,12 @@ def _trust_only(contribution: str) -> None:
         trust.trust_contribution(contribution, f"the maker of contribution {contribution[:8]}")
 
 
-def _fetch(
-    ask_register: Callable[[str], tuple[int, str]], _: str, reference: str, challenge: str
-) -> tuple[int, bytes]:
+def _download(ask_register: Callable[[str], tuple[int, Buffer]], _: str, path: str) -> tuple[int, bytes]:
     """Asks the page's own server, whatever address the agreement names. The signature shows who answered."""
-    status, text = ask_register(f"{reference}/history?challenge={challenge}")
+    status, body = ask_register(path)
     if not status:
         raise LedgerError("The ledger cannot be reached.")
-    return status, text.encode(errors="replace")
+    return status, body.to_bytes()
 
 
 @sharing_work()
@@ -109,7 +107,7 @@ def check(
     received: Iterable[tuple[str, Buffer]],
     own: Iterable[tuple[str, Buffer]],
     entered: str,
-    ask_register: Callable[[str], tuple[int, str]] | None = None,
+    ask_register: Callable[[str], tuple[int, Buffer]] | None = None,
 ) -> str:
     """Returns what page.js draws, as JSON, for the files of both steps and the JSON of the text fields."""
     from zkp_nb.verification.provenance.words import remarks, result_origins
@@ -125,7 +123,7 @@ def check(
     content, audit = check_files(
         {name: data.to_bytes() for name, data in received},
         confirmations,
-        partial(_fetch, ask_register) if ask_register else None,
+        partial(_download, ask_register) if ask_register else None,
     )
     receipts = () if audit is None else audit.trace.receipts
     answer: dict[str, object] = {

@@ -229,10 +229,19 @@ for (const [name, data] of held("result")) {
 }
 if (embedded.size > 0) take("received", []);
 
+// The register has no figures to give, since the result was withdrawn or replaced.
+function showEnding(sentence) {
+  const banner = add(verdict, "div", undefined, "zkp-banner zkp-banner-unconfirmed");
+  banner.setAttribute("role", "alert");
+  add(add(banner, "p"), "b", sentence);
+  add(add(banner, "p"), "a", "See its history in the register").href = linked.get("result").split("/")[0];
+}
+
 async function takeLinkedResult(path) {
   try {
     if (!/^[0-9a-f]{40}\/(\d+|latest)\.result$/.test(path)) throw new Error("the link is incomplete");
     const response = await fetch(new URL(path, register), { headers: { "Zkp-For-Page": "1" } });
+    if (response.status === 410) return showEnding(await response.text());
     if (response.status === 401) throw new Error("it needs a token from the register's operator");
     if (!response.ok) throw new Error(`it answers with the status ${response.status}`);
     const name = decodeURIComponent(response.headers.get("Content-Disposition").split("''").pop());

@@ -35,16 +35,18 @@ const tasks = {
   },
 };
 
-// [status, text] of a response, with the status 0 if there is none. Python cannot wait for a promise.
+// [status, bytes] of a response, with the status 0 if there is none. Python cannot wait for a promise.
 function getSynchronously(url) {
   const request = new XMLHttpRequest();
   try {
     request.open("GET", url, false);
     request.timeout = 30_000;
+    request.responseType = "arraybuffer";
+    request.setRequestHeader("Zkp-For-Page", "1");
     request.send();
-    return [request.status, request.responseText];
+    return [request.status, new Uint8Array(request.response)];
   } catch {
-    return [0, ""];
+    return [0, new Uint8Array()];
   }
 }
 

@@ -11,10 +11,11 @@
 const MARGIN = 14; // of the picture, in pixels
 const READABLE = 0.7; // the least scale at which a graph opens whole
 const FAR = 0.45; // below this scale only names are drawn
+const SCROLLBAR = 17; // pixels
 const ZOOM_STEP = 1.4;
 const MAX_SCALE = 2;
 
-export function showGraph(element, graph, { saveReceipt, listAbove = Infinity } = {}) {
+export function showGraph(element, graph, { saveReceipt, listAbove = Infinity, fitsWidth = false } = {}) {
   const frame = add(element, "div", "zkp-graph-frame");
   const tools = add(frame, "div", "zkp-graph-tools");
   const search = add(tools, "input");
@@ -38,7 +39,9 @@ export function showGraph(element, graph, { saveReceipt, listAbove = Infinity } 
   let listing = null; // likewise
   let matches = [];
 
-  const isList = () => listing ?? graph.nodes.length > listAbove;
+  const isTooWide = () => fitsWidth && element.offsetWidth > 0 && element.offsetWidth < FAR * widthOf(graph.folded && graph.opens_folded ? graph.folded : graph);
+  let opensAsList = false; // decided when it is drawn, so that it does not change with the panel's width
+  const isList = () => listing ?? opensAsList;
   const isFolded = () => Boolean(graph.folded) && (folding ?? (graph.opens_folded && !isList()));
   const shown = () => (isFolded() ? graph.folded : graph);
   const nodes = () => [...frame.querySelectorAll(".zkp-node")];
@@ -64,7 +67,7 @@ export function showGraph(element, graph, { saveReceipt, listAbove = Infinity } 
   const zoomOut = tool("−", "Zoom out", () => view.zoom(1 / ZOOM_STEP));
   const zoomIn = tool("+", "Zoom in", () => view.zoom(ZOOM_STEP));
   const fit = tool("Fit", "Fit the whole graph", () => view.toggleFit());
-  const view = viewport(box, current, (whole) => fit.setAttribute("aria-pressed", String(whole)));
+  const view = viewport(box, current, fitsWidth, (whole) => fit.setAttribute("aria-pressed", String(whole)));
 
   function choose(id) {
     chosen = id;
@@ -152,6 +155,7 @@ export function showGraph(element, graph, { saveReceipt, listAbove = Infinity } 
   }
 
   function draw() {
+    opensAsList = graph.nodes.length > listAbove || isTooWide();
     const focused = frame.querySelector(".zkp-node:focus")?.dataset.id;
     const stop = frame.querySelector('.zkp-node[tabindex="0"]')?.dataset.id;
     for (const part of [box, legend, zoomOut, zoomIn, fit]) part.hidden = isList();
@@ -198,6 +202,8 @@ export function showGraph(element, graph, { saveReceipt, listAbove = Infinity } 
   return { update, remove };
 }
 
+const widthOf = ({ svg }) => Number(/viewBox="\S+ \S+ (\S+)/.exec(svg)?.[1] ?? 0);
+
 // A row for each frame. Rows have the class of the picture's nodes, and so share their keys, search and details.
 function listRows(nodes) {
   const names = new Map(nodes.map((node) => [node.id, node.name]));
@@ -215,7 +221,8 @@ function listRows(nodes) {
 }
 
 // Zooms and pans the picture in `box`, which scrolls. `current` gives the node to keep in view.
-function viewport(box, current, onFit) {
+// With `fitsWidth`, a picture that is too large to open whole opens at the width of the box.
+function viewport(box, current, fitsWidth, onFit) {
   let asked = null; // a scale, "fit", or null until the user chooses
   let scale = 1;
   let whole = false;
@@ -240,7 +247,8 @@ function viewport(box, current, onFit) {
     if (!box.offsetWidth) return;
     const [wasWhole, room] = [whole, fitting()];
     whole = asked === "fit" || (asked === null && room >= READABLE);
-    scale = whole ? room : (asked ?? 1);
+    const opening = fitsWidth ? Math.min(1, (box.offsetWidth - SCROLLBAR) / natural().width) : 1;
+    scale = whole ? room : (asked ?? opening);
     apply();
     onFit(whole);
     if (!placed || (wasWhole && asked === null && !whole)) reveal(current());

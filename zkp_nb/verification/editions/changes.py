@@ -1,0 +1,148 @@
+"""What changed between two editions, as records and in words. Nothing in them is the author's word."""
+
+from __future__ import annotations
+
+from collections import Counter
+from collections.abc import Iterator
+from dataclasses import dataclass
+from typing import Final, Literal, NamedTuple
+
+from zkp_nb.circuits.naming import fence
+from zkp_nb.circuits.wording import count_of
+
+_MAX_LISTED_MOVES: Final = 6
+
+
+class SourceChange(NamedTuple):
+    """A source of either edition.
+
+    Attributes:
+        state: "same" if it has the same dataset id. Another id does not show that the values differ.
+        rows: its row counts before and after, if both are public.
+    """
+
+    name: str
+    state: Literal["same", "new", "added", "removed"]
+    rows: tuple[int, int] | None = None
+
+
+class Move(NamedTuple):
+    """A figure that differs. None stands for a figure that one edition does not have."""
+
+    place: str
+    before: str | None
+    after: str | None
+
+
+class ResultChange(NamedTuple):
+    """A proven result of either edition.
+
+    Attributes:
+        moves: None if the figures could not be compared.
+    """
+
+    name: str
+    steps: Literal["same", "changed", "added", "removed"]
+    moves: tuple[Move, ...] | None = None
+
+
+@dataclass(frozen=True)
+class Changes:
+    """The differences from the previous edition.
+
+    Attributes:
+        has_same_text: the author's text, pictures, labels and formats are the same.
+        gap: why the figures were not compared, or "". Without `sources`, nothing was compared.
+    """
+
+    sources: tuple[SourceChange, ...] = ()
+    results: tuple[ResultChange, ...] = ()
+    has_same_text: bool = False
+    gap: str = ""
+
+    @property
+    def has_same_data(self) -> bool:
+        """Whether both editions are shown to rest on the same datasets."""
+        return bool(self.sources) and all(source.state == "same" for source in self.sources)
+
+    @property
+    def has_same_steps(self) -> bool:
+        """Whether both editions have the same results, each by the same steps."""
+        return bool(self.sources) and all(result.steps == "same" for result in self.results)
+
+    @property
+    def gist(self) -> str:
+        """Such as "same steps, new data"."""
+        if not self.sources:
+            return "not compared"
+        steps = "same steps" if self.has_same_steps else "changed steps"
+        return f"{steps}, {'same data' if self.has_same_data else 'new data'}"
+
+    def sentences(self) -> Iterator[str]:
+        """Yields all differences. Results without any are only counted."""
+        yield from map(_source_sentence, self.sources)
+        unchanged = Counter(result.moves is None for result in self.results if _is_unchanged(result))
+        yield from (_result_sentence(result) for result in self.results if not _is_unchanged(result))
+        for is_uncompared, count in unchanged.items():
+            figures = "" if is_uncompared else " and figures"
+            yield f"{count_of(count, 'result')} kept {'its' if count == 1 else 'their'} steps{figures}."
+        if self.sources and not self.has_same_text:
+            yield "The author's text or layout changed."
+        if self.gap:
+            yield f"The {'figures' if self.sources else 'editions'} were not compared. {self.gap}"
+
+    def to_json(self) -> dict[str, object]:
+        """Returns it as JSON values."""
+        results = [
+            {
+                "name": result.name,
+                "steps": result.steps,
+                "moves": None if result.moves is None else [move._asdict() for move in result.moves],
+            }
+            for result in self.results
+        ]
+        return {
+            "same_data": self.has_same_data,
+            "same_steps": self.has_same_steps,
+            "same_text": self.has_same_text,
+            "sources": [{"name": source.name, "state": source.state} for source in self.sources],
+            "results": results,
+            "gap": self.gap,
+        }
+
+
+def _is_unchanged(result: ResultChange) -> bool:
+    return result.steps == "same" and not result.moves
+
+
+def _source_sentence(source: SourceChange) -> str:
+    name = fence(source.name)
+    if source.state == "same":
+        return f"{name} is the same dataset."
+    if source.state != "new":
+        return f"The dataset {name} was {source.state}."
+    if source.rows and source.rows[0] != source.rows[1]:
+        return (
+            f"{name} is a new dataset, with {count_of(source.rows[1], 'row')} in place of {source.rows[0]:,}."
+        )
+    return f"{name} is a new dataset. Nothing shows whether its values are the same."
+
+
+def _result_sentence(result: ResultChange) -> str:
+    name = fence(result.name)
+    if result.steps == "added":
+        return f"The result {name} was added."
+    if result.steps == "removed":
+        return f"The earlier result {name} was removed, or is not proven in this edition."
+    steps = f"{name} has {'the same' if result.steps == 'same' else 'changed'} steps"
+    if not result.moves:
+        return f"{steps}." if result.moves is None else f"{steps}, and the same figures."
+    moves = [_move_text(move) for move in result.moves[:_MAX_LISTED_MOVES]]
+    if len(result.moves) > len(moves):
+        moves.append(f"and {len(result.moves) - len(moves):,} more")
+    return f"{steps}, and {count_of(len(result.moves), 'figure')} moved: {'; '.join(moves)}."
+
+
+def _move_text(move: Move) -> str:
+    before, after = ("none" if text is None else fence(text) for text in (move.before, move.after))
+    return f"{fence(move.place)} from {before} to {after}" if move.place else f"from {before} to {after}"

@@ -1,0 +1,59 @@
+"""Follows a link to the newest edition of its publication.
+
+The link's id is that of an earlier edition, and so fixes the author's key and the ledger. A later edition is accepted
+under that id only if it has both, and lists the earlier one in its place.
+"""
+
+from __future__ import annotations
+
+from pydantic import ValidationError
+
+from zkp_nb.errors import LedgerError
+from zkp_nb.formats.methods.document import Method
+from zkp_nb.formats.methods.ids import reference_of
+from zkp_nb.formats.register import Story
+from zkp_nb.verification.editions.previous import Download, fetch_method, fetch_result, fetch_state
+from zkp_nb.verification.register.links import Link
+from zkp_nb.verification.register.rules import check_later_edition
+from zkp_nb.verification.register.wording import ending_clause
+
+
+def id_of_edition(method: Method, given_id: str, address: str, download: Download) -> str:
+    """The id under which to check a method: its own if it is a later edition of the given one, or else that one.
+
+    Raises:
+        LedgerError: the earlier edition cannot be fetched, or the method only claims to follow it.
+    """
+    reference = reference_of(given_id)
+    if reference not in (edition.reference for edition in method.replaces):
+        return given_id
+    check_later_edition(method, fetch_method(address, reference, download))
+    return method.agreement_id
+
+
+def fetch_linked(link: Link, given_id: str, download: Download) -> tuple[bytes, str]:
+    """Returns the result to which a link leads, and the id under which to check it.
+
+    Raises:
+        LedgerError: there is none. If it was withdrawn, the error says when and why.
+    """
+    reference = link.reference if link.position is not None else _newest_reference(link, download)
+    method = fetch_method(link.address, reference, download)
+    own_id = id_of_edition(method, given_id, link.address, download)
+    state = fetch_state(link.address, method, download)
+    try:
+        return fetch_result(link.address, state, download, link.position), own_id
+    except LedgerError:
+        ending = ending_clause(state, is_authors=method.author_vouches)
+        if ending and method.has_id(own_id):
+            raise LedgerError(f"There is no result to check: {ending}.") from None
+        raise
+
+
+def _newest_reference(link: Link, download: Download) -> str:
+    """An answer that is too old shows in the verdict, which then says that the edition was replaced."""
+    _, content = download(link.address, f"{link.reference}/story")
+    try:
+        return Story.model_validate_json(content).newest
+    except ValidationError:  # A server of an earlier release has no editions.
+        return link.reference
