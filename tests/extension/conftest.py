@@ -13,6 +13,7 @@ import subprocess
 import sys
 import time
 from collections.abc import Callable, Iterator
+from contextlib import contextmanager
 from dataclasses import dataclass
 from pathlib import Path
 from typing import TYPE_CHECKING
@@ -40,11 +41,22 @@ class Jupyter:
     folder: Path
     log: Path
 
+    def has_extension(self) -> bool:
+        return httpx.post(f"{self.url}/zkp/verify").status_code != 404
+
 
 @pytest.fixture(scope="session")
 def jupyter(tmp_path_factory: pytest.TempPathFactory) -> Iterator[Jupyter]:
+    """The server of `PYTHON`, which has the extension."""
+    with started_jupyter(PYTHON, tmp_path_factory.mktemp("jupyter")) as server:
+        if not server.has_extension():
+            pytest.fail(f"The environment of {PYTHON} lacks the extension: install the package there again.")
+        yield server
+
+
+@contextmanager
+def started_jupyter(python: str, base: Path) -> Iterator[Jupyter]:
     """JupyterLab and Notebook from one server, with settings of its own."""
-    base = tmp_path_factory.mktemp("jupyter")
     folder, config = base / "work", base / "config"
     folder.mkdir()
     _settings(config, "notification", {"fetchNews": "false", "checkForUpdates": False})
@@ -66,7 +78,7 @@ def jupyter(tmp_path_factory: pytest.TempPathFactory) -> Iterator[Jupyter]:
     url = f"http://127.0.0.1:{port}"
     with log.open("wb") as out:
         server = subprocess.Popen(
-            [PYTHON, "-m", "jupyter_server", *options],
+            [python, "-m", "jupyter_server", *options],
             cwd=folder,
             env=environment,
             stdout=out,
@@ -74,8 +86,6 @@ def jupyter(tmp_path_factory: pytest.TempPathFactory) -> Iterator[Jupyter]:
         )
     try:
         _wait(server, url, log)
-        if httpx.post(f"{url}/zkp/verify").status_code == 404:
-            pytest.fail(f"The environment of {PYTHON} lacks the extension: install the package there again.")
         yield Jupyter(url, folder, log)
     finally:
         server.terminate()

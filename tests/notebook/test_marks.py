@@ -8,8 +8,10 @@ from queue import SimpleQueue
 import pytest
 
 from tests.methods.marks.authoring import READ, edit_cells, run_notebook, staff_table
+from zkp_nb.compiler.source.document import Cell
 from zkp_nb.errors import ZkpError
 from zkp_nb.notebook.marks.background import BackgroundMarker
+from zkp_nb.util.author_outputs import AUTHOR_METADATA
 
 
 @pytest.fixture
@@ -68,3 +70,12 @@ def test_a_newer_edit_cancels_a_run_that_does_not_end(tmp_path):
         submit(2, "")
         assert answers.get(timeout=120)["id"] == 2
         assert answers.get(timeout=120)["tally"] == "1 can be confirmed"
+
+
+def test_the_marks_in_a_cell_are_not_among_its_outputs():
+    outputs = [
+        {"data": {"text/plain": "3 withheld"}, "metadata": AUTHOR_METADATA},
+        {"data": {"text/plain": "80"}, "metadata": {}},
+    ]
+    cell = Cell.model_validate({"cell_type": "code", "outputs": outputs})
+    assert [output.data.plain for output in cell.outputs] == ["80"]

@@ -7,13 +7,18 @@ from functools import cached_property
 from pathlib import Path
 from typing import Annotated, Literal, TypeAlias
 
-from pydantic import BaseModel, BeforeValidator, Field, ValidationError
+from pydantic import AfterValidator, BaseModel, BeforeValidator, Field, ValidationError
 
 from zkp_nb.errors import ZkpError
+from zkp_nb.util.author_outputs import is_for_author
 
 
 def _join_lines(text: object) -> object:
     return "".join(map(str, text)) if isinstance(text, list) else text
+
+
+def _own_outputs(outputs: list[object]) -> list[object]:
+    return [output for output in outputs if not is_for_author(output)]
 
 
 _Text: TypeAlias = Annotated[str, BeforeValidator(_join_lines)]
@@ -53,7 +58,7 @@ class Cell(BaseModel):
     metadata: dict[str, object] = {}
     execution_count: int | None = None
     attachments: object = Field(None, exclude=True)
-    saved: list[object] = Field([], alias="outputs", exclude=True)
+    saved: Annotated[list[object], AfterValidator(_own_outputs)] = Field([], alias="outputs", exclude=True)
 
     @cached_property
     def outputs(self) -> list[Output]:

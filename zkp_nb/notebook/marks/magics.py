@@ -5,18 +5,25 @@
 
 from __future__ import annotations
 
-from typing import TYPE_CHECKING, Any, Protocol
+from typing import TYPE_CHECKING, Any, Final, Protocol
 
 from IPython.core.magic import no_var_expand
 from IPython.core.magic_arguments import argument, magic_arguments
 
 from zkp_nb.errors import ZkpError
 from zkp_nb.notebook.code.claimtext import read_arguments, unquoted
-from zkp_nb.notebook.marks.comm import page
-from zkp_nb.notebook.marks.front_end import has_extension, saved_notebook
+from zkp_nb.notebook.marks.front_end import find_notebook, may_have_extension
+from zkp_nb.notebook.marks.stand_ins import command_page
 
 if TYPE_CHECKING:
     from zkp_nb.notebook.marks.table import MarksTable
+
+
+_NOTICES: Final = {
+    "on": "Marks are on. `%zkp_marks table` lists them.",
+    "off": "Marks are off.",
+    "publish": "This opens the dialog for publishing.",
+}
 
 
 class _Magics(Protocol):
@@ -50,25 +57,22 @@ class _Magics(Protocol):
 def zkp_marks(magics: _Magics, line: str) -> MarksTable | None:
     """Marks each result: it can be confirmed, it is withheld, or it cannot be confirmed, and why.
 
-    The cells are RUN again in another process. Without the Jupyter extension, it returns the marks of the saved
-    notebook as a table. While this line is in the notebook, `--public` and `--person` also apply to publishing.
+    The cells are RUN again in another process. Without the Jupyter extension, the marks of the saved notebook
+    appear as a table. While this line is in the notebook, `--public` and `--person` also apply to publishing.
 
     Examples:
         >>> %zkp_marks off
         Marks are off.
     """
     given = read_arguments(zkp_marks, line)
-    is_live = has_extension(magics._shell) and given.switch != "table" and not given.notebook
-    if is_live:
-        page.open(given.switch)
-    if given.switch == "off":
-        print("Marks are off.")
+    if may_have_extension(magics._shell) and given.switch != "table" and not given.notebook:
+        command_page(magics._shell, given.switch, _NOTICES[given.switch])
         return None
-    if is_live:
-        print("Marks are on. `%zkp_marks table` lists them.")
+    if given.switch == "off":
+        print(_NOTICES["off"])
         return None
     try:
-        path = saved_notebook(magics._shell, given.notebook)
+        notebook = find_notebook(magics._shell, given.notebook)
     except ZkpError as error:
         if given.switch == "table":
             raise
@@ -78,7 +82,7 @@ def zkp_marks(magics: _Magics, line: str) -> MarksTable | None:
     from zkp_nb.notebook.marks.table import mark_saved_notebook
 
     marks = mark_saved_notebook(
-        path, given.public, given.person, is_running=not given.notebook, quiet=given.quiet
+        notebook, given.public, given.person, is_running=not given.notebook, quiet=given.quiet
     )
     return magics._shown(marks)
 
@@ -98,12 +102,13 @@ def zkp_marks(magics: _Magics, line: str) -> MarksTable | None:
 @argument("--propose", action="store_true", help="write a proposal for a reader and a custodian instead")
 @argument("--notebook", type=unquoted, metavar="FILE", help="the saved notebook; by default this one")
 @argument("--out", type=unquoted, metavar="FILE", help="by default beside the notebook")
+@argument("--text", action="store_true", help="ask in text, instead of opening the dialog")
 @argument("-y", "--yes", action="store_true", help="ask nothing, and accept all warnings")
 @argument("-q", "--quiet", action="store_true", help="no progress bar")
 def zkp_publish(magics: _Magics, line: str) -> None:
     """Shows what will become public, asks, and then writes the proven result and a page for readers.
 
-    Without options, it opens the dialog of the Jupyter extension. Otherwise it uses the notebook as last saved.
+    In Jupyter and without options, it opens a dialog. Otherwise it uses the notebook as last saved, or Colab's.
 
     Examples:
         >>> import nbformat
@@ -115,8 +120,8 @@ def zkp_publish(magics: _Magics, line: str) -> None:
         Wrote the proposal ages.method. ...
     """
     given = read_arguments(zkp_publish, line)
-    if has_extension(magics._shell) and not any(value or value == "" for value in vars(given).values()):
-        page.open("publish")
+    if may_have_extension(magics._shell) and not any(value or value == "" for value in vars(given).values()):
+        command_page(magics._shell, "publish", _NOTICES["publish"])
         return
     from zkp_nb.notebook.marks.text_dialog import publish_saved_notebook
 

@@ -5,15 +5,20 @@ from __future__ import annotations
 from collections.abc import Sequence
 from dataclasses import dataclass
 from pathlib import Path
+from typing import Final
 
+from zkp_nb.compiler.source.document import Document
 from zkp_nb.methods.marks.mark import Mark, tally
 from zkp_nb.methods.marks.marking import mark_notebook
 from zkp_nb.notebook import session
 from zkp_nb.notebook.marks.frames import frame_files, save_variables
+from zkp_nb.notebook.marks.front_end import Notebook
 from zkp_nb.progress import progress_bar
 from zkp_nb.util.text import printable
 from zkp_nb.views.cards import Bundle, card
-from zkp_nb.views.markup import Element, element, prose, table
+from zkp_nb.views.markup import Content, Element, element, prose, table
+
+_MAX_CODE_LENGTH: Final = 40
 
 
 @dataclass(frozen=True, repr=False)
@@ -22,10 +27,12 @@ class MarksTable:
 
     path: Path
     marks: Sequence[Mark]
+    _is_saved: bool = True
 
     @property
     def _heading(self) -> str:
-        return f"{self.path.name}, as last saved: {tally(self.marks)}."
+        subject = f"{self.path.name}, as last saved" if self._is_saved else "Marks"
+        return f"{subject}: {tally(self.marks)}."
 
     def __repr__(self) -> str:
         return "\n".join(map(printable, [self._heading, *map(str, self.marks)]))
@@ -38,7 +45,7 @@ class MarksTable:
 
 
 def mark_saved_notebook(
-    path: Path, public: Sequence[str], person: Sequence[str], *, is_running: bool, quiet: bool
+    notebook: Notebook, public: Sequence[str], person: Sequence[str], *, is_running: bool, quiet: bool
 ) -> MarksTable:
     """Marks a notebook in this process, with the frames that this session has committed.
 
@@ -47,17 +54,27 @@ def mark_saved_notebook(
     """
     with session.lock, progress_bar(quiet) as progress:
         marked = mark_notebook(
-            path,
+            notebook.path,
+            content=notebook.content,
             frames=frame_files(),
             public=public,
             person=person,
             progress=progress,
             kernel_values=save_variables if is_running else None,
         )
-    return MarksTable(path, marked.marks)
+    return MarksTable(notebook.path, marked.marks, notebook.content is None)
 
 
-def tabulate_marks(marks: Sequence[Mark]) -> Element | None:
-    """A table with a row for each mark."""
-    rows = [(str(mark.cell), str(mark.line), mark.label, prose(mark.explanation)) for mark in marks]
+def tabulate_marks(marks: Sequence[Mark], document: Document | None = None) -> Element | None:
+    """A table with a row for each mark. Given the notebook, it quotes each line."""
+    rows = [(str(mark.cell), _line_of(mark, document), mark.label, prose(mark.explanation)) for mark in marks]
     return table("", ("Code cell", "Line", "Mark", "Why"), rows) if rows else None
+
+
+def _line_of(mark: Mark, document: Document | None) -> Content:
+    if document is None:
+        return str(mark.line)
+    code = "".join(document.code_cells[mark.cell].source.split("\n")[mark.line - 1 : mark.line]).strip()
+    if len(code) > _MAX_CODE_LENGTH:
+        code = f"{code[:_MAX_CODE_LENGTH]}…"
+    return [f"{mark.line}: ", element("code", code)]

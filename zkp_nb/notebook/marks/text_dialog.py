@@ -1,4 +1,4 @@
-"""`%zkp_publish` without the extension, or with options: the review is printed, and questions use `input`."""
+"""`%zkp_publish` outside Jupyter, or with options: the review is printed, and questions use `input`."""
 
 from __future__ import annotations
 
@@ -10,11 +10,14 @@ from typing import Any
 from zkp_nb.compiler.source.script import ShownOptions
 from zkp_nb.errors import ZkpError
 from zkp_nb.notebook import session
+from zkp_nb.notebook.marks import colab
+from zkp_nb.notebook.marks.author_output import AuthorOutput
 from zkp_nb.notebook.marks.frames import frame_files, save_variables
-from zkp_nb.notebook.marks.front_end import saved_notebook
+from zkp_nb.notebook.marks.front_end import find_notebook
 from zkp_nb.parties.publication.asking import publish_after_asking
 from zkp_nb.parties.publication.editions import edition_request
 from zkp_nb.parties.publication.preparing import prepare
+from zkp_nb.parties.publication.preview import preview_content
 from zkp_nb.parties.publication.proposing import propose
 from zkp_nb.parties.publication.withdrawing import withdraw_publication
 from zkp_nb.progress import progress_bar
@@ -25,16 +28,17 @@ from zkp_nb.util.text import printable
 
 def publish_saved_notebook(shell: Any, given: Namespace) -> None:
     """Publishes the notebook's file, withdraws it or writes a proposal, with the options of the magic."""
-    path = saved_notebook(shell, given.notebook)
+    notebook = find_notebook(shell, given.notebook)
     if given.withdraw is not None:
-        _withdraw(path, given)
+        _withdraw(notebook.path, given)
         return
     edition = edition_request(given.edition, given.edition_of, is_proposal=given.propose)
     out = Path(given.out) if given.out else None
-    _say(f"This uses {path.name} as last saved.")
+    _say(f"This uses {notebook}.")
     with session.lock, progress_bar(given.quiet) as progress:
         publication = prepare(
-            path,
+            notebook.path,
+            content=notebook.content,
             frames=frame_files(),
             shown=ShownOptions(with_code=given.with_code, without=tuple(given.without)),
             connection=session.open_connection(),
@@ -45,11 +49,15 @@ def publish_saved_notebook(shell: Any, given: Namespace) -> None:
             project=project_folder(),
         )
         if given.propose:
-            for line in propose(publication, out=out, progress=progress).lines():
+            proposal = propose(publication, out=out, progress=progress)
+            for line in proposal.lines():
                 _say(line)
+            _offer_downloads(shell, proposal.path)
             return
+    if getattr(shell, "kernel", None) and not given.yes:
+        AuthorOutput().show("The preview needs HTML.", preview_content(publication))
     with session.lock:
-        publish_after_asking(
+        published = publish_after_asking(
             publication,
             by=given.by,
             setup=given.setup,
@@ -61,6 +69,15 @@ def publish_saved_notebook(shell: Any, given: Namespace) -> None:
             confirm=_confirm,
             progress_bar=partial(progress_bar, given.quiet),
         )
+    if published:
+        _offer_downloads(shell, published.page, published.result)
+
+
+def _offer_downloads(shell: Any, *files: Path | None) -> None:
+    """Colab deletes its files with the session."""
+    if colab.is_colab(shell):
+        for file in filter(None, files):
+            colab.download(file)
 
 
 def _withdraw(notebook: Path, given: Namespace) -> None:

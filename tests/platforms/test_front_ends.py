@@ -1,0 +1,108 @@
+"""The magics in a real kernel, with pages that lack the extension. The job `colab` uses Colab's versions."""
+
+import json
+import os
+from contextlib import contextmanager
+from textwrap import dedent
+
+import nbformat
+import pytest
+from jupyter_client.manager import start_new_kernel
+
+import zkp_nb as zkp
+from tests.methods.marks.authoring import READ, staff_table
+
+PATIENCE = 300
+
+COLAB = {
+    "_shell.py": """
+        from ipykernel.zmqshell import ZMQInteractiveShell
+        class Shell(ZMQInteractiveShell): pass
+    """,
+    "_message.py": """
+        import json, os, pathlib
+        class MessageError(Exception): pass
+        def blocking_request(request_type, request="", timeout_sec=5, parent=None):
+            assert request_type == "get_ipynb"
+            page = pathlib.Path(os.environ["PAGE"])
+            return {"ipynb": json.loads(page.read_text())} if page.exists() else None
+    """,
+    "files.py": """
+        import os
+        def download(filename): print(f"Downloading {os.path.basename(filename)}", os.path.getsize(filename))
+    """,
+}
+"""Stands in for `google.colab`, which works only with Google's page."""
+
+
+@contextmanager
+def kernel_in(folder, *arguments, **variables):
+    manager, client = start_new_kernel(
+        cwd=folder, env=os.environ | variables, extra_arguments=list(arguments), startup_timeout=PATIENCE
+    )
+    try:
+        yield client
+    finally:
+        client.stop_channels()
+        manager.shutdown_kernel(now=True)
+
+
+def run_cell(client, code, answers=()):
+    """Returns the cell with its outputs."""
+    cell = nbformat.v4.new_code_cell(code)
+    replies = iter(answers)
+
+    def keep(message):
+        if message["msg_type"] in ("stream", "display_data", "execute_result", "error"):
+            cell.outputs.append(nbformat.v4.output_from_msg(message))
+
+    reply = client.execute_interactive(
+        code,
+        output_hook=keep,
+        allow_stdin=True,
+        stdin_hook=lambda _: client.input(next(replies)),
+        timeout=PATIENCE,
+    )
+    cell.execution_count = reply["content"]["execution_count"]
+    return cell
+
+
+@pytest.mark.slow("colab")
+def test_colab_gives_the_notebook_and_downloads_the_result(tmp_path):
+    folder, package, page = tmp_path / "content", tmp_path / "google/colab", tmp_path / "page.json"
+    folder.mkdir()
+    package.mkdir(parents=True)
+    for name, code in COLAB.items():
+        (package / name).write_text(dedent(code))
+    staff_table().to_csv(folder / "staff.csv", index=False)
+    shell = "--IPythonKernel.shell_class=google.colab._shell.Shell"
+    with kernel_in(folder, shell, PYTHONPATH=str(tmp_path), PAGE=str(page)) as client:
+        cells = [
+            run_cell(client, code) for code in ("%load_ext zkp_nb", READ, "staff.groupby('sex').pay.sum()")
+        ]
+        assert "Colab did not hand over this notebook" in str(run_cell(client, "%zkp_marks").outputs)
+        page.write_text(json.dumps({"cells": cells, "metadata": {"colab": {"name": "pay.ipynb"}}}))
+        assert "Marks: 1 can be confirmed." in str(run_cell(client, "%zkp_marks").outputs)
+        printed = str(run_cell(client, "%zkp_publish", answers=["y", "n"]).outputs)
+    assert "What readers see" in printed
+    assert "Downloading pay.result.html" in printed
+    agreement_id = zkp.check_result(folder / "pay.result").method.agreement_id
+    assert zkp.check_result(folder / "pay.result", agreement_id).verdict == "draft"
+
+
+def test_a_page_that_closes_the_comm_gets_widgets_or_the_way_without_them(tmp_path):
+    (tmp_path / "pay.ipynb").write_text('{"cells": []}')
+    with kernel_in(tmp_path, JPY_SESSION_NAME="pay.ipynb") as client:
+        run_cell(client, "%load_ext zkp_nb")
+        content = {"code": "%zkp_publish", "silent": False, "allow_stdin": False}
+        client.shell_channel.send(
+            client.session.msg("execute_request", content, metadata={"deletedCells": []})
+        )
+        while (message := client.get_iopub_msg(timeout=PATIENCE))["msg_type"] != "update_display_data":
+            assert message["msg_type"] != "error", message["content"]
+            if message["msg_type"] == "comm_open":
+                closing = {"comm_id": message["content"]["comm_id"], "data": {}}
+                client.shell_channel.send(client.session.msg("comm_close", closing))
+    forms = message["content"]["data"]
+    assert "%zkp_publish --text" in forms["text/plain"]
+    assert "application/vnd.jupyter.widget-view+json" in forms
