@@ -42,7 +42,7 @@ class Jupyter:
     log: Path
 
     def has_extension(self) -> bool:
-        return httpx.post(f"{self.url}/zkp/verify").status_code != 404
+        return httpx.post(f"{self.url}/zkp/verify", params={"token": TOKEN}, timeout=120).status_code != 404
 
 
 @pytest.fixture(scope="session")

@@ -3,6 +3,7 @@
 import json
 import os
 from contextlib import contextmanager
+from pathlib import Path
 from textwrap import dedent
 
 import nbformat
@@ -12,12 +13,15 @@ from jupyter_client.manager import start_new_kernel
 import zkp_nb as zkp
 from tests.methods.marks.authoring import READ, staff_table
 
+README = Path(__file__).parents[2] / "README.md"
 PATIENCE = 300
 
 COLAB = {
-    "_shell.py": """
-        from ipykernel.zmqshell import ZMQInteractiveShell
-        class Shell(ZMQInteractiveShell): pass
+    "_kernel.py": """
+        from ipykernel import ipkernel, zmqshell
+        class Shell(zmqshell.ZMQInteractiveShell): pass
+        class Kernel(ipkernel.IPythonKernel):
+            shell_class = Shell
     """,
     "_message.py": """
         import json, os, pathlib
@@ -75,8 +79,8 @@ def test_colab_gives_the_notebook_and_downloads_the_result(tmp_path):
     for name, code in COLAB.items():
         (package / name).write_text(dedent(code))
     staff_table().to_csv(folder / "staff.csv", index=False)
-    shell = "--IPythonKernel.shell_class=google.colab._shell.Shell"
-    with kernel_in(folder, shell, PYTHONPATH=str(tmp_path), PAGE=str(page)) as client:
+    kernel = "--IPKernelApp.kernel_class=google.colab._kernel.Kernel"
+    with kernel_in(folder, kernel, PYTHONPATH=str(tmp_path), PAGE=str(page)) as client:
         cells = [
             run_cell(client, code) for code in ("%load_ext zkp_nb", READ, "staff.groupby('sex').pay.sum()")
         ]
@@ -84,6 +88,9 @@ def test_colab_gives_the_notebook_and_downloads_the_result(tmp_path):
         page.write_text(json.dumps({"cells": cells, "metadata": {"colab": {"name": "pay.ipynb"}}}))
         assert "Marks: 1 can be confirmed." in str(run_cell(client, "%zkp_marks").outputs)
         printed = str(run_cell(client, "%zkp_publish", answers=["y", "n"]).outputs)
+        first_cell = README.read_text("utf-8").partition("```python\n")[2].partition("```")[0]
+        assert "[proven" in str(run_cell(client, first_cell).outputs)
+        assert "'ename'" not in str(run_cell(client, "%zkp_graph").outputs)
     assert "What readers see" in printed
     assert "Downloading pay.result.html" in printed
     agreement_id = zkp.check_result(folder / "pay.result").method.agreement_id
