@@ -142,17 +142,22 @@ def test_a_first_row_of_data_is_not_copied(columns):
     )
 
 
-@pytest.mark.parametrize(
-    "row",
-    ["Secret{0},s{0}@example.org", "Secret{0},E10{1:02}", "{2} {3},Secret{0}"],
-    ids=["email", "id", "name"],
-)
-def test_a_first_row_of_text_is_not_copied(row):
+def write_without_header(row):
     firsts, lasts = ["Ada", "Bo", "Cy", "Di"], ["Ames", "Bell", "Cole", "Dunn", "Eyre"]
     rows = [row.format(chr(97 + n), n, firsts[n % 4], lasts[n % 5]) for n in range(20)]
     Path("staff.csv").write_text("\n".join(rows))
+
+
+def test_a_first_row_with_an_address_is_not_copied():
+    write_without_header("Secret{0},s{0}@example.org")
     with pytest.raises(zkp.ZkpError, match="header_rows=0"):
         zkp.make_dummy_files("staff.csv")
+
+
+@pytest.mark.parametrize("row", ["Secret{0},E10{1:02}", "{2} {3},Secret{0}"], ids=["id", "name"])
+def test_a_first_row_that_may_also_be_a_header_gets_a_warning(row):
+    write_without_header(row)
+    assert "--header-rows 0" in str(zkp.make_dummy_files("staff.csv"))
 
 
 @pytest.mark.parametrize(("header", "is_doubted"), [("Full Name,Team", True), ("name,team", False)])

@@ -28,8 +28,10 @@ def require_header(file: DataFile, header: layout.Row, body: Sequence[layout.Row
 
 
 def is_like_its_rows(header: layout.Row, body: Sequence[layout.Row]) -> bool:
-    """Whether every heading is spelled like some cell below it, so that nothing marks the row as a header."""
-    return all(shape_of(heading) in map(shape_of, cells) for heading, cells in _columns(header, body))
+    """Whether nothing marks the row as a header, or one of its cells seems to continue its column."""
+    columns = list(_columns(header, body))
+    is_spelled_alike = all(shape_of(heading) in map(shape_of, cells) for heading, cells in columns)
+    return is_spelled_alike or any(_continues(heading, cells) for heading, cells in columns)
 
 
 def _columns(header: layout.Row, body: Sequence[layout.Row]) -> Iterator[tuple[str, list[str]]]:
@@ -40,10 +42,11 @@ def _columns(header: layout.Row, body: Sequence[layout.Row]) -> Iterator[tuple[s
 
 
 def _is_data(heading: str, cells: Sequence[str]) -> bool:
-    if heading in cells:
-        return True
-    if _EMAIL.fullmatch(heading) and any(map(_EMAIL.fullmatch, cells)):
-        return True
+    is_address = bool(_EMAIL.fullmatch(heading)) and any(map(_EMAIL.fullmatch, cells))
+    return is_address or heading in cells
+
+
+def _continues(heading: str, cells: Sequence[str]) -> bool:
     shape = shape_of(heading)
     alike = [cell for cell in cells if shape_of(cell) == shape]
     if layout.is_value(heading) or 2 * len(alike) <= len(cells):
