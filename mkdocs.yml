@@ -105,6 +105,7 @@ nav:
       - specification/methods.md
       - specification/shown-results.md
       - specification/prepared-data.md
+      - specification/row-counts.md
       - specification/kept-datasets.md
       - specification/privacy-review.md
       - specification/output-rules.md

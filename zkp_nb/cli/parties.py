@@ -38,6 +38,7 @@ _OF_AUDIT: Final = ("policy", "report", "verifier", "as_json")
     "--ledger", metavar="URL", help="File the agreement, its handovers and its results on this server."
 )
 @click.option("--rows", type=click.IntRange(min=1), help="Rows of the largest table. Default: 31,231.")
+@click.option("--row-counts", is_flag=True, help="Also prove how many rows each step leaves, to within ten.")
 @click.option("--out", type=data_file, metavar="FILE", help="Default: SCRIPT's name with .agreement.")
 @details_option
 def agree(
@@ -45,7 +46,7 @@ def agree(
     name: str | None, custodians: Sequence[str], organisation: str, period: str, rule: str | None,
     publish: Sequence[str], variables: Sequence[str], renames: Sequence[str], no_check: bool, force: bool, quiet: bool,
     shown: bool, with_code: bool, with_rows: Sequence[str], without: Sequence[str],
-    example: Path | None, public: Sequence[str], ledger: str | None, details: bool,
+    example: Path | None, public: Sequence[str], ledger: str | None, details: bool, row_counts: bool,
 ) -> None:  # fmt: skip
     """Approve a script, its custodians and a trusted setup.
 
@@ -73,7 +74,7 @@ def agree(
             rule=rule, setup=setup, rows=rows, publish=publish, variables=variables,
             renames=dict(map(parse_rename, renames)), check=not no_check, out=out, force=force, progress=progress,
             shown=shown, with_code=with_code, with_rows=with_rows, without=without,
-            example=example, public=public, ledger=ledger,
+            example=example, public=public, ledger=ledger, row_counts=row_counts,
         )  # fmt: skip
     for line in agree_lines(agreed, details=details, quiet=quiet):
         say(line)

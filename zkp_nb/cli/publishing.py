@@ -26,6 +26,7 @@ class NotebookOptions(TypedDict):
     without: Sequence[str]
     with_rows: Sequence[str]
     with_code: bool
+    no_row_counts: bool
     fresh_id: bool
     edition: str | None
     edition_of: str | None
@@ -57,6 +58,7 @@ OPTIONS: Final[Sequence[click.Parameter]] = (
     _value("--without", "NAME", "leave out this result, such as cell_4.", multiple=True),
     _value("--with-rows", "NAME", "publish this result, if its rows are not people.", multiple=True),
     _flag("--with-code", "publish its code too."),
+    _flag("--no-row-counts", "do not publish how many rows each step leaves. Readers are told."),
     _flag("--fresh-id", "give its data new ids, which link it to no other publication."),
     _value("--edition", "REASON", "replace its last publication, at the same link. The reason is public."),
     _value("--edition-of", "LINK", "with --edition, the link or result of the publication to replace."),
@@ -110,6 +112,7 @@ def publish_notebook(
             progress=progress,
             is_attended=has_terminal and not options["yes"],
             project=project,
+            row_counts=not options["no_row_counts"],
         )
     if options["preview"]:
         from zkp_nb.parties.publication.preview import write_preview

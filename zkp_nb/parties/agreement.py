@@ -14,6 +14,7 @@ from zkp_nb.formats.bundles import METHOD, bundle_kind, bundle_path, write_bundl
 from zkp_nb.formats.methods.document import SUFFIX, AnyMethod, Method, file_stem, output_name
 from zkp_nb.formats.output_rules.rule import AnyOutputRule
 from zkp_nb.ledger.keys import required_signer
+from zkp_nb.methods.assembly.row_counts import with_agreed_row_counts
 from zkp_nb.methods.checks.sizing.setup import fits_narrow_setup, setup_size, source_capacity
 from zkp_nb.methods.making.pipeline import make_method
 from zkp_nb.notebook.cell_script import notebook_title, write_cells
@@ -62,6 +63,7 @@ def agree(
     out: str | os.PathLike[str] | None = None, force: bool = False, progress: Progress | None = None,
     example: str | os.PathLike[str] | None = None, public: Paths = (), ledger: str | None = None,
     shown: bool = False, with_code: bool = False, with_rows: Sequence[str] = (), without: Sequence[str] = (),
+    row_counts: bool = False,
 ) -> Agreement:  # fmt: skip
     """Approves a computation, and returns the agreement: its file for the custodians, and its id for readers.
 
@@ -87,6 +89,7 @@ def agree(
         shown: confirm what the script displays, prints and plots. That is the default if it writes no table.
         with_code: show the code in the confirmed notebook.
         with_rows, without: the names of shown results to publish although they hold rows, and of those to leave out.
+        row_counts: also prove how many rows each filter and join leaves, to within ten.
         out: the file; by default the script's name with `.agreement`.
         force: replace another agreement there.
         example: an HTML page to write, with a worked example. It holds dummy rows and the text of the script.
@@ -152,6 +155,8 @@ def agree(
         method, notes, dummies = make_method(
             job, name, publish, renames, signers, check=check, progress=progress, rule=rule, rows=rows
         )
+    if row_counts and not method.row_counts:
+        method = with_agreed_row_counts(method)
     agreed = method.with_handover_terms(organisation, period, named=True)
     if dummies:
         size = setup_size(method, dummies, rows)

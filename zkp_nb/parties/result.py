@@ -180,7 +180,7 @@ def _loading_bases(project: Project) -> AbstractContextManager[None]:
 def _open_project(folder: Path, method: Method) -> Project:
     """A server's log takes no shared proof, and a register needs only the finished result."""
     connection = current_connection()
-    if method.ledger and len(method.outputs) >= MIN_OUTPUTS and connection.prover != "remote":
+    if method.ledger and len(method._result_outputs) >= MIN_OUTPUTS and connection.prover != "remote":
         connection = replace(connection, server="")
     with using_connection(connection):
         return Project.open(folder)

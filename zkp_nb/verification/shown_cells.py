@@ -7,6 +7,7 @@ from __future__ import annotations
 
 from collections.abc import Container, Iterable, Iterator, Mapping, Sequence
 from dataclasses import dataclass, field
+from itertools import count
 from typing import TYPE_CHECKING, Final, NamedTuple
 
 from zkp_nb.errors import TableError
@@ -29,6 +30,7 @@ from zkp_nb.verification.output_files.shown import Block, Showing, showings_of
 from zkp_nb.verification.output_files.shown_tables import ShownTable
 from zkp_nb.verification.prepared import PreparedSource, prepared_results, prepared_sources
 from zkp_nb.verification.published import PublishedTable
+from zkp_nb.verification.row_flow import RowFlow
 from zkp_nb.verification.shown_values import shown_outputs
 from zkp_nb.verification.typed_figures import typed_figures
 
@@ -56,6 +58,8 @@ class Passage:
         prepared: the prepared sources that its figures rest on.
         typed: the figures in it that the author typed. `is_typed` says that it has no others.
         kept: set if it is an output that the author publishes as their own words.
+        flow: of the whole method.
+        number: its place among the outputs that have proven figures, from 1.
     """
 
     names: list[str]
@@ -70,6 +74,13 @@ class Passage:
     typed: Sequence[str] = ()
     is_typed: bool = False
     kept: KeptOutput | None = None
+    flow: RowFlow | None = field(default=None, repr=False, compare=False)
+    number: int = 0
+
+    @property
+    def rests_on(self) -> str:
+        """The rows behind its figures in a sentence, or "" if readers are not told."""
+        return self.flow.summary(self.outputs) if self.flow and self.outputs else ""
 
     @property
     def is_left_out(self) -> bool:
@@ -91,6 +102,7 @@ class ShownNotebook(NamedTuple):
     cells: Sequence[ShownCell]
     others: Sequence[Passage]
     left_out: Mapping[str, Gap] = {}
+    flow: RowFlow | None = None
 
     def passages(self) -> Iterator[Passage]:
         """Yields all outputs, in their order."""
@@ -142,12 +154,18 @@ def notebook_with(
         for result in cell.results
         for name in _wholly_shown(result, tables)
     }
+    flow = flow_with(method, tables, sources or {})
+    if method.row_counts and flow.shows_all_counts:
+        shown.add(method.row_counts)
     others = [_plain_passage(name, table) for name, table in tables.items() if name not in shown]
     left_out = method.left_out if isinstance(method, NarrowedMethod) else {}
     for passage in (passage for cell in cells for passage in cell.passages):
         passage.left_out = left_out.get(passage.names[0])
-    notebook = ShownNotebook(cells, others, left_out)
+    notebook = ShownNotebook(cells, others, left_out, flow)
+    numbers = count(1)
     for passage in notebook.passages():
+        passage.flow = flow
+        passage.number = next(numbers) if passage.outputs else 0
         passage.prepared = prepared_sources(method, passage.outputs, sources or {})
         # The reader of an agreement has approved its constants.
         if method.author_vouches:
@@ -155,6 +173,15 @@ def notebook_with(
             passage.typed = [column for own in figures for column in own.typed]
             passage.is_typed = bool(passage.typed) and all(own.typed == own.columns for own in figures)
     return notebook
+
+
+def flow_with(
+    method: Method, tables: Mapping[str, PublishedTable], sources: Mapping[str, DatasetRecord]
+) -> RowFlow:
+    """The flow of rows, with the row counts among these outputs."""
+    table = tables.get(method.row_counts)
+    counts = dict(zip(table.columns, table.values[0], strict=True)) if table and table.values else {}
+    return RowFlow(method, sources, counts)
 
 
 def _wholly_shown(result: ShownResult, tables: Mapping[str, PublishedTable]) -> Iterator[str]:

@@ -163,6 +163,8 @@ def passage_lines(passage: Passage, verdict: str, *, with_name: bool = False) ->
             yield from (f"| {safe_line(line)}" for line in paragraph.text.split("\n"))
         elif paragraph:
             yield from (f"> {''.join(map(_part_text, line))}".rstrip() for line in paragraph)
+    if rests_on := passage.rests_on:
+        yield _unbracketed(safe_line(rests_on))
 
 
 def _part_text(part: str | Figure) -> str:

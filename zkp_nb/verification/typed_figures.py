@@ -9,14 +9,14 @@ from __future__ import annotations
 from typing import Final, NamedTuple
 
 from zkp_nb.formats.methods.document import Method
-from zkp_nb.formats.methods.notebook import MAX_LOOP_DEPTH, ROW_COUNT, iteration_column
+from zkp_nb.formats.methods.notebook import LAYOUT_COLUMNS
 from zkp_nb.formats.plan import operators as op
 from zkp_nb.formats.plan.conditions import without_checks
 from zkp_nb.formats.plan.expressions import Call, Expr, columns_of, distinct_nodes
 
 _KEEP_A_CONSTANT: Final = ("avg", "min", "max", "quantile", "first", "last")
 _SEE_NULLS: Final = ("case", "coalesce", "is_null", "not_distinct")
-_LAYOUT_COLUMNS: Final = {ROW_COUNT, "is shown", *map(iteration_column, range(MAX_LOOP_DEPTH))}
+_LAYOUT_COLUMNS: Final = {*LAYOUT_COLUMNS, "is shown"}
 
 
 class TypedFigures(NamedTuple):

@@ -26,6 +26,7 @@ from zkp_nb.views.frontpage import (
 from zkp_nb.views.markup import Element, element, folded, prose
 from zkp_nb.views.notebook_html import markdown_html, output_html
 from zkp_nb.views.report import for_others
+from zkp_nb.views.row_flow import HEADING, flow_view
 from zkp_nb.views.shown_notebook import NotebookView, problem_view
 
 _JsonObject: TypeAlias = dict[str, object]
@@ -81,7 +82,10 @@ def write_confirmed_notebook(audit: Audit, path: str | os.PathLike[str] = "confi
             todo="Check the file that `zkp prove` wrote.",
         )
     view = NotebookView(audit.method, audit._mark, is_own_data=author_vouches(audit))
-    cells = [_markdown_cell(_header(for_others(audit), view)), *_cells(shown, view, [*audit.method.outputs])]
+    cells = [
+        _markdown_cell(_header(for_others(audit), view, shown)),
+        *_cells(shown, view, [*audit.method.outputs]),
+    ]
     # MyST drops the last cell if its source is empty, with its outputs.
     cells[-1]["source"] = cells[-1]["source"] or "\n"
     notebook = {
@@ -120,13 +124,15 @@ def _is_confirmed_notebook(path: Path) -> bool:
         return False
 
 
-def _header(audit: Audit, view: NotebookView) -> Element:
+def _header(audit: Audit, view: NotebookView, shown: ShownNotebook) -> Element:
+    flow = flow_view(shown)
     return element(
         "div",
         verdict_banner(audit),
         subject_line(audit),
         element("p", prose(_CHECK_IT_YOURSELF), class_="zkp-quiet"),
         view.legend(audit.left_out),
+        folded(HEADING, flow) if flow else None,
         folded("Which data, which method", data_and_method(audit)),
         folded("What is not proven, and what this relies on", not_proven(audit), who_could_cheat(audit)),
         class_=f"zkp-card {NO_MATH}",

@@ -6,18 +6,19 @@ meaning: `mark` is only for our marks and for proven figures, and the author's t
 
 from __future__ import annotations
 
-from collections.abc import Container, Iterable, Iterator
+from collections.abc import Container, Iterable
+from contextlib import suppress
 from typing import Final
 
 from zkp_nb.formats.methods.document import Method
 from zkp_nb.formats.methods.explanation.conventions import convention_sentences
-from zkp_nb.formats.methods.explanation.formulas import given_name
 from zkp_nb.formats.methods.explanation.outline import explain_outputs
-from zkp_nb.formats.methods.explanation.sentences import Sentence
+from zkp_nb.formats.methods.explanation.sentences import Sentence, foreign_condition_sentences
 from zkp_nb.formats.methods.explanation.shown_results import result_line
+from zkp_nb.formats.methods.explanation.terms import NoWording, limited_work
 from zkp_nb.formats.methods.pictures import PICTURE_SCHEME
-from zkp_nb.formats.methods.reading import OPTIONS
 from zkp_nb.verification.prepared import PreparedSource, prepared_results
+from zkp_nb.verification.row_flow import source_action
 from zkp_nb.verification.shown_cells import Passage, ShownCell, ShownNotebook
 from zkp_nb.verification.shown_text import (
     DRAFT,
@@ -32,6 +33,7 @@ from zkp_nb.verification.shown_text import (
 from zkp_nb.views.author_text import NO_MATH, PictureViews, code_view, markdown_view
 from zkp_nb.views.markup import Content, Element, element, folded
 from zkp_nb.views.method import sentence_view
+from zkp_nb.views.row_flow import HEADING, flow_view, sentence_content, steps_view
 from zkp_nb.views.shown_content import ContentView
 
 _MAX_MARKDOWN: Final = 200_000
@@ -58,6 +60,7 @@ class NotebookView:
         self._pictures = PictureViews(method.notebook.pictures if method.notebook else ())
         self._markdown_size = 0
         self._defined: set[str] = set()
+        self._summarised: set[tuple[str, ...]] = set()
 
     def whole(self, shown: ShownNotebook) -> Element:
         """Returns the legend, the cells and the outputs that no cell shows."""
@@ -67,6 +70,7 @@ class NotebookView:
             map(self._cell, shown.cells),
             element("h3", "Other outputs of the method") if shown.others else None,
             map(self.passage, shown.others),
+            [element("h3", HEADING), flow] if (flow := flow_view(shown)) else None,
             class_="zkp-notebook",
         )
 
@@ -77,6 +81,8 @@ class NotebookView:
         ]
         halves = "A figure that lies halfway between two rounded values can differ from Python's in its last digit."
         conventions.append(element("p", halves))
+        with limited_work(), suppress(NoWording):
+            conventions += map(_paragraph, foreign_condition_sentences(self._explanations.values()))
         notebook = self._method.notebook
         if notebook is None:
             return folded("How to read the definitions", conventions)
@@ -120,13 +126,12 @@ class NotebookView:
             return element("div", label, content, pictures, class_=f"zkp-author zkp-kept {NO_MATH}")
         if status == "constant" and not passage.file:
             return element("div", content, class_=f"zkp-author zkp-printed {NO_MATH}", title=mark)
-        definition = [*map(self._placement, passage.names), *map(self._definition, passage.outputs)]
         return element(
             "div",
             _mark_line(passage, mark, status),
             content,
             [*map(_prepared_step, passage.prepared)],
-            folded("Definition", definition) if passage.outputs else None,
+            self._definition(passage) if passage.outputs else None,
             class_=f"zkp-shown zkp-shown-{status} {NO_MATH}",
         )
 
@@ -143,33 +148,38 @@ class NotebookView:
         result = self._sentences.pop(name, None)
         return element("p", sentence_view(result_line(result))) if result else None
 
-    def _definition(self, output: str) -> Content:
-        name = element("code", safe_line(output))
+    def _definition(self, passage: Passage) -> Element:
+        """One line on the rows behind a result. It opens the steps, and these open the exact text."""
+        exact = [*map(self._placement, passage.names), *map(self._exact_definition, passage.outputs)]
         # A loop can show a result thousands of times.
+        is_new = tuple(passage.outputs) not in self._summarised
+        self._summarised.add(tuple(passage.outputs))
+        steps = steps_view(passage.flow, passage.outputs) if passage.flow and is_new else None
+        content = [steps, folded("Exact definition", exact)] if steps else exact
+        rests_on = passage.rests_on
+        if not rests_on:
+            return folded("Definition", content)
+        summary = element("summary", f"Result {passage.number}. ", sentence_view(safe_line(rests_on)))
+        return element("details", summary, content, class_="zkp-rests-on")
+
+    def _exact_definition(self, output: str) -> Content:
+        name = element("code", safe_line(output))
         if output in self._defined:
             return element("p", "The output ", name, " is defined above, where it first appears.")
         self._defined.add(output)
-        explanation = self._explanations.get(output)
-        sentences = explanation.sentences if explanation else [*map(Sentence, self._steps[output])]
-        readings = [*_reading_sentences(self._method, output)]
-        return [element("p", "The output ", name, ":"), [*map(_definition_sentence, [*readings, *sentences])]]
+        sentences = [*map(Sentence, self._steps[output])]
+        if explanation := self._explanations.get(output):
+            sentences = explanation.sentences
+            with limited_work(), suppress(NoWording):
+                sentences = explanation.own_sentences()
+        sources = (source_action(self._method, source) for source in self._method.outputs[output].sources)
+        readings = [Sentence(f"{action}.") for action in sources]
+        return [element("p", "The output ", name, ":"), [*map(_paragraph, [*readings, *sentences])]]
 
 
 def problem_view(problem: str) -> Element:
     """Returns why the results of a cell cannot be laid out."""
     return element("p", safe_line(problem), class_=f"zkp-warning {NO_MATH}")
-
-
-def _reading_sentences(method: Method, output: str) -> Iterator[Sentence]:
-    """Yields the reading options behind an output that can drop rows or change values, as a filter can."""
-    for source in sorted(method.outputs[output].sources):
-        reading = method.sources[source].reading
-        if reading is None or reading.is_by_headings:
-            continue
-        names = (name for name in reading.options if name in reading.changing_options or "skip" in name)
-        options = [f"{OPTIONS[name]}: {name}={reading.options[name]}" for name in names]
-        if options:
-            yield Sentence.of(f"Before it was committed, {given_name(source)} was read with", options)
 
 
 def _mark_line(passage: Passage, mark: str, status: str) -> Element:
@@ -194,6 +204,5 @@ def _prepared_step(source: PreparedSource) -> Element:
     return element("details", element("summary", sentence), code_view(source.step.code))
 
 
-def _definition_sentence(sentence: Sentence) -> Content:
-    items = [element("li", sentence_view(safe_line(item))) for item in sentence.items]
-    return [element("p", sentence_view(safe_line(sentence.text))), element("ul", items) if items else None]
+def _paragraph(sentence: Sentence) -> Element:
+    return element("div", sentence_content(sentence), class_="zkp-sentence")

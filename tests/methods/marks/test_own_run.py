@@ -10,6 +10,8 @@ import pandas as pd
 import pytest
 
 from tests.methods.marks.authoring import READ, edit_cells, run_notebook, staff_table
+from tests.parties.conftest import members_of, party
+from zkp_nb import cli
 from zkp_nb.compiler.source.document import Cell, Document
 from zkp_nb.methods.marks.hidden_content import without_hidden_content
 from zkp_nb.methods.marks.magics import as_ipython_reads
@@ -17,6 +19,8 @@ from zkp_nb.methods.marks.marking import Editing, mark_notebook
 from zkp_nb.methods.marks.saved_files import have_same_table
 from zkp_nb.methods.running.runs import Worker
 from zkp_nb.parties.publication.disclosure import disclosed_sentences, naming_warnings
+from zkp_nb.parties.publication.preparing import prepare
+from zkp_nb.parties.publication.publishing import publish
 
 TOTALS = "staff.groupby('sex').pay.sum().to_csv('totals.csv')"
 
@@ -32,7 +36,7 @@ def states(marked):
 
 
 def preview(marked):
-    warnings = naming_warnings(marked.method, marked.tables, marked.person)
+    warnings = naming_warnings(marked.method, marked)
     return "\n".join([*disclosed_sentences(marked.method, marked), *warnings, *marked.cautions])
 
 
@@ -151,8 +155,8 @@ def test_the_preview_lists_the_authors_texts_and_not_the_compilers(mark, tmp_pat
     assert "'27'" not in text
 
 
-@pytest.mark.parametrize("seed", range(4))
-def test_nothing_planted_is_published_unless_the_preview_shows_it(mark, tmp_path, seed):
+def planted_notebook(tmp_path, seed):
+    """A notebook with names and secrets in its data, files, settings and hidden parts."""
     rng = random.Random(seed)
     planted = []
 
@@ -205,7 +209,47 @@ def test_nothing_planted_is_published_unless_the_preview_shows_it(mark, tmp_path
         own.append(nbformat.v4.new_markdown_cell("\n\nThe story.\n\n".join(rng.sample(hidden, len(hidden)))))
 
     change_notebook(path, plant)
+    return path, planted, len(hidden) - 1
+
+
+@pytest.mark.parametrize("seed", range(4))
+def test_nothing_planted_is_in_the_method_unless_the_preview_shows_it(mark, tmp_path, seed):
+    path, planted, paragraphs = planted_notebook(tmp_path, seed)
     marked = mark(path)
     published = marked.method.to_bytes().decode()
-    assert published.count("The story.") == len(hidden) - 1
+    assert published.count("The story.") == paragraphs
     assert [word for word in planted if word in published and word not in preview(marked)] == []
+
+
+@pytest.mark.slow("methods")
+@pytest.mark.parametrize("seed", range(4, 6))
+def test_nothing_planted_is_in_the_result_or_the_page_unless_the_preview_shows_it(
+    tmp_path, monkeypatch, seed
+):
+    path, planted, paragraphs = planted_notebook(tmp_path, seed)
+    monkeypatch.chdir(tmp_path)
+    with party("author"):
+        publication = prepare(path, is_attended=False)
+        published = publish(publication)
+    report = tmp_path / "report.html"
+    check = ["check", str(published.result), "--method", published.method.agreement_id]
+    assert cli.run([*check, "--report", str(report)]) == 0
+    members = b"".join(members_of(published.result).values()).decode(errors="replace")
+    pages = published.page.read_text("utf-8") + report.read_text("utf-8")
+    assert "The story." in pages
+    assert members.count("The story.") == paragraphs
+    shown = preview(publication.marked)
+    assert [word for word in planted if word in members + pages and word not in shown] == []
+
+
+def test_the_names_of_managers_do_not_stop_a_program(tmp_path):
+    managers = [f"{first} {last}" for first in ("Ada", "Bo", "Cy", "Di") for last in ("Ames", "Bell", "Cole")]
+    shops = pd.DataFrame(
+        {"store": [f"Shop {row}" for row in range(12)], "manager": managers, "days": range(12)}
+    )
+    shops.to_csv(tmp_path / "staff.csv", index=False)
+    cell = "staff[staff.manager != 'Bo Bell'].groupby('manager').days.sum()"
+    publication = prepare(run_notebook(tmp_path, [READ, cell]), is_attended=False)
+    assert any("shows names" in warning for warning in publication.warnings)
+    assert any("name 'Bo Bell'" in warning for warning in publication.warnings)
+    assert not publication.needs_acceptance

@@ -83,6 +83,8 @@ def least_version(fields: Mapping[str, object]) -> Literal[2, 3, 4, 5]:
         return 5
     if fields.get("replaces"):
         return 5
+    if fields.get("row_counts"):
+        return 5
     notebook = fields.get("notebook")
     if isinstance(notebook, Notebook) and notebook._has_unproven_content:
         return 5
@@ -220,6 +222,7 @@ class Method(Document):
         public_files: the files, such as code lists, whose values its script uses as constants.
         timestamps: RFC 3161 responses for `message`, in base64.
         rule: the output rule that its outputs must meet, each alone and all together.
+        row_counts: the name of the output that counts the rows at the steps of the others. From version 5 on.
 
     Examples:
         >>> zkp.Method.read("gap.method")
@@ -250,6 +253,7 @@ class Method(Document):
         default=None, exclude_if=lambda rule: rule is None
     )
     notebook: Notebook | None = Field(default=None, exclude_if=lambda notebook: notebook is None)
+    row_counts: str = Field(default="", exclude_if=lambda output: not output)
     outputs: Annotated[Mapping[_Name, Template], Field(min_length=1)]
 
     @field_validator("outputs", mode="before")
@@ -293,6 +297,7 @@ class Method(Document):
         self._check_handover_terms()
         self._check_files()
         self._check_shown_results()
+        self._check_row_counts()
         self._check_paths()
         self._check_templates()
         self._check_sources()
@@ -368,6 +373,22 @@ class Method(Document):
             raise MethodError("A shown result of the method holds a table that is not one of its outputs.")
         if any(shown.get(result.name) != result for file in self.files for result in file.shown):
             raise MethodError("A text file of the method holds a result that its notebook does not list.")
+
+    def _check_row_counts(self) -> None:
+        if not self.row_counts:
+            return
+        results = self.notebook.results() if self.notebook else ()
+        used = {name for result in results for name in result.outputs}
+        used.update(table.output for file in self.files for table in file.tables)
+        if self.row_counts not in self.outputs or self.row_counts in used or len(self.outputs) == 1:
+            raise MethodError("The row counts of the method are not an output of their own.")
+        if self.rule:
+            raise MethodError("A method with an output rule has no row counts.")
+
+    @property
+    def _result_outputs(self) -> dict[str, Template]:
+        """The outputs without the row counts."""
+        return {name: template for name, template in self.outputs.items() if name != self.row_counts}
 
     def _check_paths(self) -> None:
         if len({file.path.lower() for file in self.files}) < len(self.files):

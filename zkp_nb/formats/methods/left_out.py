@@ -41,7 +41,7 @@ def outputs_by_result(method: Method) -> dict[str, tuple[str, ...]]:
     """The outputs of each shown result, and then each written table as a result of its own."""
     results = shown_outputs(method)
     shown = {name for outputs in results.values() for name in outputs}
-    for name in method.outputs:
+    for name in method._result_outputs:
         if name not in shown:
             results[f"{name} (file)" if name in results else name] = (name,)
     return results
@@ -81,7 +81,10 @@ def unaccepted_by(statements: Iterable[HandoverStatement]) -> dict[str, Gap]:
 
 
 def narrowed(method: Method, left_out: Mapping[str, Gap]) -> Method:
-    """The agreed method, in which these results are withheld. An output stays if another result shows it."""
+    """The agreed method, in which these results are withheld. An output stays if another result shows it.
+
+    The row counts go with any result, since they would tell the rows behind it.
+    """
     if not left_out:
         return method
     kept = {
@@ -92,6 +95,7 @@ def narrowed(method: Method, left_out: Mapping[str, Gap]) -> Method:
     }
     fields = {name: getattr(method, name) for name in Method.model_fields} | {
         "outputs": {name: template for name, template in method.outputs.items() if name in kept},
+        "row_counts": "",
         "files": tuple(_narrowed_files(method, kept, left_out)),
         "notebook": method.notebook and _narrowed_notebook(method.notebook, left_out),
     }

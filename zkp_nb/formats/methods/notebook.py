@@ -42,6 +42,10 @@ def iteration_column(depth: int) -> str:
     return f"(iteration {depth + 1})"
 
 
+LAYOUT_COLUMNS: Final = frozenset({ROW_COUNT, *map(iteration_column, range(MAX_LOOP_DEPTH))})
+"""The columns of an output that say how it is shown, and hold no figure."""
+
+
 class ValuePart(Frozen):
     """A single value in a text.
 

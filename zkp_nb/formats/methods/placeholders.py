@@ -22,12 +22,11 @@ def is_empty_method(method: Method) -> bool:
 
 def without_placeholders(method: Method) -> Method:
     """The method with only the outputs that its script computes."""
-    outputs = {
-        name: template for name, template in method.outputs.items() if template.plan.columns != (_ZERO,)
-    }
+    templates = method._result_outputs.items()
+    outputs = {name: template for name, template in templates if template.plan.columns != (_ZERO,)}
     if len(outputs) == len(method.outputs):
         return method
-    return method.model_copy(update={"outputs": outputs})
+    return method.model_copy(update={"outputs": outputs, "row_counts": ""})
 
 
 def placeholder_plan(source: str) -> op.Project:

@@ -15,6 +15,7 @@ from zkp_nb.methods.checks.rehearsal import CircuitSize, rehearse_figures, rehea
 from zkp_nb.methods.checks.review.findings import ReviewFinding
 from zkp_nb.methods.checks.review.prepared_rows import people_with_prepared, repeats_prepared_rows
 from zkp_nb.methods.checks.review.reviewing import Review, Reviewer, people_in
+from zkp_nb.methods.checks.review.row_counts import RowCounts, count_rows
 from zkp_nb.methods.making.shown import FAILS_SELF_CHECK
 from zkp_nb.methods.marks.draft import LEFT_OUT_AS, Draft
 from zkp_nb.methods.marks.file_faults import find_file_faults
@@ -56,11 +57,21 @@ def check_provable(draft: Draft) -> bool:
 
     It comes after every other change of the method, since the proof can then take over its witness.
     """
-    circuits = rehearse_for_proof(draft.evaluation())
+    evaluation = draft.counted_evaluation()
+    circuits = rehearse_for_proof(evaluation)
+    if isinstance(circuits.get(evaluation.method.row_counts), str):
+        draft.row_counts = RowCounts(is_too_large=True)
+        return check_provable(draft)
     draft.circuits = {circuit for circuit in circuits.values() if isinstance(circuit, CircuitSize)}
     report = report_on(circuits)
     draft.drop_differences(report, draft.selection.unprovable_reason)
     return not report.differences
+
+
+def add_row_counts(draft: Draft) -> None:
+    """Counts the rows at the steps of the results that were last reviewed."""
+    assert draft.reviewer
+    draft.row_counts = count_rows(draft.evaluation(), draft.reviewer)
 
 
 def check_on_generated_tables(draft: Draft, progress: Progress | None) -> None:
@@ -188,11 +199,13 @@ def _review(draft: Draft, person: Sequence[str]) -> Review:
     prepared = [name for name in draft.prepared if name in method.sources]
     if not prepared:
         people = people_in(method, evaluation.tables, draft.person_in(person, method.sources))
-        return Reviewer(evaluation, list(method.outputs), people).review()
+        draft.reviewer = Reviewer(evaluation, list(method.outputs), people)
+        return draft.reviewer.review()
     unread, lineages = lineages_of(draft.compilation, method.sources)
     person = draft.person_in(person, method.sources, unread)
     people, unknown = people_with_prepared(evaluation, unread, lineages, person)
-    review = Reviewer(evaluation, list(method.outputs), people).review()
+    draft.reviewer = Reviewer(evaluation, list(method.outputs), people)
+    review = draft.reviewer.review()
     findings = list(review.findings)
     for result, outputs in outputs_by_result(method).items():
         doubtful = sorted(

@@ -20,7 +20,8 @@ from zkp_nb.methods.assembly.selection import ShownSelection
 from zkp_nb.methods.checks.rehearsal import CircuitSize
 from zkp_nb.methods.checks.report import CheckReport
 from zkp_nb.methods.checks.review.people import EACH_ROW, NO_PEOPLE
-from zkp_nb.methods.checks.review.reviewing import traced_evaluation
+from zkp_nb.methods.checks.review.reviewing import Reviewer, traced_evaluation
+from zkp_nb.methods.checks.review.row_counts import RowCounts
 from zkp_nb.methods.evaluation.outputs import Evaluation
 from zkp_nb.methods.making.shown import ShownMaker
 from zkp_nb.methods.marks.analysis import Analysis
@@ -54,6 +55,8 @@ class Draft:
         remarks: what the comparison says about a result that passes it, by its name.
         unrepeated: the prepared sources for which a second run gave other values.
         circuits: the sizes of the circuits that prove the results.
+        reviewer: of the results that were left at the last review.
+        row_counts: of the steps of those results.
     """
 
     def __init__(
@@ -72,6 +75,8 @@ class Draft:
         self.prepared = prepared_files(self.compilation)
         self.unrepeated: set[str] = set()
         self.circuits: Collection[CircuitSize] = ()
+        self.reviewer: Reviewer | None = None
+        self.row_counts = RowCounts()
         self.remarks: dict[str, str] = {}
         self.script = replace(script, answers=self.compilation.answers)
         self.removed_cells = removed_cells(script)
@@ -105,6 +110,11 @@ class Draft:
         self._evaluation = earlier.for_method(method)
         self._evaluated_results = results
         return self._evaluation
+
+    def counted_evaluation(self) -> Evaluation:
+        """The evaluation of all that is proven: the results that are left, and their row counts."""
+        evaluation = self.evaluation()
+        return evaluation.for_method(self.row_counts.added_to(evaluation.method))
 
     def prepared_behind(self, compiled: CompiledResult) -> list[str]:
         """The prepared sources that a result read when it was compiled, even if it has been left out since."""

@@ -16,6 +16,7 @@ from zkp_nb.compiler.conventions.statement_marks import MARKS
 from zkp_nb.compiler.shown.effects import parse_statements
 from zkp_nb.compiler.source.script import without_magics
 from zkp_nb.formats.methods.notebook import TablePart
+from zkp_nb.formats.published import output_name
 from zkp_nb.frontends.symbolic import NO_FITTING
 from zkp_nb.methods.marks.analysis import Analysis
 from zkp_nb.methods.marks.checks import PREPARED_ROWS
@@ -64,6 +65,16 @@ def list_marks(draft: Draft) -> list[Mark]:
     return [_on_typed_lines(mark, draft.analysis) for mark in ordered]
 
 
+def with_rows_behind(marks: Sequence[Mark], draft: Draft) -> list[Mark]:
+    """The marks of a finished draft, each with the line that readers get on the rows behind its result."""
+    flow = draft.row_counts.flow_of(draft.evaluation())
+    results = (compiled for compiled in draft.selection.all_results if compiled.outputs)
+    lines = {
+        compiled.result.name: flow.summary([*map(output_name, compiled.outputs)]) for compiled in results
+    }
+    return [mark._replace(rests_on=lines.get(mark.name, "")) for mark in marks]
+
+
 def list_cautions(draft: Draft) -> Iterator[str]:
     """Yields what an author should know about the results that are published, beside the review's findings."""
     cells_by_remark: dict[str, dict[int, None]] = {}
@@ -78,6 +89,8 @@ def list_cautions(draft: Draft) -> Iterator[str]:
             yield f"Cell {compiled.site.statement.cell}: These parts of its chart are not drawn: {listed(omitted)}."
     for variable in sorted(draft.compilation._unset_variables):
         yield f"The notebook reads the environment variable {fence(variable)}, which is taken as not set."
+    if draft.row_counts.is_too_large:
+        yield "The rows at each step are not counted, because that would make the proof too large."
     if not draft.document.has_outputs:
         yield "The notebook has no saved outputs, so its figures come from a run from the top."
 

@@ -32,6 +32,7 @@ class Mark(NamedTuple):
         cell, line: where it is shown. Only code cells count, and both start at 1.
         detail: the cause and the advice. It may hold values of the data, so it is for the author alone.
         cause: the cell and the line to change, if they are known.
+        rests_on: what readers are told of the rows behind a result that is published.
     """
 
     name: str
@@ -41,6 +42,7 @@ class Mark(NamedTuple):
     state: State
     detail: str = ""
     cause: tuple[int, int] | None = None
+    rests_on: str = ""
 
     @property
     def label(self) -> str:

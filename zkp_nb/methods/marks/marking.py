@@ -20,8 +20,10 @@ from zkp_nb.methods.assembly.cells import notebook_of
 from zkp_nb.methods.assembly.public_files import read_public_files, require_public_files_read
 from zkp_nb.methods.checks.rehearsal import CircuitSize
 from zkp_nb.methods.checks.review import Review
+from zkp_nb.methods.checks.review.row_counts import RowCounts
 from zkp_nb.methods.marks.analysis import extract_analysis
 from zkp_nb.methods.marks.checks import (
+    add_row_counts,
     check_against_notebook,
     check_aggregates,
     check_figures,
@@ -32,7 +34,7 @@ from zkp_nb.methods.marks.checks import (
 )
 from zkp_nb.methods.marks.draft import Draft
 from zkp_nb.methods.marks.hidden_content import without_hidden_content
-from zkp_nb.methods.marks.listing import list_cautions, list_marks
+from zkp_nb.methods.marks.listing import list_cautions, list_marks, with_rows_behind
 from zkp_nb.methods.marks.mark import Mark, tally
 from zkp_nb.methods.marks.own_content import OwnContent
 from zkp_nb.methods.marks.prepared import committed_values, start_preparation, with_prepared_steps
@@ -65,6 +67,7 @@ class MarkedNotebook:
         untyped_words: those of the method's fixed text that the notebook does not spell.
         constants: the numbers and strings in the notebook's code.
         written_outputs: the outputs of each table file that is published, by the name of its mark.
+        row_counts: publishing adds them to the method.
     """
 
     marks: Sequence[Mark]
@@ -81,6 +84,7 @@ class MarkedNotebook:
     untyped_words: Sequence[str] = field(default=(), repr=False)
     constants: frozenset[object] = field(default=frozenset(), repr=False)
     written_outputs: Mapping[str, Sequence[str]] = field(default_factory=dict)
+    row_counts: RowCounts = field(default_factory=RowCounts, repr=False)
 
     def lines(self) -> Iterator[str]:
         """Yields the marks and their tally as text."""
@@ -118,6 +122,7 @@ def mark_notebook(
     editing: Editing | None = None,
     kernel_values: KernelValues | None = None,
     is_attended: bool = True,
+    row_counts: bool = True,
 ) -> MarkedNotebook:
     """Compiles a notebook on the real files in its folder, runs it again, and compares the figures.
 
@@ -130,6 +135,7 @@ def mark_notebook(
             prepared sources.
         kernel_values: supplies the tables that a second run cannot repeat.
         is_attended: the author will be asked about the findings of the review.
+        row_counts: also count the rows that each step leaves.
 
     Raises:
         ZkpError: the notebook or a public file cannot be read, or an option is wrong.
@@ -174,6 +180,8 @@ def mark_notebook(
                     review = check_privacy(draft, person, is_attended=is_attended)
                     if not check:
                         check_fixed_text(draft, edited)
+                    if row_counts and not check:
+                        add_row_counts(draft)
                     _report_stage(progress, "Building their circuits")
                     if check_provable(draft):
                         return draft, review
@@ -198,7 +206,7 @@ def mark_notebook(
     compilation = draft.compilation
     evaluation = draft.evaluation().for_method(method)
     return MarkedNotebook(
-        list_marks(draft),
+        with_rows_behind(list_marks(draft), draft),
         method,
         {name: folder / compilation.sources[name].path for name in method.sources},
         evaluation.tables,
@@ -216,6 +224,7 @@ def mark_notebook(
             for compiled in draft.selection.all_results
             if not compiled.result.outputs
         },
+        draft.row_counts,
     )
 
 

@@ -15,19 +15,18 @@ from zkp_nb.compiler.source.document import Document, Output
 from zkp_nb.compiler.source.script import Script
 from zkp_nb.errors import ZkpError
 from zkp_nb.formats.methods.document import Method, output_name
+from zkp_nb.formats.methods.left_out import outputs_by_result
 from zkp_nb.formats.methods.notebook import ShownResult
 from zkp_nb.methods.checks.review import Review
 from zkp_nb.methods.checks.self_check.shown import ShownResults
 from zkp_nb.methods.evaluation.outputs import Evaluation
-from zkp_nb.methods.evaluation.published import published_rows
+from zkp_nb.methods.evaluation.published import published_values
 from zkp_nb.methods.marks.mark import State
 from zkp_nb.methods.marks.rerun import Comparison, Tie, compare_run, run_again, tie_sentence
 from zkp_nb.methods.marks.saved_files import have_same_table, is_left_by_run
 from zkp_nb.methods.marks.saved_outputs import SavedOutputs, display_decimals
 from zkp_nb.methods.marks.saved_pictures import OTHER_PICTURE, picture_difference, saved_pictures
 from zkp_nb.methods.running.runs import Run, Worker
-from zkp_nb.proving.bound_table import uncommitted
-from zkp_nb.table import from_frame
 from zkp_nb.verification.output_files.shown import showings_of
 
 _RUN_AGAIN: Final = "It is not published. Run all cells from the top."
@@ -159,13 +158,17 @@ def apply_findings(
 ) -> dict[str, Outcome]:
     """The new outcomes of the results on which the review has findings."""
     assumptions = dict(zip(method.sources, review.assumptions, strict=True))
+    # A finding that is only advice must not cost a notebook its last result.
+    losses = [finding for finding in review.findings if finding.kind in ("single-people", "condition")]
+    is_all_lost = outputs_by_result(method).keys() <= {finding.result for finding in losses}
+    spared = {finding.result for finding in losses if is_all_lost and finding._is_advisory}
     changed = {}
     for compiled in results:
         name = compiled.result.name
         # The review calls a written table by the name of its output.
         names = [name] if compiled.result.outputs else [*map(output_name, compiled.outputs)]
         sentences = {finding.kind: finding.sentence for finding in review.findings if finding.result in names}
-        if "single-people" in sentences:
+        if "single-people" in sentences and not spared.issuperset(names):
             sources = {
                 source for path in compiled.outputs for source in method.outputs[output_name(path)].sources
             }
@@ -240,10 +243,8 @@ def _compare_cell(
         outputs, {table.output: table for file in method.files for table in file.tables}, decimals
     )
     try:
-        published = {}
-        for output in (output for result in results for output in result.outputs):
-            table = from_frame(evaluation.result_of(output).table)
-            published[output] = uncommitted(table, output).record, published_rows(table, output)
+        names = (output for result in results for output in result.outputs)
+        published = {name: published_values(evaluation.result_of(name), name) for name in names}
         for showing in showings_of(results, method.files, published):
             name = showing.result.name
             differences[name] = differences[name] or saved.difference_from(showing, comparisons[name].ties)

@@ -47,9 +47,8 @@ _BYTES_PER_COLUMN: Final = 400
 
 def can_share_proofs(method: Method) -> bool:
     """Whether `Batches.together` suits a method."""
-    return (
-        len(method.outputs) >= MIN_OUTPUTS and method.version > 1 and settings.max_proof() == MAX_LARGE_PROOF
-    )
+    is_large = len(method._result_outputs) >= MIN_OUTPUTS
+    return is_large and method.version > 1 and settings.max_proof() == MAX_LARGE_PROOF
 
 
 class Batches:

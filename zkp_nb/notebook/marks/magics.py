@@ -95,6 +95,7 @@ def zkp_marks(magics: _Magics, line: str) -> MarksTable | None:
     "--without", action="append", default=[], metavar="RESULT", help="leave out a result, such as cell_4"
 )
 @argument("--with-code", action="store_true", help="publish the code too")
+@argument("--no-row-counts", action="store_true", help="do not publish how many rows each step leaves")
 @argument("--fresh-id", action="store_true", help="new dataset ids, which link it to no other publication")
 @argument("--edition", type=unquoted, metavar="REASON", help="replace the last publication, at its link")
 @argument("--edition-of", type=unquoted, metavar="LINK", help="the publication that --edition replaces")

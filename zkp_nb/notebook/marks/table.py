@@ -67,7 +67,10 @@ def mark_saved_notebook(
 
 def tabulate_marks(marks: Sequence[Mark], document: Document | None = None) -> Element | None:
     """A table with a row for each mark. Given the notebook, it quotes each line."""
-    rows = [(str(mark.cell), _line_of(mark, document), mark.label, prose(mark.explanation)) for mark in marks]
+    rows = []
+    for mark in marks:
+        words = f"{mark.rests_on} {mark.explanation}".strip()
+        rows.append((str(mark.cell), _line_of(mark, document), mark.label, prose(words)))
     return table("", ("Code cell", "Line", "Mark", "Why"), rows) if rows else None
 
 

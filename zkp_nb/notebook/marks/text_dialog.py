@@ -47,6 +47,7 @@ def publish_saved_notebook(shell: Any, given: Namespace) -> None:
             kernel_values=None if given.notebook else save_variables,
             is_attended=not given.yes,
             project=project_folder(),
+            row_counts=not given.no_row_counts,
         )
         if given.propose:
             proposal = propose(publication, out=out, progress=progress)

@@ -62,6 +62,11 @@ class Trial:
             MethodError, SetupError: a run on them would fail.
         """
         method = self.method
+        if self.pads and method.row_counts:
+            raise MethodError(
+                "The agreement publishes row counts, which would undo the padding of your tables.",
+                todo="Ask for an agreement without --row-counts, or set ZKP_NB_PUBLISH=rows.",
+            )
         plain = bind_frames({**self.earlier, **frames})
         tables = _padded(plain) if self.pads else plain
         self._tables = {name: tables[name] for name in frames}

@@ -3,6 +3,7 @@
 from __future__ import annotations
 
 from collections.abc import Iterator, Mapping, Sequence
+from contextlib import suppress
 from dataclasses import dataclass, replace
 from functools import cached_property
 from typing import Final
@@ -12,18 +13,15 @@ from zkp_nb.circuits.wording import count_of, first_few, listed
 from zkp_nb.errors import TableError
 from zkp_nb.formats.handovers import LeftOutReason
 from zkp_nb.formats.methods.document import Method
-from zkp_nb.formats.methods.files import with_default_files
 from zkp_nb.formats.methods.left_out import narrowed
-from zkp_nb.formats.published import MAX_CELLS, Rows
+from zkp_nb.formats.published import Rows
 from zkp_nb.formats.records import DatasetRecord
 from zkp_nb.methods.checks.review import Review, ReviewFinding
 from zkp_nb.methods.checks.review.figures import SmallFigure as SmallFigure
+from zkp_nb.methods.evaluation.published import published_tables, published_values
 from zkp_nb.parties.custody.decision import Decision
 from zkp_nb.parties.custody.inspection import InspectedSource, reading_notes
-from zkp_nb.proving.bound_table import uncommitted
 from zkp_nb.proving.evaluation.plans import Result
-from zkp_nb.table import from_frame
-from zkp_nb.table.cell_texts import cell_texts
 from zkp_nb.util.text import printable
 from zkp_nb.verification.published import PublishedTable
 
@@ -77,12 +75,7 @@ class HandoverPreview:
     @cached_property
     def tables(self) -> dict[str, PublishedTable]:
         """The figures of each output. One that needs another custodian's table is left out."""
-        files = with_default_files(self.method.files, self.method.outputs)
-        labels = {table.output: len(table.index) for file in files for table in file.tables}
-        return {
-            name: PublishedTable._from_rows(record, rows, labels.get(name, 0))
-            for name, (record, rows) in self._published.items()
-        }
+        return published_tables(self.method, self._published)
 
     @cached_property
     def small_figures(self) -> tuple[SmallFigure, ...]:
@@ -93,14 +86,8 @@ class HandoverPreview:
     def _published(self) -> dict[str, tuple[DatasetRecord, Rows]]:
         published = {}
         for name, result in self._results.items():
-            if len(result.cells) * len(result.columns) > MAX_CELLS:
-                continue
-            try:
-                table = from_frame(result.table)
-                rows = tuple(zip(*map(cell_texts, table.columns), strict=True))
-            except TableError:
-                continue
-            published[name] = (uncommitted(table, name).record, rows)
+            with suppress(TableError):
+                published[name] = published_values(result, name)
         return published
 
     def _reading_sentence(self) -> str:
@@ -119,7 +106,13 @@ class HandoverPreview:
                     yield from _shortened([*passage_lines(passage, "Result", with_name=True)], is_complete)
         else:
             for name, table in self.tables.items():
-                yield from _shortened([fence(name), *_table_lines(table)], is_complete)
+                if name != self.method.row_counts:
+                    yield from _shortened([fence(name), *_table_lines(table)], is_complete)
+        if self._covered.row_counts in self.tables:
+            from zkp_nb.verification.shown_cells import flow_with  # Other methods need none of it.
+
+            yield "These numbers of rows will be published:"
+            yield from (f"    {line}" for line in flow_with(self._covered, self.tables, {}).lines())
         if later := [fence(name) for name in self._covered.outputs if name not in self._results]:
             yield f"The figures of {listed(first_few(later, 5))} also depend on other tables, so they are not shown."
         if unfit := [fence(name) for name in self._results if name not in self.tables]:

@@ -4,7 +4,7 @@ from __future__ import annotations
 
 import ast
 import re
-from collections.abc import Collection, Iterator, Sequence
+from collections.abc import Collection, Iterator
 from typing import Final
 
 from zkp_nb.circuits.naming import fence
@@ -12,10 +12,8 @@ from zkp_nb.circuits.wording import count_of, first_few, listed
 from zkp_nb.formats.methods.document import Method
 from zkp_nb.formats.plan.expressions import Call, Literal, columns_of, distinct_nodes
 from zkp_nb.ledger.keys import own_signer
-from zkp_nb.methods.checks.review.people import find_people
 from zkp_nb.methods.marks.marking import MarkedNotebook
 from zkp_nb.methods.marks.untyped_text import is_from_library, listed_categories, literal_texts
-from zkp_nb.proving.evaluation.plans import Tables
 from zkp_nb.table.cell_texts import cell_texts
 
 _MAX_NAMES: Final = 12
@@ -33,8 +31,10 @@ def disclosed_sentences(method: Method, marked: MarkedNotebook) -> Iterator[str]
         names = listed(first_few([fence(result.name) for result in results], _MAX_NAMES))
         yield f"The figures and labels of {count_of(len(results), 'result')}: {names}."
     shown = {output for result in results for output in result.outputs}
-    if written := [fence(output) for output in method.outputs if output not in shown]:
+    if written := [fence(output) for output in method._result_outputs if output not in shown]:
         yield f"Every value of the tables that the notebook writes: {listed(written)}."
+    if method.row_counts:
+        yield "The number of rows that each step leaves, as a range where it could tell about a few people."
     yield "All Markdown, and all fixed text that is shown."
     yield from marked.own_content.published
     yield from beside_article_sentences(method, marked)
@@ -63,7 +63,7 @@ def beside_article_sentences(method: Method, marked: MarkedNotebook) -> Iterator
     yield from method_value_sentences(method, marked.constants)
     if marked.untyped_words:
         yield f"These words and numbers in the fixed text, which you did not type: {listed(marked.untyped_words)}."
-    for owner, name, numbers in _named_numbers(method, tables, marked.person):
+    for owner, name, numbers in _named_numbers(method, marked):
         yield f"That the steps single out {listed(numbers)}, from the column {fence(name)} of {fence(owner)}."
     if signer := own_signer():
         yield f"The name of your signing key, {fence(signer.name)}."
@@ -89,13 +89,19 @@ def method_value_sentences(method: Method, typed: Collection[object] | None = No
         yield f"These texts in the steps: {listed(map(repr, others))}."
 
 
-def naming_warnings(method: Method, tables: Tables, person: Sequence[str]) -> Iterator[str]:
-    """Yields a warning for each column of names that has a value in the steps, as in a filter that drops someone."""
+def naming_warnings(method: Method, marked: MarkedNotebook, *, only_advisory: bool = False) -> Iterator[str]:
+    """Yields a warning for each column of names that has a value in the steps, as in a filter that drops someone.
+
+    Args:
+        only_advisory: only for the people in charge of places or classes, whose names stop no command.
+    """
     texts = (listed_categories(method) | literal_texts(method)) - {""}
-    sources = {name: bound.table for name, bound in tables.items()}
-    for source, people in find_people(sources, person).items() if texts else ():
-        for name in sorted(people.names | people.name_parts):
-            column = sources[source].column(name)
+    for source, people in marked.review._people.items() if texts else ():
+        if only_advisory and not people.lists_groups:
+            continue
+        table = marked.tables[source].table
+        for name in sorted((people.names | people.name_parts).intersection(table.names)):
+            column = table.column(name)
             if column.type.kind == "text" and (named := texts.intersection(cell_texts(column))):
                 values = listed(map(repr, sorted(named)))
                 yield f"The public steps name {values}, from the column {fence(name)} of {fence(source)}."
@@ -111,9 +117,7 @@ def _option_texts(method: Method) -> set[str]:
     return {node.value for node in nodes if isinstance(node, ast.Constant) and isinstance(node.value, str)}
 
 
-def _named_numbers(
-    method: Method, tables: Tables, person: Sequence[str]
-) -> Iterator[tuple[str, str, list[str]]]:
+def _named_numbers(method: Method, marked: MarkedNotebook) -> Iterator[tuple[str, str, list[str]]]:
     """Yields each source and column of people's numbers, with those that the steps compare it with."""
     compared: dict[str, set[str]] = {}
     for node in distinct_nodes(tuple(method.outputs.values())):
@@ -121,8 +125,8 @@ def _named_numbers(
             numbers = {arg.value for arg in node.args if isinstance(arg, Literal) and arg.type == "number"}
             for name in columns_of(node) if numbers else ():
                 compared.setdefault(name, set()).update(numbers)
-    sources = {name: bound.table for name, bound in tables.items()}
-    for source, people in find_people(sources, person).items() if compared else ():
-        for name in sorted(people.names.intersection(compared)):
-            if named := compared[name].intersection(cell_texts(sources[source].column(name))):
+    for source, people in marked.review._people.items():
+        table = marked.tables[source].table
+        for name in sorted(people.names.intersection(compared, table.names)):
+            if named := compared[name].intersection(cell_texts(table.column(name))):
                 yield source, name, sorted(named)

@@ -24,6 +24,7 @@ from zkp_nb.parties.publication.disclosure import disclosed_sentences, naming_wa
 from zkp_nb.parties.publication.setups import SetupChoice
 from zkp_nb.parties.publication.sources import SourceValues, digest_of, inspect_sources, refuse_written_since
 from zkp_nb.progress import Progress
+from zkp_nb.proving.disclosure.policy import Policy
 from zkp_nb.proving.project import is_project, project_folder
 from zkp_nb.proving.public_setup import bytes_to_download
 from zkp_nb.srs import MAX_SMALL_ROWS
@@ -109,7 +110,7 @@ class Publication:
         """What the author accepts by publishing."""
         sentences = [finding.summary() for findings in self.file_findings.values() for finding in findings]
         sentences += map(str, self.review.findings)
-        sentences += naming_warnings(self.method, self.marked.tables, self.marked.person)
+        sentences += naming_warnings(self.method, self.marked)
         kept_rows = (mark.cell for mark in self.marked.marks if mark.state == "kept" and mark.detail)
         sentences += (
             f"The kept output of cell {cell} may show rows of the data." for cell in dict.fromkeys(kept_rows)
@@ -126,6 +127,7 @@ class Publication:
     def needs_acceptance(self) -> bool:
         """Whether some warning stops a command that cannot ask."""
         advice = {str(finding) for finding in self.review.findings if finding._is_advisory}
+        advice.update(naming_warnings(self.method, self.marked, only_advisory=True))
         return not advice.issuperset(self.warnings)
 
     @cached_property
@@ -147,6 +149,9 @@ class Publication:
         """Yields the review as text, with the warnings last."""
         marks = self.marked.marks
         yield from (str(mark) for mark in marks if mark.state not in ("confirmable", "constant"))
+        for mark in marks if self.method.row_counts else ():
+            if mark.rests_on:
+                yield f"Cell {mark.cell}, line {mark.line}: {mark.rests_on}"
         yield from self.marked.cautions
         yield from self.marked.own_content.dropped
         yield f"Results: {tally(marks)}."
@@ -175,6 +180,7 @@ def prepare(
     kernel_values: KernelValues | None = None,
     is_attended: bool = True,
     project: Path | None = None,
+    row_counts: bool = True,
 ) -> Publication:
     """Runs a notebook again on its real files, and reviews its results.
 
@@ -194,6 +200,8 @@ def prepare(
         public=public,
         shown=shown,
         person=person,
+        # Padding hides the numbers of rows.
+        row_counts=row_counts and not Policy.from_environment().pads_sources,
     )
     started = time.time()
     marked = mark(progress=progress, kernel_values=kernel_values, is_attended=is_attended)
@@ -206,7 +214,7 @@ def prepare(
     return Publication(
         notebook=notebook,
         marked=marked,
-        method=method,
+        method=marked.row_counts.added_to(method),
         review=marked.review,
         digests=digests,
         file_findings=file_findings,

@@ -5,17 +5,11 @@ from __future__ import annotations
 from collections.abc import Collection
 from pathlib import Path
 
-from zkp_nb.formats.methods.files import with_default_files
-from zkp_nb.formats.published import Rows
-from zkp_nb.formats.records import DatasetRecord
-from zkp_nb.methods.evaluation.published import published_rows
+from zkp_nb.methods.evaluation.published import published_tables, published_values
 from zkp_nb.methods.marks.mark import Mark, tally
 from zkp_nb.parties.publication.disclosure import beside_article_sentences
 from zkp_nb.parties.publication.preparing import Publication
-from zkp_nb.proving.bound_table import uncommitted
-from zkp_nb.table import from_frame
 from zkp_nb.util.files import save
-from zkp_nb.verification.published import PublishedTable
 from zkp_nb.verification.shown_cells import ShownNotebook, notebook_with
 from zkp_nb.views.cards import quiet, warnings
 from zkp_nb.views.markup import Content, bullets, element, to_html
@@ -59,18 +53,14 @@ def write_preview(publication: Publication, path: Path) -> Path:
 
 
 def _filled_notebook(publication: Publication) -> ShownNotebook:
-    method = publication.method
-    files = with_default_files(method.files, method.outputs)
-    label_counts = {table.output: len(table.index) for file in files for table in file.tables}
-    published: dict[str, tuple[DatasetRecord, Rows]] = {}
-    tables = {}
-    for name in method.outputs:
-        table = from_frame(publication.review.results[name].table)
-        record = uncommitted(table, name).record
-        rows = published_rows(table, name)
-        published[name] = record, rows
-        tables[name] = PublishedTable._from_rows(record, rows, label_counts.get(name, 0))
-    return notebook_with(method, tables, published)
+    method = publication.method.model_copy(update={"author_vouches": True})  # As it will be published.
+    marked = publication.marked
+    results = dict(publication.review.results)
+    if method.row_counts and marked.row_counts.result:
+        results[method.row_counts] = marked.row_counts.result
+    values = {name: published_values(results[name], name) for name in method.outputs}
+    records = {name: table.record for name, table in marked.tables.items()}
+    return notebook_with(method, published_tables(method, values), values, records)
 
 
 def _annotations(publication: Publication, without: Collection[str]) -> dict[str, Annotation]:

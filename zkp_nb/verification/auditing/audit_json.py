@@ -18,6 +18,8 @@ def audit_json(audit: Audit) -> dict[str, Any]:
     outputs, prepared = _outputs_json(audit)
     typed = _typed_columns(audit)
     prepared_ids = {audit._outputs[name].id for name in prepared}
+    counts_id = audit.method_tables.get(audit.method.row_counts) if audit.method else None
+    flow = audit._shown.flow if audit.ok and audit._shown else None
     return {
         "ok": audit.ok,
         "status": audit.status,
@@ -31,10 +33,12 @@ def audit_json(audit: Audit) -> dict[str, Any]:
         "published": [
             table.to_json() | ({"prepared": True} if table.id in prepared_ids else {})
             for table in audit.trace.published.values()
+            if table.id != counts_id
         ],
         **({"outputs": outputs} if outputs or prepared else {}),
         **({"prepared": prepared} if prepared else {}),
         **({"typed": typed} if typed else {}),
+        **({"flow": flow.to_json()} if flow and flow.is_told else {}),
         "findings": [asdict(finding) | {"steps": [*finding.steps]} for finding in audit.findings],
         "unaccounted": [{"topic": risk.topic, "detail": risk.sentence} for risk in audit.unaccounted],
         "handovers": [statement.model_dump() for statement in audit.handovers.values()],
@@ -85,7 +89,8 @@ def _typed_columns(audit: Audit) -> dict[str, list[str]]:
         return {}
     from zkp_nb.verification.typed_figures import typed_figures
 
-    figures = {name: typed_figures(audit.method, name).typed for name in audit._outputs}
+    outputs = (name for name in audit._outputs if name != audit.method.row_counts)
+    figures = {name: typed_figures(audit.method, name).typed for name in outputs}
     return {name: columns for name, columns in figures.items() if columns}
 
 
@@ -95,6 +100,8 @@ def _outputs_json(audit: Audit) -> tuple[dict[str, object], dict[str, object]]:
     prepared: dict[str, object] = {}
     for name, table in audit._outputs.items():
         assert audit.method
+        if name == audit.method.row_counts:
+            continue
         steps = audit.method._prepared_sources([name])
         if steps:
             described = {source: step.model_dump(mode="json") for source, step in steps.items()}

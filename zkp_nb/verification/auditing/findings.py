@@ -265,7 +265,11 @@ class Audit:
     def prepared(self) -> Mapping[str, tuple[str, ...]]:
         """The outputs that rest on data which the author prepared in unproven steps, each with those sources."""
         method = self.method
-        sources = {name: tuple(method._prepared_sources([name])) for name in method.outputs} if method else {}
+        sources = (
+            {name: tuple(method._prepared_sources([name])) for name in method._result_outputs}
+            if method
+            else {}
+        )
         return {name: own for name, own in sources.items() if own}
 
     @cached_property

@@ -13,6 +13,7 @@ from zkp_nb.formats.methods.explanation.formulas import (
     category_name,
     given_name,
 )
+from zkp_nb.formats.methods.explanation.idioms import shortening_of
 from zkp_nb.formats.methods.explanation.names import Names
 from zkp_nb.formats.methods.explanation.phrases import Phrases, noun_for
 from zkp_nb.formats.methods.explanation.rewrites import operands_of
@@ -163,6 +164,12 @@ class Glossary:
                     rows,
                     f"{self._name(rows)} has a row for each number from {numbers[0]} to {numbers[-1]}{step}",
                 )
+            case t.Filtered() if limits := shortening_of(rows):
+                self._say(
+                    rows,
+                    f"{self._name(rows)} shortens {phrases[rows.parent]} if it has more than {limits.max_rows} "
+                    f"{noun_for(rows)}s, to the first and the last {limits.edge_rows} by {phrases[limits.numbering]}",
+                )
             case t.Filtered():
                 self._define_filter(rows)
             case t.Limited():
@@ -220,7 +227,8 @@ class Glossary:
         )
 
     def _define_filter(self, rows: t.Filtered) -> None:
-        if self._uses[rows] == 1 and any(isinstance(parent, t.Filtered) for parent in self._parents[rows]):
+        filters = (parent for parent in self._parents[rows] if isinstance(parent, t.Filtered))
+        if self._uses[rows] == 1 and any(not shortening_of(parent) for parent in filters):
             return  # The next filter states both.
         parent: t.Rows = rows
         tests, merged = list[t.Value](), []

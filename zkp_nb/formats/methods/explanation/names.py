@@ -8,6 +8,7 @@ from collections.abc import Collection, Iterator, Mapping, Sequence
 from typing import Final
 
 from zkp_nb.formats.methods.explanation import terms as t
+from zkp_nb.formats.methods.explanation.idioms import shortening_of
 from zkp_nb.formats.methods.explanation.rewrites import operands_of
 from zkp_nb.formats.methods.explanation.translation import Translation
 
@@ -57,6 +58,8 @@ class Names(dict[t.Term, str]):
         match term:
             case t.Groups():
                 yield " ".join(["by", *map(self._word, term.keys)])
+            case t.Filtered() if shortening_of(term):
+                yield "shown"
             case t.Rows():
                 yield _OF_ROWS.get(type(term), "kept")
             case t.Statistic():

@@ -4,6 +4,7 @@ from __future__ import annotations
 
 from collections.abc import Iterable, Iterator, Sequence
 from contextlib import suppress
+from functools import lru_cache
 from typing import TYPE_CHECKING, NamedTuple
 
 from zkp_nb.formats.methods.explanation.conventions import convention_sentences
@@ -14,6 +15,7 @@ from zkp_nb.formats.methods.explanation.shown_results import notebook_sections
 from zkp_nb.formats.methods.explanation.terms import NoWording, limited_work
 from zkp_nb.formats.methods.explanation.translation import Translation
 from zkp_nb.formats.methods.precision import precision_sentences
+from zkp_nb.formats.methods.template import Template
 from zkp_nb.formats.plan.conditions import has_checks
 from zkp_nb.formats.plan.expression_text import identifier
 
@@ -39,12 +41,20 @@ class Section(NamedTuple):
 
 def explain_outputs(method: Method) -> dict[str, Explanation]:
     """The explanation of each output that has one. A label means the same in all of them."""
-    schemas = {name: source.columns for name, source in method.sources.items()}
+    sources = tuple((name, tuple(source.columns)) for name, source in method.sources.items())
+    return dict(_explain(tuple(method.outputs.items()), sources, method.version))
+
+
+@lru_cache(maxsize=1)  # The flow of rows and each view of a result ask in turn.
+def _explain(
+    outputs: tuple[tuple[str, Template], ...], sources: tuple[tuple[str, tuple[str, ...]], ...], version: int
+) -> dict[str, Explanation]:
+    schemas = dict(sources)
     translations = {}
     with limited_work():
-        for name, template in method.outputs.items():
+        for name, template in outputs:
             # In version 1 a check binds only where it is evaluated, so it cannot be promised as a condition.
-            if method.version > 1 or not any(map(has_checks, template.plans)):
+            if version > 1 or not any(map(has_checks, template.plans)):
                 with suppress(NoWording, RecursionError):
                     translations[name] = Translation(template, schemas)
     explanations = {}

@@ -50,6 +50,31 @@ class Explanation:
             sentences.append(Sentence.of("There is a result only if", conditions))
         return sentences
 
+    def foreign_conditions(self) -> dict[str, Sequence[t.Term]]:
+        """Its conditions on rows that its figures do not use. The script has them for the sake of another result."""
+        own = set(self._figure_terms())
+        foreign = {}
+        for condition, terms in self.conditions.items():
+            others = [term for term in t.reachable(terms) if term not in own]
+            has_category = any(isinstance(term, t.Category) for term in t.reachable(terms))
+            if not has_category and any(
+                isinstance(term, t.Rows) and term is not t.SINGLE_ROW for term in others
+            ):
+                foreign[condition] = terms
+        return foreign
+
+    def own_sentences(self) -> list[Sentence]:
+        """The sentences without the foreign conditions, and without the definitions that only these need."""
+        foreign = self.foreign_conditions()
+        kept = (
+            term for condition, terms in self.conditions.items() if condition not in foreign for term in terms
+        )
+        needed = {*self._figure_terms(), *t.reachable(kept)}
+        return self.sentences_without({*foreign, *(term for term in self.names if term not in needed)})
+
+    def _figure_terms(self) -> list[t.Term]:
+        return t.reachable(t.terms_in((self.translation.categories, self.translation.blocks)))
+
     def _write(self) -> None:
         translation = self.translation
         phrases = self.phrases
@@ -113,6 +138,20 @@ class Explanation:
             elif where is not t.TRUE:
                 scope += f"in case {phrases[where].as_test():LOGIC}, "
             yield f"{scope}{phrases[holds].as_test()}", (rows, where, holds)
+
+
+def foreign_condition_sentences(explanations: Iterable[Explanation]) -> list[Sentence]:
+    """All conditions that `own_sentences` leaves out, each once, after the definitions that they need."""
+    definitions: dict[t.Term, Sentence] = {}
+    conditions: dict[str, None] = {}
+    for explanation in explanations:
+        for condition, terms in explanation.foreign_conditions().items():
+            conditions[condition] = None
+            glossary = explanation.glossary
+            definitions |= {term: glossary.definitions[term] for term in glossary.define(terms)}
+    if not conditions:
+        return []
+    return [*definitions.values(), Sentence.of("The results exist only if", list(conditions))]
 
 
 class SharedSteps:

@@ -14,7 +14,7 @@ from zkp_nb.circuits.naming import fence
 from zkp_nb.circuits.plans.integers import Places
 from zkp_nb.circuits.wording import count_of
 from zkp_nb.formats.cells.vectors import Mask
-from zkp_nb.formats.methods.notebook import MAX_LOOP_DEPTH, ROW_COUNT, iteration_column
+from zkp_nb.formats.methods.notebook import LAYOUT_COLUMNS
 from zkp_nb.methods.checks.review.origins import CONSTANT, FROM_EXTREME, Origins, Role, is_statistic
 from zkp_nb.methods.checks.review.row_sets import EMPTY, RowSets
 from zkp_nb.methods.checks.review.steps import Tracer
@@ -25,8 +25,6 @@ FEW_PEOPLE: Final = 5
 
 _MIN_LISTED: Final = 4
 """Fewer rows of one person each are small groups, and no list of people."""
-
-_LAYOUT_COLUMNS: Final = {ROW_COUNT, *map(iteration_column, range(MAX_LOOP_DEPTH))}
 
 
 class SmallFigure(NamedTuple):
@@ -148,7 +146,7 @@ class Figures:
         return tuple(
             str(cell)
             for name, cell, is_label in cells
-            if is_label and cell is not None and name not in _LAYOUT_COLUMNS
+            if is_label and cell is not None and name not in LAYOUT_COLUMNS
         )
 
 
@@ -161,7 +159,7 @@ def trace_figures(tracer: Tracer, lowered: LoweredPlan, result: Result) -> Figur
     is_constant = []
     is_of_nobody = []
     for number, column in enumerate(lowered.plan.columns):
-        origins = CONSTANT if column.name in _LAYOUT_COLUMNS else step.origins(column.expr)
+        origins = CONSTANT if column.name in LAYOUT_COLUMNS else step.origins(column.expr)
         has_value = is_present(lowered.relation, column.expr)[rows]
         columns.append(origins.take(np.where(has_value, rows, -1)).spread(len(rows)))
         is_constant.append(origins is CONSTANT)

@@ -51,6 +51,7 @@ class Review:
     assumptions: tuple[str, ...] = ()
     results: Mapping[str, Result] = field(default_factory=dict, repr=False)
     small_figures: tuple[SmallFigure, ...] = field(default=(), repr=False)
+    _people: Mapping[str, People] = field(default_factory=dict, repr=False)
 
 
 @sharing_work()
@@ -88,7 +89,7 @@ class Reviewer:
 
     def __init__(self, evaluation: Evaluation, outputs: Sequence[str], people: Mapping[str, People]) -> None:
         method = self._method = evaluation.method
-        self._outputs = outputs
+        self._outputs = [name for name in outputs if name != method.row_counts]
         self._people = people
         self._tables = evaluation.tables
         self._threshold = method.rule.threshold + 1 if method.rule else FEW_ROWS
@@ -103,15 +104,17 @@ class Reviewer:
                 self.errors[name] = evaluated
                 continue
             self.evaluated[name] = evaluated
-            self._figures[name] = self._trace(evaluated)
-            self._headings[name] = [self._trace(heading) for heading in evaluation.headings(name)]
+            self._figures[name] = self.trace(evaluated)
+            self._headings[name] = [self.trace(heading) for heading in evaluation.headings(name)]
+        # An agreement's row counts are rounded, so they matter only beside a blank.
+        self._row_counts = self._figures.pop(method.row_counts, None)
         plans = {name: own.result.plan for name, own in self.evaluated.items() if own.result.plan}
         self.errors |= library_errors(method, plans, evaluation.tables)
 
     def review(self) -> Review:
         """The findings, in the order of the results."""
         evaluated = {name: own for name, own in self.evaluated.items() if name not in self.errors}
-        traced = {name: figures for name in evaluated if (figures := self._figures[name])}
+        traced = {name: figures for name in evaluated if (figures := self._figures.get(name))}
         sets = self._tracer.sets
         rounds_counts = self._method.rule and self._method.rule.base > 1
         find_pairs = partial(close_pairs, traced, sets, self._threshold, compares_counts=not rounds_counts)
@@ -156,9 +159,19 @@ class Reviewer:
             tuple(people.sentence for people in self._people.values()),
             {name: own.result for name, own in evaluated.items()},
             tuple(figure for name, figures in traced.items() for figure in figures.small_figures(name, sets)),
+            self._people,
         )
 
-    def _trace(self, evaluated: Evaluated | ZkpError) -> Figures | None:
+    @property
+    def tracer(self) -> Tracer:
+        """The tracer of all its outputs."""
+        return self._tracer
+
+    def traced_figures(self) -> Iterator[Figures]:
+        """Yields the figures of each output whose people can be counted."""
+        return filter(None, self._figures.values())
+
+    def trace(self, evaluated: Evaluated | ZkpError) -> Figures | None:
         """None if the people behind a result cannot be counted."""
         if isinstance(evaluated, ZkpError):
             return None
@@ -192,7 +205,9 @@ class Reviewer:
             yield inference_finding(result, inferred)
 
     def _counted_sources(self, output: str) -> Iterator[int]:
-        """Yields the rows of each source whose exact size a reader can compare with the output's counts."""
+        """Yields the rows of each source and step whose size a reader can compare with the output's counts."""
+        if self._row_counts:
+            yield from (rows for rows in self._row_counts.origins.sets[0].tolist() if rows != EMPTY)
         if self._method.rule and self._method.rule.base > 1:
             return
         for source in self._method.outputs[output].sources:

@@ -46,6 +46,15 @@ class RowSets:
         self._members: list[Places] = []
         self._people: list[int] = []
 
+    @property
+    def row_count(self) -> int:
+        """The number of rows in all sources."""
+        return self._row_count
+
+    def count_people_in(self, rows: Places) -> int:
+        """The number of people who have some of these rows."""
+        return len(rows) if self._are_rows_people else len(self._distinct(self._person_of_row[rows]))
+
     def rows_in(self, number: int) -> Places:
         """The rows of a set."""
         if number < self._row_count:

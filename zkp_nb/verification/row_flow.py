@@ -1,0 +1,394 @@
+"""The flow of rows: what each step of a method does, and how many rows it leaves.
+
+Steps and edges come from the plans of the outputs. The numbers come from the records of the sources and from the
+proven row counts. So nothing in the flow is the author's word, except for the steps that it calls asserted.
+"""
+
+from __future__ import annotations
+
+from collections.abc import Iterable, Iterator, Mapping, Sequence
+from contextlib import suppress
+from functools import cached_property
+from typing import Final, Literal, NamedTuple, TypeAlias
+
+from zkp_nb.circuits.wording import count_of, listed
+from zkp_nb.formats.methods.document import Method
+from zkp_nb.formats.methods.explanation import terms as t
+from zkp_nb.formats.methods.explanation.brief import BriefWords
+from zkp_nb.formats.methods.explanation.formulas import given_name
+from zkp_nb.formats.methods.explanation.glossary import Sentence
+from zkp_nb.formats.methods.explanation.idioms import Presence, only_adds_columns, required_values
+from zkp_nb.formats.methods.explanation.outline import explain_outputs
+from zkp_nb.formats.methods.explanation.paths import RowPath, inputs_of, is_detailed, joined_groups, path_of
+from zkp_nb.formats.methods.explanation.phrases import noun_for
+from zkp_nb.formats.methods.explanation.sentences import Explanation
+from zkp_nb.formats.methods.reading import OPTIONS
+from zkp_nb.formats.methods.row_counts import Bounds, proven_bounds
+from zkp_nb.formats.records import DatasetRecord
+
+StepState: TypeAlias = Literal["committed", "proven", "asserted"]
+
+NO_PATH: Final = "Its steps are too long for a summary, so the rows that it rests on are not counted."
+
+
+class FlowStep(NamedTuple):
+    """A numbered step.
+
+    Attributes:
+        parent: the number of the step whose rows it continues; None if it has no such input.
+        inputs: the numbers of all steps that it takes rows from.
+        bounds: None if its rows are not counted.
+        amount: the bounds in words, which may be empty.
+        names_inputs: its action says where its rows come from.
+    """
+
+    number: int
+    state: StepState
+    action: str
+    parent: int | None
+    inputs: tuple[int, ...]
+    bounds: Bounds | None
+    amount: str
+    names_inputs: bool = False
+
+    @property
+    def origin(self) -> str:
+        """Says where its rows come from, unless that is the step before it, or its action says so."""
+        is_implied = self.state != "proven" or self.parent in (None, self.number - 1)
+        return "" if is_implied or self.names_inputs else f"From step {self.parent}: "
+
+    @property
+    def sentence(self) -> str:
+        """All that it says."""
+        return f"{self.origin}{self.action}{f': {self.amount}' if self.amount else ''}."
+
+
+class Steps(NamedTuple):
+    """Some steps, the numbers of those that each output rests on, and what is computed from them."""
+
+    steps: Sequence[FlowStep]
+    bases: Mapping[str, Sequence[int]]
+    computation: Sentence | None = None
+
+
+class RowFlow:
+    """The flow of a method's rows. Nothing is worked out before it is asked for.
+
+    Args:
+        records: of the sources. Without them, their sizes are unknown.
+        counts: the published text in each column of the method's row counts.
+    """
+
+    def __init__(
+        self,
+        method: Method,
+        records: Mapping[str, DatasetRecord],
+        counts: Mapping[str, str | None] | None = None,
+    ) -> None:
+        self.method = method
+        self._records = records
+        self._counts = counts or {}
+        self._origins: dict[t.Rows, frozenset[str]] = {}
+        complete = {
+            (name, column.name)
+            for name, record in records.items()
+            for column in record.columns
+            if not column.nullable
+        }
+        self._presence = Presence(lambda source, column: (source, column) in complete)
+
+    @property
+    def is_told(self) -> bool:
+        """Whether readers are told what each result rests on. The parties to an agreement must ask for that."""
+        is_wanted = self.method.author_vouches or self.method.row_counts
+        return bool(is_wanted and self._records)
+
+    @cached_property
+    def explanations(self) -> Mapping[str, Explanation]:
+        """The exact definition of each output that has one."""
+        return explain_outputs(self.method)
+
+    @cached_property
+    def paths(self) -> dict[str, RowPath]:
+        """The path of each output that has one."""
+        # An agreement names its counts before anybody knows which columns are complete.
+        presence = self._presence if self.method.author_vouches else Presence(lambda source, column: False)
+        paths = {}
+        with t.limited_work():
+            for name, explanation in self.explanations.items():
+                if name != self.method.row_counts:
+                    with suppress(t.NoWording, RecursionError):
+                        paths[name] = path_of(explanation.translation, presence)
+        return paths
+
+    @cached_property
+    def shows_all_counts(self) -> bool:
+        """Whether every column of the row counts belongs to a step. Otherwise a reader must get them as a table."""
+        steps = {rows for path in self.paths.values() for rows in path.steps}
+        return 0 < len(self._proven) == len(self._counts) and steps.issuperset(self._proven)
+
+    @cached_property
+    def lacks_counts(self) -> bool:
+        """Whether some step may drop rows, and the method counts none."""
+        return not self.method.row_counts and any(map(is_detailed, self.steps_to_count()))
+
+    def steps_to_count(self) -> dict[t.Rows, str]:
+        """The steps whose sizes follow from nothing else, each after its inputs, with an output that has it."""
+        wanted: dict[t.Rows, str] = {}
+        with t.limited_work(), suppress(t.NoWording):
+            for name, path in self.paths.items():
+                for rows in path.steps:
+                    for counted in self._counts_for(rows):
+                        wanted.setdefault(counted, name)
+        return wanted
+
+    def counted_input(self, rows: t.Rows) -> t.Rows | None:
+        """The nearest step before this one whose size does not follow from its own input."""
+        parent = self._main_input(rows)
+        while parent is not None and self._keeps_all_rows(parent):
+            parent = self._main_input(parent)
+        return parent
+
+    def summary(self, outputs: Sequence[str]) -> str:
+        """What some outputs rest on, such as "Rests on 180 of 240 rows of `visits`."; "" unless `is_told`."""
+        if not self.is_told:
+            return ""
+        with t.limited_work(), suppress(t.NoWording, KeyError):
+            return self._summary([self.paths[name] for name in outputs])
+        return NO_PATH
+
+    def definition(self, outputs: Sequence[str]) -> Steps | None:
+        """The steps of some outputs that are shown together; None if one of them has no path."""
+        with t.limited_work(), suppress(t.NoWording, RecursionError, KeyError):
+            return self._steps_of({name: self.paths[name] for name in outputs}, is_whole=False)
+        return None
+
+    def graph(self) -> Steps | None:
+        """The steps of all outputs up to their first grouping; None if they are too many for words."""
+        with t.limited_work(), suppress(t.NoWording, RecursionError):
+            return self._steps_of(self.paths, is_whole=True) if self.paths else None
+        return None
+
+    def lines(self) -> Iterator[str]:
+        """Yields the graph as text."""
+        for step in (self.graph() or Steps((), {})).steps:
+            yield f"{step.number}. {step.sentence}"
+
+    def to_json(self) -> dict[str, object]:
+        """The graph with its numbers of rows."""
+        graph = self.graph() or Steps((), {})
+        steps = [
+            {
+                "number": step.number,
+                "state": step.state,
+                "action": step.action,
+                "inputs": list(step.inputs),
+                "rows": {"min": step.bounds.low, "max": step.bounds.high} if step.bounds else None,
+            }
+            for step in graph.steps
+        ]
+        return {"steps": steps, "rests_on": {name: list(bases) for name, bases in graph.bases.items()}}
+
+    @cached_property
+    def _proven(self) -> dict[t.Rows, Bounds]:
+        explanation = self.explanations.get(self.method.row_counts)
+        with t.limited_work(), suppress(t.NoWording):
+            return proven_bounds(explanation.translation, self._counts) if explanation else {}
+        return {}
+
+    def _counts_for(self, rows: t.Rows) -> Iterator[t.Rows]:
+        if isinstance(rows, t.Source) or self._keeps_all_rows(rows):
+            return
+        if is_detailed(rows):
+            # A product that a later filter narrows is never built whole.
+            if not (isinstance(rows, t.Joined) and rows.test is t.TRUE):
+                yield rows
+        elif _may_drop_groups(rows) and (parent := self.counted_input(rows)):
+            yield from (parent, rows)
+        elif isinstance(rows, t.Groups) and not is_detailed(rows.members):
+            yield from filter(None, [self.counted_input(rows)])
+
+    def _keeps_all_rows(self, rows: t.Rows) -> bool:
+        if isinstance(rows, t.Filtered):
+            return self._presence.holds_for(rows)
+        return isinstance(rows, t.Joined) and only_adds_columns(rows)
+
+    def _bounds(self, rows: t.Rows) -> Bounds | None:
+        if isinstance(rows, t.Source):
+            record = self._records.get(rows.name)
+            return Bounds(0 if record.is_padded else record.n_rows, record.n_rows) if record else None
+        if rows not in self._proven and self._keeps_all_rows(rows):
+            return self._bounds(inputs_of(rows)[0])
+        return self._proven.get(rows)
+
+    def _drops_nothing(self, rows: t.Rows) -> bool:
+        parent = self._main_input(rows)
+        bounds = self._bounds(rows)
+        is_same = bool(parent and bounds and bounds.is_exact and bounds == self._bounds(parent))
+        return is_same or self._keeps_all_rows(rows)
+
+    def _main_input(self, rows: t.Rows) -> t.Rows | None:
+        """Of a join, it is the side with the larger sources, and the other one is a lookup table."""
+        inputs = inputs_of(rows)
+        if isinstance(rows, t.Joined) and not only_adds_columns(rows):
+            alike = [side for side in inputs if is_detailed(side) == is_detailed(rows)]
+            return max(alike or inputs, key=lambda side: self._size_of(self._sources_of(side)))
+        return inputs[0] if inputs else None
+
+    def _sources_of(self, rows: t.Rows) -> frozenset[str]:
+        """The sources whose rows a step continues."""
+        if isinstance(rows, t.Source):
+            return frozenset([rows.name])
+        if rows not in self._origins:
+            t.charge(1 + len(rows.children))
+            parts = rows.parts if isinstance(rows, t.Stack) else filter(None, [self._main_input(rows)])
+            self._origins[rows] = frozenset(name for part in parts for name in self._sources_of(part))
+        return self._origins[rows]
+
+    def _size_of(self, sources: Iterable[str]) -> int:
+        return sum(self._records[name].n_rows for name in sources if name in self._records)
+
+    def _summary(self, paths: Sequence[RowPath]) -> str:
+        by_sources: dict[frozenset[str], dict[t.Rows, None]] = {}
+        for base in (base for path in paths for base in path.bases):
+            by_sources.setdefault(self._sources_of(base), {})[base] = None
+        if not by_sources:
+            return ""
+        largest_first = sorted(by_sources, key=self._size_of, reverse=True)
+        shares = [self._share(sorted(sources), list(by_sources[sources])) for sources in largest_first]
+        sentence = f"Rests on {listed(shares)}."
+        steps = [rows for path in paths for rows in path.steps]
+        lossy = [rows for rows in steps if _may_drop_groups(rows) and not self._drops_nothing(rows)]
+        if any(map(self._bounds, lossy)):
+            return f"{sentence} Not all groups are kept."
+        if lossy or any(map(_may_drop_joined_groups, steps)):
+            return f"{sentence} Some groups may be left out."
+        return sentence
+
+    def _share(self, sources: Sequence[str], bases: Sequence[t.Rows]) -> str:
+        names = listed(map(given_name, sources))
+        total = self._size_of(sources)
+        known = list(filter(None, map(self._bounds, bases)))
+        if any(self._records[name].is_padded for name in sources):
+            return f"the rows of {names}, whose number is not public"
+        if len(known) < len(bases):
+            return f"an uncounted part of the {count_of(total, 'row')} of {names}"
+        bounds = Bounds(min(own.low for own in known), max(own.high for own in known))
+        if bounds == (total, total):
+            return f"all {count_of(total, 'row')} of {names}"
+        if all(isinstance(base.table, t.Source) for base in bases):
+            bounds = Bounds(bounds.low, min(bounds.high, total))
+        if bounds.high > total:
+            return f"{_number_text(bounds)} rows that are made from the {total:,} of {names}"
+        varies = ", depending on the figure" if len(set(known)) > 1 else ""
+        return f"{_number_text(bounds)} of {count_of(total, 'row')} of {names}{varies}"
+
+    def _steps_of(self, paths: Mapping[str, RowPath], *, is_whole: bool) -> Steps:
+        used_rows = {term: rows for path in paths.values() for term, rows in path.used_rows.items()}
+        terms = dict.fromkeys(rows for path in paths.values() for rows in path.steps)
+        if is_whole:
+            terms = dict.fromkeys(_with_inputs(filter(is_detailed, terms), terms))
+            used_rows = {}
+        visible = [rows for rows in terms if not self._is_trivial(rows)]
+        numbers = {rows: number for number, rows in enumerate(visible, 1)}
+        words = BriefWords(self.explanations[next(iter(paths))].glossary, numbers, used_rows)
+
+        def number_of(rows: t.Rows | None) -> int | None:
+            while rows is not None and rows not in numbers:
+                rows = self._main_input(rows)
+            return numbers[rows] if rows is not None else None
+
+        def numbers_of(parts: Iterable[t.Rows]) -> tuple[int, ...]:
+            return tuple(dict.fromkeys(filter(None, map(number_of, parts))))
+
+        sources = {rows.name: rows for rows in visible if isinstance(rows, t.Source)}
+        steps = []
+        for rows, number in numbers.items():
+            if isinstance(rows, t.Source):
+                prepared = self.method.sources[rows.name].prepared
+                names = prepared.inputs if prepared else ()
+                # Only an earlier step can be an input, whatever the author says.
+                own = numbers_of(sources[name] for name in names if name in sources)
+                inputs = tuple(earlier for earlier in own if earlier < number)
+                parent = inputs[0] if inputs else None
+                state: StepState = "asserted" if prepared else "committed"
+                action = source_action(self.method, rows.name)
+            else:
+                inputs = numbers_of([used_rows[rows]] if rows in used_rows else inputs_of(rows))
+                parent = number_of(used_rows.get(rows) or self._main_input(rows))
+                state = "proven"
+                action = words.action(rows)
+            names_inputs = isinstance(rows, t.Stack) or (
+                isinstance(rows, t.Joined) and not only_adds_columns(rows)
+            )
+            bounds = self._bounds(rows)
+            steps.append(
+                FlowStep(number, state, action, parent, inputs, bounds, self._amount(rows), names_inputs)
+            )
+        bases = {name: numbers_of(path.bases) for name, path in paths.items()}
+        if is_whole:
+            return Steps(steps, bases)
+        figures = [figure for path in paths.values() for figure in path.figures]
+        return Steps(steps, bases, words.computation(figures))
+
+    def _is_trivial(self, rows: t.Rows) -> bool:
+        """Whether a step only looks for missing values, and is known to find none."""
+        return isinstance(rows, t.Filtered) and bool(required_values(rows.test)) and self._drops_nothing(rows)
+
+    def _amount(self, rows: t.Rows) -> str:
+        bounds = self._bounds(rows)
+        if bounds is None:
+            is_expected = self.method.row_counts and (is_detailed(rows) or _may_drop_groups(rows))
+            return "not counted" if is_expected else ""
+        noun = noun_for(rows)
+        amount = count_of(bounds.low, noun) if bounds.is_exact else f"{_number_text(bounds)} {noun}s"
+        parent = self._main_input(rows) if isinstance(rows, t.Subset) else None
+        before = self._bounds(parent) if parent else None
+        if not (before and before.is_exact) or bounds == before:
+            return amount
+        if bounds.is_exact:
+            change = bounds.low - before.low
+            return f"{amount}, {abs(change):,} {'more' if change > 0 else 'fewer'}"
+        if bounds.high == before.high and bounds.low:
+            return f"fewer than {bounds.high - bounds.low + 1:,} {noun}s were dropped"
+        return amount
+
+
+def source_action(method: Method, name: str) -> str:
+    """Where a source comes from, with the reading options that can drop rows or change values, as a filter can."""
+    source = method.sources[name]
+    if step := source.prepared:
+        return f"Took {given_name(name)}, which the author says that cell {step.cell}, line {step.line} made"
+    reading = source.reading
+    options = []
+    if reading and not reading.is_by_headings:
+        changing = (key for key in reading.options if key in reading.changing_options or "skip" in key)
+        options = [f"{OPTIONS[key]}: {key}={reading.options[key]}" for key in changing]
+    if not options:
+        return f"Took {given_name(name)}"
+    return f"Took {given_name(name)}, which was read with {'; '.join(options)}"
+
+
+def _may_drop_groups(rows: t.Rows) -> bool:
+    if is_detailed(rows) or not isinstance(rows, t.Subset):
+        return False
+    return not isinstance(rows, t.Joined) or (rows.how == "inner" and rows.test is not t.TRUE)
+
+
+def _may_drop_joined_groups(rows: t.Rows) -> bool:
+    """Whether groups are joined with a table that may lack some of them, such as a list of districts."""
+    if not isinstance(rows, t.Joined) or rows.test is t.TRUE:
+        return False
+    return rows.how in ("inner", "right") and joined_groups(rows.parent) is rows.parent.sides[0]
+
+
+def _with_inputs(wanted: Iterable[t.Rows], steps: Iterable[t.Rows]) -> list[t.Rows]:
+    """The wanted steps and all that they use, in the order of `steps`."""
+    needed = set(t.reachable(wanted))
+    return [rows for rows in steps if rows in needed]
+
+
+def _number_text(bounds: Bounds) -> str:
+    if bounds.is_exact:
+        return f"{bounds.low:,}"
+    return f"{bounds.low:,} to {bounds.high:,}" if bounds.low else f"at most {bounds.high:,}"

@@ -1,0 +1,132 @@
+"""Draws the flow of rows: the graph of a publication, and the short definition of one result.
+
+The graph is a tree of lists and no picture. So it fits a phone, its words wrap, and it needs no layout engine, which
+the verifier page lacks. The second input of a join is a tree of its own, which the join names.
+"""
+
+from __future__ import annotations
+
+from collections.abc import Mapping, Sequence
+from typing import Final
+
+from zkp_nb.circuits.wording import listed
+from zkp_nb.formats.methods.explanation.sentences import Sentence
+from zkp_nb.verification.row_flow import FlowStep, RowFlow, Steps
+from zkp_nb.verification.shown_cells import ShownNotebook
+from zkp_nb.verification.shown_text import safe_line
+from zkp_nb.views.markup import Content, Element, element
+from zkp_nb.views.method import sentence_view
+from zkp_nb.views.words import SHAPES
+
+HEADING: Final = "What happened to the rows"
+
+_MAX_STEPS: Final = 300
+_MAX_DEPTH: Final = 12
+_NO_COUNTS: Final = "No row counts were published, so nobody can tell how many rows these steps dropped."
+_LIMITS: Final = (
+    "A row that is counted may still have no effect, as under a weight of 0. "
+    "A range stands for a number that could tell about a few people."
+)
+_STATE_WORDS: Final = {
+    "committed": "source",
+    "proven": "proven step",
+    "asserted": "asserted step, not proven",
+}
+
+
+def flow_view(shown: ShownNotebook) -> Content:
+    """Returns the graph with its legend, or None if readers are not told of the rows."""
+    flow = shown.flow
+    if flow is None or not flow.is_told:
+        return None
+    graph = flow.graph()
+    if graph is None or len(graph.steps) > _MAX_STEPS:
+        return element(
+            "p", "The steps are too many for a graph. Each result lists its own.", class_="zkp-quiet"
+        )
+    results: dict[int, dict[int, None]] = {}
+    for passage in shown.passages():
+        for base in (base for name in passage.outputs for base in graph.bases.get(name, ())):
+            results.setdefault(base, {})[passage.number] = None
+    children: dict[int | None, list[FlowStep]] = {}
+    for step in graph.steps:
+        children.setdefault(step.parent, []).append(step)
+    return element(
+        "div",
+        element("p", _NO_COUNTS, class_="zkp-warning") if flow.lacks_counts else None,
+        [_chain(root, children, results, 0) for root in children.get(None, ())],
+        _legend(graph),
+        element("p", _LIMITS, class_="zkp-quiet") if flow.method.row_counts else None,
+        class_="zkp-flow",
+    )
+
+
+def steps_view(flow: RowFlow, outputs: Sequence[str]) -> Element | None:
+    """Returns the short definition of some outputs, or None if they have only their exact steps."""
+    definition = flow.definition(outputs)
+    if definition is None:
+        return None
+    steps = [element("li", _words(step.sentence)) for step in definition.steps]
+    if definition.computation:
+        steps.append(element("li", sentence_content(definition.computation)))
+    return element("ol", steps, class_="zkp-steps")
+
+
+def sentence_content(sentence: Sentence) -> Content:
+    """Returns a sentence of a definition, with its list."""
+    items = [element("li", _words(item)) for item in sentence.items]
+    return [_words(sentence.text), element("ul", items) if items else None]
+
+
+def _words(text: str) -> Content:
+    return sentence_view(safe_line(text))
+
+
+def _chain(
+    first: FlowStep,
+    children: Mapping[int | None, Sequence[FlowStep]],
+    results: Mapping[int, Mapping[int, None]],
+    depth: int,
+) -> Element:
+    """A step and all that follows from it. Only a branch is indented, and the last one continues the line."""
+    items = []
+    pending = [first]
+    while pending:
+        step = pending.pop()
+        *branches, last = children.get(step.number) or [None]
+        pending += filter(None, [last])
+        if depth == _MAX_DEPTH:
+            pending += filter(None, reversed(branches))
+            branches = []
+        nested = [_chain(branch, children, results, depth + 1) for branch in filter(None, branches)]
+        items.append(element("li", _node(step, list(results.get(step.number, ())), depth), nested))
+    return element("ul", items, class_="zkp-flow-chain")
+
+
+def _node(step: FlowStep, results: Sequence[int], depth: int) -> Element:
+    origin = f"From step {step.parent}: " if depth == _MAX_DEPTH else ""
+    noun = "Result" if len(results) == 1 else "Results"
+    return element(
+        "div",
+        element("small", f"{step.number}. ", _shape(step.state), " "),
+        _words(f"{origin}{step.action}."),
+        [" ", element("strong", step.amount)] if step.amount else None,
+        [" ", element("small", f"→ {noun} {listed(map(str, results))}", class_="zkp-flow-results")]
+        if results
+        else None,
+        class_=f"zkp-flow-step zkp-flow-{step.state}",
+    )
+
+
+def _shape(state: str) -> Element:
+    return element("span", SHAPES[state], role="img", aria_label=_STATE_WORDS[state])
+
+
+def _legend(graph: Steps) -> Element:
+    present = {step.state for step in graph.steps}
+    keys = [
+        element("span", element("span", SHAPES[state], class_=f"zkp-key zkp-key-{state}"), f" {words} ")
+        for state, words in _STATE_WORDS.items()
+        if state in present
+    ]
+    return element("p", keys, class_="zkp-legend")
