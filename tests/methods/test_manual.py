@@ -35,6 +35,8 @@ ENVIRONMENT = {
 
 
 def run_shell(code, env, cwd=None, python=sys.executable):
+    if sys.platform == "win32":
+        pytest.skip("these commands are for a POSIX shell")
     path = f"{Path(python).parent}{os.pathsep}{env['PATH']}"
     # `bash -e` ignores a failure on the left of `&&`.
     command = ["bash", "-ec", code.replace(" && ", "\n")]
