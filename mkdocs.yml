@@ -90,6 +90,7 @@ nav:
       - reference/policy.md
       - benchmarks.md
       - compatibility.md
+      - reference/changes-in-0.2.md
       - reference/commands.md
       - catalogue.md
       - reference/python.md
