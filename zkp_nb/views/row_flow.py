@@ -93,12 +93,11 @@ def _chain(
     pending = [first]
     while pending:
         step = pending.pop()
-        *branches, last = children.get(step.number) or [None]
-        pending += filter(None, [last])
-        if depth == _MAX_DEPTH:
-            pending += filter(None, reversed(branches))
-            branches = []
-        nested = [_chain(branch, children, results, depth + 1) for branch in filter(None, branches)]
+        following = children.get(step.number, ())
+        # At the greatest depth, each step says where it comes from.
+        branches = following[:-1] if depth < _MAX_DEPTH else ()
+        pending += reversed(following[len(branches) :])
+        nested = [_chain(branch, children, results, depth + 1) for branch in branches]
         items.append(element("li", _node(step, list(results.get(step.number, ())), depth), nested))
     return element("ul", items, class_="zkp-flow-chain")
 

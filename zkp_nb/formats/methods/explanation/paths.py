@@ -222,7 +222,7 @@ def _operands_that_decide_presence(value: t.Value) -> Iterator[t.Value]:
 
 def _without_categories(test: t.Value) -> t.Value:
     """A test that holds on every row that meets the given one for some category."""
-    tests = []
+    tests: list[t.Value] = []
     for part in operands_of("and", test):
         if part.categories:
             tests += map(_is_present, _operands_that_decide_presence(part))
