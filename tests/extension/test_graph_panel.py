@@ -262,3 +262,14 @@ def test_many_frames_open_as_a_list(page, jupyter, at_work, shot, dark):
     page.get_by_role("button", name="List the frames").press("Enter")
     page.locator(".zkp-side svg .zkp-node").nth(34).wait_for()
     assert page.locator(".zkp-graph-list").is_hidden()
+
+
+def test_a_branching_graph_fits_the_default_width(page, jupyter, at_work, shot):
+    branches = "\n".join(f"part_{rest} = a[a.y == {rest}]" for rest in range(3))
+    opened(page, jupyter, written(at_work / "wide.ipynb", (*TRACKED[:2], branches, "%zkp_track wait")))
+    run_all(page)
+    done(page, 4)
+    show_panel(page)
+    page.locator(".zkp-side svg .zkp-node").nth(3).wait_for()
+    shot("panel-wide")
+    assert page.locator(".zkp-side .zkp-graph-box").evaluate("box => box.scrollWidth <= box.clientWidth")

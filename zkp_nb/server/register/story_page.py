@@ -4,6 +4,7 @@ from __future__ import annotations
 
 from collections.abc import Sequence
 
+from zkp_nb.formats.methods.explanation.shown_results import without_ticks
 from zkp_nb.formats.register import EditionEvent
 from zkp_nb.server.register.layout import badge
 from zkp_nb.server.register.service import Register
@@ -23,7 +24,7 @@ def story_sections(register: Register, state: AgreementState) -> Content:
 def _answers(register: Register, editions: Sequence[AgreementState]) -> Content:
     rows: list[Sequence[Content]] = [
         (
-            element("a", answer.title, href=answer.reference),
+            element("a", without_ticks(answer.title), href=answer.reference),
             badge("reported" if answer.is_current else "withdrawn"),
             element("time", answer.time[:10]),
             f"About edition {number}" if len(editions) > 1 else "",

@@ -55,7 +55,7 @@ class Edition:
         notebook = self.method.notebook
         shown = {result.name: result for result in notebook.results() if result.outputs} if notebook else {}
         covered = {output for result in shown.values() for output in result.outputs}
-        for name in self.method.outputs:
+        for name in self.method._result_outputs:
             if name not in covered:
                 parts = (TablePart(output=name),)
                 shown[name] = ShownResult(name="cell_0", kind="file", status="confirmed", parts=parts)

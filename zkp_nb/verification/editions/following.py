@@ -37,7 +37,9 @@ def fetch_linked(link: Link, given_id: str, download: Download) -> tuple[bytes, 
     Raises:
         LedgerError: there is none. If it was withdrawn, the error says when and why.
     """
-    reference = link.reference if link.position is not None else _newest_reference(link, download)
+    reference = link.reference
+    if link.position is None:  # If the register names an older edition, the verdict says that it was replaced.
+        reference = fetch_story(link.address, reference, download).newest
     method = fetch_method(link.address, reference, download)
     own_id = id_of_edition(method, given_id, link.address, download)
     state = fetch_state(link.address, method, download)
@@ -50,10 +52,9 @@ def fetch_linked(link: Link, given_id: str, download: Download) -> tuple[bytes, 
         raise
 
 
-def _newest_reference(link: Link, download: Download) -> str:
-    """An answer that is too old shows in the verdict, which then says that the edition was replaced."""
-    _, content = download(link.address, f"{link.reference}/story")
+def fetch_story(address: str, reference: str, download: Download) -> Story:
+    """The register's unsigned index of a publication. A server of an earlier release has none."""
     try:
-        return Story.model_validate_json(content).newest
-    except ValidationError:  # A server of an earlier release has no editions.
-        return link.reference
+        return Story.model_validate_json(download(address, f"{reference}/story")[1])
+    except (ValidationError, LedgerError):
+        return Story(newest=reference)
