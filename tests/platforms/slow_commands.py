@@ -41,7 +41,9 @@ def test_the_four_steps(tmp_path):
     key = zkp(provider, "key", "create", "payroll@example.org")
     zkp(union, "agree", "pay_gap.py", "--by", "Union", "--custodian", key)
     agreement = union / "pay_gap.agreement"
-    zkp(provider, "handover", "payroll.csv", "--method", agreement, "--to", zkp(employer, "key", "encryption"))
+    zkp(
+        provider, "handover", "payroll.csv", "--method", agreement, "--to", zkp(employer, "key", "encryption")
+    )
     zkp(employer, "prove", provider / "payroll.handover")
     checked = zkp(union, "check", employer / "pay_gap.result", "--method", agreement, "--json")
     assert json.loads(checked)["verdict"] == "confirmed"

@@ -28,7 +28,9 @@ def answers_view(article: Method, story: Story) -> Content:
     if not items:
         return None
     note = "The register lists these questions, in their askers' words. Open one to check its answer."
-    return element("section", element("h3", "Answers on the same data"), element("p", note), element("ul", items))
+    return element(
+        "section", element("h3", "Answers on the same data"), element("p", note), element("ul", items)
+    )
 
 
 def _answer_item(article: Method, answer: ListedAnswer) -> Content:

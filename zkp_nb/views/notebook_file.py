@@ -125,7 +125,7 @@ def _is_confirmed_notebook(path: Path) -> bool:
 
 
 def _header(audit: Audit, view: NotebookView, shown: ShownNotebook) -> Element:
-    flow = flow_view(shown)
+    flow = flow_view(shown, view.verdict)
     return element(
         "div",
         verdict_banner(audit),

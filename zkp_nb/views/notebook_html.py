@@ -38,7 +38,7 @@ _STYLES: Final = {
     ".zkp-printed": "opacity: 0.75",
     ".zkp-picture-frame": "display: block; padding: 6px; border: 1px dashed #888888",
     ".zkp-own-picture": "display: block; max-width: 100%; height: auto",
-    ".zkp-flow-step": "margin: 4px 0px; padding: 2px 8px; border: 1px solid #2da44e; border-radius: 8px",
+    ".zkp-flow-step": "margin: 4px 0px; padding: 2px 8px; border: 1px solid #8c959f; border-radius: 8px",
     ".zkp-flow-committed": "border: 1px solid #2f81f7; border-left: 5px solid #2f81f7; border-radius: 0px",
     ".zkp-flow-asserted": "border: 1px dashed #bf8700",
     ".zkp-scroll": "overflow-x: auto",

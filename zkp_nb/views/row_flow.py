@@ -11,12 +11,11 @@ from typing import Final
 
 from zkp_nb.circuits.wording import listed
 from zkp_nb.formats.methods.explanation.sentences import Sentence
-from zkp_nb.verification.row_flow import FlowStep, RowFlow, Steps
+from zkp_nb.verification.row_flow import FlowStep, RowFlow
 from zkp_nb.verification.shown_cells import ShownNotebook
-from zkp_nb.verification.shown_text import safe_line
+from zkp_nb.verification.shown_text import CONFIRMED, safe_line
 from zkp_nb.views.markup import Content, Element, element
 from zkp_nb.views.method import sentence_view
-from zkp_nb.views.words import SHAPES
 
 HEADING: Final = "What happened to the rows"
 
@@ -27,15 +26,14 @@ _LIMITS: Final = (
     "A row that is counted may still have no effect, as under a weight of 0. "
     "A range stands for a number that could tell about a few people."
 )
-_STATE_WORDS: Final = {
-    "committed": "source",
-    "proven": "proven step",
-    "asserted": "asserted step, not proven",
-}
 
 
-def flow_view(shown: ShownNotebook) -> Content:
-    """Returns the graph with its legend, or None if readers are not told of the rows."""
+def flow_view(shown: ShownNotebook, verdict: str) -> Content:
+    """Returns the graph, or None if readers are not told of the rows.
+
+    Args:
+        verdict: the mark of the results that have proofs. The steps are only as good as these.
+    """
     flow = shown.flow
     if flow is None or not flow.is_told:
         return None
@@ -53,11 +51,11 @@ def flow_view(shown: ShownNotebook) -> Content:
         children.setdefault(step.parent, []).append(step)
     return element(
         "div",
+        element("p", f"These steps and numbers have the mark of the results: {verdict}.", class_="zkp-quiet"),
         element("p", _NO_COUNTS, class_="zkp-warning") if flow.lacks_counts else None,
         [_chain(root, children, results, 0) for root in children.get(None, ())],
-        _legend(graph),
         element("p", _LIMITS, class_="zkp-quiet") if flow.method.row_counts else None,
-        class_="zkp-flow",
+        class_="zkp-flow zkp-flow-confirmed" if verdict == CONFIRMED else "zkp-flow",
     )
 
 
@@ -107,7 +105,7 @@ def _node(step: FlowStep, results: Sequence[int], depth: int) -> Element:
     noun = "Result" if len(results) == 1 else "Results"
     return element(
         "div",
-        element("small", f"{step.number}. ", _shape(step.state), " "),
+        element("small", f"{step.number}. ", "Not proven: " if step.state == "asserted" else None),
         _words(f"{origin}{step.action}."),
         [" ", element("strong", step.amount)] if step.amount else None,
         [" ", element("small", f"→ {noun} {listed(map(str, results))}", class_="zkp-flow-results")]
@@ -115,17 +113,3 @@ def _node(step: FlowStep, results: Sequence[int], depth: int) -> Element:
         else None,
         class_=f"zkp-flow-step zkp-flow-{step.state}",
     )
-
-
-def _shape(state: str) -> Element:
-    return element("span", SHAPES[state], role="img", aria_label=_STATE_WORDS[state])
-
-
-def _legend(graph: Steps) -> Element:
-    present = {step.state for step in graph.steps}
-    keys = [
-        element("span", element("span", SHAPES[state], class_=f"zkp-key zkp-key-{state}"), f" {words} ")
-        for state, words in _STATE_WORDS.items()
-        if state in present
-    ]
-    return element("p", keys, class_="zkp-legend")

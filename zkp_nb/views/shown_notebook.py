@@ -70,7 +70,7 @@ class NotebookView:
             map(self._cell, shown.cells),
             element("h3", "Other outputs of the method") if shown.others else None,
             map(self.passage, shown.others),
-            [element("h3", HEADING), flow] if (flow := flow_view(shown)) else None,
+            [element("h3", HEADING), flow] if (flow := flow_view(shown, self.verdict)) else None,
             class_="zkp-notebook",
         )
 

@@ -38,7 +38,9 @@ def fetch_linked(link: Link, given_id: str, download: Download) -> tuple[bytes, 
         LedgerError: there is none. If it was withdrawn, the error says when and why.
     """
     reference = link.reference
-    if link.position is None:  # If the register names an older edition, the verdict says that it was replaced.
+    if (
+        link.position is None
+    ):  # If the register names an older edition, the verdict says that it was replaced.
         reference = fetch_story(link.address, reference, download).newest
     method = fetch_method(link.address, reference, download)
     own_id = id_of_edition(method, given_id, link.address, download)
