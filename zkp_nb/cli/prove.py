@@ -99,8 +99,8 @@ def prove(
     is_default = click.get_current_context().get_parameter_source("folder") is ParameterSource.DEFAULT
     given_project = None if is_default else folder
     if withdrawal is not None:
-        others = (value for name, value in publishing.items() if name != "yes")
-        if any((*children[1:], parents, wanted, where, out, script, dry_run, reading, *limits, *others)):
+        options = (value for name, value in publishing.items() if name != "yes")
+        if any((*children[1:], parents, wanted, where, out, script, dry_run, reading, *limits, *options)):
             raise click.UsageError("--withdraw takes one notebook, result or link, and no other option.")
         withdraw_notebook(children[0], withdrawal, given_project)
         return

@@ -201,6 +201,7 @@ export class PublishDialog {
     const warning =
       `This withdraws “${this._earlier}” with all its editions and answers, and cannot be undone. ` +
       'Its link will say when and why. Its text and steps stay in the register.';
+    this._title.textContent = `Withdraw ${this._panel.title.label}`;
     this._showCard(['p', {}, [warning]]);
     this._withdrawal.replaceChildren();
     const reason = this._addReason('Why do you withdraw it? Readers see this');

@@ -39,11 +39,13 @@ class ResultChange(NamedTuple):
 
     Attributes:
         moves: None if the figures could not be compared.
+        number: its number in the article; 0 if it has none.
     """
 
     name: str
     steps: Literal["same", "changed", "added", "removed"]
     moves: tuple[Move, ...] | None = None
+    number: int = 0
 
 
 @dataclass(frozen=True)
@@ -129,11 +131,11 @@ def _source_sentence(source: SourceChange) -> str:
 
 
 def _result_sentence(result: ResultChange) -> str:
-    name = fence(result.name)
-    if result.steps == "added":
-        return f"The result {name} was added."
     if result.steps == "removed":
-        return f"The earlier result {name} was removed, or is not proven in this edition."
+        return f"The earlier result {fence(result.name)} was removed, or is not proven in this edition."
+    name = f"Result {result.number} ({fence(result.name)})" if result.number else fence(result.name)
+    if result.steps == "added":
+        return f"{name} was added."
     steps = f"{name} has {'the same' if result.steps == 'same' else 'changed'} steps"
     if not result.moves:
         return f"{steps}." if result.moves is None else f"{steps}, and the same figures."

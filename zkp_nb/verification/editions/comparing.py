@@ -75,6 +75,12 @@ class Edition:
                 blocks[showing.result.name] += showing.blocks
         return {passage.names[0]: passage.blocks for passage in self.audit._shown.others} | blocks
 
+    @cached_property
+    def numbers(self) -> dict[str, int]:
+        """The number under which the article shows each result."""
+        passages = self.audit._shown.passages() if self.audit and self.audit._shown else ()
+        return {name: passage.number for passage in passages for name in passage.names}
+
     def row_count(self, source: str) -> int | None:
         """None if it is not public."""
         record = self.audit.trace.records.get(self.datasets[source]) if self.audit else None
@@ -102,12 +108,13 @@ def compare_editions(earlier: Edition, later: Edition, gap: str = "") -> Changes
     )
     results = []
     for name in later.results:
+        number = later.numbers.get(name, 0)
         if (partner := partners.get(name)) is None:
-            results.append(ResultChange(name, "added"))
+            results.append(ResultChange(name, "added", number=number))
             continue
         moves = _moves(earlier.blocks.get(partner), later.blocks.get(name))
         is_same = earlier_steps(partner) == later_steps(name)
-        results.append(ResultChange(name, "same" if is_same else "changed", moves))
+        results.append(ResultChange(name, "same" if is_same else "changed", moves, number))
     paired = set(partners.values())
     results += (ResultChange(name, "removed") for name in earlier.results if name not in paired)
 
