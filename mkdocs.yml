@@ -65,6 +65,7 @@ nav:
       - tutorials/10-a-pay-gap.md
       - tutorials/11-a-confirmed-notebook.md
       - tutorials/12-prepared-data.md
+      - tutorials/13-answer-a-question.md
   - Your own work:
       - notebook.md
       - models.md
@@ -108,6 +109,7 @@ nav:
       - specification/prepared-data.md
       - specification/row-counts.md
       - specification/kept-datasets.md
+      - specification/questions.md
       - specification/privacy-review.md
       - specification/output-rules.md
       - specification/custody.md

@@ -14,6 +14,7 @@ import { graphIcon } from './icon';
 import { marks } from './marks/plugin';
 import { RECEIPT_TYPE } from './output';
 import { GraphPanel } from './panel';
+import { QuestionPageFactory } from './question';
 import { StatusItem } from './status';
 import { ReceiptPageFactory } from './viewer';
 
@@ -36,7 +37,7 @@ const viewer: JupyterFrontEndPlugin<void> = {
       contentType: 'file',
       icon: graphIcon
     });
-    for (const kind of KINDS) {
+    for (const kind of [...KINDS, 'question']) {
       app.docRegistry.addFileType({
         name: `zkp-${kind}`,
         displayName: `zkp ${kind}`,
@@ -70,6 +71,7 @@ const viewer: JupyterFrontEndPlugin<void> = {
     const types = KINDS.map(kind => `zkp-${kind}`);
     register(FILE_TYPE, new ReceiptPageFactory(options('Receipt', [FILE_TYPE])));
     register('zkp-file', new FilePageFactory(options('zkp Viewer', types), app.serviceManager.contents));
+    register('zkp-question', new QuestionPageFactory(options('Question', ['zkp-question']), app.serviceManager));
   }
 };
 

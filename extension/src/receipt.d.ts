@@ -44,6 +44,9 @@ declare module '*/static/receipt.js' {
   /** Appends an element tree; its strings enter as text. */
   export function build(parent: HTMLElement, markup: Markup): void;
 
+  /** Appends an element with a sentence whose fenced names are code. */
+  export function prose(parent: HTMLElement, tag: string, text: string, className?: string): HTMLElement;
+
   /** Appends an element; `text` enters as text. */
   export function add<K extends keyof HTMLElementTagNameMap>(
     parent: HTMLElement,

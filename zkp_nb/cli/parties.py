@@ -11,6 +11,7 @@ import click
 from zkp_nb.cli.audit import audit, print_audit
 from zkp_nb.cli.method import make, parse_rename
 from zkp_nb.cli.output import data_file, details_option, say, tell
+from zkp_nb.cli.questions import ask_question, require_only
 from zkp_nb.cli.reading import Source, table_source
 from zkp_nb.errors import MethodError
 
@@ -26,10 +27,18 @@ _OF_AUDIT: Final = ("policy", "report", "verifier", "as_json")
 
 
 @click.command(params=[option for option in make.params if option.name in _OF_MAKE])
-@click.argument("script")
+@click.argument("script", required=False)
 @click.argument("arguments", nargs=-1)
 @click.option(
-    "--by", required=True, metavar="NAME", help="Your public name as a contributor to the trusted setup."
+    "--by",
+    metavar="NAME",
+    help="Your public name as a contributor to the trusted setup. An agreement needs it.",
+)
+@click.option(
+    "--about",
+    type=data_file,
+    metavar="RESULT",
+    help="Write SCRIPT as a question to this publication's author. Without SCRIPT, list its tables and columns.",
 )
 @click.option(
     "--setup", metavar="public|FILE", help="Use the public setup, or that of a ceremony or an agreement."
@@ -42,7 +51,8 @@ _OF_AUDIT: Final = ("policy", "report", "verifier", "as_json")
 @click.option("--out", type=data_file, metavar="FILE", help="Default: SCRIPT's name with .agreement.")
 @details_option
 def agree(
-    script: str, arguments: Sequence[str], by: str, setup: str | None, rows: int | None, out: Path | None,
+    script: str | None, arguments: Sequence[str], by: str | None, about: Path | None,
+    setup: str | None, rows: int | None, out: Path | None,
     name: str | None, custodians: Sequence[str], organisation: str, period: str, rule: str | None,
     publish: Sequence[str], variables: Sequence[str], renames: Sequence[str], no_check: bool, force: bool, quiet: bool,
     shown: bool, with_code: bool, with_rows: Sequence[str], without: Sequence[str],
@@ -64,6 +74,13 @@ def agree(
     \b
       uk-gender-pay-gap, eu-pay-transparency, nyc-bias-audit
     """
+    if about:
+        require_only(("script", "about", "name", "out", "force", "no_check", "quiet"))
+        ask_question(script, about, name, out, force=force, check=not no_check, quiet=quiet)
+        return
+    if script is None or by is None:
+        raise click.UsageError("Missing argument 'SCRIPT'." if script is None else "Missing option '--by'.")
+
     from zkp_nb.cli.step_output import agree_lines
     from zkp_nb.parties import agreement
     from zkp_nb.progress import progress_bar
@@ -156,6 +173,11 @@ def write_result(
     "--method", metavar="FILE|ID", help="Your agreement or method, or its id from a party that you trust."
 )
 @click.option(
+    "--question",
+    metavar="FILE|ID",
+    help="For an answer: your question, or its id. --method then takes the article's id.",
+)
+@click.option(
     "--online/--offline",
     default=None,
     help="Require an answer from the agreement's ledger, or do not ask it. Default: ask, and without an answer "
@@ -182,6 +204,7 @@ def check(
     online: bool | None,
     result: Source,
     method: str | None,
+    question: str | None,
     policy: Path | None,
     report: Path | None,
     verifier: Verifier,
@@ -204,9 +227,11 @@ def check(
     try:
         if is_link(result):
             content, method = _linked_result(str(result), method, online=online)
-            checked = check_result(content, method, policy, verifier=verifier, online=True)
+            checked = check_result(content, method, policy, verifier=verifier, online=True, question=question)
         else:
-            checked = check_result(result, method, policy, verifier=verifier, online=online)
+            checked = check_result(
+                result, method, policy, verifier=verifier, online=online, question=question
+            )
     except (PolicyError, MethodError) as error:
         say(f"Error: {error}", err=True)
         return click.UsageError.exit_code

@@ -15,6 +15,7 @@ from zkp_nb.cli.common import open_project, print_receipt, table_name
 from zkp_nb.cli.output import data_file, details_option, project_option, quiet_option, say, tell
 from zkp_nb.cli.parties import write_result
 from zkp_nb.cli.publishing import OPTIONS, NotebookOptions, publish_notebook, withdraw_notebook
+from zkp_nb.cli.questions import answer_question
 from zkp_nb.cli.reading import FileOptions, Limits, Source, file_options, limit_options, table_source
 from zkp_nb.errors import StatementError
 from zkp_nb.util.commands import shell_word
@@ -31,7 +32,7 @@ if TYPE_CHECKING:
     multiple=True,
     type=table_source,
     metavar="PARENT_FILE",
-    help="A parent table. May be repeated.",
+    help="A parent table, or for a question a data file that was moved. May be repeated.",
 )
 @click.option(
     "--claim",
@@ -86,6 +87,9 @@ def prove(
     Given NOTEBOOK.ipynb, it RUNS the notebook on your data and shows what will become public. It then writes one
     .result file and a page for readers, who are told that you vouch for the data yourself.
 
+    Given a .question about your publication, it shows the answer and asks whether to publish it. None of the asker's
+    code is run.
+
     Given the .handover file of each custodian, it runs their method and writes one .result file, or --out.
 
     Without a claim, the strongest statement that holds between CHILD_FILE and PARENT_FILE is proven. If none
@@ -103,6 +107,16 @@ def prove(
         if any((*children[1:], parents, wanted, where, out, script, dry_run, reading, *limits, *options)):
             raise click.UsageError("--withdraw takes one notebook, result or link, and no other option.")
         withdraw_notebook(children[0], withdrawal, given_project)
+        return
+    if any(str(child).lower().endswith(".question") for child in children):
+        if publishing["yes"]:
+            raise click.UsageError("--yes never answers a question. Leave it out, and read what is asked.")
+        if any((*children[1:], wanted, where, script, reading, *limits, *publishing.values())):
+            raise click.UsageError(
+                "Give one question, and only --from, --out, --project, --dry-run or --quiet."
+            )
+        moved = [*map(Path, parents)]
+        answer_question(Path(children[0]), moved, out, given_project, dry_run=dry_run, quiet=quiet)
         return
     if any(str(child).lower().endswith(".ipynb") for child in children):
         if len(children) > 1 or parents or wanted or where or script or reading or any(limits):

@@ -30,6 +30,8 @@ SETUP: Final = "setup.powers"
 BASES: Final = "setup.bases"
 NOTICE: Final = "CONFIDENTIAL.txt"
 HISTORY: Final = "history.json"
+ARTICLE: Final = "article.method"
+"""In the result of an answer, the method of its article."""
 FILES: Final = "files"
 REVIEW: Final = f"{FILES}/review.txt"
 """Of a handover. Earlier releases refuse a further member outside that folder."""
@@ -106,6 +108,8 @@ class Bundle:
         own = {name for name in names if kind == "agreement" or not name.startswith(f"{FILES}/")}
         if kind == "result" and self.manifest.version > 1:
             own.discard(HISTORY)
+        if kind == "result":
+            own.discard(ARTICLE)
         self._setup_member = BASES if BASES in own and self.manifest.version > 1 else SETUP
         expected = {self._setup_member if name == SETUP else name for name in _MEMBERS[kind]}
         if odd := own ^ expected:
@@ -281,7 +285,7 @@ def _packed_result(members: Mapping[str, bytes], *, compresses: bool) -> bytes:
 
 def _may_be_deflated(name: str, size: int) -> bool:
     """The files that people open stay as they are."""
-    return (name == METHOD or name.endswith(".zkp")) and size <= MAX_READ_BYTES
+    return (name in (METHOD, ARTICLE) or name.endswith(".zkp")) and size <= MAX_READ_BYTES
 
 
 def _is_one_stream(data: bytes, size: int) -> bool:

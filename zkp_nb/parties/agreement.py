@@ -12,6 +12,7 @@ from zkp_nb.compiler.source.script import ShownOptions
 from zkp_nb.errors import MethodError, ZkpError
 from zkp_nb.formats.bundles import METHOD, bundle_kind, bundle_path, write_bundle
 from zkp_nb.formats.methods.document import SUFFIX, AnyMethod, Method, file_stem, output_name
+from zkp_nb.formats.methods.questions import SUFFIX as QUESTION
 from zkp_nb.formats.output_rules.rule import AnyOutputRule
 from zkp_nb.ledger.keys import required_signer
 from zkp_nb.methods.assembly.row_counts import with_agreed_row_counts
@@ -108,6 +109,8 @@ def agree(
         script = write_cells(file_stem(name), is_shown=showing.is_on or (False if variables else None))
         out = out or file_stem(name)
     path = script.file_stem if isinstance(script, Method) else os.fspath(script)
+    if path.lower().endswith(QUESTION):  # It must never be run as a script.
+        raise _question_refusal()
     is_bundle = not isinstance(script, Method) and bundle_kind(script) is not None
     target = bundle_path(out or output_name(path), "agreement")
     if target.exists() and not (force or (is_bundle and target.samefile(path))):
@@ -130,6 +133,8 @@ def agree(
                 todo="Leave out --example, or give its script.",
             )
         proposal = Method.read(script)
+        if proposal.about:
+            raise _question_refusal()
         if proposal.version == 1:
             raise MethodError("A method of version 1 cannot name a setup.", todo="Give its script.")
         organisation = organisation or proposal.organisation
@@ -194,6 +199,12 @@ def agree(
     notes = (*notes, *_missing_terms_warning(agreed), *written.notes, *key_warning)
     notes = tuple(with_keywords(note, agree) for note in notes)
     return Agreement(target, agreed.agreement_id, agreed, capacity, notes, _notes_list_left_out=not proposal)
+
+
+def _question_refusal() -> MethodError:
+    return MethodError(
+        "A question needs no agreement.", todo="The article's author answers it with `zkp prove`."
+    )
 
 
 def _custodian_keys(custodians: str | Sequence[str]) -> list[tuple[str, str]]:

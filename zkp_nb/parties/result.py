@@ -12,6 +12,7 @@ from zkp_nb.circuits.naming import fence
 from zkp_nb.circuits.wording import listed
 from zkp_nb.errors import MethodError
 from zkp_nb.formats.bundles import (
+    ARTICLE,
     FILES,
     MAX_READ_BYTES,
     METHOD,
@@ -131,14 +132,18 @@ def prove_signed_files(
     review: Sequence[str] | None,
     target: Path,
     progress: Progress | None,
+    article: Method | None = None,
 ) -> None:
     """As `prove_result`, for an author who has just signed the files, under the method's setup. Nothing is filed.
 
     It does not resume: the receipts of an earlier attempt carry handovers for another agreement.
+
+    Args:
+        article: if the method is an answer, the method that it is about.
     """
     with confidential_folder() as scratch, closing(_open_project(scratch / "project", method)) as project:
         _adopt_sources(project, method, files)
-        _write_result(project, method, target, review, progress)
+        _write_result(project, method, target, review, progress, article=article)
 
 
 def _write_result(
@@ -149,6 +154,7 @@ def _write_result(
     progress: Progress | None,
     finished: FinishedReceipts | None = None,
     announce: Callable[[str], object] | None = None,
+    article: Method | None = None,
 ) -> ResultFile:
     """Proves the outputs from the adopted sources, audits them, and writes the file."""
     covered = handed_over_part(project, method)
@@ -159,6 +165,8 @@ def _write_result(
         checked = without_standing(checked)
         if checked.ok:
             members: dict[str, Path | bytes] = {METHOD: method.to_bytes()}
+            if article:
+                members[ARTICLE] = article.to_bytes()
             members |= {path.relative_to(scratch).as_posix(): path for path in proven.paths}
             write_bundle(target, "result", members)
     if finished:

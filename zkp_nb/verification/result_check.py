@@ -13,6 +13,7 @@ from typing import Final
 
 from zkp_nb.errors import MethodError, ReceiptError
 from zkp_nb.formats.bundles import (
+    ARTICLE,
     FILES,
     HISTORY,
     MANIFEST,
@@ -32,6 +33,7 @@ from zkp_nb.formats.methods.left_out import narrowed, unread_sources
 from zkp_nb.formats.receipt import SUFFIX
 from zkp_nb.util.files import is_apple_double
 from zkp_nb.util.shared_work import sharing_work
+from zkp_nb.verification.answers import confirmations_for, read_enclosed, with_article
 from zkp_nb.verification.auditing import Audit, AuditPolicy, Finding, audit
 from zkp_nb.verification.auditing.policy import AnyPolicy
 from zkp_nb.verification.auditing.rules import audit_unpacked_result
@@ -59,6 +61,7 @@ def check_result(
     *,
     verifier: Verifier = "auto",
     online: bool | None = None,
+    question: AnyMethod | None = None,
 ) -> Audit:
     """Returns the audit of a result. It needs no data, and runs no code of the sender.
 
@@ -72,6 +75,8 @@ def check_result(
         online: if your agreement names a ledger, it is asked whether the result is current. Without an answer, the
             verdict is as of the history that the result carries, or a newer one that an earlier check saved in
             your data folder. True requires an answer, and False never asks.
+        question: if the result answers a question about an article, your question or its id. `method` is then the
+            article's id.
 
     Raises:
         BundleError: the file is damaged, or is no result.
@@ -89,33 +94,37 @@ def check_result(
     # 2. contents: the result can be read. Unless the reader gave the method itself, the enclosed one is taken.
     # 3. audit: its receipts and files pass `audit` for that method, which must have the reader's id, if any.
     # 4. members: a result file holds only what the method writes, was not repacked, and encloses that method.
-    # 5. method: the reader named the method, so that the sender did not choose it.
+    # 5. method: the reader named the method, so that the sender did not choose it. For an answer, they may name its
+    #    article, whose key, setup and datasets it must have.
     # 6. ledger: if the method names one, the result is its current one. It is asked only if 1 to 5 have passed.
     #    An edition must be the successor of the one that it names, with which it is then compared.
     # 7. completeness: there is a method at all, and a ledger if the reader requires its answer.
 
     # 1. input
     demanded = AuditPolicy() if policy is None else AuditPolicy.read(policy)
+    paths = _paths_of(result)
+    bundle = result if isinstance(result, bytes) else paths[0] if _is_one_bundle(paths) else None
+    enclosed = None if bundle is None else read_enclosed(bundle)
+    if enclosed and method is not None:
+        method, question = confirmations_for(enclosed, parse_id(method) or Method.read(method), question)
+    question_id = "" if question is None else parse_id(question) or Method.read(question).id
     given_id = parse_id(method)
     demanded = demanded.with_method(None if given_id else method)
     is_confirmed = bool(given_id or demanded.method)
 
     # 2. contents, 3. audit and 4. members
-    if isinstance(result, bytes):
-        checked = _audit_bundle(result, demanded, given_id, verifier)
+    if bundle is None:
+        checked = _audit_files(paths, demanded, given_id, verifier)
     else:
-        paths = [Path(result)] if isinstance(result, (str, os.PathLike)) else [*map(Path, result)]
-        if len(paths) == 1 and bundle_kind(paths[0]):
-            checked = _audit_bundle(paths[0], demanded, given_id, verifier)
-        else:
-            checked = _audit_files(paths, demanded, given_id, verifier)
+        checked = _audit_bundle(bundle, demanded, given_id, verifier)
 
     # 5. method
     if checked.method and not is_confirmed:
-        enclosed = Finding(
+        senders = Finding(
             "method", False, _ENCLOSED, unconfirmed=request_for_id("the method", checked.method)
         )
-        checked = replace(checked, findings=(enclosed, *checked.findings))
+        checked = replace(checked, findings=(senders, *checked.findings))
+    checked = with_article(checked, enclosed, question_id)
 
     # 6. ledger
     if checked.method and checked.method.ledger:
@@ -150,6 +159,16 @@ def needs_result_check(paths: Sequence[Path], method: AnyMethod | None) -> bool:
     return bool(parse_id(method)) or any(bundle_kind(path) == "result" for path in paths)
 
 
+def _paths_of(result: AnyBundle | Sequence[str | os.PathLike[str]]) -> list[Path]:
+    if isinstance(result, bytes):
+        return []
+    return [Path(result)] if isinstance(result, (str, os.PathLike)) else [*map(Path, result)]
+
+
+def _is_one_bundle(paths: Sequence[Path]) -> bool:
+    return len(paths) == 1 and bool(bundle_kind(paths[0]))
+
+
 def _audit_bundle(result: AnyBundle, policy: AuditPolicy, given_id: str, verifier: Verifier) -> Audit:
     # 2. contents
     with open_bundle(result, "result") as bundle, TemporaryDirectory() as scratch:
@@ -178,6 +197,8 @@ def _foreign_members(bundle: Bundle, method: Method) -> list[str]:
     agreed = {Path(MANIFEST), Path(METHOD), *(Path(FILES, name) for name in unread_sources(method).values())}
     if method.ledger:
         agreed.add(Path(HISTORY))
+    if method.about:
+        agreed.add(Path(ARTICLE))
     for file in with_default_files(method.files, method.outputs):
         path = Path(FILES, file.path)
         agreed |= {path, *(Path(f"{table}{SUFFIX}") for table in file.table_paths(path).values())}

@@ -26,11 +26,7 @@ def method_view(method: Method, omitted_headings: Collection[str] = ()) -> Conte
     return [
         [element("p", sentence_view(line)) for line in header_lines(method)],
         standard_view(recognise(method)),
-        [
-            _section_view(section)
-            for section in sections_of(method)
-            if section.heading not in omitted_headings
-        ],
+        [section_view(section) for section in sections_of(method) if section.heading not in omitted_headings],
     ]
 
 
@@ -44,7 +40,8 @@ def sentence_view(text: str) -> Content:
     ]
 
 
-def _section_view(section: Section) -> Content:
+def section_view(section: Section) -> Content:
+    """Returns one section of a method's outline."""
     heading = element("h3", printable(section.heading.removesuffix(":")))
     if not (section.steps or section.is_shared):
         return [heading, [element("p", printable(sentence.text)) for sentence in section.sentences]]

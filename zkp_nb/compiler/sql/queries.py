@@ -3,7 +3,7 @@
 from __future__ import annotations
 
 import os
-from collections.abc import Container, Iterator, Mapping
+from collections.abc import Container, Iterable, Iterator, Mapping
 from contextlib import suppress
 from dataclasses import replace
 from functools import partial
@@ -71,6 +71,18 @@ def run_queries(script: Script, frames: Mapping[str, object]) -> dict[str, pl.Da
         StatementError: DuckDB cannot run a query on them.
     """
     return {output_name(path): frame for path, frame in Queries(script).run(frames).items()}
+
+
+def tables_of_query(script: Script) -> list[str]:
+    """The tables that a SQL file reads, as it first spells them."""
+    return list(_table_names(split_statements(_read_query(script.folder / script.path))).values())
+
+
+def _table_names(statements: Iterable[Statement]) -> dict[str, str]:
+    names: dict[str, str] = {}
+    for name in (name for statement in statements for name in statement.tables):
+        names.setdefault(folded(name), name)
+    return names
 
 
 class Queries:
@@ -205,9 +217,7 @@ class Queries:
             yield statement, Path(os.path.abspath(path))
 
     def _table_files(self) -> dict[str, str]:
-        script, names = self._script, dict[str, str]()
-        for name in (name for statement in self._statements for name in statement.tables):
-            names.setdefault(folded(name), name)
+        script, names = self._script, _table_names(self._statements)
         files = dict(_named_file(argument, script.folder) for argument in script.arguments)
         # A statement with an error may read further tables.
         has_unused = files.keys() - names.keys() and names and not any(it.error for it in self._statements)

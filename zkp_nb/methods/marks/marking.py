@@ -18,6 +18,8 @@ from zkp_nb.formats.methods.public_files import PublicFile
 from zkp_nb.methods.assembly.assembling import ScriptRefused, method_notes
 from zkp_nb.methods.assembly.cells import notebook_of
 from zkp_nb.methods.assembly.public_files import read_public_files, require_public_files_read
+from zkp_nb.methods.checks.cumulative.footprint import Footprint
+from zkp_nb.methods.checks.cumulative.recording import article_footprint
 from zkp_nb.methods.checks.rehearsal import CircuitSize
 from zkp_nb.methods.checks.review import Review
 from zkp_nb.methods.checks.review.row_counts import RowCounts
@@ -68,6 +70,7 @@ class MarkedNotebook:
         constants: the numbers and strings in the notebook's code.
         written_outputs: the outputs of each table file that is published, by the name of its mark.
         row_counts: publishing adds them to the method.
+        footprint: the rows behind each figure, if the method is for publishing.
     """
 
     marks: Sequence[Mark]
@@ -85,6 +88,7 @@ class MarkedNotebook:
     constants: frozenset[object] = field(default=frozenset(), repr=False)
     written_outputs: Mapping[str, Sequence[str]] = field(default_factory=dict)
     row_counts: RowCounts = field(default_factory=RowCounts, repr=False)
+    footprint: Footprint | None = field(default=None, repr=False)
 
     def lines(self) -> Iterator[str]:
         """Yields the marks and their tally as text."""
@@ -205,6 +209,11 @@ def mark_notebook(
         method = _final_method(draft, own_content, typed, public_files)
     compilation = draft.compilation
     evaluation = draft.evaluation().for_method(method)
+    footprint = None
+    if draft.reviewer and not (check or editing):
+        footprint = article_footprint(
+            method, draft.evaluation().tables, draft.reviewer, draft.row_counts.exact_rows
+        )
     return MarkedNotebook(
         with_rows_behind(list_marks(draft), draft),
         method,
@@ -225,6 +234,7 @@ def mark_notebook(
             if not compiled.result.outputs
         },
         draft.row_counts,
+        footprint,
     )
 
 

@@ -4,7 +4,7 @@ from __future__ import annotations
 
 import ast
 import re
-from collections.abc import Collection, Iterator
+from collections.abc import Collection, Iterator, Mapping
 from typing import Final
 
 from zkp_nb.circuits.naming import fence
@@ -12,8 +12,10 @@ from zkp_nb.circuits.wording import count_of, first_few, listed
 from zkp_nb.formats.methods.document import Method
 from zkp_nb.formats.plan.expressions import Call, Literal, columns_of, distinct_nodes
 from zkp_nb.ledger.keys import own_signer
+from zkp_nb.methods.checks.review.people import People
 from zkp_nb.methods.marks.marking import MarkedNotebook
 from zkp_nb.methods.marks.untyped_text import is_from_library, listed_categories, literal_texts
+from zkp_nb.proving.evaluation.plans import Tables
 from zkp_nb.table.cell_texts import cell_texts
 
 _MAX_NAMES: Final = 12
@@ -95,11 +97,17 @@ def naming_warnings(method: Method, marked: MarkedNotebook, *, only_advisory: bo
     Args:
         only_advisory: only for the people in charge of places or classes, whose names stop no command.
     """
+    people = {
+        name: own for name, own in marked.review._people.items() if own.lists_groups or not only_advisory
+    }
+    return named_people_warnings(method, marked.tables, people)
+
+
+def named_people_warnings(method: Method, tables: Tables, by_source: Mapping[str, People]) -> Iterator[str]:
+    """As `naming_warnings`, given the people of each source."""
     texts = (listed_categories(method) | literal_texts(method)) - {""}
-    for source, people in marked.review._people.items() if texts else ():
-        if only_advisory and not people.lists_groups:
-            continue
-        table = marked.tables[source].table
+    for source, people in by_source.items() if texts else ():
+        table = tables[source].table
         for name in sorted((people.names | people.name_parts).intersection(table.names)):
             column = table.column(name)
             if column.type.kind == "text" and (named := texts.intersection(cell_texts(column))):

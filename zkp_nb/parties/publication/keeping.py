@@ -9,6 +9,7 @@ from pathlib import Path
 
 from zkp_nb.errors import LedgerError, VaultError
 from zkp_nb.formats.methods.document import Method
+from zkp_nb.methods.checks.cumulative.footprint import Footprint
 from zkp_nb.parties.custody.handover import Handover
 from zkp_nb.parties.publication.setups import UsableSetup
 from zkp_nb.parties.publication.sources import SourceValues
@@ -70,8 +71,10 @@ class Keeper:
             if setup.file and setup.file != bases:
                 write_private(bases, setup.file.read_bytes())
 
-    def keep_publication(self, notebook: Path, result: Path, digests: Mapping[str, str], link: str) -> None:
-        """Remembers the method, the openings, the places of the data files, and the prepared rows.
+    def keep_publication(
+        self, notebook: Path, result: Path, digests: Mapping[str, str], link: str, footprint: Footprint
+    ) -> None:
+        """Remembers the method, the footprint, the openings, the places of the data files, and the prepared rows.
 
         Args:
             digests: the digest of each source's files.
@@ -91,10 +94,12 @@ class Keeper:
                 sources={name: self._keep_source(name, digests[name]) for name in self._method.sources},
             )
             write_private(record.method_path(self._project), self._method.to_bytes())
+            write_private(record.footprint_path(self._project), footprint.to_bytes())
             for name, handover in self._signed.items():
                 write_private(record.opening_path(self._project, name), handover.opening.read_bytes())
             record.save(self._project)
-            self.notes += self._editor_lines(record)
+            if not self._method.about:
+                self.notes += self._editor_lines(record)
 
     def _keep_source(self, name: str, digest: str) -> PublishedSource:
         dataset_id = self._signed[name].dataset.id
@@ -124,8 +129,9 @@ class Keeper:
             self._has_failed = True
             why = f"{error.strerror}." if isinstance(error, OSError) else f"{error.what} {error.why}".strip()
             self.notes.append(
-                f"Warning: the project {self._project} did not keep this publication, so its data may get new ids "
-                f"next time. {why} To keep it, set ZKP_NB_PROJECT to a new folder that you can write to."
+                f"Warning: the project {self._project} did not keep this publication, so its data may get new ids, "
+                f"no question about it can be answered, and no later review knows its figures. {why} "
+                "To keep it, set ZKP_NB_PROJECT to a new folder that you can write to."
             )
 
 

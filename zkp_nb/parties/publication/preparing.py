@@ -14,6 +14,7 @@ from typing import Final
 from zkp_nb.compiler.source.script import ShownOptions
 from zkp_nb.formats.methods.document import Method
 from zkp_nb.methods.assembly.assembling import ScriptRefused
+from zkp_nb.methods.checks.cumulative.footprint import Footprint
 from zkp_nb.methods.checks.review import Review
 from zkp_nb.methods.marks.mark import tally
 from zkp_nb.methods.marks.marking import KernelValues, MarkedNotebook, mark_notebook
@@ -21,6 +22,7 @@ from zkp_nb.parties.custody.files.findings import Finding
 from zkp_nb.parties.publication.author import default_author
 from zkp_nb.parties.publication.datasets import DatasetPlan, plan_datasets
 from zkp_nb.parties.publication.disclosure import disclosed_sentences, naming_warnings
+from zkp_nb.parties.publication.earlier import with_earlier_findings
 from zkp_nb.parties.publication.setups import SetupChoice
 from zkp_nb.parties.publication.sources import SourceValues, digest_of, inspect_sources, refuse_written_since
 from zkp_nb.progress import Progress
@@ -54,6 +56,7 @@ class Publication:
     marked: MarkedNotebook
     method: Method
     review: Review
+    footprint: Footprint
     file_findings: Mapping[str, Sequence[Finding]]
     digests: Mapping[str, str]
     setup_rows: int
@@ -211,11 +214,13 @@ def prepare(
     for path in files.values():
         refuse_written_since(path, started)
     file_findings, values = inspect_sources(method, marked.sources)
+    assert marked.footprint
     return Publication(
         notebook=notebook,
         marked=marked,
         method=marked.row_counts.added_to(method),
-        review=marked.review,
+        review=with_earlier_findings(marked.review, marked.footprint, project_of(notebook, project)),
+        footprint=marked.footprint,
         digests=digests,
         file_findings=file_findings,
         setup_rows=_setup_rows(marked),

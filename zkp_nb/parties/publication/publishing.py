@@ -2,7 +2,7 @@
 
 from __future__ import annotations
 
-from collections.abc import Iterator, Mapping
+from collections.abc import Iterator, Mapping, Sequence
 from contextlib import ExitStack, closing, contextmanager
 from dataclasses import dataclass, replace
 from datetime import date
@@ -14,7 +14,10 @@ from zkp_nb.formats.bundles import bundle_path
 from zkp_nb.formats.methods.document import Method
 from zkp_nb.formats.methods.editions import EarlierEdition
 from zkp_nb.ledger.keys import required_signer
+from zkp_nb.methods.checks.cumulative.footprint import Footprint
+from zkp_nb.methods.checks.review import Review
 from zkp_nb.parties.custody.driver import Examination, HandoverOptions, hand_over
+from zkp_nb.parties.custody.files.findings import Finding
 from zkp_nb.parties.custody.handover import Handover
 from zkp_nb.parties.handover import analysts_review, open_signing_project
 from zkp_nb.parties.proposals import approved_ledger
@@ -24,18 +27,20 @@ from zkp_nb.parties.publication.datasets import DatasetPlan, with_datasets
 from zkp_nb.parties.publication.editions import EditionRequest, plan_edition
 from zkp_nb.parties.publication.keeping import Keeper
 from zkp_nb.parties.publication.preparing import Publication
-from zkp_nb.parties.publication.setups import SetupChoice, new_setup, using_setup
-from zkp_nb.parties.publication.sources import copy_source
+from zkp_nb.parties.publication.setups import SetupChoice, UsableSetup, new_setup, using_setup
+from zkp_nb.parties.publication.sources import SourceValues, copy_source
 from zkp_nb.parties.register import file_agreement, file_result, filed_state
 from zkp_nb.parties.result import prove_signed_files
 from zkp_nb.progress import Progress
 from zkp_nb.proving import Prover
+from zkp_nb.proving.project.kept_datasets import KeptDataset
 from zkp_nb.srs import srs_id_of
 from zkp_nb.table.files import data_file
 from zkp_nb.util.commands import shell_command, shell_word
 from zkp_nb.util.connection import using_connection
 from zkp_nb.util.scratch import confidential_folder
 from zkp_nb.util.shared_work import sharing_work
+from zkp_nb.verification.auditing.conclusions import is_authors_draft
 from zkp_nb.verification.register.wording import verdict_link
 from zkp_nb.views.page.result_page import write_result_page
 
@@ -51,6 +56,7 @@ class Published:
         link: the address of its verdict, which all editions share; "" if no ledger has filed it.
         notes: what the ledger said when the agreement was filed, why a custom prover was not used, and what the
             project has kept.
+        article: if it is an answer, the method that it is about.
     """
 
     result: Path
@@ -59,13 +65,16 @@ class Published:
     is_draft: bool
     notes: tuple[str, ...] = ()
     link: str = ""
+    article: Method | None = None
 
     def lines(self) -> Iterator[str]:
         """Yields what was written, and what to give readers."""
         page = f", and the page {self.page}, which checks it in a reader's browser" if self.page else ""
         yield f"Wrote {self.result}{page}."
         yield from self.notes
-        if self.is_draft:
+        if self.is_draft and self.article:
+            yield "It is a draft, as its article is."
+        elif self.is_draft:
             yield "It is a draft, because you made its trusted setup. Publish with the public setup to convince others."
         if self.method.replaces:
             yield f"It is edition {len(self.method.replaces) + 1}, and the links of the earlier ones lead to it."
@@ -73,8 +82,31 @@ class Published:
             yield _withdrawal_advice(self.method)
             yield f"Give readers this link: {self.link}"
         else:
-            command = shell_command("zkp", "check", self.result.name, "--method", self.method.agreement_id)
+            known_id = (self.article or self.method).agreement_id
+            command = shell_command("zkp", "check", self.result.name, "--method", known_id)
             yield f"Give readers the page. To check the result with their own program, they run: {command}"
+
+
+@dataclass(frozen=True, repr=False)
+class ReviewedFiles:
+    """The data of a method as its author reviewed them. The mappings are by the names of its sources.
+
+    Attributes:
+        origin: the notebook or the question.
+        copies: of the data files, in a temporary folder.
+        is_fresh: no other article may share its datasets.
+    """
+
+    origin: Path
+    project: Path
+    copies: Mapping[str, Path]
+    digests: Mapping[str, str]
+    values: Mapping[str, SourceValues]
+    datasets: Mapping[str, KeptDataset]
+    file_findings: Mapping[str, Sequence[Finding]]
+    review: Review
+    footprint: Footprint
+    is_fresh: bool
 
 
 @sharing_work()
@@ -132,28 +164,61 @@ def publish(
             publication.server,
             earlier.replaces if earlier else (),
         )
-        link = verdict_link(earlier.first if earlier else method)
         notes = []
-        if method.ledger:
-            notes += file_agreement(method, None)
-            stack.enter_context(_telling_what_is_filed(method, link))
         if provers_setup == chosen.srs_id:
             stack.enter_context(using_connection(publication.connection))
         elif provers_setup:
             notes.append("The session's prover has another trusted setup, so this process made the proofs.")
-        options = replace(_handover_options(publication, plan), kept=datasets)
-        signed, review = _hand_over(method, files, options, scratch / "project", progress)
-        values = _by_public_name(publication.values, plan)
-        keeper = Keeper(publication.project, method, values, signed, is_fresh=fresh_id)
-        keeper.keep_datasets(chosen)
-        prove_signed_files(method, files.values(), review, target, progress)
-        keeper.keep_publication(
-            publication.notebook, target, _by_public_name(publication.digests, plan), link
+        reviewed = ReviewedFiles(
+            origin=publication.notebook,
+            project=publication.project,
+            copies=files,
+            digests=_by_public_name(publication.digests, plan),
+            values=_by_public_name(publication.values, plan),
+            datasets=datasets,
+            file_findings=_by_public_name(publication.file_findings, plan),
+            review=publication.review,
+            footprint=replace(
+                publication.footprint, sources=_by_public_name(publication.footprint.sources, plan)
+            ),
+            is_fresh=fresh_id,
         )
+        link = verdict_link(earlier.first if earlier else method)
+        published = prove_and_file(method, reviewed, chosen, target, link, progress)
+    return replace(published, notes=(*notes, *published.notes))
+
+
+def prove_and_file(
+    method: Method,
+    files: ReviewedFiles,
+    setup: UsableSetup,
+    target: Path,
+    link: str,
+    progress: Progress | None,
+    article: Method | None = None,
+) -> Published:
+    """Signs, proves, keeps and files an author's final method, under its setup and the current connection.
+
+    Args:
+        article: if the method is an answer, the method that it is about.
+    """
+    with ExitStack() as stack:
+        notes = []
+        if method.ledger:
+            notes += file_agreement(method, None)
+            stack.enter_context(_telling_what_is_filed(method, link))
+        scratch = stack.enter_context(confidential_folder())
+        signed, review = _hand_over(
+            method, files.copies, _handover_options(files), scratch / "project", progress
+        )
+        keeper = Keeper(files.project, method, files.values, signed, is_fresh=files.is_fresh)
+        keeper.keep_datasets(setup)
+        prove_signed_files(method, files.copies.values(), review, target, progress, article)
+        keeper.keep_publication(files.origin, target, files.digests, link, files.footprint)
         if method.ledger:
             file_result(target)
         page = _write_page(target, method, notes)
-    return Published(target, page, method, setup == "draft", (*notes, *keeper.notes), link)
+    return Published(target, page, method, is_authors_draft(method), (*notes, *keeper.notes), link, article)
 
 
 def _write_page(result: Path, method: Method, notes: list[str]) -> Path | None:
@@ -225,8 +290,8 @@ def _hand_over(
     return signed, analysts_review(outcome.preview)
 
 
-def _handover_options(publication: Publication, plan: DatasetPlan) -> HandoverOptions:
-    accepted = [finding.name for findings in publication.file_findings.values() for finding in findings]
-    accepted += (finding.name for finding in publication.review.findings)
-    examined = Examination(_by_public_name(publication.file_findings, plan), publication.review)
-    return HandoverOptions(accept=accepted, examined=examined)
+def _handover_options(files: ReviewedFiles) -> HandoverOptions:
+    accepted = [finding.name for findings in files.file_findings.values() for finding in findings]
+    accepted += (finding.name for finding in files.review.findings)
+    examined = Examination(files.file_findings, files.review)
+    return HandoverOptions(accept=accepted, examined=examined, kept=files.datasets)

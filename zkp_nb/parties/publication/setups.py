@@ -11,6 +11,7 @@ from typing import Final, Literal, TypeAlias
 from zkp_nb import srs
 from zkp_nb.errors import SetupError
 from zkp_nb.formats.bundles import BASES
+from zkp_nb.formats.methods.document import Method
 from zkp_nb.formats.methods.setup import MethodSetup
 from zkp_nb.progress import Progress, stage
 from zkp_nb.proving import ceremony
@@ -71,6 +72,31 @@ def own_setups(rows: int, *, is_remote: bool) -> list[UsableSetup]:
     if folder:
         setups.append(UsableSetup(srs.srs_id_of((folder / "vk").read_bytes()), is_development=True))
     return setups
+
+
+def setup_of_datasets(srs_id: str, method: Method, project: Path, rows: int) -> UsableSetup:
+    """The setup of a published method, for further proofs about its datasets.
+
+    Raises:
+        SetupError: it is lost, or has no room for a table of so many rows.
+    """
+    usable = [
+        *default_setups("draft", project, rows),
+        *default_setups("public", project, rows),
+        *own_setups(rows, is_remote=False),
+    ]
+    if srs.known_key(srs_id) and installed_has_room(srs_id, rows):
+        usable.append(UsableSetup(srs_id))
+    if setup := next((setup for setup in usable if setup.srs_id == srs_id), None):
+        return setup
+    advice = "Restore the folder `setups` of the project"
+    if method.setup and method.setup.is_public:
+        advice = "Install it with `zkp setup public --rows N`, for the size of the article's largest table"
+    raise SetupError(
+        f"The article's trusted setup is not installed, or has no room for the {rows:,} rows that the proof needs.",
+        why="A dataset belongs to one setup.",
+        todo=f"{advice}. If it is too small, decline the question.",
+    )
 
 
 def new_setup(choice: SetupChoice, rows: int, scratch: Path, progress: Progress | None) -> UsableSetup:

@@ -11,6 +11,7 @@ from dataclasses import dataclass, field
 from pathlib import Path
 from typing import Final
 
+from zkp_nb.errors import VaultError
 from zkp_nb.formats.records import DatasetEntry, DatasetRecord
 from zkp_nb.ledger import Ledger
 from zkp_nb.ledger.log import UnknownDataset
@@ -67,6 +68,26 @@ def find_datasets(folder: Path, digest: bytes) -> list[KeptDataset]:
     return datasets
 
 
+def kept_dataset(folder: Path, dataset_id: str) -> KeptDataset:
+    """A dataset of one of the project's publications. Raises `VaultError` if its seed is lost."""
+    if is_project(folder):
+        with closing(Vault.open(folder / FILE_NAME)) as vault:
+            record = _record_of(dataset_id, vault, None)
+            seed = vault.opening(dataset_id)
+        if record and seed:
+            return KeptDataset(record, seed, is_published=True)
+    raise VaultError(
+        f"The project {folder} no longer has the secret that opens the dataset {dataset_id[:12]}.",
+        todo="Restore the project from a backup, or publish the notebook again.",
+    )
+
+
+def has_values(folder: Path, dataset_id: str, digest: bytes) -> bool:
+    """Whether a dataset of the project has a content digest."""
+    with closing(Vault.open(folder / FILE_NAME)) as vault:
+        return any(dataset_id in vault.datasets_of(own) for own in (digest, _fresh_digest(digest)))
+
+
 def keep_dataset(
     folder: Path, dataset: KeptDataset, digest: bytes, *, is_logged: bool, is_fresh: bool
 ) -> None:
@@ -81,7 +102,7 @@ def keep_dataset(
     """
     record = dataset.record
     if is_fresh:
-        digest = hashlib.sha256(b"fresh" + digest).digest()
+        digest = _fresh_digest(digest)
     if not is_project(folder):
         create_folder(folder)
     with closing(Vault.open(folder / FILE_NAME)) as vault:
@@ -92,6 +113,10 @@ def keep_dataset(
         with Ledger.open(folder / LEDGER_FILE) as ledger:
             # Only proofs go to the verifier.
             ledger.append(DatasetEntry(record=record), verifier=lambda *_: None)
+
+
+def _fresh_digest(digest: bytes) -> bytes:
+    return hashlib.sha256(b"fresh" + digest).digest()
 
 
 def _record_of(dataset_id: str, vault: Vault, ledger: Ledger | None) -> DatasetRecord | None:

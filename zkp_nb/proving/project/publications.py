@@ -2,6 +2,7 @@
 
 publications/REFERENCE/publication.json   a `PublicationRecord`
 publications/REFERENCE/method.method
+publications/REFERENCE/footprint.npz      which rows are behind each figure
 publications/REFERENCE/ID.opening         one for each source
 prepared/ID.parquet                       the rows of a prepared source
 setups/ID.bases                           a trusted setup for drafts
@@ -63,6 +64,10 @@ class PublicationRecord(Frozen):
     def method_path(self, project: Path) -> Path:
         """The file of its method."""
         return self._folder(project) / METHOD
+
+    def footprint_path(self, project: Path) -> Path:
+        """The file with which later publications are compared."""
+        return self._folder(project) / "footprint.npz"
 
     def opening_path(self, project: Path, source: str) -> Path:
         """The opening of a source, which also says how its file is read."""

@@ -6,10 +6,12 @@ from collections.abc import Mapping
 from dataclasses import asdict
 from typing import TYPE_CHECKING, Any
 
+from zkp_nb.formats.methods.questions import question_of
 from zkp_nb.verification.auditing.conclusions import is_authors_draft, outcomes
 from zkp_nb.verification.auditing.endorsements import Endorsement
 
 if TYPE_CHECKING:
+    from zkp_nb.formats.methods.document import Method
     from zkp_nb.verification.auditing.findings import Audit
 
 
@@ -42,6 +44,7 @@ def audit_json(audit: Audit) -> dict[str, Any]:
         "findings": [asdict(finding) | {"steps": [*finding.steps]} for finding in audit.findings],
         "unaccounted": [{"topic": risk.topic, "detail": risk.sentence} for risk in audit.unaccounted],
         "handovers": [statement.model_dump() for statement in audit.handovers.values()],
+        **({"answers": _answered(audit.method)} if audit.method and audit._article else {}),
         **({"left_out": {**audit.left_out}} if audit.left_out else {}),
         **({"ledger": audit.standing.to_json()} if audit.standing else {}),
         **({"edition": _edition_json(audit)} if audit.method and audit.method.replaces else {}),
@@ -116,3 +119,7 @@ def _endorsements_json(
     endorsements: Mapping[str, tuple[Endorsement, ...]], key: str
 ) -> list[dict[str, object]]:
     return [vars(each) | {"time": each.time and each.time.isoformat()} for each in endorsements.get(key, ())]
+
+
+def _answered(answer: Method) -> dict[str, str]:
+    return {"question": question_of(answer).id, "article": answer.about}

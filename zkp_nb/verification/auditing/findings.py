@@ -209,6 +209,8 @@ class Audit:
     method_tables: Mapping[str, str] = field(default_factory=dict)
     left_out: Mapping[str, Gap] = field(default_factory=dict)
     changes: Changes | None = None
+    _article: Method | None = None
+    _is_own_question: bool = False
 
     def __bool__(self) -> bool:
         return self.ok

@@ -27,6 +27,8 @@ def request_for_id(subject: str, method: Method) -> Unconfirmed:
             "Get the result's id from a party that you trust, and not from the sender. "
             "If an author published alone, use the id on a page that you know to be theirs."
         )
+    if method.about:
+        advice = "Get the article's id from a page that you know to be its author's. A question's id is not enough."
     return Unconfirmed(subject, advice, "zkp check RESULT --method ID")
 
 

@@ -26,7 +26,9 @@ from typing import TYPE_CHECKING, Final, Literal, NamedTuple, TypeAlias
 from zkp_nb.circuits.naming import fence
 from zkp_nb.circuits.wording import count_of, listed
 from zkp_nb.formats.handovers import HandoverStatement
+from zkp_nb.formats.methods.headline import headline_of
 from zkp_nb.formats.methods.left_out import narrowed, outputs_by_result
+from zkp_nb.formats.methods.questions import question_of
 from zkp_nb.verification.auditing.conclusions import author_vouches, is_authors_draft, is_publication
 from zkp_nb.verification.editions.words import edition_label
 from zkp_nb.verification.handovers import accepted_sentence
@@ -85,6 +87,7 @@ class Conclusion:
         coverage: a sentence on the results that are left out; "" if there are none.
         prepared: a sentence on the results that rest on prepared data; "" if there are none.
         edition: its number and the gist of its changes; "" for a first edition.
+        answer: sentences on the question that it answers; "" if it is no answer.
     """
 
     verdict: Verdict
@@ -99,6 +102,7 @@ class Conclusion:
     coverage: str = ""
     prepared: str = ""
     edition: str = ""
+    answer: str = ""
 
 
 class Note(NamedTuple):
@@ -162,6 +166,19 @@ def conclude(audit: Audit) -> Conclusion:
         coverage=audit.coverage,
         prepared=prepared_sentence(narrowed(method, audit.left_out)) if method else "",
         edition=edition_label(method, audit.changes) if method else "",
+        answer=_answer_sentence(audit),
+    )
+
+
+def _answer_sentence(audit: Audit) -> str:
+    if audit.method is None or audit._article is None:
+        return ""
+    question = f"the question {fence(audit.method.name)} with the id {question_of(audit.method).id}"
+    if audit._is_own_question:
+        question = f"your question {fence(audit.method.name)}"
+    return (
+        f"It answers {question}, on the same dataset as the article {fence(headline_of(audit._article))}. "
+        "Its title and its text are the asker's words."
     )
 
 
@@ -269,6 +286,7 @@ def _as_of(standing: Standing | None) -> str:
 
 def _notes(conclusion: Conclusion) -> Iterator[Note]:
     """Yields what qualifies the result. A note without a sentence does not apply."""
+    yield Note(conclusion.answer, "an answer on the article's data")
     if conclusion.standing and conclusion.standing.why_offline:
         yield Note(f"A later correction would not show. {conclusion.standing.why_offline}")
     if conclusion.edition:

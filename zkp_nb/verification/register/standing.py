@@ -3,6 +3,7 @@
 1. The history that came with the result, if any, must be valid. A newer one that the reader remembers replaces it.
 2. If everything else is confirmed, the ledger is asked. Its answer must be valid, dated now, and extend that history.
 3. In the newer of the two, the current result must have this result's handovers and values.
+4. If it is an answer, its article must have a current result too.
 """
 
 from __future__ import annotations
@@ -73,6 +74,41 @@ def with_standing(
     audit: Audit, carried: bytes | None, online: bool | None = None, fetch: Fetch | None = None
 ) -> Audit:
     """Adds whether the result is current. `carried` is the history that came with it."""
+    audit = _with_own_standing(audit, carried, online, fetch)
+    if audit._article and audit.standing and audit.status == "confirmed":
+        return _with_article_standing(audit, audit._article, audit.standing, fetch)
+    return audit
+
+
+def _with_article_standing(audit: Audit, article: Method, own: Standing, fetch: Fetch | None) -> Audit:
+    """An answer is current only while its article is. Offline, only a history that the reader remembers can tell."""
+    history = remembered_history(article)
+    try:
+        if own.is_online:
+            known, history = history, ask_ledger(article, fetch)
+            verified_state(history, article)
+            if not history.is_dated_now() or (known and not history.extends(known)):
+                raise RegisterError("Its history is out of date, or lacks earlier entries.")
+            remember_history(article, history)
+    except ZkpError as error:
+        verdict = f"Not confirmed: the ledger does not show that the article is current. {error.what}"
+        return _not_confirmed(
+            audit, replace(own, state="unknown", verdict=verdict), "Check the article itself."
+        )
+    if history is None or (state := AgreementState(history.entries)).result:
+        return audit
+    ending = ending_clause(state, is_authors=True) or "the ledger does not list it"
+    standing = replace(
+        own,
+        state="withdrawn" if state.withdrawal else "superseded" if state.successor else "unlisted",
+        verdict=f"Not confirmed: it is about an article that is not current, since {ending}.",
+    )
+    return _not_confirmed(audit, standing, f"See the article at {article.page}")
+
+
+def _with_own_standing(
+    audit: Audit, carried: bytes | None, online: bool | None, fetch: Fetch | None
+) -> Audit:
     audit = without_standing(audit)
     method = audit.method
     assert method

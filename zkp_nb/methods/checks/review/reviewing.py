@@ -167,6 +167,15 @@ class Reviewer:
         """The tracer of all its outputs."""
         return self._tracer
 
+    @property
+    def people(self) -> Mapping[str, People]:
+        """The people of each source."""
+        return self._people
+
+    def figures_of(self, output: str) -> Figures | None:
+        """None if the people behind an output cannot be counted."""
+        return self._figures.get(output)
+
     def traced_figures(self) -> Iterator[Figures]:
         """Yields the figures of each output whose people can be counted."""
         return filter(None, self._figures.values())

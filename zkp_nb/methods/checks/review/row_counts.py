@@ -6,7 +6,7 @@ then proven to lie in an interval that ends at a number which the reader can wor
 
 from __future__ import annotations
 
-from collections.abc import Iterator, Mapping
+from collections.abc import Iterator, Mapping, Sequence
 from dataclasses import dataclass, field
 from typing import Final, NamedTuple
 
@@ -43,11 +43,13 @@ class RowCounts:
         counted: each counted plan. It is empty if no step needs a count, or if none can have one.
         result: the values of the counts' output.
         is_too_large: the counts would need a larger proof or setup than the results.
+        exact_rows: the source rows behind each count that is exact.
     """
 
     counted: Mapping[op.Plan, Precision] = field(default_factory=dict, repr=False)
     result: Result | None = field(default=None, repr=False)
     is_too_large: bool = False
+    exact_rows: Sequence[Places] = field(default=(), repr=False, compare=False)
 
     def added_to(self, method: Method) -> Method:
         """The method with these counts."""
@@ -99,7 +101,10 @@ def _count_steps(
 
     bounds = _Discloser(reviewer, flow, counts).choose_bounds()
     counted = {plans[step]: Precision.of(own) for step, own in bounds.items()}
-    return RowCounts(counted, _evaluate_counts(evaluation, counted).result) if counted else RowCounts()
+    if not counted:
+        return RowCounts()
+    exact_rows = [counts[step].rows for step, own in bounds.items() if own.is_exact]
+    return RowCounts(counted, _evaluate_counts(evaluation, counted).result, exact_rows=exact_rows)
 
 
 def _evaluate_counts(evaluation: Evaluation, counted: Mapping[op.Plan, Precision]) -> Evaluated:

@@ -1,0 +1,199 @@
+"""Each answer and edition is reviewed with everything that was published about the same rows."""
+
+import random
+
+import numpy as np
+import pandas as pd
+import pytest
+
+from tests.questions.tables import ARTICLE, Desk, published_desk, staff_table
+from zkp_nb.errors import MethodError
+from zkp_nb.methods.checks.cumulative.footprint import Footprint
+
+OLDER = "SELECT avg(pay) a FROM staff WHERE age >= 44"
+STILL_OLDER = "SELECT sum(pay) s FROM staff WHERE age >= 45"
+NEWCOMERS = staff_table(150).tail(30).assign(age=25)
+
+
+def test_the_usual_objection_has_no_finding():
+    desk = published_desk()
+    query = "SELECT sex, avg(pay) a, count(*) n FROM staff WHERE shift <> 'night' GROUP BY sex"
+    assert desk.answer(query) == desk.answer(query) == []
+
+
+def test_two_questions_that_differ_by_one_person():
+    desk = published_desk()
+    assert desk.answer(OLDER) == []
+    assert desk.answer(STILL_OLDER) == [
+        "`line_1` tells about one person when it is combined with the figures of answer 2."
+    ]
+
+
+@pytest.mark.parametrize(
+    "update",
+    [
+        lambda staff: pd.concat([staff, NEWCOMERS]),
+        lambda staff: pd.concat([NEWCOMERS, staff]).sample(frac=1, random_state=0),
+        lambda staff: pd.concat([staff, NEWCOMERS]).assign(office="north"),
+        lambda staff: pd.concat([staff, NEWCOMERS.assign(pay=NEWCOMERS.pay + 0.5)]),
+    ],
+    ids=["appended", "shuffled", "further column", "other type"],
+)
+def test_two_questions_an_edition_apart(update):
+    desk = published_desk()
+    assert desk.answer(OLDER) == []
+    desk.frames["staff"] = update(desk.frames["staff"])
+    assert desk.publish(*ARTICLE) == []
+    (finding,) = desk.answer(STILL_OLDER)
+    assert finding.endswith("one person when it is combined with the figures of answer 2.")
+
+
+@pytest.mark.parametrize(
+    "update",
+    [
+        lambda staff: staff_table(121),
+        lambda staff: staff.drop(index=30),
+        lambda staff: staff.assign(pay=staff.pay.mask(staff.age == 44, 51_000)),
+    ],
+    ids=["one more", "one less", "one corrected"],
+)
+def test_an_edition_whose_data_differ_by_one_person(update):
+    desk = published_desk()
+    assert desk.publish(*ARTICLE) == []
+    desk.frames["staff"] = update(desk.frames["staff"])
+    assert (
+        "`line_1` tells about one person when it is combined with the figures of article 1."
+        in desk.publish(*ARTICLE)
+    )
+
+
+def test_other_data_are_not_compared():
+    desk = published_desk()
+    others = staff_table(241).tail(121)
+    desk.frames["staff"] = others.assign(
+        sex=others.sex.str.lower(), shift=others["shift"].str.upper(), is_ill=0
+    )
+    assert desk.publish(*ARTICLE) == []
+
+
+def test_three_figures_of_which_no_two_are_close():
+    desk = published_desk()
+    assert desk.answer("SELECT sum(pay) s FROM staff WHERE age < 44") == []
+    (finding,) = desk.answer(STILL_OLDER)
+    assert "of article 1 and answer 2" in finding
+
+
+def test_a_mean_and_the_articles_capped_mean():
+    desk = published_desk(queries=["SELECT sex, avg(least(pay, 90000)) a FROM staff GROUP BY sex"])
+    (finding,) = desk.answer("SELECT avg(pay) a FROM staff")
+    assert "one person" in finding
+
+
+def test_a_person_with_several_rows():
+    months = pd.concat([staff_table().assign(month=month) for month in (1, 2, 3)])
+    desk = published_desk(months, [*ARTICLE, "SELECT month, sum(pay) s FROM staff GROUP BY month"])
+    assert desk.answer(OLDER) == []
+    (finding,) = desk.answer("SELECT month, sum(pay) s FROM staff WHERE age >= 45 GROUP BY month")
+    assert "one person" in finding
+
+
+def test_a_formula_of_aggregates_hides_no_small_group():
+    query = 'SELECT 1000000 * sum(age) + sum(pay) FILTER (age = 44) AS "(rows)" FROM staff'
+    assert any("a figure about one person" in finding for finding in published_desk().answer(query))
+
+
+def test_counts_that_tell_by_whom_they_leave_out():
+    desk = published_desk()
+    assert desk.frames["staff"].query("age == 44").is_ill.item() == 0
+    assert desk.answer("SELECT count(*) n FROM staff WHERE age = 44 AND is_ill = 1")
+    assert desk.answer("SELECT count(*) n FROM staff WHERE age >= 44 AND is_ill = 1") == []
+    assert desk.answer("SELECT count(*) FILTER (age >= 45 AND is_ill = 1) n FROM staff")
+
+
+def test_rows_are_refused_even_with_consent():
+    desk = published_desk()
+    with pytest.raises(MethodError, match="shows the values of individuals"):
+        desk.review(desk.question("SELECT pay FROM staff WHERE age = 44"))
+
+
+def test_a_footprint_is_read_back_and_a_damaged_one_is_not(tmp_path):
+    desk = published_desk()
+    desk.answer(OLDER)
+    path = tmp_path / "footprint.npz"
+    content = desk.footprints[-1][1].to_bytes()
+    path.write_bytes(content)
+    desk.footprints[-1] = ("the file", Footprint.read(path))
+    assert "the file" in desk.answer(STILL_OLDER)[0]
+    for damaged in (b"", content[:100], content[:-30], content[:900] + b"x" + content[901:]):
+        path.write_bytes(damaged)
+        assert Footprint.read(path) is None
+
+
+def random_filter(rng):
+    """The same rows in SQL and for pandas. Its thresholds lie near the two people who stand out."""
+    tests = [
+        f"age {rng.choice(['<', '>=', '!='])} {rng.choice([30, 43, 44, 44, 45, 45, 55])}",
+        f"pay {rng.choice(['<', '>='])} {rng.choice([35_000, 40_000, 40_100, 90_000])}",
+        f"hours {rng.choice(['<', '>='])} {rng.choice([23, 29, 35])}",
+        f"shift {rng.choice(['==', '!='])} '{rng.choice(['day', 'late', 'night'])}'",
+        f"sex == '{rng.choice('FM')}'",
+        f"(age < {rng.choice([30, 40])} or age == {rng.choice([44, 50])})",
+    ]
+    return " and ".join(rng.sample(tests, rng.choice([1, 1, 2])))
+
+
+def random_question(rng, staff):
+    """Its SQL, and for each measured column the rows of each figure that the asker can read from the answer."""
+    condition = random_filter(rng)
+    inner = random_filter(rng)
+    key = rng.choice(["", "", "sex", "shift"])
+    column = rng.choice(["pay", "pay", "pay", "hours"])
+    measure, conditions = rng.choice(
+        [
+            (f"sum({column})", [condition]),
+            (f"avg({column})", [condition]),
+            (f"sum(CASE WHEN {inner} THEN {column} ELSE 0 END)", [f"{condition} and {inner}"]),
+            (
+                f"10000000 * sum({column}) + sum({column}) FILTER ({inner})",
+                [condition, f"{condition} and {inner}"],
+            ),
+        ]
+    )
+    sql = f"SELECT {measure} AS x FROM staff WHERE {condition}"
+    if key:
+        sql = f"SELECT {key}, {measure} AS x FROM staff WHERE {condition} GROUP BY {key}"
+    groups = [staff[key] == label for label in staff[key].unique()] if key else [True]
+    return sql, column, [(staff.eval(own) & group).to_numpy(float) for own in conditions for group in groups]
+
+
+def gives_one_persons_value(figures):
+    """Solves for each person's value by least squares, and sees whether that is exact."""
+    matrix = np.array(figures).T
+    solutions = np.linalg.lstsq(matrix, np.eye(len(matrix)), rcond=None)[0]
+    return bool((np.abs(matrix @ solutions - np.eye(len(matrix))).max(axis=0) < 1e-6).any())
+
+
+@pytest.mark.parametrize(
+    "seed", [0, *(pytest.param(seed, marks=pytest.mark.slow("methods")) for seed in range(1, 13))]
+)
+def test_no_allowed_questions_give_a_persons_value_without_a_finding(seed):
+    rng = random.Random(seed)
+    staff = staff_table()
+    desk = Desk({"staff": staff})
+    desk.publish(*ARTICLE)
+    known = {"pay": [(staff.sex == sex).to_numpy(float) for sex in "FM"], "hours": []}
+    answered = leaks = 0
+    for _ in range(50):
+        sql, column, figures = random_question(rng, staff)
+        try:
+            is_answered = not desk.answer(sql)
+        except MethodError:
+            is_answered = False
+        is_leak = gives_one_persons_value([*known[column], *figures])
+        assert not (is_leak and is_answered), sql
+        if is_answered:
+            known[column] += figures
+        answered += is_answered
+        leaks += is_leak
+    assert answered >= 5
+    assert leaks >= 3

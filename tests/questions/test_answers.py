@@ -1,0 +1,284 @@
+"""Asking, answering and checking, with real proofs."""
+
+import shutil
+from contextlib import suppress
+from dataclasses import replace
+from pathlib import Path
+
+import pytest
+
+import zkp_nb as zkp
+from tests.methods.marks.authoring import READ, run_notebook
+from tests.parties.conftest import party
+from tests.questions.conftest import CELLS, DAYS, asked, reviewed
+from tests.questions.tables import staff_table
+from tests.register.conftest import TOKEN, running_node
+from zkp_nb import cli
+from zkp_nb.errors import MethodError, ReceiptError, TableError, ZkpError
+from zkp_nb.formats.bundles import ARTICLE, METHOD, open_bundle, write_bundle
+from zkp_nb.formats.methods.document import Method
+from zkp_nb.parties.publication.author import ensure_key
+from zkp_nb.parties.publication.committing import commit_sources, with_dataset_ids
+from zkp_nb.parties.publication.editions import EditionRequest
+from zkp_nb.parties.publication.preparing import prepare
+from zkp_nb.parties.publication.publishing import publish
+from zkp_nb.parties.publication.setups import using_setup
+from zkp_nb.parties.publication.sources import SourceValues, digest_of
+from zkp_nb.parties.questions.answering import publish_answer
+from zkp_nb.parties.questions.articles import Article
+from zkp_nb.table import from_frame
+from zkp_nb.verification.shown_text import figure_texts
+
+STAFF = staff_table()
+
+
+def check(result, method, **options):
+    with party("reader"):
+        return zkp.check_result(result, method, **options)
+
+
+def failures(audit):
+    return [finding.detail for finding in audit.failures if finding.status == "failed"]
+
+
+def repacked(result, target, changes):
+    with open_bundle(result, "result") as bundle:
+        members = {name: bundle.read(name, 2**24) for name in bundle.names if name != "bundle.json"}
+    write_bundle(target, "result", {name: data for name, data in (members | changes).items() if data})
+    return target
+
+
+def run(capsys, *arguments):
+    code = cli.run([*map(str, arguments)])
+    return code, " ".join("".join(capsys.readouterr()).split())
+
+
+def test_an_answer_is_checked_with_the_articles_id(story):
+    audit = check(story.answer.result, story.id, question=story.question.path)
+    assert [*figure_texts(audit._shown)] == [str(STAFF[STAFF["shift"] == "day"].pay.sum())]
+    assert audit.verdict == "draft"
+    assert (
+        "It answers your question `Day shifts only`, on the same dataset as the article `pay`."
+        in audit.summary
+    )
+    assert audit.to_json()["answers"]["question"] == story.question.method.id
+    assert story.review.warnings == []
+    assert [*story.answer.lines()][-1].endswith(story.id)
+
+
+def test_a_question_confirms_no_setup_and_no_key(story):
+    question = story.question.method
+    for given in (question.agreement_id, story.question.path, story.article.method.id):
+        assert check(story.answer.result, given).status == "unconfirmed"
+
+
+def test_an_answer_to_another_question_is_refused(story):
+    other = story.question.method._with_fields(name="Night shifts only")
+    audit = check(story.answer.result, story.id, question=other.id)
+    assert failures(audit) == ["It answers another question than yours."]
+    assert failures(check(story.article.path, story.id, question=other)) == ["It answers no question."]
+
+
+def forge(story, question, out, **changes):
+    """Publishes as the honest program would, which ends by refusing to write the page."""
+    with suppress(ReceiptError):
+        publish_answer(replace(story.review, question=question, **changes), out)
+    return out
+
+
+def test_an_answer_from_another_table_is_refused(story, tmp_path):
+    file = tmp_path / "staff.csv"
+    other = STAFF.assign(pay=STAFF.pay + 1)
+    other.to_csv(file, index=False)
+    received = story.review.question
+    with using_setup(story.review.setup, story.review.setup_rows, None):
+        datasets = commit_sources(received.method, {"staff": file}, {}, tmp_path / "commitments", None)
+    method = with_dataset_ids(received.method, datasets)
+    forged = forge(
+        story,
+        replace(received, method=method, datasets=datasets, project=tmp_path / "project"),
+        tmp_path / "forged.result",
+        values={"staff": SourceValues.of(file, from_frame(other))},
+        digests={"staff": digest_of(file)},
+    )
+    assert failures(check(forged, story.id)) == ["Its table `staff` is not the article's dataset."]
+
+
+def test_an_answer_by_another_key_is_refused(story, tmp_path):
+    """The forger has the data and their opening, as an editor may."""
+    received = story.review.question
+    with party("forger"):
+        with pytest.raises(MethodError, match="No project here"):
+            reviewed(story.question.path)
+        article = received.article.with_custodians({"staff": (ensure_key("Desk"),)})
+        own = replace(received, article=article, project=tmp_path / "project")
+        forged = forge(story, own, tmp_path / "forged.result")
+    assert "It encloses another article than the one that it is about." in failures(check(forged, story.id))
+    genuine = repacked(forged, tmp_path / "genuine.result", {ARTICLE: received.article.to_bytes()})
+    assert failures(check(genuine, story.id)) == ["It is signed with another key than the article."]
+
+
+def test_an_answer_needs_its_article(story, tmp_path):
+    bare = repacked(story.answer.result, tmp_path / "bare.result", {ARTICLE: None})
+    assert check(bare, story.answer.method.agreement_id).status == "unconfirmed"
+
+
+def test_the_command_shows_the_answer_and_only_a_person_publishes_it(story, capsys):
+    before = sorted(story.folder.rglob("*.result"))
+    code, shown = run(capsys, "prove", story.question.path)
+    assert code == 1
+    for text in ("Day shifts only", "'day'", str(STAFF[STAFF["shift"] == "day"].pay.sum()), "only a person"):
+        assert text in shown
+    code, shown = run(capsys, "prove", story.question.path, "--yes")
+    assert (code, "--yes never answers" in shown) == (2, True)
+    assert sorted(story.folder.rglob("*.result")) == before
+
+
+def test_a_moved_or_changed_file_is_named(story, tmp_path):
+    moved = Path(shutil.move("staff.csv", tmp_path / "elsewhere.csv"))
+    try:
+        with pytest.raises(TableError, match=r"staff\.csv is no longer where .* --from FILE"):
+            reviewed(story.question.path)
+        staff_table(121).to_csv("staff.csv", index=False)
+        with pytest.raises(TableError, match="has changed since the article"):
+            reviewed(story.question.path)
+        assert reviewed(story.question.path, moved=[moved]).values["staff"].file == str(moved)
+    finally:
+        shutil.move(moved, "staff.csv")
+
+
+def test_an_article_without_dataset_ids_cannot_be_asked_about(story, tmp_path):
+    method = story.article.method
+    sources = {"staff": method.sources["staff"].model_copy(update={"dataset": ""})}
+    changes = {METHOD: method._with_fields(sources=sources).to_bytes()}
+    with pytest.raises(MethodError, match="An earlier release published it"):
+        Article.read(repacked(story.article.path, tmp_path / "old.result", changes))
+    with pytest.raises(MethodError, match="It is itself an answer"):
+        Article.read(story.answer.result)
+
+
+def test_the_tables_and_columns_are_listed(story):
+    assert [*story.article.lines()][2:5] == [
+        '`staff` (120 rows): pd.read_csv("staff.csv"), the same in polars, or FROM staff',
+        "  The article's columns: sex (string), shift (string), pay (number)",
+        "  Only with the author's consent: name (string), age (number), hours (number), is_ill (number), "
+        "religion (string)",
+    ]
+
+
+@pytest.mark.slow("methods")
+@pytest.mark.parametrize(
+    ("name", "code"),
+    [
+        ("pandas_question.py", "print(staff[staff['shift'] != 'night'].groupby('sex').pay.mean())"),
+        (
+            "counts.py",
+            "print(staff['shift'].value_counts(normalize=True))\nprint(pd.crosstab(staff.sex, staff['shift']))",
+        ),
+        ("ratio.py", "pay = staff.groupby('sex').pay.median()\nprint(f\"{pay['F'] / pay['M']:.2f}\")"),
+        (
+            "polars_question.py",
+            "import polars as pl\nrows = pl.read_csv('staff.csv').filter(pl.col('shift') != 'night')\n"
+            "print(rows.group_by('sex').agg(pl.col('pay').mean()).sort('sex'))",
+        ),
+        (
+            "query.sql",
+            "SELECT sex, avg(pay) AS pay FROM Staff WHERE shift <> 'night' GROUP BY sex ORDER BY sex",
+        ),
+    ],
+)
+def test_questions_in_each_language_are_answered(story, name, code, capsys, monkeypatch):
+    Path(name).write_text(
+        code if name.endswith(".sql") else f"{READ}\n{code}".replace(READ, "", "polars" in code)
+    )
+    with party("critic"):
+        assert run(capsys, "agree", name, "--about", story.article.path)[0] == 0
+    question = Path(name).with_suffix(".question")
+    assert b"read_csv(" not in question.read_bytes()
+    monkeypatch.setattr("zkp_nb.cli.questions._has_terminal", lambda: True)
+    prompts = []
+    monkeypatch.setattr("click.confirm", lambda prompt: not prompts.append(prompt))
+    assert run(capsys, "prove", question)[0] == 0
+    assert prompts == ["Publish the answer?"]
+    with party("critic"):
+        answer = question.with_suffix(".answer.result")
+        code, shown = run(capsys, "check", answer, "--method", story.id, "--question", question)
+    assert (code, "It answers your question" in shown) == (0, True)
+
+
+@pytest.mark.slow("methods")
+def test_a_hostile_formula_is_not_computed_without_consent(story, capsys):
+    question = asked(
+        story.article, "hostile.py", "print((1000 * staff.age + staff.pay * (staff.age == 44)).sum())"
+    )
+    assert len(question.consents) == 2
+    with pytest.raises(MethodError, match="needs your consent"):
+        reviewed(question.path, question.consents[:1])
+    code, shown = run(capsys, "prove", question.path, "--dry-run")
+    assert (code, "can hide one person's value" in shown, "The answer:" in shown) == (1, True, False)
+    assert reviewed(question.path, question.consents).shown
+
+
+@pytest.mark.slow("methods")
+@pytest.mark.parametrize(
+    ("code", "error"),
+    [
+        ("print(staff.head())", "shows rows"),
+        ("print(pd.read_csv('staff.csv', nrows=5).pay.sum())", "with options"),
+        ("print(pd.read_csv('payroll.csv').pay.sum())", 'pd.read_csv\\("staff.csv"\\)'),
+    ],
+)
+def test_what_cannot_be_asked_says_why(story, code, error):
+    with pytest.raises(ZkpError, match=error):
+        asked(story.article, "refused.py", code)
+
+
+@pytest.mark.slow("methods")
+def test_an_answer_from_prepared_data_says_so(tmp_path, monkeypatch):
+    monkeypatch.chdir(tmp_path)
+    STAFF.to_csv("staff.csv", index=False)
+    load = "import pandas as pd\ndf = eval(\"pd.read_csv('staff.csv')\")"
+    with party("author"):
+        published = publish(
+            prepare(run_notebook(tmp_path, [load, "print(df.groupby('sex').pay.sum())"])), fresh_id=True
+        )
+        (table,) = published.method.sources
+        question = asked(
+            Article.read(published.result), "query.sql", f"SELECT avg(pay) a FROM \"{table}\" WHERE sex = 'F'"
+        )
+        Path("staff.csv").unlink()
+        answer = publish_answer(reviewed(question.path))
+    assert [*check(answer.result, published.method.agreement_id).prepared] == ["query"]
+
+
+@pytest.mark.slow("server")
+def test_a_filed_answer_is_current_only_while_its_article_is(tmp_path, monkeypatch):
+    monkeypatch.chdir(tmp_path)
+    STAFF.to_csv("staff.csv", index=False)
+    with running_node(tmp_path / "node") as server, party("author"):
+        server.client.put("/api/v1/register", json={"public": True}).raise_for_status()
+        monkeypatch.setenv("ZKP_NB_SERVER", server.url)
+        monkeypatch.setenv("ZKP_NB_TOKEN", TOKEN)
+        first = publish(prepare(run_notebook(tmp_path, CELLS)), out=Path("first"))
+        question = asked(Article.read(first.result), "days.py", DAYS, name="Day shifts only")
+        answer = publish_answer(reviewed(question.path))
+        assert check(answer.result, first.method.agreement_id, online=True).status == "confirmed"
+        assert "Day shifts only" in server.anyone.get(first.method.page).text
+
+        staff_table(121).to_csv("staff.csv", index=False)
+        publication = prepare(run_notebook(tmp_path, CELLS))
+        assert any("tells about one person" in warning for warning in publication.warnings)
+        assert all(finding._is_advisory for finding in publication.review.findings)
+        publish(publication, edition=EditionRequest("One more person"))
+        for online in (True, False):
+            audit = check(answer.result, first.method.agreement_id, online=online)
+            assert (audit.status, audit.standing.state) == ("unconfirmed", "superseded")
+        with pytest.raises(MethodError, match="not current"):
+            reviewed(question.path)
+
+
+def test_a_question_is_never_run_or_agreed(story):
+    Path("renamed.method").write_bytes(Method.read(story.question.path).to_bytes())
+    for path in (story.question.path, "renamed.method"):
+        with pytest.raises(MethodError, match="needs no agreement"):
+            zkp.agree(path, by="Union", custodians=ensure_key("Desk"))

@@ -1,0 +1,112 @@
+"""Damaged and oversized questions are refused before any data are read."""
+
+import json
+from functools import reduce
+
+import pytest
+
+from tests.questions.tables import method_of, published_desk
+from zkp_nb.errors import MethodError
+from zkp_nb.formats.methods.notebook import Notebook, NotebookCell, ShownResult
+from zkp_nb.formats.methods.template import Template
+from zkp_nb.formats.plan import operators as op
+from zkp_nb.formats.plan.expressions import Column, Literal, call
+from zkp_nb.parties.questions import limits
+from zkp_nb.parties.questions.limits import check_growth, check_question, read_question
+
+PAY = Column(name="pay")
+SCAN = op.Scan(table="staff")
+
+
+def number(value):
+    return Literal(type="number", value=str(value))
+
+
+def question(rows=SCAN, measures=1, outputs=1):
+    sums = tuple(op.Measure(name=f"s{place}", function="sum", arg=PAY) for place in range(measures))
+    table = op.Aggregate(input=rows, measures=sums)
+    template = Template(plan=op.Project(input=table, columns=(op.Named(name="s", expr=Column(name="s0")),)))
+    templates = {f"line_{place}": template for place in range(outputs)}
+    return method_of(templates, {"staff": {"pay": "int"}}, "a" * 40)
+
+
+def filtered(predicate):
+    return op.Filter(input=SCAN, predicate=predicate)
+
+
+def with_cell(cell):
+    method = question()
+    return method._with_fields(notebook=Notebook(cells=(*method.notebook.cells, cell)))
+
+
+def oversized(factor):
+    """For each limit, a question that exceeds it so many times."""
+    filters = tuple(filtered(call(">", PAY, number(place))) for place in range(factor * limits.MAX_STEPS))
+    doubled = reduce(
+        lambda expr, _: call("+", expr, expr), range((factor * limits.MAX_PARTS).bit_length() - 1), PAY
+    )
+    text = ShownResult(
+        name="line_9", kind="text", status="constant", parts=("x" * (factor * limits.MAX_TEXT + 1),)
+    )
+    long = Literal(type="string", value="x" * (factor * limits.MAX_CONSTANT + 1))
+    return {
+        "results": question(outputs=factor * limits.MAX_OUTPUTS + 1),
+        "steps": question(op.Union(inputs=filters)),
+        "aggregates": question(measures=factor * limits.MAX_MEASURES + 1),
+        "operators and operands": question(filtered(call(">", doubled, number(0)))),
+        "characters in a constant": question(filtered(call("=", PAY, long))),
+        "characters of text": with_cell(NotebookCell(kind="code", results=(text,))),
+    }
+
+
+def test_each_limit_is_checked():
+    check_question(question())
+    for noun, method in oversized(1).items():
+        with pytest.raises(MethodError, match=f"more than [0-9,]+ {noun}"):
+            check_question(method)
+
+
+def test_a_large_file_is_not_parsed(tmp_path):
+    path = tmp_path / "large.question"
+    path.write_bytes(question().to_bytes() + b" " * 10 * limits.MAX_BYTES)
+    with pytest.raises(MethodError, match="more than 131,072 bytes"):
+        read_question(path)
+
+
+def test_a_product_of_tables_is_too_costly():
+    other = op.Project(input=SCAN, columns=(op.Named(name="other", expr=PAY),))
+    # The second condition only looks like a key.
+    for condition in (call("<", PAY, Column(name="other")), call("=", PAY, PAY)):
+        with pytest.raises(MethodError, match="rows in one step"):
+            check_growth(
+                question(op.Join(how="inner", left=SCAN, right=other, on=condition)), {"staff": 1_000}
+            )
+
+
+def test_too_many_groups_are_refused(monkeypatch):
+    monkeypatch.setattr("zkp_nb.parties.questions.reviewing.MAX_GROUPS", 50)
+    with pytest.raises(MethodError, match="more than 50 groups"):
+        published_desk().answer("SELECT avg(n) a FROM (SELECT count(*) n FROM staff GROUP BY pay)")
+
+
+@pytest.mark.parametrize(
+    "changed",
+    [
+        lambda: with_cell(NotebookCell(kind="markdown", source="# I retract my article")),
+        lambda: question().with_new_nonce(),
+        lambda: question().with_timestamp(b"stamp"),
+    ],
+)
+def test_a_question_holds_nothing_else(changed):
+    with pytest.raises(MethodError, match="holds more than"):
+        check_question(changed())
+
+
+def test_a_damaged_file_is_refused(tmp_path):
+    content = question().to_bytes()
+    edited = json.dumps(json.loads(content) | {"name": "other"}).encode()
+    path = tmp_path / "damaged.question"
+    for damaged in (b"", content[:-20], edited, b"[" * 100_000, b"import os\nos.remove('staff.csv')"):
+        path.write_bytes(damaged)
+        with pytest.raises(MethodError, match="is damaged, or is no question"):
+            read_question(path)

@@ -1,0 +1,104 @@
+"""`zkp agree QUESTION --about RESULT` and `zkp prove FILE.question`."""
+
+from __future__ import annotations
+
+import sys
+from collections.abc import Collection, Sequence
+from pathlib import Path
+
+import click
+
+from zkp_nb.cli.output import say
+from zkp_nb.errors import MethodError
+
+
+def require_only(names: Collection[str]) -> None:
+    """Refuses the other parameters of `zkp agree`, which a question would ignore."""
+    context = click.get_current_context()
+    for parameter in context.command.params:
+        if parameter.name not in names and context.params.get(parameter.name or ""):
+            raise click.UsageError(f"A question takes no {parameter.opts[0]}. Leave it out.")
+
+
+def ask_question(
+    script: str | None,
+    result: Path,
+    name: str | None,
+    out: Path | None,
+    *,
+    force: bool,
+    check: bool,
+    quiet: bool,
+) -> None:
+    """Writes a question. Without a script, it lists what a question can use."""
+    from zkp_nb.parties.questions.articles import Article
+    from zkp_nb.progress import progress_bar
+
+    article = Article.read(result)
+    if script is None:
+        lines = article.lines()
+    else:
+        from zkp_nb.parties.questions.asking import ask  # A list needs no compiler.
+
+        with progress_bar(quiet) as progress:
+            lines = ask(
+                script, article, name=name, out=out, force=force, check=check, progress=progress
+            ).lines()
+    for line in lines:
+        say(line)
+
+
+def answer_question(
+    path: Path, moved: Sequence[Path], out: Path | None, project: Path | None, *, dry_run: bool, quiet: bool
+) -> None:
+    """Shows a question with its answer and the review, and publishes the answer if the author says so."""
+    from zkp_nb.parties.questions.limits import read_question
+
+    method = read_question(path)  # A refusal needs none of the slow imports.
+
+    from zkp_nb.parties.questions.allowed import WARNING
+    from zkp_nb.parties.questions.answering import publish_answer, review_answer
+    from zkp_nb.parties.questions.receiving import receive
+    from zkp_nb.parties.questions.wording import question_lines
+    from zkp_nb.progress import progress_bar
+
+    question = receive(path, method, project)
+    for line in (*question_lines(method), question.subject):
+        say(line)
+    if question.consents:
+        say(f"It needs your consent. {WARNING}")
+        for item in question.consents:
+            say(f"! {item}")
+            if _has_terminal() and not click.confirm("Allow this?"):
+                say("You declined, so nothing was computed or published.")
+                return
+        _require_terminal()
+    with progress_bar(quiet) as progress:
+        answer = review_answer(question, question.consents, moved, progress)
+    for line in answer.lines():
+        say(line)
+    if dry_run:
+        say("Dry run, nothing was published.")
+        return
+    _require_terminal()
+    if not click.confirm(
+        "Publish the answer, despite the warnings?" if answer.warnings else "Publish the answer?"
+    ):
+        say("You declined, so nothing was published.")
+        return
+    with progress_bar(quiet) as progress:
+        published = publish_answer(answer, out, progress)
+    for line in published.lines():
+        say(line)
+
+
+def _has_terminal() -> bool:
+    return sys.stdin.isatty() and sys.stdout.isatty()
+
+
+def _require_terminal() -> None:
+    if not _has_terminal():
+        raise MethodError(
+            "Nothing was published, because only a person can decide on a question.",
+            todo="Run the command in a terminal, or open the question in JupyterLab.",
+        )

@@ -1,0 +1,58 @@
+"""Questions about an article, and their answers (docs/specification/questions.md).
+
+A question is a method whose sources are datasets of an article. It names no setup and no key. Its answer is the same
+method with the setup, the key and the ledger of the article.
+"""
+
+from __future__ import annotations
+
+from collections.abc import Collection, Mapping
+from typing import Final
+
+from zkp_nb.formats.methods.document import Method, MethodSource
+
+SUFFIX: Final = ".question"
+
+_ASKED_FIELDS: Final = ("version", "name", "author_vouches", "about", "files", "notebook", "outputs")
+
+
+def is_question(method: Method) -> bool:
+    """Whether it is about an article, and is no answer."""
+    return bool(method.about) and method.setup is None
+
+
+def question_of(method: Method) -> Method:
+    """The question that a method answers. Any other field of the method is the author's."""
+    sources = {name: source.model_copy(update={"signed_by": ()}) for name, source in method.sources.items()}
+    return Method.model_validate(
+        {name: getattr(method, name) for name in _ASKED_FIELDS} | {"sources": sources}
+    )
+
+
+def asked_source(
+    article: Method, name: str, columns: Mapping[str, str], asked: Collection[str]
+) -> MethodSource:
+    """A source of an article, as a question has it. The article decides how its file is read.
+
+    Args:
+        columns: the types of the columns that the question reads.
+        asked: the names of all sources of the question.
+    """
+    source = article.sources[name]
+    step = source.prepared
+    if step:
+        step = step.model_copy(update={"inputs": tuple(other for other in step.inputs if other in asked)})
+    return source.model_copy(
+        update={"columns": {**columns, **source.columns}, "signed_by": (), "prepared": step}
+    )
+
+
+def foreign_source(method: Method, article: Method) -> str | None:
+    """The name of a source of a question or an answer that is not the article's, if there is one."""
+    for name, source in method.sources.items():
+        if name not in article.sources:
+            return name
+        unsigned = source.model_copy(update={"signed_by": ()})
+        if unsigned != asked_source(article, name, source.columns, method.sources):
+            return name
+    return None

@@ -1,0 +1,244 @@
+"""Compares the footprint of a new publication with those of earlier ones, one family at a time."""
+
+from __future__ import annotations
+
+import os
+from collections import defaultdict
+from collections.abc import Iterable, Iterator, Mapping, Sequence
+from dataclasses import dataclass, field
+from typing import Final, NamedTuple
+
+import numpy as np
+
+from zkp_nb.circuits.naming import fence
+from zkp_nb.circuits.plans.integers import Places
+from zkp_nb.circuits.wording import first_few, listed
+from zkp_nb.methods.checks.cumulative.footprint import NO_AMOUNTS, Amounts, Figure, Footprint
+from zkp_nb.methods.checks.cumulative.isolation import new_isolations
+from zkp_nb.methods.checks.cumulative.recording import TESTS
+from zkp_nb.methods.checks.cumulative.row_keys import Keys, Population
+from zkp_nb.methods.checks.review.findings import ReviewFinding
+from zkp_nb.methods.checks.review.influence import Floats
+from zkp_nb.verification.disclosure.small_groups import FEW_ROWS
+
+_MAX_CELLS: Final = 20_000_000
+_MAX_WORK: Final = 10**10
+"""The size of a matrix, times its shorter side. That takes a few seconds."""
+
+
+class _TooLarge(Exception):
+    """A family has too many figures to be compared."""
+
+
+class _Placed(NamedTuple):
+    """A footprint with its arrays over the rows of a population. Its last class is that of rows which it lacks."""
+
+    title: str
+    classes: Places
+    class_count: int
+    amounts: Sequence[Amounts]
+    figures: Sequence[Figure]
+
+
+class _Member(NamedTuple):
+    """A figure, and the place of its footprint. The new footprint is the last."""
+
+    source: int
+    figure: Figure
+
+
+@dataclass
+class _Exposure:
+    """How few people a result describes together with other figures, and the publications that have those."""
+
+    people: int = FEW_ROWS
+    titles: dict[str, None] = field(default_factory=dict)
+
+
+def cumulative_findings(
+    new: Footprint, earlier: Iterable[tuple[str, Footprint]], *, is_strict: bool
+) -> list[ReviewFinding]:
+    """A finding for each result that tells about one person when it is combined with other figures.
+
+    Args:
+        earlier: footprints, each with the words that name its publication.
+        is_strict: for a question. Small groups count too, and so do combinations of the new figures alone.
+    """
+    people, placed = _place(new, earlier)
+    if len(placed) == 1 and not is_strict:
+        return []
+    families: dict[str, list[_Member]] = defaultdict(list)
+    for source, footprint in enumerate(placed):
+        for figure in footprint.figures:
+            for family in figure.families:
+                families[family].append(_Member(source, figure))
+    exposures: dict[str, _Exposure] = defaultdict(_Exposure)
+    skipped: dict[str, None] = {}
+    for family, members in families.items():
+        most = FEW_ROWS - 1 if is_strict and not family.startswith(TESTS) else 1
+        totals = [member for member in members if member.figure.amounts != NO_AMOUNTS]
+        # Sums of the same rows can still differ by one person, as a mean and a capped mean do.
+        for chosen, by_amounts in ((members, False), (totals, True)):
+            results = [member.figure.result for member in chosen if member.source == len(placed) - 1]
+            if not any(results) or (len(results) == len(chosen) and not is_strict):
+                continue
+            try:
+                audit = _Audit(people, placed, chosen, by_amounts=by_amounts)
+                for result, count, titles in audit.exposures(most, needs_both=not is_strict):
+                    exposures[result].people = min(exposures[result].people, count)
+                    exposures[result].titles |= dict.fromkeys(titles)
+            except _TooLarge:
+                skipped |= dict.fromkeys(results)
+    findings = [_difference(result, exposure) for result, exposure in exposures.items() if result]
+    findings += (_unreviewed(result) for result in skipped if result and result not in exposures)
+    return findings
+
+
+def _place(new: Footprint, earlier: Iterable[tuple[str, Footprint]]) -> tuple[Places, list[_Placed]]:
+    """The person of each row, and the footprints that share rows with the new one, followed by it."""
+    population = Population([source.rows for source in new.sources.values()])
+    related = []
+    for title, footprint in earlier:
+        rows = np.concatenate([population.place(source.rows) for source in footprint.sources.values()])
+        if (rows >= 0).any():
+            related.append((title, footprint, rows))
+    placed = []
+    count = len(population.people)
+    for title, footprint, rows in (*related, ("", new, np.arange(len(new.classes)))):
+        absent = int(footprint.classes.max()) + 1
+        # The row -1 is one past the population, and is dropped. Of two readings of a file, the first one counts.
+        classes = np.full(count + 1, absent)
+        classes[rows[::-1]] = footprint.classes[::-1]
+        amounts = np.zeros((len(footprint.amounts), count + 1), np.float32)
+        for spread, own in zip(amounts, footprint.amounts, strict=True):
+            is_known = ~np.isnan(own)
+            spread[rows[is_known]] = own[is_known]
+        placed.append(_Placed(title, classes[:-1], absent + 1, list(amounts[:, :-1]), footprint.figures))
+    return population.people, placed
+
+
+class _Audit:
+    """The matrix of some figures. An *atom* is a set of rows that none of them tells apart.
+
+    Args:
+        by_amounts: an atom has a column for each distinct amount that its rows add to a figure, other than 0.
+    """
+
+    def __init__(
+        self, people: Places, placed: Sequence[_Placed], members: Sequence[_Member], *, by_amounts: bool
+    ) -> None:
+        self._people = people
+        self._placed = placed
+        self._members = members
+        self._random = np.random.default_rng(int.from_bytes(os.urandom(16)))
+        self._variants = self._find_variants() if by_amounts else {}
+        _, self._first_rows, self._atoms = np.unique(
+            self._signatures(), return_index=True, return_inverse=True
+        )
+
+    def exposures(self, most: int, *, needs_both: bool) -> Iterator[tuple[str, int, list[str]]]:
+        """Yields each new result that isolates at most so many people, their number, and the earlier titles."""
+        groups, sizes = self._small_groups(most)
+        if (groups < 0).all():
+            return
+        members, matrix = self._matrix()
+        is_new = np.array([member.source == len(self._placed) - 1 for member in members], np.bool_)
+        if not is_new.any():
+            return
+        is_used = matrix.any(axis=0)
+        matrix = matrix[:, is_used]
+        if matrix.size * min(matrix.shape) > _MAX_WORK:
+            raise _TooLarge
+        groups = np.resize(groups, len(is_used))[is_used]
+        known = [member for member, own in zip(members, is_new, strict=True) if not own]
+        new = members[len(known) :]
+        for isolation in new_isolations(matrix[~is_new], matrix[is_new], groups, needs_both=needs_both):
+            titles = [self._placed[known[place].source].title for place in np.flatnonzero(isolation.known)]
+            for result in dict.fromkeys(new[place].figure.result for place in np.flatnonzero(isolation.new)):
+                yield result, int(sizes[isolation.group]), titles
+
+    def _find_variants(self) -> dict[tuple[int, int], Places]:
+        """For each array of amounts and each row, the first array that has the same amount there, or -1 for 0."""
+        distinct: list[tuple[Amounts, Places]] = []
+        variants = {}
+        for source, place in dict.fromkeys((own.source, own.figure.amounts) for own in self._members):
+            amounts = self._placed[source].amounts[place]
+            variant = next((own for other, own in distinct if np.array_equal(other, amounts)), None)
+            if variant is None:
+                variant = np.full(len(amounts), len(distinct))
+                for number, (other, _) in reversed(list(enumerate(distinct))):
+                    variant[other == amounts] = number
+                variant[amounts == 0] = -1
+                distinct.append((amounts, variant))
+            variants[source, place] = variant
+        return variants
+
+    def _signatures(self) -> Keys:
+        """Random numbers, which are equal for the rows of one atom."""
+        by_class: dict[int, Keys] = {}
+        for source, figure in self._members:
+            if source not in by_class:
+                by_class[source] = np.zeros(self._placed[source].class_count, np.uint64)
+            by_class[source][figure.classes] += self._factor() * figure.weights.astype(np.uint64)
+        signatures = np.zeros(len(self._people), np.uint64)
+        for source, own in by_class.items():
+            signatures += own[self._placed[source].classes]
+        for variant in {id(own): own for own in self._variants.values()}.values():
+            signatures += self._factor() * (variant + 1).astype(np.uint64)
+        return signatures
+
+    def _factor(self) -> Keys:
+        return self._random.integers(2**64, size=1, dtype=np.uint64)
+
+    def _small_groups(self, most: int) -> tuple[Places, Places]:
+        """The group of each atom, or -1 if it has more people, and the people in each group.
+
+        All atoms of one single person form one group, since a person can have rows in several.
+        """
+        persons = self._people + 1
+        span = int(persons.max()) + 1
+        pairs = np.unique(self._atoms * span + persons)
+        counts = np.bincount(pairs // span)
+        owners = persons[self._first_rows]
+        labels = np.where(counts == 1, owners, span + np.arange(len(counts)))
+        _, first_atoms, groups = np.unique(labels, return_index=True, return_inverse=True)
+        return np.where((counts <= most) & (owners > 0), groups, -1), counts[first_atoms]
+
+    def _matrix(self) -> tuple[list[_Member], Floats]:
+        """The distinct figures, each with the first publication that has it, and their rows of the matrix."""
+        atom_count = len(self._first_rows)
+        variants: Mapping[tuple[int, int], Places] = {
+            key: variant[self._first_rows] for key, variant in self._variants.items()
+        }
+        width = atom_count * max((int(variant.max()) + 1 for variant in variants.values()), default=1)
+        if len(self._members) * width > 10 * _MAX_CELLS:
+            raise _TooLarge
+        classes = [footprint.classes[self._first_rows] for footprint in self._placed]
+        distinct: dict[bytes, _Member] = {}
+        for member in self._members:
+            source, figure = member
+            weights = np.zeros(self._placed[source].class_count)
+            weights[figure.classes] = figure.weights
+            row = weights[classes[source]]
+            if variants:
+                variant = variants[source, figure.amounts]
+                atoms = np.flatnonzero(variant >= 0)
+                by_atom = row[atoms]
+                row = np.zeros(width)
+                row[variant[atoms] * atom_count + atoms] = by_atom
+            distinct.setdefault(row.tobytes(), member)
+            if len(distinct) * width > _MAX_CELLS:
+                raise _TooLarge
+        return list(distinct.values()), np.frombuffer(b"".join(distinct)).reshape(len(distinct), width)
+
+
+def _difference(result: str, exposure: _Exposure) -> ReviewFinding:
+    people = "one person" if exposure.people == 1 else f"{exposure.people} people"
+    others = listed(first_few(list(exposure.titles), 3)) if exposure.titles else "this question"
+    sentence = f"{fence(result)} tells about {people} when it is combined with the figures of {others}."
+    return ReviewFinding("difference", result, sentence)
+
+
+def _unreviewed(result: str) -> ReviewFinding:
+    sentence = f"{fence(result)} could not be compared with all figures about the same rows, since there are too many."
+    return ReviewFinding("unreviewed", result, sentence)

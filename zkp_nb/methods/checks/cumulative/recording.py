@@ -1,0 +1,188 @@
+"""Makes the footprint of traced outputs."""
+
+from __future__ import annotations
+
+import os
+from collections.abc import Iterable, Iterator, Mapping, Sequence
+from typing import Final, NamedTuple
+
+import numpy as np
+
+from zkp_nb.circuits.plans.integers import Places
+from zkp_nb.formats.cells.vectors import Mask
+from zkp_nb.formats.methods.document import Method
+from zkp_nb.formats.methods.left_out import outputs_by_result
+from zkp_nb.methods.checks.cumulative.footprint import NO_AMOUNTS, Amounts, Figure, Footprint, SourceRows
+from zkp_nb.methods.checks.cumulative.row_keys import TableRows
+from zkp_nb.methods.checks.review.figures import Figures
+from zkp_nb.methods.checks.review.influence import Summands, Total
+from zkp_nb.methods.checks.review.origins import COLUMN_BITS, CONSTANT, COUNT, is_statistic
+from zkp_nb.methods.checks.review.people import People
+from zkp_nb.methods.checks.review.reviewing import Reviewer
+from zkp_nb.methods.checks.review.steps import Tracer
+from zkp_nb.proving.evaluation.plans import Tables
+
+COUNTS: Final = "count"
+TESTS: Final = "test of "
+"""Begins the family of the sets of rows on which a column was tested; see `parties.questions.probes`."""
+
+_VALUES: Final = "values of "
+_FITS: Final = "regression"
+_ALL_COLUMNS: Final = (1 << COLUMN_BITS) - 1
+
+
+class _Pending(NamedTuple):
+    """A figure whose rows are not yet in classes. Without weights, it takes each row once."""
+
+    result: str
+    families: tuple[str, ...]
+    rows: Places
+    weights: Places | None = None
+    amounts: int = NO_AMOUNTS
+
+
+class Recorder:
+    """Collects the figures of a method. Each tracer that it is given must be of these people."""
+
+    def __init__(self, method: Method, tables: Tables, people: Mapping[str, People]) -> None:
+        self._method = method
+        self._tables = tables
+        self._people = people
+        self._row_count = sum(len(own.numbers) for own in people.values())
+        self._amounts: list[Amounts] = []
+        self._figures: list[_Pending] = []
+
+    def add_sources(self, tracer: Tracer, family: str = COUNTS) -> None:
+        """Adds the number of rows in each source. It counts as known even if padding hides it."""
+        for source in self._people:
+            self.add_rows(tracer.sets.rows_in(tracer.all_rows(source)), tracer, family)
+
+    def add_rows(self, rows: Places, tracer: Tracer, family: str = COUNTS) -> None:
+        """Adds a number of rows that belongs to no result, and so gets no finding."""
+        self._add(tracer, _Pending("", (family,), rows))
+
+    def add_output(
+        self, result: str, figures: Figures, tracer: Tracer, cells: Mask | None = None, family: str = ""
+    ) -> None:
+        """Adds the statistics of an output.
+
+        Args:
+            cells: which of them; by default all.
+            family: by default it follows from the columns that a figure measures.
+        """
+        is_wanted = is_statistic(figures.origins) & (figures.people > 0) & (True if cells is None else cells)
+        pairs = zip(
+            figures.origins.sets[is_wanted].tolist(), figures.origins.topics[is_wanted].tolist(), strict=True
+        )
+        bits = dict(self._column_bits(tracer))
+        totals: dict[Summands, Sequence[tuple[Places, Amounts]]] = {}
+        for number, topic in dict.fromkeys(pairs):
+            figure = _Pending(result, (), tracer.sets.rows_in(number))
+            if isinstance(total := tracer.sets.notes.get(number), Total):
+                if total.summands not in totals:
+                    totals[total.summands] = _by_group(total.summands)
+                figure = self._with_amounts(figure, *totals[total.summands][total.group])
+            families = (family,) if family else _families(topic, bits, is_total=figure.amounts != NO_AMOUNTS)
+            self._add(tracer, figure._replace(families=families))
+
+    def footprint(self) -> Footprint:
+        """The footprint of all that was added."""
+        random = np.random.default_rng(int.from_bytes(os.urandom(16)))
+        signatures = np.zeros(self._row_count, np.uint64)
+        for figure in {(id(own.rows), id(own.weights)): own for own in self._figures}.values():
+            factor = random.integers(2**64, size=1, dtype=np.uint64)
+            signatures[figure.rows] += (
+                factor if figure.weights is None else factor * figure.weights.astype(np.uint64)
+            )
+        distinct = np.unique(signatures)
+        classes = np.searchsorted(distinct, signatures)
+        representatives = np.zeros(len(distinct), np.int64)
+        representatives[classes] = np.arange(self._row_count)
+        is_representative = np.zeros(self._row_count, np.bool_)
+        is_representative[representatives] = True
+        figures = []
+        for result, families, rows, weights, amounts in self._figures:
+            picked = np.flatnonzero(is_representative[rows])
+            counts = np.ones(len(picked), np.int64) if weights is None else weights[picked]
+            figures.append(Figure(result, families, classes[rows[picked]], counts, amounts))
+        sources = {
+            name: SourceRows(TableRows.of(self._tables[name].table, own.numbers), own.column, own.sentence)
+            for name, own in self._people.items()
+        }
+        return Footprint(sources, classes, self._amounts, figures)
+
+    def _add(self, tracer: Tracer, figure: _Pending) -> None:
+        if not (len(figure.rows) and figure.families):
+            return
+        originals = tracer.sets.originals
+        if originals is not None and figure.weights is None:
+            # Two readings of one file have the same rows.
+            self._figures.append(figure._replace(rows=np.unique(originals[figure.rows]), amounts=NO_AMOUNTS))
+        self._figures.append(figure)
+
+    def _column_bits(self, tracer: Tracer) -> Iterator[tuple[str, int]]:
+        """Yields the bit of each column in the topics of figures."""
+        for table, source in self._method.sources.items():
+            for column in source.columns:
+                origins = tracer.source_column(table, column, self._tables[table].table.n_rows)
+                if origins is not CONSTANT:
+                    yield column, int(origins.topics[0]) & _ALL_COLUMNS
+
+    def _with_amounts(self, figure: _Pending, rows: Places, amounts: Amounts) -> _Pending:
+        """A sum with all rows that have a value, even those that add 0, and with what each adds."""
+        if not len(rows) or rows.min() < 0 or rows.max() >= self._row_count:
+            return figure  # Its summands are themselves figures.
+        weights = None
+        if not (rows[1:] > rows[:-1]).all():
+            rows, places, weights = np.unique(rows, return_inverse=True, return_counts=True)
+            amounts = (np.bincount(places, amounts) / weights).astype(np.float32)
+        elif np.array_equal(rows, figure.rows):
+            rows = figure.rows  # Many figures share that array.
+        return figure._replace(rows=rows, weights=weights, amounts=self._store(rows, amounts))
+
+    def _store(self, rows: Places, amounts: Amounts) -> int:
+        """Returns the place of an array that has these amounts in these rows."""
+        for number, stored in enumerate(self._amounts):
+            known = stored[rows]
+            if ((known == amounts) | np.isnan(known)).all():
+                stored[rows] = amounts
+                return number
+        self._amounts.append(np.full(self._row_count, np.nan, np.float32))
+        self._amounts[-1][rows] = amounts
+        return len(self._amounts) - 1
+
+
+def article_footprint(
+    method: Method, tables: Tables, reviewer: Reviewer, counted: Iterable[Places]
+) -> Footprint:
+    """The footprint of a reviewed method, given the rows of each step whose exact count it shows."""
+    recorder = Recorder(method, tables, reviewer.people)
+    recorder.add_sources(reviewer.tracer)
+    for rows in counted:
+        recorder.add_rows(rows, reviewer.tracer)
+    for result, outputs in outputs_by_result(method).items():
+        for figures in filter(None, map(reviewer.figures_of, outputs)):
+            recorder.add_output(result, figures, reviewer.tracer)
+    return recorder.footprint()
+
+
+def _by_group(summands: Summands) -> list[tuple[Places, Amounts]]:
+    """The rows and the amounts of each group. Single precision hides rounding errors."""
+    groups = summands.groups + 1
+    # numpy sorts short integers in linear time.
+    order = np.argsort(groups.astype(np.min_scalar_type(groups.max())), kind="stable")
+    with np.errstate(over="ignore"):
+        amounts = summands.read_amounts().astype(np.float32)
+    parts = np.split(order, np.bincount(groups).cumsum()[:-1])[1:]
+    return [(summands.cells[part], amounts[part]) for part in parts]
+
+
+def _families(topic: int, bits: Mapping[str, int], *, is_total: bool) -> tuple[str, ...]:
+    if topic == COUNT:
+        return (COUNTS,)
+    if topic < 0:
+        return (_FITS,)
+    columns = [column for column, bit in bits.items() if topic & bit]
+    # The mean of a column of 0 and 1 has no amounts, and says how many rows pass a test of that column.
+    tests = [TESTS + columns[0]] if len(columns) == 1 and not is_total else []
+    return (*(_VALUES + column for column in columns), *tests)

@@ -1,0 +1,102 @@
+"""The tables that are reviewed in place of what a question does with its aggregates.
+
+A formula of aggregates can hide a small one: the review takes `1e6 * total + one_persons_pay` for a figure of many. But
+an answer follows from its *first aggregates*, those over source rows. So each of these is reviewed as if it were shown.
+
+A count also tells about those whom it leaves out. If `age >= 44 AND is_ill` and `age >= 45 AND is_ill` count the same
+rows, whoever is 44 is not ill. So for each column that is tested, a further probe counts the rows that it is tested on.
+"""
+
+from __future__ import annotations
+
+from collections.abc import Iterator, Sequence
+from typing import Final, NamedTuple
+
+from zkp_nb.formats.plan import operators as op
+from zkp_nb.formats.plan.conditions import without_checks
+from zkp_nb.formats.plan.expressions import Call, Column, Expr, Literal, all_of, columns_of
+from zkp_nb.parties.questions.conditions import required_parts, split_measured
+from zkp_nb.parties.questions.terms import Terms, has_position, table_and_column
+
+_COUNT: Final = op.Measure(name="rows of a probe", function="count")
+_PARTNERS: Final = {"sum": "avg", "avg": "sum"}
+
+
+class Probe(NamedTuple):
+    """A grouped table.
+
+    Attributes:
+        is_step: it is a first aggregate as the question has it.
+        tested: the column that is tested on the rows that it counts; "" for any other probe.
+    """
+
+    plan: op.Project
+    is_step: bool = False
+    tested: str = ""
+
+
+def probes_of(plan: op.Plan, terms: Terms) -> list[Probe]:
+    """The probes of an output whose categories are filled in."""
+    probes: list[Probe] = []
+    for operator in op.operators_of(without_checks(plan)):
+        if isinstance(operator, op.Aggregate) and terms.reads_rows(operator):
+            measures = [own for own in operator.measures if not _is_position(operator, own, terms)]
+            probes.append(Probe(_table(operator.input, operator.keys, measures), is_step=True))
+            # A sum of 0 and 1 is a count, and its mean is a rate. Either tells the other.
+            partners = [
+                own.model_copy(update={"function": _PARTNERS[own.function]})
+                for own in measures
+                if own.function in _PARTNERS
+            ]
+            if partners:
+                probes.append(Probe(_table(operator.input, operator.keys, partners)))
+            probes += _tested_rows(operator, measures, terms)
+    return list(dict.fromkeys(probes))
+
+
+def _is_position(aggregate: op.Aggregate, measure: op.Measure, terms: Terms) -> bool:
+    return measure.function == "min" and bool(
+        measure.arg and has_position(terms.term(aggregate, measure.arg))
+    )
+
+
+def _table(rows: op.Plan, keys: Sequence[op.Named], measures: Sequence[op.Measure]) -> op.Project:
+    """Its columns are numbered, since the review skips some names."""
+    aggregate = op.Aggregate(input=rows, keys=tuple(keys), measures=tuple(measures or [_COUNT]))
+    names = (own.name for own in (*aggregate.keys, *aggregate.measures))
+    columns = (
+        op.Named(name=f"{number}. {name}", expr=Column(name=name)) for number, name in enumerate(names, 1)
+    )
+    return op.Project(input=aggregate, columns=tuple(columns))
+
+
+def _tested_rows(aggregate: op.Aggregate, measures: Sequence[op.Measure], terms: Terms) -> Iterator[Probe]:
+    choices = [split_measured(measure.arg)[0] if measure.arg else [] for measure in measures] or [[]]
+    for conditions in dict.fromkeys(map(tuple, choices)):
+        rows = (
+            op.Filter(input=aggregate.input, predicate=all_of(conditions)) if conditions else aggregate.input
+        )
+        filters = [operator for operator in op.operators_of(rows) if isinstance(operator, op.Filter)]
+        tests = (terms.term(own, part) for own in filters for part in required_parts(own.predicate))
+        for column in sorted({column for test in tests for column in _tested_columns(test)}):
+            wider = _without_tests_of(column, rows, terms)
+            yield Probe(_table(wider, aggregate.keys, ()), tested=table_and_column(column)[1])
+
+
+def _tested_columns(test: Expr) -> set[str]:
+    """That a value is present tells little, and pandas tests it of every key."""
+    match test:
+        case Call(function="not", args=(Call(function="is_null"),)) | Literal():
+            return set()
+    return {name for name in columns_of(test) if table_and_column(name)[0]}
+
+
+def _without_tests_of(column: str, rows: op.Plan, terms: Terms) -> op.Plan:
+    def widen(operator: op.Plan, inputs: Sequence[op.Plan]) -> op.Plan:
+        if not isinstance(operator, op.Filter):
+            return op.with_inputs(operator, inputs)
+        parts = required_parts(operator.predicate)
+        kept = [part for part in parts if column not in _tested_columns(terms.term(operator, part))]
+        return op.Filter(input=inputs[0], predicate=all_of(kept)) if kept else inputs[0]
+
+    return op.fold(rows, widen)[rows]
