@@ -8,12 +8,14 @@ import pandas as pd
 import pytest
 
 import zkp_nb as zkp
+from tests.methods.explanation.conftest import select
 from tests.methods.marks.authoring import READ, run_notebook, staff_table
 from tests.parties.conftest import members_of, party, repack
 from zkp_nb.errors import MethodError, ZkpError
 from zkp_nb.formats.methods.row_counts import Precision, counting_template
+from zkp_nb.formats.methods.template import Template
 from zkp_nb.formats.plan import operators as op
-from zkp_nb.formats.plan.expressions import Column
+from zkp_nb.formats.plan.expressions import Column, call
 from zkp_nb.formats.receipt import ReceiptFile
 from zkp_nb.methods.assembly.row_counts import with_row_counts
 from zkp_nb.parties.publication.preparing import prepare
@@ -60,7 +62,7 @@ def words_of(*content):
 
 
 def test_author_and_reader_are_told_the_same(publication, checked):
-    line = f"Rests on {len(JOINED)} of 80 rows of `staff`."
+    line = f"Rests on {len(JOINED)} of 80 rows of `staff`, with `floors`."
     assert publication.marked.marks[0].rests_on == line
     assert line in checked.lines()
     assert not publication.warnings
@@ -93,11 +95,11 @@ def test_a_reader_is_told_that_the_counts_are_off(notebook):
     publication = prepare(notebook, row_counts=False)
     assert list(publication.method.outputs) == ["cell_2"]
     page = words_of(preview_content(publication))
-    assert "Rests on an uncounted part of the 80 rows of staff." in page
+    assert "Rests on an uncounted part of the 80 rows of staff, with floors." in page
     assert "No row counts were published" in page
 
 
-@pytest.mark.parametrize("column", range(2))
+@pytest.mark.parametrize("column", range(3))
 def test_a_changed_count_is_refused(published, tmp_path, column):
     members = members_of(published.result)
     receipt = ReceiptFile.parse(members[RECEIPT])
@@ -155,8 +157,8 @@ def test_a_count_of_other_rows_is_not_taken_for_a_step(publication):
     method = with_row_counts(marked.method, dict.fromkeys(plans, Precision()))._with_fields(
         author_vouches=True
     )
-    flow = RowFlow(method, records, {"count 1": "80", "count 2": "54"})
-    assert flow.summary(["cell_2"]) == "Rests on an uncounted part of the 80 rows of `staff`."
+    flow = RowFlow(method, records, {"count 1": "80", "count 2": "54", "count 3": "54"})
+    assert flow.summary(["cell_2"]) == "Rests on an uncounted part of the 80 rows of `staff`, with `floors`."
     assert not flow.shows_all_counts
 
     counts = counting_template([(plan, Precision()) for plan in marked.row_counts.counted])
@@ -165,7 +167,7 @@ def test_a_count_of_other_rows_is_not_taken_for_a_step(publication):
     )
     forged = counts.model_copy(update={"plan": counts.plan.model_copy(update={"columns": swapped})})
     method = method._with_fields(outputs={**method.outputs, "row_counts": forged})
-    flow = RowFlow(method, records, dict.fromkeys(["count 1", "count 2"], str(len(OLDER))))
+    flow = RowFlow(method, records, dict.fromkeys(["count 1", "count 2", "count 3"], str(len(OLDER))))
     assert "uncounted" in flow.summary(["cell_2"])
     assert not flow.shows_all_counts
 
@@ -206,3 +208,22 @@ def test_an_agreement_has_rounded_counts_on_request(tmp_path, monkeypatch):
         result = zkp.prove_result(handover, script="pay.py")
     lines = list(zkp.check_result(result.path, agreement.id).lines())
     assert f"Rests on {low} to 400 of 400 rows of `staff`, depending on the figure." in lines
+
+
+def test_a_hostile_method_gets_no_summary(publication):
+    """Each join doubles the paths to the source."""
+    plan = op.Union(inputs=(select(op.Scan(table="staff"), c0=Column(name="age")),) * 2)
+    for _ in range(30):
+        partner = select(plan, c1=Column(name="c0"))
+        join = op.Join(
+            how="left", left=plan, right=partner, on=call("=", Column(name="c0"), Column(name="c1"))
+        )
+        plan = select(join, c0=Column(name="c0"))
+    total = op.Aggregate(input=plan, measures=(op.Measure(name="n", function="count"),))
+    outputs = {"n": Template(plan=select(total, n=Column(name="n")))}
+    method = publication.method.model_copy(
+        update={"outputs": outputs, "row_counts": "", "author_vouches": True}
+    )
+    flow = RowFlow(method, {"staff": publication.marked.tables["staff"].record})
+    assert "too long for a summary" in flow.summary(["n"])
+    assert flow.graph() is None

@@ -7,11 +7,11 @@ proven row counts. So nothing in the flow is the author's word, except for the s
 from __future__ import annotations
 
 from collections.abc import Iterable, Iterator, Mapping, Sequence
-from contextlib import suppress
+from contextlib import contextmanager, suppress
 from functools import cached_property
 from typing import Final, Literal, NamedTuple, TypeAlias
 
-from zkp_nb.circuits.wording import count_of, listed
+from zkp_nb.circuits.wording import count_of, first_few, listed
 from zkp_nb.formats.methods.document import Method
 from zkp_nb.formats.methods.explanation import terms as t
 from zkp_nb.formats.methods.explanation.brief import BriefWords
@@ -19,16 +19,21 @@ from zkp_nb.formats.methods.explanation.formulas import given_name
 from zkp_nb.formats.methods.explanation.glossary import Sentence
 from zkp_nb.formats.methods.explanation.idioms import Presence, only_adds_columns, required_values
 from zkp_nb.formats.methods.explanation.outline import explain_outputs
-from zkp_nb.formats.methods.explanation.paths import RowPath, inputs_of, is_detailed, joined_groups, path_of
+from zkp_nb.formats.methods.explanation.paths import RowPath, inputs_of, is_detailed, path_of
 from zkp_nb.formats.methods.explanation.phrases import noun_for
 from zkp_nb.formats.methods.explanation.sentences import Explanation
 from zkp_nb.formats.methods.reading import OPTIONS
 from zkp_nb.formats.methods.row_counts import Bounds, proven_bounds
+from zkp_nb.formats.plan.expression_text import identifier
 from zkp_nb.formats.records import DatasetRecord
+from zkp_nb.verification.row_sizes import StepSizes, may_drop_groups
 
 StepState: TypeAlias = Literal["committed", "proven", "asserted"]
 
-NO_PATH: Final = "Its steps are too long for a summary, so the rows that it rests on are not counted."
+_MAX_WORK: Final = 2 * t.MAX_WORK
+_MAX_OPTION_LENGTH: Final = 200
+
+_NO_PATH: Final = "Its steps are too long for a summary, so the rows that it rests on are not counted."
 
 
 class FlowStep(NamedTuple):
@@ -88,14 +93,8 @@ class RowFlow:
         self.method = method
         self._records = records
         self._counts = counts or {}
-        self._origins: dict[t.Rows, frozenset[str]] = {}
-        complete = {
-            (name, column.name)
-            for name, record in records.items()
-            for column in record.columns
-            if not column.nullable
-        }
-        self._presence = Presence(lambda source, column: (source, column) in complete)
+        self._allowance = t.Allowance(_MAX_WORK)
+        self._summaries: dict[tuple[str, ...], str] = {}
 
     @property
     def is_told(self) -> bool:
@@ -109,10 +108,17 @@ class RowFlow:
         return explain_outputs(self.method)
 
     @cached_property
+    def sizes(self) -> StepSizes:
+        """The number of rows at each step."""
+        return StepSizes(self._records, self._proven)
+
+    @cached_property
     def paths(self) -> dict[str, RowPath]:
         """The path of each output that has one."""
         # An agreement names its counts before anybody knows which columns are complete.
-        presence = self._presence if self.method.author_vouches else Presence(lambda source, column: False)
+        presence = (
+            self.sizes.presence if self.method.author_vouches else Presence(lambda source, column: False)
+        )
         paths = {}
         with t.limited_work():
             for name, explanation in self.explanations.items():
@@ -124,49 +130,47 @@ class RowFlow:
     @cached_property
     def shows_all_counts(self) -> bool:
         """Whether every column of the row counts belongs to a step. Otherwise a reader must get them as a table."""
-        steps = {rows for path in self.paths.values() for rows in path.steps}
+        steps = {rows for path in self.paths.values() for rows in path.steps}.union(self.steps_to_count)
         return 0 < len(self._proven) == len(self._counts) and steps.issuperset(self._proven)
 
-    @cached_property
+    @property
     def lacks_counts(self) -> bool:
         """Whether some step may drop rows, and the method counts none."""
-        return not self.method.row_counts and any(map(is_detailed, self.steps_to_count()))
+        return not self.method.row_counts and any(map(is_detailed, self.steps_to_count))
 
+    @cached_property
     def steps_to_count(self) -> dict[t.Rows, str]:
         """The steps whose sizes follow from nothing else, each after its inputs, with an output that has it."""
+        outputs = {rows: name for name, path in self.paths.items() for rows in path.steps}
         wanted: dict[t.Rows, str] = {}
-        with t.limited_work(), suppress(t.NoWording):
-            for name, path in self.paths.items():
-                for rows in path.steps:
-                    for counted in self._counts_for(rows):
-                        wanted.setdefault(counted, name)
+        with self._working():
+            for rows, name in outputs.items():
+                for counted in self.sizes.counts_for(rows):
+                    wanted.setdefault(counted, name)
         return wanted
-
-    def counted_input(self, rows: t.Rows) -> t.Rows | None:
-        """The nearest step before this one whose size does not follow from its own input."""
-        parent = self._main_input(rows)
-        while parent is not None and self._keeps_all_rows(parent):
-            parent = self._main_input(parent)
-        return parent
 
     def summary(self, outputs: Sequence[str]) -> str:
         """What some outputs rest on, such as "Rests on 180 of 240 rows of `visits`."; "" unless `is_told`."""
-        if not self.is_told:
-            return ""
-        with t.limited_work(), suppress(t.NoWording, KeyError):
-            return self._summary([self.paths[name] for name in outputs])
-        return NO_PATH
+        key = tuple(outputs)
+        if self.is_told and key not in self._summaries:
+            self._summaries[key] = _NO_PATH
+            if self.paths.keys() >= set(outputs):
+                with self._working():
+                    self._summaries[key] = self._summary([self.paths[name] for name in outputs])
+        return self._summaries.get(key, "")
 
     def definition(self, outputs: Sequence[str]) -> Steps | None:
         """The steps of some outputs that are shown together; None if one of them has no path."""
-        with t.limited_work(), suppress(t.NoWording, RecursionError, KeyError):
-            return self._steps_of({name: self.paths[name] for name in outputs}, is_whole=False)
+        if self.paths.keys() >= set(outputs):
+            with self._working():
+                return self._steps_of({name: self.paths[name] for name in outputs}, is_whole=False)
         return None
 
     def graph(self) -> Steps | None:
         """The steps of all outputs up to their first grouping; None if they are too many for words."""
-        with t.limited_work(), suppress(t.NoWording, RecursionError):
-            return self._steps_of(self.paths, is_whole=True) if self.paths else None
+        if self.paths:
+            with self._working():
+                return self._steps_of(self.paths, is_whole=True)
         return None
 
     def lines(self) -> Iterator[str]:
@@ -196,90 +200,51 @@ class RowFlow:
             return proven_bounds(explanation.translation, self._counts) if explanation else {}
         return {}
 
-    def _counts_for(self, rows: t.Rows) -> Iterator[t.Rows]:
-        if isinstance(rows, t.Source) or self._keeps_all_rows(rows):
-            return
-        if is_detailed(rows):
-            # A product that a later filter narrows is never built whole.
-            if not (isinstance(rows, t.Joined) and rows.test is t.TRUE):
-                yield rows
-        elif _may_drop_groups(rows) and (parent := self.counted_input(rows)):
-            yield from (parent, rows)
-        elif isinstance(rows, t.Groups) and not is_detailed(rows.members):
-            yield from filter(None, [self.counted_input(rows)])
-
-    def _keeps_all_rows(self, rows: t.Rows) -> bool:
-        if isinstance(rows, t.Filtered):
-            return self._presence.holds_for(rows)
-        return isinstance(rows, t.Joined) and only_adds_columns(rows)
-
-    def _bounds(self, rows: t.Rows) -> Bounds | None:
-        if isinstance(rows, t.Source):
-            record = self._records.get(rows.name)
-            return Bounds(0 if record.is_padded else record.n_rows, record.n_rows) if record else None
-        if rows not in self._proven and self._keeps_all_rows(rows):
-            return self._bounds(inputs_of(rows)[0])
-        return self._proven.get(rows)
-
-    def _drops_nothing(self, rows: t.Rows) -> bool:
-        parent = self._main_input(rows)
-        bounds = self._bounds(rows)
-        is_same = bool(parent and bounds and bounds.is_exact and bounds == self._bounds(parent))
-        return is_same or self._keeps_all_rows(rows)
-
-    def _main_input(self, rows: t.Rows) -> t.Rows | None:
-        """Of a join, it is the side with the larger sources, and the other one is a lookup table."""
-        inputs = inputs_of(rows)
-        if isinstance(rows, t.Joined) and not only_adds_columns(rows):
-            alike = [side for side in inputs if is_detailed(side) == is_detailed(rows)]
-            return max(alike or inputs, key=lambda side: self._size_of(self._sources_of(side)))
-        return inputs[0] if inputs else None
-
-    def _sources_of(self, rows: t.Rows) -> frozenset[str]:
-        """The sources whose rows a step continues."""
-        if isinstance(rows, t.Source):
-            return frozenset([rows.name])
-        if rows not in self._origins:
-            t.charge(1 + len(rows.children))
-            parts = rows.parts if isinstance(rows, t.Stack) else filter(None, [self._main_input(rows)])
-            self._origins[rows] = frozenset(name for part in parts for name in self._sources_of(part))
-        return self._origins[rows]
-
-    def _size_of(self, sources: Iterable[str]) -> int:
-        return sum(self._records[name].n_rows for name in sources if name in self._records)
+    @contextmanager
+    def _working(self) -> Iterator[None]:
+        """Ends its block once the flow as a whole has taken too much work, as that of a hostile method would."""
+        with self._allowance.spending(), suppress(t.NoWording, RecursionError):
+            yield
 
     def _summary(self, paths: Sequence[RowPath]) -> str:
+        sizes = self.sizes
         by_sources: dict[frozenset[str], dict[t.Rows, None]] = {}
         for base in (base for path in paths for base in path.bases):
-            by_sources.setdefault(self._sources_of(base), {})[base] = None
+            by_sources.setdefault(sizes.sources_of(base), {})[base] = None
         if not by_sources:
             return ""
-        largest_first = sorted(by_sources, key=self._size_of, reverse=True)
+        largest_first = sorted(by_sources, key=sizes.size_of, reverse=True)
         shares = [self._share(sorted(sources), list(by_sources[sources])) for sources in largest_first]
-        sentence = f"Rests on {listed(shares)}."
         steps = [rows for path in paths for rows in path.steps]
-        lossy = [rows for rows in steps if _may_drop_groups(rows) and not self._drops_nothing(rows)]
-        if any(map(self._bounds, lossy)):
-            return f"{sentence} Not all groups are kept."
-        if lossy or any(map(_may_drop_joined_groups, steps)):
-            return f"{sentence} Some groups may be left out."
-        return sentence
+        named = {name for sources in by_sources for name in sources}
+        others = [
+            given_name(rows.name) for rows in steps if isinstance(rows, t.Source) and rows.name not in named
+        ]
+        joined = f", with {listed(first_few(list(dict.fromkeys(others)), 3))}" if others else ""
+        sentences = [f"Rests on {listed(shares)}{joined}."]
+        if any(path.has_further_conditions for path in paths):
+            sentences.append("Its figures use only parts of those rows.")
+        lossy = [rows for rows in steps if may_drop_groups(rows) and not sizes.drops_nothing(rows)]
+        if any(map(sizes.bounds, lossy)):
+            sentences.append("Not all groups are kept.")
+        elif lossy or any(path.may_skip_groups for path in paths):
+            sentences.append("Some groups may be left out.")
+        return " ".join(sentences)
 
     def _share(self, sources: Sequence[str], bases: Sequence[t.Rows]) -> str:
         names = listed(map(given_name, sources))
-        total = self._size_of(sources)
-        known = list(filter(None, map(self._bounds, bases)))
-        if any(self._records[name].is_padded for name in sources):
+        total = self.sizes.size_of(sources)
+        known = list(filter(None, map(self.sizes.bounds, bases)))
+        if any(name not in self._records or self._records[name].is_padded for name in sources):
             return f"the rows of {names}, whose number is not public"
         if len(known) < len(bases):
             return f"an uncounted part of the {count_of(total, 'row')} of {names}"
         bounds = Bounds(min(own.low for own in known), max(own.high for own in known))
+        if any(map(self.sizes.may_repeat, bases)):
+            return f"{_number_text(bounds)} rows that may repeat some and omit others of the {total:,} of {names}"
         if bounds == (total, total):
             return f"all {count_of(total, 'row')} of {names}"
-        if all(isinstance(base.table, t.Source) for base in bases):
-            bounds = Bounds(bounds.low, min(bounds.high, total))
-        if bounds.high > total:
-            return f"{_number_text(bounds)} rows that are made from the {total:,} of {names}"
+        bounds = Bounds(bounds.low, min(bounds.high, total))
         varies = ", depending on the figure" if len(set(known)) > 1 else ""
         return f"{_number_text(bounds)} of {count_of(total, 'row')} of {names}{varies}"
 
@@ -295,7 +260,7 @@ class RowFlow:
 
         def number_of(rows: t.Rows | None) -> int | None:
             while rows is not None and rows not in numbers:
-                rows = self._main_input(rows)
+                rows = self.sizes.main_input(rows)
             return numbers[rows] if rows is not None else None
 
         def numbers_of(parts: Iterable[t.Rows]) -> tuple[int, ...]:
@@ -315,13 +280,13 @@ class RowFlow:
                 action = source_action(self.method, rows.name)
             else:
                 inputs = numbers_of([used_rows[rows]] if rows in used_rows else inputs_of(rows))
-                parent = number_of(used_rows.get(rows) or self._main_input(rows))
+                parent = number_of(used_rows.get(rows) or self.sizes.main_input(rows))
                 state = "proven"
                 action = words.action(rows)
             names_inputs = isinstance(rows, t.Stack) or (
                 isinstance(rows, t.Joined) and not only_adds_columns(rows)
             )
-            bounds = self._bounds(rows)
+            bounds = self.sizes.bounds(rows)
             steps.append(
                 FlowStep(number, state, action, parent, inputs, bounds, self._amount(rows), names_inputs)
             )
@@ -333,17 +298,24 @@ class RowFlow:
 
     def _is_trivial(self, rows: t.Rows) -> bool:
         """Whether a step only looks for missing values, and is known to find none."""
-        return isinstance(rows, t.Filtered) and bool(required_values(rows.test)) and self._drops_nothing(rows)
+        return (
+            isinstance(rows, t.Filtered)
+            and bool(required_values(rows.test))
+            and self.sizes.drops_nothing(rows)
+        )
 
     def _amount(self, rows: t.Rows) -> str:
-        bounds = self._bounds(rows)
+        bounds = self.sizes.bounds(rows)
         if bounds is None:
-            is_expected = self.method.row_counts and (is_detailed(rows) or _may_drop_groups(rows))
+            is_expected = self.method.row_counts and (is_detailed(rows) or may_drop_groups(rows))
             return "not counted" if is_expected else ""
         noun = noun_for(rows)
         amount = count_of(bounds.low, noun) if bounds.is_exact else f"{_number_text(bounds)} {noun}s"
-        parent = self._main_input(rows) if isinstance(rows, t.Subset) else None
-        before = self._bounds(parent) if parent else None
+        parent = self.sizes.main_input(rows) if isinstance(rows, t.Subset) else None
+        before = self.sizes.bounds(parent) if parent else None
+        matched = self.sizes.matched(rows)
+        if matched and (partnered := self.sizes.bounds(matched)) and partnered != bounds:
+            return f"{amount}, made from the {_number_text(partnered)} that have a partner"
         if not (before and before.is_exact) or bounds == before:
             return amount
         if bounds.is_exact:
@@ -363,23 +335,15 @@ def source_action(method: Method, name: str) -> str:
     options = []
     if reading and not reading.is_by_headings:
         changing = (key for key in reading.options if key in reading.changing_options or "skip" in key)
-        options = [f"{OPTIONS[key]}: {key}={reading.options[key]}" for key in changing]
+        texts = {key: f"{key}={reading.options[key]}" for key in changing}
+        options = [f"{OPTIONS[key]}: {identifier(_shortened(text))}" for key, text in texts.items()]
     if not options:
         return f"Took {given_name(name)}"
     return f"Took {given_name(name)}, which was read with {'; '.join(options)}"
 
 
-def _may_drop_groups(rows: t.Rows) -> bool:
-    if is_detailed(rows) or not isinstance(rows, t.Subset):
-        return False
-    return not isinstance(rows, t.Joined) or (rows.how == "inner" and rows.test is not t.TRUE)
-
-
-def _may_drop_joined_groups(rows: t.Rows) -> bool:
-    """Whether groups are joined with a table that may lack some of them, such as a list of districts."""
-    if not isinstance(rows, t.Joined) or rows.test is t.TRUE:
-        return False
-    return rows.how in ("inner", "right") and joined_groups(rows.parent) is rows.parent.sides[0]
+def _shortened(text: str) -> str:
+    return text if len(text) <= _MAX_OPTION_LENGTH else f"{text[:_MAX_OPTION_LENGTH]}…"
 
 
 def _with_inputs(wanted: Iterable[t.Rows], steps: Iterable[t.Rows]) -> list[t.Rows]:

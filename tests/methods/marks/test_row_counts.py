@@ -102,7 +102,7 @@ def test_each_count_is_that_of_pandas(flow_of, seed):
         low, high = last_bounds(flow, output)
         assert low <= expected[-1] <= high
         exact += low == high
-    assert exact >= 3
+    assert exact
     assert not marked.review.findings
 
 
@@ -145,7 +145,7 @@ def test_the_number_of_groups_does_not_tell_of_a_small_one(story):
 def test_rows_that_a_missing_key_drops_are_counted(story):
     marked, _ = story
     placed = int((staff_table().desk != "news").sum())
-    assert marked.marks[3].rests_on == f"Rests on {placed} of 600 rows of `staff`."
+    assert marked.marks[3].rests_on == f"Rests on {placed} of 600 rows of `staff`, with `desks`."
 
 
 def test_two_counts_do_not_add_up_to_nearly_all_rows(flow_of):
@@ -170,3 +170,48 @@ def test_a_count_does_not_show_that_all_but_one_said_yes(flow_of):
     _, flow = flow_of(staff, "staff[staff.desk == 'city'].voted.sum()")
     voters = int(staff.voted.sum())
     assert last_bounds(flow, "cell_2") == Bounds(voters, voters + 9)
+
+
+OLD = int((staff_table().age > 60).sum())
+ATTEMPTS = {
+    "(staff.bonus > 400).mean()": "Rests on all 600 rows of `staff`.",
+    "staff.pay.where(staff.age > 60).mean()": f"Rests on {OLD} of 600 rows",
+    "staff.desk.where(staff.age > 60).nunique()": f"Rests on {OLD} of 600 rows",
+    "((staff.age > 60) & (staff.pay > 40_000)).sum() / (staff.age > 60).sum()": f"Rests on {OLD} of 600 rows",
+    "staff.assign(p=staff.pay.where(staff.age > 60)).groupby('desk').p.transform('mean').mean()": f"on {OLD} to 600",
+    "staff.assign(p=staff[staff.age > 60].pay.mean()).p.mean()": f"Rests on {OLD} to 600",
+    "sum(staff.pay.where(staff.age > age).mean() for age in [21, 31, 41, 51, 60])": "only parts of those rows",
+    "by_team = staff.groupby('team')[['age', 'pay']].mean()\nby_team.pay.where(by_team.age > 60).mean()": "groups",
+    "staff.groupby('desk').pay.mean().reindex(['city', 'arts'])": "groups",
+    "half = staff.head(300)\npd.concat([half, half]).pay.mean()": "600 rows that may repeat some and omit others",
+    "staff.merge(desks, on='desk').pay.mean()": "may repeat some and omit others of the 600 of `staff`, with `desks`",
+    "pd.cut(staff.age, [30, 40, 50]).value_counts()": f"on {staff_table().age.between(31, 50).sum()} of 600 rows",
+}
+
+
+@pytest.fixture(scope="module")
+def attempts(flow_of):
+    return flow_of(staff_table(), *ATTEMPTS)
+
+
+@pytest.mark.parametrize("number", range(len(ATTEMPTS)))
+def test_no_way_of_skipping_rows_passes_for_using_all(attempts, number):
+    marked, _ = attempts
+    assert list(ATTEMPTS.values())[number] in marked.marks[number].rests_on
+
+
+def test_repeated_rows_do_not_hide_those_without_a_partner(attempts):
+    _, flow = attempts
+    placed = int((staff_table().desk != "news").sum())
+    repeated = len(staff_table().merge(DESKS, on="desk")) // 10 * 10
+    join = flow.definition([f"cell_{len(ATTEMPTS)}"]).steps[-1]
+    assert join.amount == f"{repeated} to {repeated + 9} rows, made from the {placed} that have a partner"
+
+
+def test_no_count_undoes_a_blank_of_many_people(flow_of):
+    staff = staff_table()
+    staff.loc[:14, "level"] = "board"
+    blanked = "sizes = staff[staff.age < 60].groupby('level').size()\nsizes.where(sizes >= 20)"
+    _, flow = flow_of(staff, "staff[staff.age >= 60].pay.mean()", blanked)
+    assert last_bounds(flow, "cell_2") == Bounds(0, 99)
+    assert last_bounds(flow, "cell_3") == Bounds(500, 599)

@@ -28,7 +28,7 @@ def plans_to_count(flow: RowFlow) -> dict[t.Rows, op.Plan]:
     """A plan for the rows of each step that needs a count. The steps that the outputs only imply give way first."""
     plans = {}
     implied = []
-    for rows, output in flow.steps_to_count().items():
+    for rows, output in flow.steps_to_count.items():
         translation = flow.explanations[output].translation
         with t.limited_work(), suppress(t.NoWording):
             plans[rows] = _plan_of(rows, translation)
@@ -60,10 +60,16 @@ def with_agreed_row_counts(method: Method) -> Method:
 
 
 def _plan_of(rows: t.Rows, translation: Translation) -> op.Plan:
-    """An operator of the output, with a filter for each step that the output only implies."""
+    """An operator of the output, with a filter or a semi join for each step that the output only implies."""
     candidates: dict[t.Rows, list[op.Plan]] = {}
     for operator, relation in translation.relations.items():
         candidates.setdefault(relation.rows, []).append(operator)
+        if isinstance(rows, t.Matched) and isinstance(operator, op.Join) and operator.how == "inner":
+            for left, right in ((operator.left, operator.right), (operator.right, operator.left)):
+                if translation.relations[left].rows is rows.parent:
+                    candidates.setdefault(rows, []).append(
+                        op.Join(how="semi", left=left, right=right, on=operator.on)
+                    )
     tests: list[t.Value] = []
     stated = rows
     while stated not in candidates and isinstance(stated, t.Filtered):

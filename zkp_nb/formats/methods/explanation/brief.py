@@ -15,7 +15,7 @@ from zkp_nb.formats.methods.explanation.idioms import (
     only_adds_columns,
     required_values,
 )
-from zkp_nb.formats.methods.explanation.paths import inputs_of
+from zkp_nb.formats.methods.explanation.paths import data_part, inputs_of
 from zkp_nb.formats.methods.explanation.phrases import Phrases, noun_for
 from zkp_nb.formats.methods.explanation.rewrites import filter_rows, operands_of
 
@@ -57,8 +57,10 @@ class BriefWords(Phrases):
 
     def spell_out(self, value: t.Value) -> Phrase:
         """A value in terms of its children. A column that is the same in all parts of a stack needs no parts."""
-        if isinstance(value, t.Stacked) and len({self[part] for part in value.values}) == 1:
-            return self[value.values[0]]
+        if isinstance(value, t.Stacked) and isinstance(value.owner, t.Stack):
+            part = data_part(value.owner)
+            if part is not None or len({self[own] for own in value.values}) == 1:
+                return self[value.values[part or 0]]
         return super().spell_out(value)
 
     def action(self, rows: t.Rows) -> str:
@@ -78,7 +80,9 @@ class BriefWords(Phrases):
                 keys = self._keys(rows.pairs, rows.test)
                 return f"Kept the {noun}s that have {partner} in {self[rows.pairs.sides[1]]}{keys}"
             case t.Stack():
-                return f"Stacked {_listed([f'{self[part]}' for part in rows.parts])}"
+                parts = [f"{self[part]}" for part in rows.parts]
+                repeats = ", some of them more than once" if len(set(parts)) < len(parts) else ""
+                return f"Stacked {_listed(parts)}{repeats}"
             case t.Groups():
                 return f"Grouped by {self._values(rows.keys)}"
             case t.Regression():
@@ -109,7 +113,8 @@ class BriefWords(Phrases):
         if rows in self._numbers:
             return Phrase(f"step {self._numbers[rows]}")
         inputs = inputs_of(rows)
-        return self[inputs[0]] if inputs else Phrase("a fixed list")
+        part = data_part(rows) if isinstance(rows, t.Stack) else None
+        return self[inputs[part or 0]] if inputs else Phrase("a fixed list")
 
     def _on_its_step(self, value: t.Value) -> t.Value:
         """A statistic of the step that has its rows, which says its condition already."""
@@ -117,7 +122,9 @@ class BriefWords(Phrases):
             return value
         meeting = filter_rows(value.rows, value.where)
         used = self._used_rows[value]
-        if meeting is used or meeting in inputs_of(used):
+        if meeting is used or (
+            isinstance(used, t.Filtered) and used.parent is meeting and required_values(used.test)
+        ):
             return replace(value, rows=used, where=t.TRUE)
         return value
 

@@ -7,7 +7,7 @@ from typing import Final, NamedTuple
 
 from zkp_nb.formats.methods.explanation import terms as t
 from zkp_nb.formats.methods.explanation.layout import identifying_values
-from zkp_nb.formats.methods.explanation.rewrites import operands_of
+from zkp_nb.formats.methods.explanation.rewrites import operands_of, substitute
 
 _NEVER_NULL_STATISTICS: Final = ("count", "total", "any", "none", "row_number", "rank", "dense_rank")
 _NULL_ONLY_FROM_NULL: Final = ("=", "!=", "<", "<=", ">", ">=", "not", "and", "or", "in", "neg", "abs")
@@ -82,13 +82,32 @@ def join_keys(pairs: t.Pairs, test: t.Value) -> list[tuple[t.Value, t.Value]] | 
     return keys
 
 
-def only_adds_columns(join: t.Joined) -> bool:
-    """Whether a left join finds at most one partner, so that it keeps each left row once."""
-    keys = join_keys(join.parent, join.test) if join.how == "left" else None
-    identifying = identifying_values(join.parent.sides[1])
+def has_unique_partners(join: t.Joined, side: int) -> bool:
+    """Whether the form of a join shows that a row of one side has at most one partner."""
+    keys = join_keys(join.parent, join.test)
+    identifying = identifying_values(join.parent.sides[1 - side]) if keys else None
     if keys is None or identifying is None:
         return False
-    return set(identifying) <= {right for _, right in keys}
+    return set(identifying) <= {key[1 - side] for key in keys}
+
+
+def only_adds_columns(join: t.Joined) -> bool:
+    """Whether a left join finds at most one partner, so that it keeps each left row once."""
+    return join.how == "left" and has_unique_partners(join, 0)
+
+
+def rows_with_partners(join: t.Joined, side: int) -> t.Matched | None:
+    """The rows of one side that have a partner in a join, each once."""
+    pairs = join.parent
+    if not side:
+        return t.Matched(pairs.sides[0], pairs, True, join.test)
+    swapped = t.Pairs((pairs.sides[1], pairs.sides[0]))
+
+    def swap(value: t.Value) -> t.Value | None:
+        return t.Side(swapped, 1 - value.side, value.value) if isinstance(value, t.Side) else None
+
+    test = substitute(join.test, swap)
+    return t.Matched(pairs.sides[1], swapped, True, test) if test else None
 
 
 class Presence(dict[t.Value, bool]):

@@ -33,6 +33,7 @@ def identifying_values(rows: t.Rows) -> list[t.Value] | None:
             t.charge(len(table.keys))
             return [t.Key(table, key) for key in table.keys if key.table]
         case t.Pairs():
+            t.charge(1)
             left, right = map(identifying_values, table.sides)
             # In a full join of groups, a null key looks like a missing partner.
             if left and right and not (_is_full_join(rows) and not isinstance(left[0], t.Position)):

@@ -17,7 +17,14 @@ from weakref import WeakKeyDictionary
 
 from zkp_nb.formats.methods.explanation import terms as t
 from zkp_nb.formats.methods.explanation.idioms import Presence, shortening_of
-from zkp_nb.formats.methods.explanation.rewrites import all_of, apply, filter_rows, operands_of
+from zkp_nb.formats.methods.explanation.rewrites import (
+    all_of,
+    apply,
+    as_test,
+    filter_rows,
+    operands_of,
+    substitute,
+)
 from zkp_nb.formats.methods.explanation.translation import Translation
 from zkp_nb.formats.methods.notebook import LAYOUT_COLUMNS
 
@@ -25,7 +32,7 @@ _COUNTS: Final = ("count", "any", "none")
 """These statistics use every row, if only to find that it does not count."""
 
 _MAX_CONDITIONS: Final = 4
-"""Statistics of the same rows with more conditions than this are the cells of a table, and get no step each."""
+"""Statistics of the same rows with more conditions than this get a step only for what the conditions share."""
 
 _ORIGINS: Final = WeakKeyDictionary[t.Rows, tuple[bool, frozenset[str]]]()
 
@@ -36,13 +43,17 @@ class RowPath(NamedTuple):
     Attributes:
         steps: each comes after its inputs.
         figures: the name and the value of each column that is no label, for each block of rows.
-        used_rows: for a grouping, a regression or a statistic, the step with exactly the rows that it uses.
+        used_rows: for a grouping, a regression or a statistic, the step with the rows that it uses.
+        has_further_conditions: some figures use only a part of their base.
+        may_skip_groups: some groups may have no effect on the figures, although no step drops them.
     """
 
     steps: Sequence[t.Rows]
     bases: Sequence[t.Rows]
     figures: Sequence[tuple[str, t.Value]]
     used_rows: dict[t.Term, t.Rows]
+    has_further_conditions: bool
+    may_skip_groups: bool
 
 
 def inputs_of(rows: t.Rows) -> tuple[t.Rows, ...]:
@@ -98,23 +109,60 @@ def path_of(translation: Translation, presence: Presence) -> RowPath:
                 if not _is_label(value):
                     figures.append((name, value))
 
-    summaries, listed = _summaries_in([*roots, *_joined_summaries(roots)])
+    terms = t.reachable(roots)
+    joined = (_joined_groups(term) for term in terms if isinstance(term, t.Pairs))
+    summaries, listed = _summaries_in([*roots, *filter(None, joined)])
     used_rows: dict[t.Term, t.Rows] = {}
-    bases: list[t.Rows] = []
+    bases = list(map(_without_fixed_rows, listed))
+    has_further_conditions = False
     for summarised, statistics in summaries.items():
         rows = _rows_in(summarised, presence)
-        own = _rows_of_statistics(rows, statistics, presence)
-        distinct = list(dict.fromkeys(own.values())) or [rows]
+        conditions = _conditions_of(statistics)
+        if len(set(conditions.values())) > _MAX_CONDITIONS:
+            has_further_conditions = True
+            conditions = dict.fromkeys(conditions, _shared_test(list(conditions.values())))
+        own = {
+            statistic: _without_fixed_rows(
+                _with_values(filter_rows(rows, test), _operands_of(statistic), presence)
+            )
+            for statistic, test in conditions.items()
+        }
+        distinct = list(dict.fromkeys(own.values())) or [_without_fixed_rows(rows)]
         if not is_detailed(summarised):
-            used_rows[summarised] = distinct[0] if len(distinct) == 1 else rows
+            used_rows[summarised] = distinct[0] if len(distinct) == 1 else _without_fixed_rows(rows)
         used_rows |= {statistic: rows for statistic, rows in own.items() if statistic.is_single}
         bases += distinct
-    bases = list(dict.fromkeys([*listed, *bases]))
-    steps = [term for term in t.reachable([*bases, *roots]) if isinstance(term, t.Rows) and _is_step(term)]
-    return RowPath(steps, bases, figures, used_rows)
+    bases = list(dict.fromkeys(bases))
+    stated = (_without_fixed_rows(term) for term in terms if isinstance(term, t.Rows))
+    reached = t.reachable([*bases, *used_rows.values(), *stated])
+    steps = [term for term in reached if isinstance(term, t.Rows) and _is_step(term)]
+    return RowPath(
+        steps, bases, figures, used_rows, has_further_conditions, any(map(_may_skip_groups, terms))
+    )
 
 
-def joined_groups(pairs: t.Pairs) -> t.Rows | None:
+def data_part(stack: t.Stack) -> int | None:
+    """The only part that comes from a source, if the others only make sure that every bin or period has a row."""
+    numbers = [number for number, part in enumerate(stack.parts) if _origin_of(part)[1]]
+    return numbers[0] if len(numbers) == 1 and is_detailed(stack) else None
+
+
+def _without_fixed_rows(rows: t.Rows) -> t.Rows:
+    """The same step on the `data_part` alone."""
+    t.charge(1)
+    table = rows.table
+    if not isinstance(table, t.Stack) or (part := data_part(table)) is None:
+        return rows
+    if rows is table:
+        return _without_fixed_rows(table.parts[part])
+    if not isinstance(rows, t.Filtered):
+        return rows
+    parent = _without_fixed_rows(rows.parent)
+    test = substitute(rows.test, lambda value: value.values[part] if isinstance(value, t.Stacked) else None)
+    return filter_rows(parent, as_test(test)) if test and parent.table is not table else rows
+
+
+def _joined_groups(pairs: t.Pairs) -> t.Rows | None:
     """The side of a join that brings a summary of other sources to detailed rows."""
     for grouped, other in (pairs.sides, pairs.sides[::-1]):
         if is_detailed(other) and not is_detailed(grouped) and _origin_of(grouped)[1] - _origin_of(other)[1]:
@@ -122,13 +170,18 @@ def joined_groups(pairs: t.Pairs) -> t.Rows | None:
     return None
 
 
-def _joined_summaries(roots: Iterable[t.Term]) -> Iterator[t.Term]:
-    """Yields those summaries and their values, since a figure rests on their rows too."""
-    for term in t.reachable(roots):
-        if isinstance(term, t.Pairs):
-            yield from filter(None, [joined_groups(term)])
-        elif isinstance(term, t.Side) and joined_groups(term.owner) is term.owner.sides[term.side]:
-            yield term.value
+def _may_skip_groups(term: t.Term) -> bool:
+    """Whether it picks some groups by a condition, or by a list such as that of `reindex`."""
+    if isinstance(term, t.Statistic):
+        rows = term.rows.members if term.per_group and isinstance(term.rows, t.Groups) else term.rows
+        is_conditional = term.where is not t.TRUE and not term.where.categories
+        return is_conditional and _is_step(rows) and not is_detailed(rows)
+    if not isinstance(term, t.Joined) or term.test is t.TRUE:
+        return False
+    left, right = term.parent.sides
+    if term.how in ("inner", "right") and _joined_groups(term.parent) is left:
+        return True
+    return term.how == "left" and not _origin_of(left)[1] and _is_step(right) and not is_detailed(right)
 
 
 def _is_label(value: t.Value) -> bool:
@@ -144,7 +197,7 @@ def _is_label(value: t.Value) -> bool:
 
 def _is_step(rows: t.Rows) -> bool:
     """Tables that the plan makes from constants or from single figures are a matter of layout."""
-    return not isinstance(rows, t.Pairs) and bool(_origin_of(rows)[1])
+    return not isinstance(rows, t.Pairs) and bool(_origin_of(rows)[1]) and _without_fixed_rows(rows) is rows
 
 
 def _summaries_in(roots: Iterable[t.Term]) -> tuple[dict[t.Rows, list[t.Statistic]], list[t.Rows]]:
@@ -158,22 +211,32 @@ def _summaries_in(roots: Iterable[t.Term]) -> tuple[dict[t.Rows, list[t.Statisti
     seen = set(pending)
     for term in pending:
         t.charge(1 + len(term.children))
+        following: Iterable[t.Term] = ()
         match term:
             case t.Rows() if is_detailed(term):
                 listed.append(term)
-            case t.Value(table=t.Rows() as table) if is_detailed(table):
-                pass
             case t.Groups(members=rows) | t.Regression(sample=rows) if is_detailed(rows):
                 summaries.setdefault(term, [])
-            case t.Statistic(per_group=True, rows=t.Groups() as groups) if is_detailed(groups.members):
-                summaries.setdefault(groups, []).append(term)
-            case t.Statistic() if is_detailed(term.rows):
-                summaries.setdefault(term.rows, []).append(term)
+            case t.Key(owner):
+                following = [owner]
+            case t.Statistic() if _summarises_details(term):
+                if term.function not in t.POSITIONAL:
+                    summaries.setdefault(term.rows, []).append(term)
+                following = filter(None, [term.arg])
+            case t.Value(table=t.Rows() as table) if is_detailed(table):
+                # A row's value may hold a statistic of other rows.
+                following = (child for child in term.children if isinstance(child, t.Value))
             case _:
-                children = [child for child in dict.fromkeys(term.children) if child not in seen]
-                seen.update(children)
-                pending += children
+                following = term.children
+        new = [child for child in dict.fromkeys(following) if child not in seen]
+        seen.update(new)
+        pending += new
     return summaries, [rows for rows in listed if not isinstance(rows, t.Pairs)]
+
+
+def _summarises_details(statistic: t.Statistic) -> bool:
+    rows = statistic.rows
+    return is_detailed(rows.members if statistic.per_group and isinstance(rows, t.Groups) else rows)
 
 
 def _rows_in(summarised: t.Rows, presence: Presence) -> t.Rows:
@@ -188,18 +251,29 @@ def _rows_in(summarised: t.Rows, presence: Presence) -> t.Rows:
     return summarised
 
 
-def _rows_of_statistics(
-    rows: t.Rows, statistics: Sequence[t.Statistic], presence: Presence
-) -> dict[t.Statistic, t.Rows]:
-    measures = [statistic for statistic in statistics if statistic.function not in _COUNTS]
-    conditions = {measure: _without_categories(measure.where) for measure in measures}
-    if len(set(conditions.values())) > _MAX_CONDITIONS:
-        conditions = dict.fromkeys(measures, t.TRUE)
-    used = dict.fromkeys(statistics, rows)
-    for measure, condition in conditions.items():
-        values = operands_of("pair", measure.arg) if measure.arg else ()
-        used[measure] = _with_values(filter_rows(rows, condition), values, presence)
-    return used
+def _is_count(statistic: t.Statistic) -> bool:
+    return statistic.function in _COUNTS and not statistic.distinct
+
+
+def _conditions_of(statistics: Sequence[t.Statistic]) -> dict[t.Statistic, t.Value]:
+    """What a row must meet to be used by each statistic. Counts skip the rows that none of them can count."""
+    conditions = {statistic: _without_categories(statistic.where) for statistic in statistics}
+    counts = list(filter(_is_count, conditions))
+    shared = _shared_test([conditions[count] for count in counts]) if len(counts) > 1 else t.TRUE
+    return conditions | dict.fromkeys(counts, shared)
+
+
+def _shared_test(tests: Sequence[t.Value]) -> t.Value:
+    first, *others = (operands_of("and", test) for test in tests)
+    shared = set(first).intersection(*others)
+    return all_of(part for part in first if part in shared)
+
+
+def _operands_of(statistic: t.Statistic) -> Sequence[t.Value]:
+    """The values without which a row is skipped. A fraction takes an unknown test as false."""
+    if statistic.arg is None or _is_count(statistic) or statistic.function == "fraction":
+        return ()
+    return operands_of("pair", statistic.arg)
 
 
 def _with_values(rows: t.Rows, values: Iterable[t.Value], presence: Presence) -> t.Rows:

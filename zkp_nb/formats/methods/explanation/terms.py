@@ -38,6 +38,23 @@ def limited_work() -> Iterator[None]:
         _work_left.reset(token)
 
 
+class Allowance:
+    """An amount of work that several blocks share."""
+
+    def __init__(self, work: int) -> None:
+        self._left = work
+
+    @contextmanager
+    def spending(self) -> Iterator[None]:
+        """Allows what is left within the block, which must not be inside another one of this allowance."""
+        token = _work_left.set(self._left)
+        try:
+            yield
+        finally:
+            self._left = _work_left.get()
+            _work_left.reset(token)
+
+
 def charge(work: int) -> None:
     """Raises `NoWording` once the allowance is used up."""
     _work_left.set(_work_left.get() - work)

@@ -88,6 +88,10 @@ class Figures:
         is_covered = (is_figure | self.is_blank).any(axis=1, keepdims=True)
         return np.asarray((is_figure & (roles != Role.EXTREME)) | (is_small & ~is_covered))
 
+    def suppressed_cells(self) -> Mask:
+        """The cells that are blank although their row is about somebody."""
+        return np.asarray(self.is_blank & ~self.is_of_nobody & (self.row_people > 0)[:, np.newaxis])
+
     def telling_labels(self) -> Mask:
         """The labels that tell a value of one person although the figures of their row are suppressed.
 

@@ -89,7 +89,7 @@ class Inferences:
     def _undone_blanks(self, figures: Figures, counted_sources: Iterable[int]) -> Mask:
         """The suppressed counts that the row count minus the other counts gives, in a column or in the whole table."""
         is_count = _is_count(figures)
-        is_suppressed = figures.is_blank & ~figures.is_of_nobody & (figures.row_people > 0)[:, np.newaxis]
+        is_suppressed = figures.suppressed_cells()
         is_undone = np.zeros_like(is_count)
         if not (is_count.any() and is_suppressed.any()):
             return is_undone

@@ -7,6 +7,8 @@ projection finds.
 
 from __future__ import annotations
 
+from collections.abc import Sequence
+from copy import copy
 from typing import Final, NamedTuple
 
 import numpy as np
@@ -52,6 +54,20 @@ class KnownSizes:
             self._members.append(rows)
             self._bits.append(bits)
             self._overlaps = np.block([[self._overlaps, overlaps[:, np.newaxis]], [overlaps, len(rows)]])
+
+    def would_give(self, rows: Places, others: Sequence[Places], margin: int) -> bool:
+        """Whether knowing the size of some rows would give that of one of the others, or bring it within a margin."""
+        if not others:
+            return False
+        trial = copy(self)
+        trial._members = list(self._members)
+        trial._bits = list(self._bits)
+        trial.add(rows)
+        for other in others:
+            distance = trial.nearest(other).distance
+            if not distance or distance < margin <= self.nearest(other).distance:
+                return True
+        return False
 
     def nearest(self, rows: Places) -> Nearest:
         """Compares some rows with the known sets."""

@@ -176,10 +176,6 @@ class Reviewer:
         """None if the people behind an output cannot be counted."""
         return self._figures.get(output)
 
-    def traced_figures(self) -> Iterator[Figures]:
-        """Yields the figures of each output whose people can be counted."""
-        return filter(None, self._figures.values())
-
     def trace(self, evaluated: Evaluated | ZkpError) -> Figures | None:
         """None if the people behind a result cannot be counted."""
         if isinstance(evaluated, ZkpError):

@@ -7,6 +7,7 @@ then proven to lie in an interval that ends at a number which the reader can wor
 from __future__ import annotations
 
 from collections.abc import Iterator, Mapping, Sequence
+from contextlib import suppress
 from dataclasses import dataclass, field
 from typing import Final, NamedTuple
 
@@ -31,6 +32,9 @@ from zkp_nb.srs import MAX_SMALL_ROWS
 from zkp_nb.verification.row_flow import RowFlow
 
 _FEW: Final = 10
+_BLANK_WIDTH: Final = 100
+"""The author's threshold for a blank is not known, and this is more than any usual one."""
+
 _MAX_KNOWN_CELLS: Final = 160
 """Beyond so many published counts, only their totals are compared."""
 
@@ -77,10 +81,17 @@ def count_rows(evaluation: Evaluation, reviewer: Reviewer) -> RowCounts:
     """The counts for an author's evaluated method, given the reviewer of its results."""
     flow = RowCounts().flow_of(evaluation)
     plans = plans_to_count(flow)
-    try:
-        return _count_steps(evaluation, reviewer, flow, plans) if plans else RowCounts()
-    except ZkpError:
-        return RowCounts(is_too_large=True)
+    if not plans:
+        return RowCounts()
+    with suppress(ZkpError, t.NoWording):
+        return _count_steps(evaluation, reviewer, flow, plans)
+    # Not every join can be proven as a semi join too.
+    steps = {rows for path in flow.paths.values() for rows in path.steps}
+    stated = {rows: plan for rows, plan in plans.items() if rows in steps}
+    if 0 < len(stated) < len(plans):
+        with suppress(ZkpError, t.NoWording):
+            return _count_steps(evaluation, reviewer, flow, stated)
+    return RowCounts(is_too_large=True)
 
 
 def _count_steps(
@@ -99,7 +110,8 @@ def _count_steps(
         assert isinstance(cell, int)
         counts[step] = _Count(cell, sets.rows_in(sets.in_originals(int(origin))))
 
-    bounds = _Discloser(reviewer, flow, counts).choose_bounds()
+    with t.limited_work():
+        bounds = _Discloser(reviewer, flow, counts).choose_bounds()
     counted = {plans[step]: Precision.of(own) for step, own in bounds.items()}
     if not counted:
         return RowCounts()
@@ -127,7 +139,9 @@ class _Discloser:
         for rows in self._sources:
             self._known.add(rows)
         self._other_numbers: list[_Count] = []
-        self._learn(list(reviewer.traced_figures()))
+        outputs = {name: own for name in flow.method.outputs if (own := reviewer.figures_of(name))}
+        self._learn(list(outputs.values()))
+        self._private_totals = list(self._totals_of_blanks(outputs))
 
     def choose_bounds(self) -> dict[t.Rows, Bounds]:
         """The bounds of each step that may have some, in the order of the steps."""
@@ -179,6 +193,11 @@ class _Discloser:
         for other in self._other_numbers if nearest.distance else ():
             if 0 <= count.number - other.number < _FEW and np.array_equal(count.rows, other.rows):
                 return _interval(count.number, other.number)
+        if nearest.distance and self._known.would_give(count.rows, self._private_totals, FEW_PEOPLE):
+            return _rounded(count.number, _BLANK_WIDTH)
+        # The number of repeated rows is the size of a set that is not traced.
+        if count.number > len(count.rows) and count.number % len(count.rows):
+            return _rounded(count.number, _FEW)
         self._known.add(count.rows)
         return Bounds(count.number, count.number)
 
@@ -195,10 +214,26 @@ class _Discloser:
             )
             if self._is_few(count.rows) or (is_like_rows and count.number >= _FEW):
                 yield step
-            if isinstance(step, t.Subset) and (parent := self._flow.counted_input(step)):
-                before = self._counts.get(parent)
-                if before is None or self._is_few(np.setxor1d(before.rows, count.rows, assume_unique=True)):
+            if isinstance(step, t.Subset) and (parent := self._flow.sizes.counted_input(step)):
+                dropped = self._people_dropped_by(step)
+                if dropped is None or 0 < dropped < _FEW:
                     yield from (parent, step)
+
+    def _people_dropped_by(self, step: t.Rows) -> int | None:
+        parent = self._flow.sizes.counted_input(step)
+        if parent is None or not self._counts.keys() >= {parent, step}:
+            return None
+        dropped = np.setxor1d(self._counts[parent].rows, self._counts[step].rows, assume_unique=True)
+        return self._sets.count_people_in(dropped)
+
+    def _totals_of_blanks(self, outputs: Mapping[str, Figures]) -> Iterator[Places]:
+        """Yields the rows behind each output that blanks cells or drops small groups, unless their number is known."""
+        for name, path in self._flow.paths.items():
+            has_blanks = name in outputs and outputs[name].suppressed_cells().any()
+            filters = (step for step in path.steps if isinstance(step, t.Filtered) and not is_detailed(step))
+            if has_blanks or any(0 < (self._people_dropped_by(step) or 0) < _BLANK_WIDTH for step in filters):
+                totals = (self._counts[base].rows for base in path.bases if base in self._counts)
+                yield from (rows for rows in totals if self._known.nearest(rows).distance)
 
     def _is_few(self, rows: Places) -> bool:
         return 0 < self._sets.count_people_in(rows) < _FEW
@@ -208,3 +243,8 @@ def _interval(count: int, known: int) -> Bounds:
     """The interval from a known number towards a count. Its length is a power of ten."""
     length = 10 ** len(str(abs(count - known)))
     return Bounds(known - length + 1, known) if count < known else Bounds(known, known + length - 1)
+
+
+def _rounded(count: int, length: int) -> Bounds:
+    low = count - count % length
+    return Bounds(low, low + length - 1)
