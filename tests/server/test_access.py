@@ -62,6 +62,7 @@ ROLE_OF: tuple[tuple[str, str, tuple[str, ...]], ...] = (
     ("POST", "/api/v1/register/results", ("submitter",)),
     ("POST", "/api/v1/register/unpublished", ("submitter",)),
     ("GET", f"/register/{'0' * 40}/history", ("reader",)),
+    ("GET", f"/register/{'0' * 40}/story", ("reader",)),
     ("GET", "/api/v1/keys", ("admin",)),
     ("POST", "/api/v1/keys", ("admin",)),
     ("DELETE", f"/api/v1/keys/{'0' * 16}", ("admin",)),
