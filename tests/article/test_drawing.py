@@ -226,7 +226,7 @@ def test_results_that_are_left_out_alike_share_a_line():
     ]
     joined, withheld = shown_content.ContentView().start_cell([*passages, Passage(["d"], "text", "withheld")])
     assert (joined.names, joined.reason, withheld.names) == ([*"abc"], "X Y", ["d"])
-    assert remark_of(joined).startswith("3 results are not proven")
+    assert remark_of(joined).startswith("These 3 results")
 
 
 def test_bars_stay_visible_beside_a_far_outlier():

@@ -5,7 +5,7 @@ from __future__ import annotations
 from collections.abc import Container, Mapping
 from dataclasses import dataclass, field
 from pathlib import Path
-from typing import NamedTuple
+from typing import Literal, NamedTuple, TypeAlias
 
 from zkp_nb.compiler.conventions.cut_points import CutPoint
 from zkp_nb.compiler.source.script import Location
@@ -109,6 +109,49 @@ class ShownSite(NamedTuple):
     kind: Kind
 
 
+Origin: TypeAlias = Literal["default", "typed", "table", "data"]
+"""Where some colours come from; see `charts.styling`."""
+
+
+class LineCall(NamedTuple):
+    """A reference line in an author's script.
+
+    Attributes:
+        number: how many lines its site has drawn before it.
+        typed: its value, if that is a constant. A time is a string.
+        follows_plot: it is drawn only where the last plot of its axes is, and as often.
+    """
+
+    site: ShownSite
+    number: int
+    axis: Literal["x", "y"]
+    typed: float | str | None
+    label: str
+    has_typed_style: bool
+    is_on_all_panels: bool
+    follows_plot: bool
+
+
+class Styling(NamedTuple):
+    """What an author's script says about the look of a chart.
+
+    Attributes:
+        colours: the origin of those that its marks get when they are drawn.
+        restyling: the origin of those that later calls give them.
+        lines: all reference lines on its axes.
+        annotates_only_with_text: its annotations may be nothing but the labels of its values.
+        formatted_axes: `x` or `y` for each axis whose ticks it formats or names.
+        has_own_legend: it gives the legend its entries.
+    """
+
+    colours: Origin
+    restyling: Origin
+    lines: tuple[LineCall, ...]
+    annotates_only_with_text: bool
+    formatted_axes: frozenset[str]
+    has_own_legend: bool
+
+
 @dataclass(frozen=True)
 class CompiledResult:
     """Something that a script shows.
@@ -123,6 +166,9 @@ class CompiledResult:
         advice: sentences on what the compiler has guessed, in case the result differs from a plain run.
         has_unknown_style: the compiler has ignored an option or a call of its chart.
         is_relabelled: the script may name the ticks or the legend of its chart, in a way that the compiler knows.
+        styling: that of an author's chart.
+        line: set if it is the reference line of an author's chart.
+        dropped_styles: the methods of its Styler whose effect readers do not get.
     """
 
     result: ShownResult
@@ -138,6 +184,9 @@ class CompiledResult:
     advice: tuple[str, ...] = ()
     has_unknown_style: bool = False
     is_relabelled: bool = False
+    styling: Styling | None = None
+    line: LineCall | None = None
+    dropped_styles: tuple[str, ...] = ()
 
 
 @dataclass(frozen=True)

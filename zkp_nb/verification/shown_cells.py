@@ -163,9 +163,13 @@ def notebook_with(
         passage.left_out = left_out.get(passage.names[0])
     notebook = ShownNotebook(cells, others, left_out, flow)
     numbers = count(1)
+    number = picture = 0
     for passage in notebook.passages():
         passage.flow = flow
-        passage.number = next(numbers) if passage.outputs else 0
+        previous, picture = picture, _picture_of(passage, picture)
+        if passage.outputs:
+            number = number if picture and picture == previous else next(numbers)
+            passage.number = number
         passage.prepared = prepared_sources(method, passage.outputs, sources or {})
         # The reader of an agreement has approved its constants.
         if method.author_vouches:
@@ -182,6 +186,16 @@ def flow_with(
     table = tables.get(method.row_counts)
     counts = dict(zip(table.columns, table.values[0], strict=True)) if table and table.values else {}
     return RowFlow(method, sources, counts)
+
+
+def _picture_of(passage: Passage, previous: int) -> int:
+    """A number that is the same for the layers, lines and subplots of one picture. It is 0 without a chart."""
+    chart = next((it.chart for it in passage.blocks if isinstance(it, ShownTable) and it.chart), None)
+    if chart is None:
+        return 0
+    if chart.description.mark == "rule":
+        return previous
+    return -chart.look.figure or chart.description.axes or id(passage)
 
 
 def _wholly_shown(result: ShownResult, tables: Mapping[str, PublishedTable]) -> Iterator[str]:

@@ -76,6 +76,8 @@ def _for_jupyter(node: Element, is_green: bool = False) -> Element:
         style = f"color: #111; font-weight: 700; background-color: {'#b4ecc2' if is_green else '#c4e0f9'}"
     elif node.tag == "summary" and isinstance(node.children[0], Element) and node.children[0].tag == "b":
         style = "margin: 0px 0px 6px 0px; cursor: pointer"  # the line of a banner
+    elif "bgcolor" in node.attributes:
+        style = f"color: #111; background-color: {node.attributes['bgcolor']}"
     elif node.tag == "img" and ".zkp-own-picture" not in selectors:
         style = f"max-width: 100%; height: {node.attributes['height']}px; margin: 0px"
     children = (child if isinstance(child, str) else _for_jupyter(child, is_green) for child in node.children)

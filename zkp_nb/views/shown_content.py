@@ -7,6 +7,8 @@ from __future__ import annotations
 
 from collections.abc import Iterable, Iterator, Sequence
 from dataclasses import dataclass, replace
+from functools import reduce
+from itertools import groupby
 from typing import Final
 
 from zkp_nb.verification.output_files.shown import Figure
@@ -14,7 +16,9 @@ from zkp_nb.verification.output_files.shown_charts import ShownChart, overlay
 from zkp_nb.verification.output_files.shown_tables import ShownTable
 from zkp_nb.verification.shown_cells import Passage
 from zkp_nb.verification.shown_text import Paragraph, file_of, paragraphs_of, safe_line
-from zkp_nb.views.charts.images import chart_images, drawing_cost
+from zkp_nb.views.charts.colours import cell_tint
+from zkp_nb.views.charts.images import chart_images, drawing_cost, headroom_of, shared_titles, title_image
+from zkp_nb.views.charts.reference_lines import is_baseline
 from zkp_nb.views.charts.shared_scales import SharedScales
 from zkp_nb.views.markup import Content, Element, element, folded
 
@@ -22,6 +26,7 @@ _MAX_DRAWING: Final = 100_000
 """Points that are drawn for one notebook. Later charts are shown as their tables."""
 
 _BLANKS: Final = "Some values of its table are blank. They are not drawn, and need not be 0."
+_TYPED_LINE: Final = "A dotted line across the chart is at a value that the author typed. No proof covers it."
 
 
 @dataclass
@@ -41,72 +46,83 @@ class ContentView:
 
     def start_cell(self, passages: Iterable[Passage]) -> list[Passage]:
         """Returns the passages to draw next, and notes the scales that their charts share."""
-        joined = _joined(passages)
+        joined = _with_figures(_joined(passages))
         parts = (part for passage in joined for part in _with_plots(paragraphs_of(passage)))
         self._scales = SharedScales(part.chart for part in parts if isinstance(part, _Plot))
         return joined
 
     def draw(self, passage: Passage) -> Iterator[Content]:
         """Yields its lines, tables and charts."""
-        for part in _with_plots(paragraphs_of(passage)):
-            if isinstance(part, _Plot):
-                yield self._plot_view(part)
-            elif isinstance(part, ShownTable):
-                yield _table_view(part)
+        for figure, parts in groupby(_with_plots(paragraphs_of(passage)), _figure_of):
+            if figure:
+                yield self._figure_view([part for part in parts if isinstance(part, _Plot)])
             else:
-                lines = (["\n" if number else "", map(_text_view, line)] for number, line in enumerate(part))
-                yield element("pre", lines)
+                yield from map(self._part_view, parts)
 
-    def _plot_view(self, plot: _Plot) -> Content:
-        tables = [*map(_table_view, plot.tables)]
-        cost = drawing_cost(plot.chart)
-        if cost > self._room:
-            return [
-                _note("This chart is shown as its table, since the notebook has too much to draw."),
-                tables,
-            ]
-        self._room -= cost
-        images = chart_images(self._scales.applied_to(plot.chart))
-        if not images:
-            return [
-                _note("These values cannot be drawn as the author's chart, so here is their table."),
-                tables,
-            ]
-        omitted = ", ".join(plot.chart.description.omitted)
-        if plot.chart.description.mark == "line":
-            omitted = omitted.replace("error bars", "error bands or bars")
+    def _part_view(self, part: Paragraph | _Plot) -> Content:
+        if isinstance(part, _Plot):
+            return self._figure_view([part])
+        if isinstance(part, ShownTable):
+            return _table_view(part)
+        lines = (["\n" if number else "", map(_text_view, line)] for number, line in enumerate(part))
+        return element("pre", lines)
+
+    def _figure_view(self, plots: Sequence[_Plot]) -> Content:
+        """The subplots of one figure. They stand side by side as far as the page is wide enough."""
+        pictures: list[Element] = []
+        notes: list[str] = []
+        titles: list[str] = []
+        is_whole = True
+        headroom = max(headroom_of(plot.chart) for plot in plots)
+        for plot in plots:
+            images, own_notes = self._images_of(plot.chart, headroom)
+            is_whole &= bool(images)
+            notes += own_notes
+            if images and (shared := shared_titles(plot.chart)) and shared != titles:
+                titles = shared
+                pictures.append(element("div", title_image(titles)))
+            pictures += images
+        tables = [_table_view(table) for plot in plots for table in plot.tables]
         return [
-            element("div", images),
-            _note(f"Not drawn: {omitted}.") if omitted else None,
-            _note(_BLANKS) if _has_blanks(plot.chart) else None,
-            folded("Table", tables),
+            element("div", pictures) if pictures else None,
+            [_note(note) for note in dict.fromkeys(notes)],
+            folded("Table", tables) if is_whole else tables,
         ]
+
+    def _images_of(self, chart: ShownChart, headroom: float) -> tuple[list[Element], list[str]]:
+        """The images of a chart, and the notes below them."""
+        cost = drawing_cost(chart)
+        if cost > self._room:
+            return [], ["This chart is shown as its table, since the notebook has too much to draw."]
+        self._room -= cost
+        images = chart_images(self._scales.applied_to(chart), headroom)
+        if not images:
+            return [], ["These values cannot be drawn as the author's chart, so here is their table."]
+        return images, list(_notes_on(chart))
+
+
+def _notes_on(chart: ShownChart) -> Iterator[str]:
+    omitted = ", ".join(chart.description.omitted)
+    if chart.description.mark == "line":
+        omitted = omitted.replace("error bars", "error bands or bars")
+    if omitted:
+        yield f"Not drawn: {omitted}."
+    if _has_blanks(chart):
+        yield _BLANKS
+    has_axes = chart.description.mark not in ("pie", "heatmap")
+    if has_axes and any(line.is_typed and not is_baseline(chart, line) for line in chart.lines):
+        yield _TYPED_LINE
 
 
 def _joined(passages: Iterable[Passage]) -> list[Passage]:
     """Consecutive charts on the same axes become one passage, and so do results that are left out alike."""
     joined: list[Passage] = []
-    last_axes = 0
-    for passage in passages:
+    last_axes = None
+    for passage in map(_with_typed_lines, passages):
         axes = _axes_of(passage)
-        if axes and axes == last_axes:
-            first = joined.pop()
-            names = [*dict.fromkeys(first.names + passage.names)]
-            outputs = [*dict.fromkeys(first.outputs + passage.outputs)]
-            # The chart is prepared if any of its layers is.
-            prepared = {source.name: source for source in (*first.prepared, *passage.prepared)}
-            blocks = first.blocks + passage.blocks
-            joined.append(
-                replace(
-                    first,
-                    names=names,
-                    outputs=outputs,
-                    blocks=blocks,
-                    prepared=[*prepared.values()],
-                    typed=[*first.typed, *passage.typed],
-                    is_typed=first.is_typed and passage.is_typed,
-                )
-            )
+        is_line = any(chart.description.mark == "rule" for chart in _charts_of(passage))
+        if axes is not None and axes == last_axes and (axes or is_line):
+            joined.append(_merged(joined.pop(), passage))
         elif joined and passage.is_left_out and _gap_of(passage) == _gap_of(joined[-1]):
             first = joined.pop()
             reason = first.reason if passage.reason in first.reason else f"{first.reason} {passage.reason}"
@@ -117,13 +133,60 @@ def _joined(passages: Iterable[Passage]) -> list[Passage]:
     return joined
 
 
+def _with_figures(passages: Iterable[Passage]) -> list[Passage]:
+    """The subplots of a figure become one passage, if they have the same mark."""
+
+    def key_of(passage: Passage) -> tuple[int, bool, bool]:
+        figure = next((chart.look.figure for chart in _charts_of(passage)), 0)
+        return figure, bool(passage.prepared), passage.is_typed
+
+    joined: list[Passage] = []
+    for (figure, _, _), group in groupby(passages, key_of):
+        members = list(group)
+        joined += [reduce(_merged, members)] if figure else members
+    return joined
+
+
+def _merged(first: Passage, second: Passage) -> Passage:
+    # The chart is prepared if any of its layers is.
+    prepared = {source.name: source for source in (*first.prepared, *second.prepared)}
+    return replace(
+        first,
+        names=[*dict.fromkeys(first.names + second.names)],
+        outputs=[*dict.fromkeys(first.outputs + second.outputs)],
+        blocks=first.blocks + second.blocks,
+        prepared=[*prepared.values()],
+        typed=[*first.typed, *second.typed],
+        is_typed=first.is_typed and second.is_typed,
+    )
+
+
+def _with_typed_lines(passage: Passage) -> Passage:
+    """A line whose plan only repeats a constant has a proof, but is drawn like any other typed line."""
+    if not passage.typed:
+        return passage
+    blocks = list(passage.blocks)
+    for place, block in enumerate(blocks):
+        if isinstance(block, ShownTable) and block.chart:
+            lines = [line._replace(is_typed=True) for line in block.chart.lines]
+            blocks[place] = replace(block, chart=replace(block.chart, lines=lines))
+    return replace(passage, blocks=blocks)
+
+
 def _gap_of(passage: Passage) -> tuple[object, ...]:
     return passage.status, passage.left_out, file_of(passage)
 
 
-def _axes_of(passage: Passage) -> int:
-    tables = (block for block in passage.blocks if isinstance(block, ShownTable))
-    return next((table.chart.description.axes for table in tables if table.chart), 0)
+def _axes_of(passage: Passage) -> int | None:
+    return next((chart.description.axes for chart in _charts_of(passage)), None)
+
+
+def _charts_of(passage: Passage) -> Iterator[ShownChart]:
+    return (block.chart for block in passage.blocks if isinstance(block, ShownTable) and block.chart)
+
+
+def _figure_of(part: Paragraph | _Plot) -> int:
+    return part.chart.look.figure if isinstance(part, _Plot) else 0
 
 
 def _with_plots(paragraphs: Iterable[Paragraph]) -> list[Paragraph | _Plot]:
@@ -156,14 +219,18 @@ def _text_view(part: str | Figure) -> Content:
 
 
 def _table_view(table: ShownTable) -> Element:
-    def row_view(row: Sequence[str], headings: int) -> Element:
-        cells = (
-            element("th" if number < headings else "td", safe_line(text), class_="zkp-cell")
-            for number, text in enumerate(row)
-        )
+    def row_view(row: Sequence[str], headings: int, place: int = -1) -> Element:
+        cells = []
+        for number, text in enumerate(row):
+            colour = table.colours.get((place, number - table.labels))
+            # The register's pages allow no inline style.
+            paint = {"bgcolor": cell_tint(colour)} if colour else {}
+            cells.append(
+                element("th" if number < headings else "td", safe_line(text), class_="zkp-cell", **paint)
+            )
         return element("tr", cells)
 
     head = element("thead", (row_view(row, len(row)) for row in table.header))
-    body = element("tbody", (row_view(row, table.labels) for row in table.rows))
+    body = element("tbody", (row_view(row, table.labels, place) for place, row in enumerate(table.rows)))
     footer = element("p", element("small", table.footer)) if table.footer else None
     return element("div", element("table", head, body), footer, class_="zkp-scroll")

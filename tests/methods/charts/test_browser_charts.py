@@ -80,4 +80,4 @@ def test_specifications_are_read_as_vega_draws_them(sort, measure):
         label, value = (field.rpartition(": ")[2] for field in bar["description"].split("; "))
         drawn.append(("", bar["x"], label.replace("null", "None"), [float(value)]))
     assert len(drawn) == 3
-    assert read_points(read_specification(chart)) == in_order(drawn)
+    assert read_points(read_specification(chart.to_dict())) == in_order(drawn)

@@ -18,7 +18,7 @@ REWRITES = {
         "sns.countplot(df, x='sex', order=reversed('FM'))",
         "sns.countplot(df, x='sex', order=list(reversed('FM')))",
     ),
-    "each part": (BARS + "bars + bars.mark_text().encode(text='pay')", BARS + "display(bars)"),
+    "each part": (BARS + "bars + bars.encode(x='grade')", BARS + "display(bars)"),
     "`sort=None`": (
         BARS + "bars.encode(y=alt.Y('team', sort=alt.SortField('grade')))",
         BARS + "bars.properties(data=t.sort_values('grade')).encode(y=alt.Y('team', sort=None))",

@@ -29,7 +29,8 @@ from zkp_nb.compiler.charts.units import d3_unit
 from zkp_nb.compiler.charts.variables import Key, Variables, is_number, label_text, table_of
 from zkp_nb.compiler.charts.words import fixed_text, text_pieces
 from zkp_nb.compiler.shown.log import LOG
-from zkp_nb.formats.methods.charts import Mark, Order, Role, Scale, Unit
+from zkp_nb.formats.methods.charts import Mark, Order, Role, Scale
+from zkp_nb.formats.methods.looks import Unit
 from zkp_nb.formats.plan.expressions import Unsupported
 from zkp_nb.frontends.pandas.table import Level, Table
 
@@ -111,7 +112,8 @@ def _properties(value: object, first: str) -> Arguments:
     return arguments
 
 
-def _channel(value: object, table: Table) -> _Channel:
+def channel_of(value: object, table: Table) -> _Channel:
+    """The encoding that an argument of `encode` describes."""
     given = _properties(value, "shorthand")
     shorthand = given.take("shorthand" if given.has("shorthand") else "field", "")
     parts = _SHORTHAND.fullmatch(shorthand) if isinstance(shorthand, str) else None
@@ -164,31 +166,27 @@ def altair_plot(chain: Chain, axes: Axes) -> Plot:
     mark: Mark | None = None
     has_markers = False
     data = None
-    encodings: dict[str, object] = {}
     for name, args, options in chain.steps:
         arguments = Arguments(args, options)
         if name in ("Chart", "properties"):
             arguments.bind("data")
             data = arguments.take("data", data)
             arguments.ignore("height width")
-            if arguments.has("title"):
-                axes.change(
-                    "chart", "title", text_pieces(_properties(arguments.take("title"), "text").take("text"))
-                )
+            for title in filter(arguments.has, ("title", "figure_title")):
+                text = _properties(arguments.take(title), "text").take("text")
+                axes.change("chart", title, text_pieces(text))
             arguments.finish()
         elif name in _MARKS:
             mark = _MARKS[name]
             has_markers = arguments.ignore("point")
             arguments.ignore(_MARK_STYLES)
             arguments.finish()
-        elif name == "encode":
-            encodings |= {**{_class_name(value): value for value in args}, **options}
         elif name in ("layer", "concat"):
             raise Unsupported(
                 f"A chart of Altair with `{name}` is not supported.",
                 todo="Show each part on its own with `display(...)`, and leave out layers of text or rules.",
             )
-        elif not re.fullmatch(r"interactive|configure_(axis\w*|header|legend|title|view)", name):
+        elif not re.fullmatch(r"encode|interactive|configure_(axis\w*|header|legend|title|view)", name):
             error = Unsupported(f"A chart of Altair with `{name}` is not supported.", todo=COMPUTE_FIRST)
             if re.fullmatch(r"(transform|mark)_\w+|facet|repeat|[hv]concat|\w+Chart", name):
                 raise error
@@ -196,7 +194,16 @@ def altair_plot(chain: Chain, axes: Axes) -> Plot:
     if mark is None:
         refuse_option("mark")
     table = table_of(data, "data")
-    return _plot(mark, table, _channels(encodings, table)).with_fields(has_markers=has_markers)
+    return _plot(mark, table, _channels(encodings_of(chain), table)).with_fields(has_markers=has_markers)
+
+
+def encodings_of(chain: Chain) -> dict[str, object]:
+    """The channels of a chart, by their names."""
+    encodings: dict[str, object] = {}
+    for name, args, options in chain.steps:
+        if name == "encode":
+            encodings |= {**{_class_name(value): value for value in args}, **options}
+    return encodings
 
 
 def _class_name(value: object) -> str:
@@ -212,7 +219,7 @@ def _channels(encodings: dict[str, object], table: Table) -> dict[str, _Channel]
         if name in ("color", "opacity", "size") and _class_name(value) == "value":
             continue
         if name in ("x", "y", "theta"):
-            channels[name] = _channel(value, table)
+            channels[name] = channel_of(value, table)
         elif channel := _optional_channel(value, table):
             channels[name] = channel
     given_tips = tooltips if isinstance(tooltips, list) else [tooltips]
@@ -229,7 +236,7 @@ def _channels(encodings: dict[str, object], table: Table) -> dict[str, _Channel]
 def _optional_channel(value: object, table: Table) -> _Channel | None:
     """A channel that may be only a style, such as a colour that highlights one bar. None if it is ignored."""
     try:
-        return _channel(value, table)
+        return channel_of(value, table)
     except Unsupported as error:
         ignore_or_raise(error)
         return None

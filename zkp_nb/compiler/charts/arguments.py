@@ -63,16 +63,22 @@ def ignore_or_refuse(name: str) -> None:
 
 
 class Arguments:
-    """The arguments that have not been handled yet. None stands for an argument's default."""
+    """The arguments that have not been handled yet. None stands for an argument's default.
+
+    Attributes:
+        given: all that have a name, whether they are handled or not.
+    """
 
     def __init__(self, args: Sequence[object], options: Mapping[str, object]) -> None:
         self.args = [*args]
         self.options = {**options}
+        self.given = {**options}
 
     def bind(self, names: str) -> None:
         """Names the first positional arguments."""
         parameters = names.split()
         self.options |= zip(parameters, self.args, strict=False)
+        self.given |= zip(parameters, self.args, strict=False)
         del self.args[: len(parameters)]
 
     def has(self, name: str) -> bool:

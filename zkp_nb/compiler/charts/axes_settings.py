@@ -11,6 +11,7 @@ from typing import Final
 from zkp_nb.compiler.charts.arguments import Arguments, ignore_or_raise, is_own_data
 from zkp_nb.compiler.charts.canvas import Axes
 from zkp_nb.compiler.charts.matplotlib_plots import are_places
+from zkp_nb.compiler.charts.reference_lines import draws_lines
 from zkp_nb.compiler.charts.units import TickFormat, formatter_unit
 from zkp_nb.compiler.charts.words import text_pieces, tick_labels
 from zkp_nb.compiler.shown.log import LOG
@@ -34,6 +35,8 @@ _TITLE_TEXT: Final = re.compile(r"([xy])axis\.label\.set_text")
 
 def change_axes(axes: Axes, method: str, arguments: Arguments) -> None:
     """Applies a method such as `set_title` or `yaxis.grid`. Raises `Unsupported` if its effect is not known."""
+    if draws_lines(axes, method, arguments):
+        return
     for pattern, handler in _HANDLERS.items():
         if match := re.fullmatch(pattern, method):
             handler(axes, arguments, *filter(None, match.groups()))
@@ -113,13 +116,17 @@ def set_limits(axes: Axes, arguments: Arguments, axis: str) -> None:
 
 def _label_bars(axes: Axes, arguments: Arguments) -> None:
     if arguments.args[1:] or arguments.has("labels"):
-        _omit(axes, arguments)
+        _add_text(axes, arguments)
     else:
         axes.change("chart", "has_value_labels", True)
 
 
 def _omit(axes: Axes, _: Arguments, part: str = "annotations") -> None:
     axes.change("chart", "omitted", part)
+
+
+def _add_text(axes: Axes, _: Arguments) -> None:
+    axes.change("texts", "omitted", "annotations")
 
 
 def _add_artist(axes: Axes, arguments: Arguments) -> None:
@@ -150,7 +157,7 @@ _HANDLERS: Final[Mapping[str, Callable[..., None]]] = {
     r"(?:set_([xy])|([xy])axis\.set_)(ticks|ticklabels)": _set_ticks,
     r"legend": _change_legend,
     r"bar_label": _label_bars,
-    r"annotate|text": _omit,
+    r"annotate|text": _add_text,
     r"arrow|ax[hv]?line|ax[hv]span|[hv]lines|figtext|table|add_artist|add_patch|refline|sup[xy]label": _add_artist,
     r"set_([xy])lim": set_limits,
     r"(?:get_)?([xy])axis\.set_major_formatter": _set_formatter,

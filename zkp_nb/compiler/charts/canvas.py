@@ -2,11 +2,13 @@
 
 from __future__ import annotations
 
+from collections import Counter
 from collections.abc import Iterable, Iterator
 from dataclasses import dataclass, field
 from itertools import count
 from typing import Final, NamedTuple
 
+from zkp_nb.compiler.compilation import LineCall, Origin, ShownSite
 from zkp_nb.compiler.control_flow import flow
 from zkp_nb.compiler.control_flow.guards import Guard, without_failures
 from zkp_nb.compiler.session import current
@@ -65,16 +67,20 @@ class Layer:
     """A plot, with the settings that its axes got before they were shown.
 
     Attributes:
-        is_new: as `CompiledResult.is_new`.
+        depth: the number of loops over the data around its call.
+        colours: the origin of those that its call gives.
+        is_new, line: as in `CompiledResult`.
     """
 
     plot: Plot | Unknown
     axes: Axes
     settings: list[Setting]
     guard: Guard = field(default_factory=path_condition)
-    is_in_loop: bool = field(default_factory=lambda: loop_depth() > 0)
+    depth: int = field(default_factory=loop_depth)
     is_changed: bool = False
     is_new: bool = False
+    colours: Origin = "default"
+    line: LineCall | None = None
 
     @property
     def ignored(self) -> tuple[str, ...]:
@@ -147,6 +153,9 @@ class Canvas:
         subplots: by the numbers that `plt.subplots` gave them.
         has_other_defaults: `rcParams` may have other bins or whiskers.
         ignored: the advice on each unknown option of the running call.
+        typed: by their ids, the values that plotting libraries have made of constants alone.
+        has_defaults_from_data: a default palette or style may depend on the data.
+        line_counts: how many reference lines each site has drawn.
     """
 
     figures: list[Figure] = field(default_factory=list)
@@ -154,6 +163,9 @@ class Canvas:
     has_other_defaults: bool = False
     ignored: list[str] = field(default_factory=list)
     numbers: Iterator[int] = field(default_factory=lambda: count(1))
+    typed: dict[int, object] = field(default_factory=dict)
+    has_defaults_from_data: bool = False
+    line_counts: Counter[ShownSite] = field(default_factory=Counter)
 
     def new_figure(self) -> Figure:
         """`plt.figure()`."""

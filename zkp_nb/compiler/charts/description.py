@@ -3,7 +3,7 @@
 from __future__ import annotations
 
 from collections.abc import Iterator, Sequence
-from typing import cast
+from typing import Final, cast
 
 from zkp_nb.compiler.charts.canvas import Layer, Plot, Setting
 from zkp_nb.compiler.charts.statistics import has_rule
@@ -17,6 +17,8 @@ from zkp_nb.formats.methods.charts import Chart
 from zkp_nb.formats.plan.expressions import Unsupported
 from zkp_nb.frontends.pandas.table import Level, Table
 from zkp_nb.frontends.symbolic import Unknown
+
+_NOT_DESCRIBED: Final = ("ignored", "names_series", "colours", "restyling", "line")
 
 
 def chart_pieces(layer: Layer) -> list[Piece]:
@@ -59,7 +61,7 @@ def chart_pieces(layer: Layer) -> list[Piece]:
 
 def _settings_of(layer: Layer) -> Iterator[Setting]:
     for setting in layer.settings:
-        if setting.name in ("ignored", "names_series") or both(layer.guard, setting.guard) is False:
+        if setting.name in _NOT_DESCRIBED or both(layer.guard, setting.guard) is False:
             continue
         is_certain = both(layer.guard, negate(setting.guard)) is False
         if is_certain or setting.name in ("omitted", "has_value_labels", "refusal", "reach", "group"):
@@ -123,7 +125,7 @@ def _with_legend(plot: Plot, layer: Layer, legend: object) -> Plot:
             return plot if plot.chart.roles else _with_positions(plot, labels)
         return plot.with_scale("position", names=labels)
     plots = [other.plot for other in layers if isinstance(other.plot, Plot) and other.plot.has_plain_legend]
-    if len(plots) < len(layers) or not isinstance(labels, tuple) or layer.is_in_loop:
+    if len(plots) < len(layers) or not isinstance(labels, tuple) or layer.depth:
         return plot
     if len(layers) == 1:
         return plot.with_scale("series", names=labels)

@@ -12,12 +12,21 @@ from functools import partial
 from typing import Final, NamedTuple
 
 from zkp_nb.compiler.charts import matplotlib_plots, plotly_plots, seaborn_plots
+from zkp_nb.compiler.charts.altair_parts import add_rules, colour_origin_of, mark_of, subplots_of
 from zkp_nb.compiler.charts.altair_plots import Chain, Step, altair_plot
-from zkp_nb.compiler.charts.arguments import COMPUTE_FIRST, Arguments, ignore_or_raise
+from zkp_nb.compiler.charts.arguments import COMPUTE_FIRST, Arguments, ignore_or_raise, is_own_data
 from zkp_nb.compiler.charts.axes_settings import change_axes
-from zkp_nb.compiler.charts.canvas import Axes, Figure, Plot, Setting, path_condition
+from zkp_nb.compiler.charts.canvas import Axes, Figure, Plot, Setting, loop_depth, path_condition
 from zkp_nb.compiler.charts.matplotlib_plots import PLACES
 from zkp_nb.compiler.charts.pandas_plots import pandas_plot
+from zkp_nb.compiler.charts.styling import (
+    colour_origin,
+    is_typed,
+    note_changed,
+    note_defaults,
+    note_derived,
+    note_restyling,
+)
 from zkp_nb.compiler.charts.units import TickFormat, comprehension_format, ticker_format
 from zkp_nb.compiler.charts.words import text_pieces
 from zkp_nb.compiler.conventions.chart_calls import (
@@ -28,6 +37,7 @@ from zkp_nb.compiler.conventions.chart_calls import (
 )
 from zkp_nb.compiler.libraries.modules import Module
 from zkp_nb.compiler.libraries.subplots import AxesArray, Subplot, figure_and_axes
+from zkp_nb.compiler.libraries.unknown_code import MUTATORS
 from zkp_nb.compiler.objects.values import Foreign, is_constant, parts_of
 from zkp_nb.compiler.session import current
 from zkp_nb.compiler.shown.log import LOG, Piece
@@ -53,6 +63,8 @@ _PYPLOT_GLOBALS: Final = re.compile(
     r"[A-Z]\w*|rc\w*|get_\w+|colormaps|io(n|ff)|savefig|set_cmap|switch_backend|xkcd"
 )
 _CHANGES_ARTIST: Final = re.compile(r"set_(height|width|[xy]?data|offsets|array|theta[12]|[xy]|xy)")
+_SETS_DEFAULTS: Final = re.compile(r"rc|set|update|use|context")
+_ITEM_OF_DATA: Final = "item_of_data"
 
 
 class Handle(NamedTuple):
@@ -90,9 +102,21 @@ def _axes_of(value: object) -> Axes:
     return axes
 
 
+def observe_item(owner: object, key: object, value: object) -> None:
+    """`owner[key]` has given a value."""
+    if isinstance(value, Foreign) and is_own_data() and not is_typed(key):
+        observe_attribute(owner, _ITEM_OF_DATA, value)
+    else:
+        observe_attribute(owner, "item", value)
+
+
 def observe_attribute(owner: object, name: str, value: object) -> None:
-    """`owner.name` has given a value. For an item, the name is `item`."""
+    """`owner.name` has given a value."""
     log = LOG.get()
+    if name in MUTATORS:
+        note_changed(owner)
+    elif name != _ITEM_OF_DATA:
+        note_derived(value, owner)
     if not isinstance(value, Foreign) or isinstance(value, Subplot | AxesArray) or isinstance(owner, Module):
         return
     match _handle_of(owner):
@@ -107,12 +131,16 @@ def observe_attribute(owner: object, name: str, value: object) -> None:
             log.remember(value, Handle(owner, (name,)))
 
 
-def observe_assignment(owner: object, key: object) -> None:
+def observe_assignment(owner: object, key: object, value: object) -> None:
     """An attribute or an item of a value is set."""
+    note_changed(owner)
     match _handle_of(owner):
         case Handle(str()):
             _note_defaults(key)
-        case Handle(_PlotlyFigure(axes)):
+            note_defaults([key, value])
+        case Handle(_PlotlyFigure(axes), path):
+            is_known = _ITEM_OF_DATA not in path
+            note_restyling([axes], "update", Arguments([key, value], {}), is_known=is_known)
             _change_unseen(axes, "An assignment changes this chart.", "Use `update_layout`.")
         case Handle(Chain(steps)):
             steps.append(Step("=", (), {}))
@@ -123,8 +151,10 @@ def observe_operation(name: str, operands: Sequence[object], result: object) -> 
     log = LOG.get()
     meaning = log.meaning_of(operands[0])
     shift = operands[-1]
+    note_derived(result, operands)
     if isinstance(meaning, Chain):
-        log.remember(result, Chain([*meaning.steps, Step("layer" if name == "add" else "concat", (), {})]))
+        step = Step("layer" if name == "add" else "concat", tuple(operands), {})
+        log.remember(result, Chain([*meaning.steps, step]))
     elif meaning is PLACES:
         is_shift = name in ("add", "sub") and isinstance(shift, int | float) and abs(shift) < 1
         log.remember(result, PLACES if is_shift else None)
@@ -151,6 +181,8 @@ def observe_chart_call(
 ) -> None:
     """Any call has returned."""
     log = LOG.get()
+    if is_own_data():
+        _observe_restyling(function, Arguments(args, options))
     if isinstance(function, partial) and function.func is figure_and_axes:
         _add_subplots(result, Arguments(args, options))
     elif function is range or current().libraries.names.get(id(function), ("",))[0] == "numpy.arange":
@@ -161,10 +193,32 @@ def observe_chart_call(
         log.remember(
             result, meaning if isinstance(meaning, Handle | Chain | TickFormat | None) else Handle(meaning)
         )
+        if isinstance(meaning, Chain | None) and isinstance(handle.owner, str | Chain):
+            note_derived(result, [function, args, options])
     elif isinstance(function, Foreign) and function.is_display and _CHANGES_ARTIST.fullmatch(function.name):
         for axes in log.canvas.current_figure().axes.values():
             cause = f"`{function.name}` may change what the chart shows."
             _change_unseen(axes, cause, "Leave that out, or display the table too.")
+    elif isinstance(function, Foreign):
+        note_derived(result, [function, args, options])
+
+
+def _observe_restyling(function: object, arguments: Arguments) -> None:
+    if not (isinstance(function, Foreign) and function.is_display):
+        # Unknown code may do anything to the axes that it gets, and any code to their marks, as `map` does.
+        for handle in map(_handle_of, [*arguments.args, *arguments.options.values()]):
+            match handle:
+                case Handle(Axes() as axes, path) | Handle(_PlotlyFigure(axes), path):
+                    if path or isinstance(function, Foreign):
+                        note_restyling([axes], "update", arguments, is_known=False)
+        return
+    is_setp = function.name == "setp" and bool(arguments.args)
+    match _handle_of(arguments.args.pop(0) if is_setp else function):
+        case Handle(Axes() as axes, path) | Handle(_PlotlyFigure(axes), path):
+            note_restyling([axes], function.name, arguments, is_known=_ITEM_OF_DATA not in path)
+        case None:
+            all_axes = [axes for figure in LOG.get().canvas.figures for axes in figure.axes.values()]
+            note_restyling(all_axes, function.name, arguments, is_known=False)
 
 
 def _change_unseen(axes: Axes, cause: str, rewrite: str) -> None:
@@ -203,10 +257,10 @@ def _call_library(library: str, path: tuple[str, ...], arguments: Arguments) -> 
         return Chain([Step(name, tuple(arguments.args), arguments.options)])
     if library == "plotly":
         return _call_plotly(name, arguments)
-    if name not in CHART_FUNCTIONS:
-        _note_defaults(
-            [arguments.args, arguments.options] if re.match(r"rc|set|update|use|context", name) else ()
-        )
+    if name not in CHART_FUNCTIONS and _SETS_DEFAULTS.match(name):
+        _note_defaults([arguments.args, arguments.options])
+        if name != "setp":
+            note_defaults([arguments.args, arguments.options])
     if library == "matplotlib" and name.endswith("Formatter"):
         return ticker_format(name, arguments)
     if library == "matplotlib":
@@ -265,6 +319,12 @@ def _draw(
     LOG.get().canvas.note_ignored(axes)
     layer = axes.add(unknowns[0] if unknowns else plots[0])
     layer.is_new = isinstance(owner, Chain) or (owner is None and function in NEW_CHART_FUNCTIONS)
+    if is_own_data() and not unknowns:
+        layer.colours = (
+            colour_origin_of(owner)
+            if isinstance(owner, Chain)
+            else colour_origin(arguments, owner, plots[0], function)
+        )
     LOG.get().show("chart", unknowns, layer=layer)
 
 
@@ -420,11 +480,24 @@ def _call_plotly_figure(figure: _PlotlyFigure, method: str, arguments: Arguments
 
 def _show_altair(chain: Chain) -> None:
     name, args, options = chain.steps[0]
-    if re.fullmatch(r"\w*Chart|layer|[hv]?concat", name) and not is_constant([args, options]):
-        _draw(
-            lambda _, axes: altair_plot(chain, axes),
-            Arguments((), {}),
-            Axes(Figure()),
-            name,
-            owner=chain,
+    if not re.fullmatch(r"\w*Chart|layer|[hv]?concat", name):
+        return
+    subplots = list(subplots_of(chain)) if is_own_data() else [[chain]]
+    if is_constant([args, options]) and len(subplots) == len(subplots[0]) == 1:
+        return
+    for layers in subplots:
+        axes = (
+            LOG.get().canvas.new_axes(Figure(is_in_loop=loop_depth() > 0)) if layers[1:] else Axes(Figure())
         )
+        for layer in layers:
+            mark = mark_of(layer) if layers[1:] else ""
+            if mark == "mark_rule":
+                add_rules(axes, layer)
+            elif mark == "mark_text":
+                axes.change("texts", "omitted", "annotations")
+            else:
+                _draw(partial(_altair_plot, layer), Arguments((), {}), axes, name, owner=layer)
+
+
+def _altair_plot(chain: Chain, _: Arguments, axes: Axes) -> Plot:
+    return altair_plot(chain, axes)

@@ -15,6 +15,7 @@ from zkp_nb.compiler.charts.arguments import Arguments, constant_list, ignore_or
 from zkp_nb.compiler.charts.axes_settings import unknown_call
 from zkp_nb.compiler.charts.canvas import Axes, Plot
 from zkp_nb.compiler.charts.matplotlib_plots import heat_map, with_label
+from zkp_nb.compiler.charts.reference_lines import draws_lines
 from zkp_nb.compiler.charts.statistics import (
     WHISKER_REACH,
     box_numbers,
@@ -166,7 +167,7 @@ def _take_common(arguments: Arguments, axes: Axes) -> None:
     if arguments.ignore("text_auto"):
         axes.change("chart", "has_value_labels", True)
     if arguments.ignore("text"):
-        axes.change("chart", "omitted", "annotations")
+        axes.change("texts", "omitted", "annotations")
 
 
 def _by_trace(variables: Variables) -> Variables:
@@ -311,6 +312,8 @@ def _flatten(properties: Mapping[str, object], prefix: str = "") -> Iterator[tup
 def change_figure(axes: Axes, method: str, arguments: Arguments) -> None:
     """A call of a figure's method, other than one that shows it."""
     prefixes = {"update_layout": "", "update_traces": "", "update_xaxes": "xaxis_", "update_yaxes": "yaxis_"}
+    if draws_lines(axes, method, arguments):
+        return
     if re.fullmatch(r"add_(annotation|shape|[hv]line|[hv]rect)", method):
         axes.change("chart", "omitted", "annotations")
     elif method in prefixes:

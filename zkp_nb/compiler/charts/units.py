@@ -14,7 +14,7 @@ from typing import Final, NamedTuple, cast
 from zkp_nb.compiler.charts.arguments import Arguments
 from zkp_nb.compiler.objects.values import HOOKS, is_constant, is_script_function
 from zkp_nb.compiler.shown.log import LOG
-from zkp_nb.formats.methods.charts import Unit
+from zkp_nb.formats.methods.looks import Unit
 
 _SAMPLES: Final = (3_000_000, 8_000_000)
 _LABEL: Final = re.compile(r"\\?([$€£¥₹]?) ?([0-9][0-9,]*(?:\.[0-9]+)?) ?([kKM]?) ?([%$€£¥₹]?)")

@@ -12,7 +12,7 @@ from zkp_nb.compiler.shown.log import Piece
 from zkp_nb.compiler.shown.pieces import pieces_of
 from zkp_nb.compiler.shown.tables import as_table
 from zkp_nb.errors import ZkpError
-from zkp_nb.formats.methods.charts import MAX_WORDS
+from zkp_nb.formats.methods.looks import MAX_WORDS
 from zkp_nb.frontends.pandas.table import Table
 
 _GAP: Final = "…"

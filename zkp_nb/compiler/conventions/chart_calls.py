@@ -2,7 +2,7 @@
 
 from __future__ import annotations
 
-from typing import Final
+from typing import Final, Literal
 
 BIN_START: Final = "bin from"
 """The column that every histogram's table has."""
@@ -11,6 +11,15 @@ PLOT_METHODS: Final = ("plot", "hist", "boxplot", "plot_survival_function")
 """Those of a table or a model."""
 
 ALTAIR_OUTPUTS: Final = ("display", "save", "show")
+
+LINE_FUNCTIONS: Final[dict[str, tuple[Literal["x", "y"], ...]]] = {
+    "add_hline": ("y",),
+    "add_vline": ("x",),
+    "axhline": ("y",),
+    "axvline": ("x",),
+    "refline": ("x", "y"),
+}
+"""Those that draw reference lines, each with the axes on which their values may lie."""
 
 NEW_CHART_FUNCTIONS: Final = frozenset(
     """

@@ -14,7 +14,9 @@ from typing import Final, NamedTuple
 
 from pydantic import ValidationError
 
+from zkp_nb.compiler.charts.arguments import is_own_data
 from zkp_nb.compiler.charts.description import chart_pieces
+from zkp_nb.compiler.charts.styling import styling_of
 from zkp_nb.compiler.compilation import CompiledResult, Problem, ShownSite
 from zkp_nb.compiler.control_flow import flow
 from zkp_nb.compiler.control_flow.guards import Guard, any_of, both, column_of, without_failures
@@ -86,7 +88,9 @@ def finish_statement() -> None:
     placed.sort(key=lambda call: call.shown.number)
     is_reached = without_failures(flow.current_guard())
     for call in placed:
-        compile_call = partial(_compile, call, next_name(call.shown.site, log.names), is_reached)
+        is_line = bool(call.shown.layer and call.shown.layer.line)
+        name = next_name(call.shown.site, log.names, is_reference_line=is_line)
+        compile_call = partial(_compile, call, name, is_reached)
         if call.shown.layer:
             log.charts[len(log.results)] = call.shown.layer, compile_call
             call.shown.layer.is_changed = False
@@ -160,7 +164,11 @@ def _compile(call: _Placed, name: str, is_reached: Guard) -> CompiledResult:
             advice=(*shown.layer.ignored, *advice),
             has_unknown_style=bool(shown.layer.ignored),
             is_relabelled=shown.layer.is_relabelled,
+            styling=styling_of(shown.layer) if is_own_data() else None,
+            line=shown.layer.line,
         )
+    tables = (piece for piece in shown.pieces if isinstance(piece, Tabulated))
+    compiled = replace(compiled, dropped_styles=tuple(name for it in tables for name in it.dropped_styles))
     if shown.site.kind in ("text", "value") and not is_version_3():
         pieces, omitted = without_unknown_lines(shown.pieces, partial(_problems_of, call))
         shown = replace(shown, pieces=pieces)

@@ -3,7 +3,7 @@
 from __future__ import annotations
 
 import re
-from collections.abc import Callable
+from collections.abc import Callable, Sequence
 from functools import partial
 from types import SimpleNamespace
 from typing import Final, NamedTuple
@@ -13,8 +13,10 @@ from zkp_nb.compiler.charts.observing import (
     observe_assignment,
     observe_attribute,
     observe_comprehension,
+    observe_item,
     observe_operation,
 )
+from zkp_nb.compiler.charts.styling import note_derived
 from zkp_nb.compiler.control_flow import flow
 from zkp_nb.compiler.conventions.containers import joined
 from zkp_nb.compiler.conventions.cut_points import CUT
@@ -63,6 +65,7 @@ def observing_builtins() -> dict[str, object]:
         "attribute": _attribute,
         "augment": partial(_operate, hooks.augment),
         "call": _call,
+        "compare": _compare,
         "comprehend": _comprehend,
         "format_field": _format_field,
         "item": _item,
@@ -167,12 +170,12 @@ def _set_option(pattern: object, value: object) -> None:
 def _set_attribute(owner: object, name: str, value: object) -> None:
     if isinstance(owner, Foreign) and owner.name == "display":
         _set_option(name, value)
-    observe_assignment(owner, name)
+    observe_assignment(owner, name, value)
     hooks.set_attribute(owner, name, value)
 
 
 def _set_item(owner: object, key: object, value: object) -> None:
-    observe_assignment(owner, key)
+    observe_assignment(owner, key, value)
     hooks.set_item(owner, key, value)
 
 
@@ -201,11 +204,17 @@ def _attribute(owner: object, name: str) -> object:
 
 def _item(owner: object, key: object) -> object:
     value = hooks.item(owner, key)
-    observe_attribute(owner, "item", value)
+    observe_item(owner, key, value)
     tables = LOG.get().meaning_of(owner)
     if isinstance(tables, _SummaryTables) and isinstance(key, int) and key == 1:
         note_text(value, partial(pieces_of, tables.summary))
     return value
+
+
+def _compare(names: Sequence[str], left: object, right: object, *others: Callable[[], object]) -> object:
+    result = hooks.compare(names, left, right, *others)
+    note_derived(result, [left, right, others])
+    return result
 
 
 def _comprehend(

@@ -29,11 +29,16 @@ class Formatted(NamedTuple):
 
 
 class Tabulated(NamedTuple):
-    """A table, rounded as it is shown. The `output` of its part has no name yet."""
+    """A table, rounded as it is shown. The `output` of its part has no name yet.
+
+    Attributes:
+        dropped_styles: as in `CompiledResult`.
+    """
 
     frame: DataFrame
     part: TablePart
     has_index: bool
+    dropped_styles: tuple[str, ...] = ()
 
 
 Piece: TypeAlias = str | Formatted | Tabulated | Unknown

@@ -8,8 +8,11 @@ from dataclasses import dataclass, field
 from typing import Final
 
 from zkp_nb.compiler.objects.values import is_constant
+from zkp_nb.compiler.session import current
 from zkp_nb.compiler.shown.log import Tabulated
+from zkp_nb.compiler.shown.shadings import shadings_of
 from zkp_nb.compiler.shown.tables import DEFAULTS, WHOLE, tabulate
+from zkp_nb.formats.methods.looks import MAX_SHADINGS, Shading
 from zkp_nb.formats.plan.expressions import Unsupported
 from zkp_nb.frontends.pandas.frame import DataFrame
 from zkp_nb.frontends.symbolic import ignore
@@ -34,6 +37,8 @@ class Styled:
         """The table that it shows. A call that may hide cells in an unknown way raises `Unsupported`."""
         formats: dict[object, object] = {}
         choices = {**DEFAULTS, **WHOLE, "formats": formats}
+        is_own_data = current().script.shown.is_own_data
+        styles = []
         for name, args, options in self.calls:
             if name == "format":
                 formats |= self._formats(
@@ -41,9 +46,23 @@ class Styled:
                 )
             elif name == "hide" and not args and options in ({}, {"axis": "index"}, {"axis": 0}):
                 choices["index"] = False
-            elif not _COSMETIC.fullmatch(name) or _may_hide(name, args, options):
+            elif (is_own_data and name in ("map", "applymap")) or _is_cosmetic(name, args, options):
+                styles.append((name, args, options))
+            else:
                 raise Unsupported(f"`style.{name}` is not supported.", todo="Select from the frame itself.")
-        return tabulate(self.frame, choices)
+        table = tabulate(self.frame, choices)
+        if not is_own_data:
+            return table
+        shadings: list[Shading] = []
+        dropped = []
+        for name, args, options in styles:
+            own = shadings_of(self.frame, name, args, options)
+            if own is None or len(shadings) + len(own) > MAX_SHADINGS:
+                dropped.append(name)
+            else:
+                shadings += own
+        part = table.part.model_copy(update={"shadings": tuple(shadings)})
+        return table._replace(part=part, dropped_styles=tuple(dropped))
 
     def _formats(self, options: Mapping[str, object]) -> dict[object, object]:
         ignore(options, "formatter subset precision na_rep thousands")
@@ -52,16 +71,23 @@ class Styled:
             self.frame if subset is None else self.frame[subset if isinstance(subset, list) else [subset]]
         )
         formatter = options.get("formatter")
+        comma = "," if options.get("thousands") == "," and current().script.shown.is_own_data else ""
         formats: dict[object, object] = {}
         for label, col in zip(chosen.columns, chosen.cols, strict=True):
             own = formatter.get(label) if isinstance(formatter, Mapping) else formatter
             if own is not None:
                 formats[label] = own
             elif col.kind == "float":
-                formats[label] = f"{{:.{options.get('precision', 6)}f}}"
+                formats[label] = f"{{:{comma}.{options.get('precision', 6)}f}}"
+            elif col.kind == "int" and comma:
+                formats[label] = "{:,}"
             else:
                 formats[label] = "{}"
         return formats
+
+
+def _is_cosmetic(name: str, args: Sequence[object], options: Mapping[str, object]) -> bool:
+    return bool(_COSMETIC.fullmatch(name)) and not _may_hide(name, args, options)
 
 
 def _may_hide(name: str, args: Sequence[object], options: Mapping[str, object]) -> bool:

@@ -18,21 +18,19 @@ from pydantic import Field, FiniteFloat, model_validator
 
 from zkp_nb.errors import MethodError
 from zkp_nb.formats.documents import Frozen
+from zkp_nb.formats.methods.looks import Look, Unit, Words
 
-MAX_WORDS: Final = 500
 MAX_LISTED: Final = 1_000
 
-Mark: TypeAlias = Literal["bar", "line", "area", "point", "histogram", "box", "pie", "heatmap"]
+Mark: TypeAlias = Literal["bar", "line", "area", "point", "histogram", "box", "pie", "heatmap", "rule"]
 Role: TypeAlias = Literal["position", "end", "series", "panel"]
 Order: TypeAlias = Literal["appearance", "ascending", "rows"]
 Stacking: TypeAlias = Literal["grouped", "stacked", "layered"]
 Steps: TypeAlias = Literal["", "pre", "mid", "post"]
-Unit: TypeAlias = Literal["", "share", "%", "$", "€", "£", "¥", "₹"]
 Omission: TypeAlias = Literal[
     "annotations", "density curves", "error bars", "outliers", "tick formats", "whiskers"
 ]
-_Words: TypeAlias = Annotated[str, Field(max_length=MAX_WORDS)]
-_Labels: TypeAlias = Annotated[tuple[_Words, ...], Field(max_length=MAX_LISTED)]
+_Labels: TypeAlias = Annotated[tuple[Words, ...], Field(max_length=MAX_LISTED)]
 
 
 class Scale(Frozen):
@@ -49,7 +47,7 @@ class Scale(Frozen):
         group: the scales of a cell with the same number, other than 0, have one range.
     """
 
-    title: _Words = ""
+    title: Words = ""
     order: Order = "appearance"
     listed: _Labels = ()
     names: _Labels = ()
@@ -64,6 +62,7 @@ class Chart(Frozen):
     """The chart of a table.
 
     Attributes:
+        mark: a `rule` is a reference line at the one value of its table, on the chart before it with the same `axes`.
         roles: one for each label column. A bin reaches from its `position` to its `end`.
         is_wide: each value column is a series, or a column of a heat map. Otherwise there is one value column,
             or for a box the three quartiles and then, optionally, the ends of its two whiskers.
@@ -74,6 +73,7 @@ class Chart(Frozen):
         figure_title: the title above all charts of the author's figure.
         omitted: what the author's chart also has, and this one does not.
         axes: consecutive charts of a cell with the same number, other than 0, are drawn together.
+        look: like the mark `rule`, from version 5 of methods on.
     """
 
     mark: Mark
@@ -87,14 +87,15 @@ class Chart(Frozen):
     has_markers: bool = False
     has_value_labels: bool = False
     edges: Annotated[tuple[FiniteFloat, ...], Field(max_length=MAX_LISTED)] = ()
-    title: _Words = ""
-    figure_title: _Words = ""
+    title: Words = ""
+    figure_title: Words = ""
     position: Scale = Scale()
     value: Scale = Scale()
     series: Scale = Scale()
     panel: Scale = Scale()
     omitted: Annotated[tuple[Omission, ...], Field(max_length=8)] = ()
     axes: Annotated[int, Field(ge=0, lt=2**31)] = 0
+    look: Look | None = None
 
     @model_validator(mode="after")
     def _check(self) -> Self:
@@ -105,6 +106,7 @@ class Chart(Frozen):
             or (self.is_continuous and self.roles.count("position") != 1)
             or (self.is_continuous and self.mark in ("box", "pie", "heatmap"))
             or (self.is_wide and (self.mark == "box" or "series" in self.roles))
+            or (self.mark == "rule" and (self.is_wide or bool(self.roles)))
             or any(start >= end for start, end in pairwise(self.edges))
         ):
             raise MethodError("The description of a chart does not fit its mark.")

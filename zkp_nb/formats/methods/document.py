@@ -86,7 +86,7 @@ def least_version(fields: Mapping[str, object]) -> Literal[2, 3, 4, 5]:
     if fields.get("row_counts"):
         return 5
     notebook = fields.get("notebook")
-    if isinstance(notebook, Notebook) and notebook._has_unproven_content:
+    if isinstance(notebook, Notebook) and (notebook._has_unproven_content or notebook._has_looks):
         return 5
     if isinstance(rule := fields.get("rule"), OutputRule) and rule.blank:
         return 4

@@ -14,6 +14,7 @@ from pydantic import Field, model_validator
 from zkp_nb.errors import MethodError
 from zkp_nb.formats.documents import Frozen
 from zkp_nb.formats.methods.charts import Chart
+from zkp_nb.formats.methods.looks import MAX_SHADINGS, Shading
 from zkp_nb.formats.methods.pictures import MAX_PICTURES, MAX_TOTAL_BYTES, Picture
 
 MAX_CELLS: Final = 2_000
@@ -77,6 +78,7 @@ class TablePart(Frozen):
         max_rows: a longer table has only its first and last `edge_rows` rows. None if it is always whole.
         edge_columns: only this many columns at each end are shown. None if all are.
         chart: how the table is drawn, from version 4 of methods on.
+        shadings: the colours of its cells, from version 5 of methods on.
     """
 
     output: _Name
@@ -88,6 +90,7 @@ class TablePart(Frozen):
     edge_rows: Annotated[int, Field(ge=0, lt=2**31)] = 0
     edge_columns: Annotated[int, Field(ge=1, lt=2**31)] | None = None
     chart: Chart | None = None
+    shadings: Annotated[tuple[Shading, ...], Field(max_length=MAX_SHADINGS)] = ()
 
 
 Part: TypeAlias = _Text | ValuePart | TablePart
@@ -192,6 +195,13 @@ class Notebook(Frozen):
         """Whether it says how a table is drawn."""
         parts = (part for result in self.results() for part in result.parts)
         return any(isinstance(part, TablePart) and part.chart for part in parts)
+
+    @property
+    def _has_looks(self) -> bool:
+        parts = (part for result in self.results() for part in result.parts if isinstance(part, TablePart))
+        return any(
+            part.shadings or (part.chart and (part.chart.look or part.chart.mark == "rule")) for part in parts
+        )
 
     @property
     def _has_unproven_content(self) -> bool:

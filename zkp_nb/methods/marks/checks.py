@@ -23,6 +23,7 @@ from zkp_nb.methods.marks.lineage import lineages_of
 from zkp_nb.methods.marks.outcomes import Outcome, apply_findings, compare_results
 from zkp_nb.methods.marks.own_content import KEEP_COMMENT
 from zkp_nb.methods.marks.prepared import repeat_request, unrepeated_sources
+from zkp_nb.methods.marks.reference_lines import doubtful_lines, drop_stray_lines
 from zkp_nb.methods.marks.untyped_text import fixed_texts
 from zkp_nb.methods.running.runs import Worker
 from zkp_nb.progress import Progress
@@ -88,7 +89,7 @@ def check_against_notebook(draft: Draft, worker: Worker, edited: Collection[int]
     selection = draft.selection
     rows = repeat_request(draft.preparation, draft.compilation)
     from_kernel = _results_from_kernel(draft)
-    outcomes, repeated = compare_results(
+    outcomes, run, draft.sightings = compare_results(
         evaluation,
         draft.script,
         draft.compilation,
@@ -99,7 +100,8 @@ def check_against_notebook(draft: Draft, worker: Worker, edited: Collection[int]
         rows,
         from_kernel,
     )
-    draft.unrepeated = unrepeated_sources(draft.preparation, draft.compilation, repeated)
+    draft.unrepeated = unrepeated_sources(draft.preparation, draft.compilation, run.saved)
+    draft.drawn_lines = run.lines
     outcomes |= _unrepeated_outcomes(draft)
     draft.remarks = {name: outcome.detail for name, outcome in outcomes.items() if outcome.detail}
     faults = find_file_faults(evaluation.method, draft.script.folder, draft.compilation, selection.outputs)
@@ -136,7 +138,11 @@ def check_privacy(draft: Draft, person: Sequence[str], *, is_attended: bool) -> 
         if outcome.state == "confirmable":  # It may have the warning of an earlier review.
             draft.outcomes[name] = outcome._replace(detail=draft.remarks.get(name, ""))
     while True:
+        drop_stray_lines(draft)
         review = _review(draft, person)
+        if lines := doubtful_lines(draft, review):
+            draft.record(lines)
+            continue
         results = draft.selection.all_results
         outcomes = apply_findings(draft.outcomes, results, draft.evaluation().method, review)
         left_out = {name: outcome for name, outcome in outcomes.items() if outcome.state in LEFT_OUT_AS}

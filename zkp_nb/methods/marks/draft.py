@@ -7,7 +7,7 @@ from dataclasses import replace
 from typing import Final
 
 from zkp_nb.compiler import compile_script
-from zkp_nb.compiler.compilation import CompiledResult
+from zkp_nb.compiler.compilation import CompiledResult, ShownSite
 from zkp_nb.compiler.conventions.cut_points import CutPoint
 from zkp_nb.compiler.prepared.plain_values import Preparation
 from zkp_nb.compiler.prepared.tables import HIDDEN_LABEL
@@ -22,6 +22,7 @@ from zkp_nb.methods.checks.report import CheckReport
 from zkp_nb.methods.checks.review.people import EACH_ROW, NO_PEOPLE
 from zkp_nb.methods.checks.review.reviewing import Reviewer, traced_evaluation
 from zkp_nb.methods.checks.review.row_counts import RowCounts
+from zkp_nb.methods.checks.self_check.charts.comparison import Sighting
 from zkp_nb.methods.evaluation.outputs import Evaluation
 from zkp_nb.methods.making.shown import ShownMaker
 from zkp_nb.methods.marks.analysis import Analysis
@@ -30,6 +31,7 @@ from zkp_nb.methods.marks.outcomes import Outcome
 from zkp_nb.methods.marks.own_content import OwnContent, is_kept
 from zkp_nb.methods.marks.prepared import prepared_files
 from zkp_nb.methods.marks.untyped_text import TypedWords
+from zkp_nb.methods.running.drawings.records import Drawing
 from zkp_nb.table import Table
 from zkp_nb.table.recorded.names import source_name
 
@@ -52,6 +54,7 @@ class Draft:
         preparation: None if the method is for other data too.
         prepared: the prepared sources.
         outcomes: what the checks have found so far, by the name of a result.
+        sightings, drawn_lines: the charts of the plain run by the name of their result, and its reference lines.
         remarks: what the comparison says about a result that passes it, by its name.
         unrepeated: the prepared sources for which a second run gave other values.
         circuits: the sizes of the circuits that prove the results.
@@ -77,6 +80,8 @@ class Draft:
         self.circuits: Collection[CircuitSize] = ()
         self.reviewer: Reviewer | None = None
         self.row_counts = RowCounts()
+        self.sightings: Mapping[str, Sequence[Sighting]] = {}
+        self.drawn_lines: Mapping[ShownSite, Sequence[Drawing]] = {}
         self.remarks: dict[str, str] = {}
         self.script = replace(script, answers=self.compilation.answers)
         self.removed_cells = removed_cells(script)

@@ -15,12 +15,12 @@ from zkp_nb.compiler.compilation import ADD_DUMMY_DATA, CompiledResult, Prepared
 from zkp_nb.compiler.conventions.statement_marks import MARKS
 from zkp_nb.compiler.shown.effects import parse_statements
 from zkp_nb.compiler.source.script import without_magics
-from zkp_nb.formats.methods.notebook import TablePart
 from zkp_nb.formats.published import output_name
 from zkp_nb.frontends.symbolic import NO_FITTING
 from zkp_nb.methods.marks.analysis import Analysis
 from zkp_nb.methods.marks.checks import PREPARED_ROWS
 from zkp_nb.methods.marks.draft import Draft
+from zkp_nb.methods.marks.looks import dress_results
 from zkp_nb.methods.marks.mark import Mark
 from zkp_nb.methods.marks.own_content import KEEP_COMMENT
 
@@ -47,7 +47,8 @@ def list_marks(draft: Draft) -> list[Mark]:
     """The marks of a notebook as its checks stand, in the order of its cells."""
     marks = [
         *draft.analysis.problems,
-        *(_mark_result(draft, compiled) for compiled in draft.selection.all_results),
+        # A reference line goes with its chart, and has a caution if it is left out.
+        *(_mark_result(draft, compiled) for compiled in draft.selection.all_results if not compiled.line),
     ]
     omitted = (problem for compiled in draft.selection.all_results for problem in compiled.omitted)
     for problem in (*draft.compilation.problems, *omitted):
@@ -83,10 +84,7 @@ def list_cautions(draft: Draft) -> Iterator[str]:
             cells_by_remark.setdefault(remark, {})[compiled.site.statement.cell] = None
     for remark, cells in cells_by_remark.items():
         yield f"{listed(f'cell {cell}' for cell in sorted(cells)).capitalize()}: {remark}"
-    for compiled in draft.selection.all_results:
-        charts = (part.chart for part in compiled.result.parts if isinstance(part, TablePart))
-        if omitted := dict.fromkeys(kind for chart in charts if chart for kind in chart.omitted):
-            yield f"Cell {compiled.site.statement.cell}: These parts of its chart are not drawn: {listed(omitted)}."
+    yield from dress_results(draft).dropped
     for variable in sorted(draft.compilation._unset_variables):
         yield f"The notebook reads the environment variable {fence(variable)}, which is taken as not set."
     if draft.row_counts.is_too_large:

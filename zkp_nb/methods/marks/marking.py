@@ -37,6 +37,7 @@ from zkp_nb.methods.marks.checks import (
 from zkp_nb.methods.marks.draft import Draft
 from zkp_nb.methods.marks.hidden_content import without_hidden_content
 from zkp_nb.methods.marks.listing import list_cautions, list_marks, with_rows_behind
+from zkp_nb.methods.marks.looks import dress_results
 from zkp_nb.methods.marks.mark import Mark, tally
 from zkp_nb.methods.marks.own_content import OwnContent
 from zkp_nb.methods.marks.prepared import committed_values, start_preparation, with_prepared_steps
@@ -267,7 +268,7 @@ def _final_method(
     script = draft.script
     method = with_prepared_steps(draft.evaluation().method, script, draft.compilation, draft.analysis)
     document = draft.document
-    results = draft.selection.results
+    results = dress_results(draft).results
     if script.shown.is_own_data:
         results = [_with_typed_file_name(compiled, typed) for compiled in results]
         document = own_content.with_numbered_pictures(document, script.folder)

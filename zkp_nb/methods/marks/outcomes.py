@@ -4,13 +4,12 @@ from __future__ import annotations
 
 import sys
 from collections.abc import Collection, Mapping, Sequence
-from pathlib import Path
 from typing import Final, NamedTuple
 
 from zkp_nb.circuits.naming import fence
 from zkp_nb.circuits.wording import listed
 from zkp_nb.compiler.compilation import Compilation, CompiledResult
-from zkp_nb.compiler.conventions.cut_points import CutPoint, RowsRequest
+from zkp_nb.compiler.conventions.cut_points import RowsRequest
 from zkp_nb.compiler.source.document import Document, Output
 from zkp_nb.compiler.source.script import Script
 from zkp_nb.errors import ZkpError
@@ -18,6 +17,7 @@ from zkp_nb.formats.methods.document import Method, output_name
 from zkp_nb.formats.methods.left_out import outputs_by_result
 from zkp_nb.formats.methods.notebook import ShownResult
 from zkp_nb.methods.checks.review import Review
+from zkp_nb.methods.checks.self_check.charts.comparison import Sighting
 from zkp_nb.methods.checks.self_check.shown import ShownResults
 from zkp_nb.methods.evaluation.outputs import Evaluation
 from zkp_nb.methods.evaluation.published import published_values
@@ -27,6 +27,7 @@ from zkp_nb.methods.marks.saved_files import have_same_table, is_left_by_run
 from zkp_nb.methods.marks.saved_outputs import SavedOutputs, display_decimals
 from zkp_nb.methods.marks.saved_pictures import OTHER_PICTURE, picture_difference, saved_pictures
 from zkp_nb.methods.running.runs import Run, Worker
+from zkp_nb.methods.running.shown_records import ShownRun
 from zkp_nb.verification.output_files.shown import showings_of
 
 _RUN_AGAIN: Final = "It is not published. Run all cells from the top."
@@ -68,8 +69,8 @@ def compare_results(
     edited: Collection[int],
     rows: RowsRequest | None,
     from_kernel: Collection[str],
-) -> tuple[dict[str, Outcome], Mapping[CutPoint, Path]]:
-    """The outcome of each result that has outputs, and the values that `rows` asks the run for.
+) -> tuple[dict[str, Outcome], ShownRun, Mapping[str, Sequence[Sighting]]]:
+    """The outcome of each result that has outputs, the run with the values that `rows` asks for, and its charts.
 
     The run ends before the first edited cell.
 
@@ -150,7 +151,7 @@ def compare_results(
         for compiled in results
         if compiled.outputs
     }
-    return outcomes, run.shown.saved
+    return outcomes, run.shown, shown.sightings
 
 
 def apply_findings(

@@ -74,6 +74,7 @@ def fixed_texts(result: ShownResult) -> Iterator[str]:
             yield part
         elif isinstance(part, TablePart) and (chart := part.chart):
             yield from (chart.title, chart.figure_title)
+            yield from (line.label for line in (chart.look.lines if chart.look else ()))
             for scale in (chart.position, chart.value, chart.series, chart.panel):
                 yield from (scale.title, *map(str, scale.names))
 

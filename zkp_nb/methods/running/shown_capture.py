@@ -23,7 +23,12 @@ from unittest.mock import patch
 import pandas as pd
 
 from zkp_nb.compiler.compilation import ShownSite
-from zkp_nb.compiler.conventions.chart_calls import ALTAIR_OUTPUTS, CHART_FUNCTIONS, PLOT_METHODS
+from zkp_nb.compiler.conventions.chart_calls import (
+    ALTAIR_OUTPUTS,
+    CHART_FUNCTIONS,
+    LINE_FUNCTIONS,
+    PLOT_METHODS,
+)
 from zkp_nb.compiler.conventions.containers import joined
 from zkp_nb.compiler.conventions.cut_points import CUT, RowsRequest, mark_cut_points
 from zkp_nb.compiler.conventions.rich_text import without_markup
@@ -31,7 +36,7 @@ from zkp_nb.compiler.conventions.statement_marks import MARKS, mark, mark_statem
 from zkp_nb.compiler.conventions.summaries import summary_table
 from zkp_nb.compiler.source.script import Location, SourceText, read_source
 from zkp_nb.formats.methods.notebook import Kind
-from zkp_nb.methods.running.drawings.recorder import DrawingRecorder, altair_drawing
+from zkp_nb.methods.running.drawings.recorder import DrawingRecorder, altair_drawings, line_drawings
 from zkp_nb.methods.running.drawings.records import Drawing
 from zkp_nb.methods.running.pictures import PictureRecorder
 from zkp_nb.methods.running.runs import Failure
@@ -237,11 +242,17 @@ class ShownCapture:
         site = ShownSite(self._statement, location, "chart")
         self.run.showings.setdefault(site, []).append(RealShowing(TABLE, (), drawing))
 
+    def _record_lines(self, location: Location, drawings: Sequence[Drawing]) -> None:
+        self.run.lines.setdefault(ShownSite(self._statement, location, "chart"), []).extend(drawings)
+
     def _display(self, location: Location, value: object) -> None:
         self.run.rendered.add(self._statement.cell, value)
         library = type(value).__module__.partition(".")[0]
         if library == "altair" and self._request.draws:
-            self._record_chart(location, altair_drawing(value))
+            charts, lines = altair_drawings(value, is_split=self._request.is_repeat)
+            for drawing in charts:
+                self._record_chart(location, drawing)
+            self._record_lines(location, lines)
         elif library == "plotly":
             self._drawings.finish(value)
         elif value is not None and not type(value).__module__.startswith(_PLOTTING):
@@ -320,6 +331,8 @@ class ShownCapture:
             if not is_chart:
                 result = draw(*args, **options)
                 self._drawings.after_call(name, [*args, *options.values()], result)
+                if name in LINE_FUNCTIONS:
+                    self._record_lines(location, line_drawings(name, result, options))
                 return result
             result, drawing = self._drawings.call(draw, name, args, options)
         except Exception as error:

@@ -61,6 +61,7 @@ class ShownRun:
     """What a run has shown.
 
     Attributes:
+        lines: the reference lines that each site has drawn.
         statements: the top-level statements that it has started, each with its failure or None.
         first_tie: in a repeat, the first cell in which a stable sort has changed the order of some rows.
         saved: the files of the values that `ShownRequest.rows` asked for.
@@ -68,6 +69,7 @@ class ShownRun:
     """
 
     showings: dict[ShownSite, list[RealShowing]] = field(default_factory=dict)
+    lines: dict[ShownSite, list[Drawing]] = field(default_factory=dict)
     statements: dict[Location, Failure | None] = field(default_factory=dict)
     first_tie: int = sys.maxsize
     rendered: PictureRecorder = field(default_factory=PictureRecorder)

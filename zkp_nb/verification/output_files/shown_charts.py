@@ -12,6 +12,7 @@ from typing import Final, Literal, NamedTuple, TypeAlias
 
 from zkp_nb.errors import TableError
 from zkp_nb.formats.methods.charts import Chart, Role, Scale
+from zkp_nb.formats.methods.looks import MAX_LINES, Look, Stroke
 from zkp_nb.verification.output_files.grid import Cell, Time, is_number
 
 MAX_POINTS: Final = 20_000
@@ -35,6 +36,7 @@ class Point(NamedTuple):
         values: one, or those of a box. None is a gap.
         end: that of a bin.
         cell: the row and the value column of its first value in the table. An empty bin has none.
+        colour: the author's, if it is not that of its series.
     """
 
     panel: int
@@ -43,6 +45,17 @@ class Point(NamedTuple):
     values: tuple[float | None, ...]
     end: float | None = None
     cell: tuple[int, int] | None = None
+    colour: str | None = None
+
+
+class ReferenceLine(NamedTuple):
+    """A line across a chart. Its `axis` and `value` are as in `TypedLine`."""
+
+    axis: Literal["x", "y"]
+    value: float
+    label: str
+    stroke: Stroke
+    is_typed: bool
 
 
 @dataclass(frozen=True)
@@ -50,7 +63,7 @@ class ShownChart:
     """A chart with its labels in their order. Without series or panels, it has one whose label is empty.
 
     The rows of a heat map are its categories, and the columns its series. A line joins its points in their order.
-    No text is escaped.
+    No text is escaped. It has a stroke for each series, or none.
     """
 
     description: Chart
@@ -59,6 +72,22 @@ class ShownChart:
     series: Sequence[str]
     panels: Sequence[str]
     points: Sequence[Point]
+    strokes: Sequence[Stroke] = ()
+    lines: Sequence[ReferenceLine] = ()
+
+    @property
+    def look(self) -> Look:
+        """The author's, or else the default."""
+        return self.description.look or Look()
+
+    def is_on_values(self, axis: str) -> bool:
+        """Whether `x` or `y` is the axis of its values."""
+        return (axis == "x") == self.description.is_horizontal
+
+    def can_have_rule(self, axis: str) -> bool:
+        """Whether a proven number has a place on its `x` or `y` axis."""
+        has_axes = self.description.mark not in ("pie", "heatmap")
+        return has_axes and (self.is_on_values(axis) or self.axis_kind == "number")
 
 
 def shown_chart(chart: Chart, headings: Sequence[str], rows: Sequence[Sequence[Cell]]) -> ShownChart:
@@ -107,7 +136,7 @@ def shown_chart(chart: Chart, headings: Sequence[str], rows: Sequence[Sequence[C
         points.sort(key=lambda point: point.position)
     # A short table must not make a view draw long lists of labels many times.
     _limit_points(len(panels) * (len(categories) + len(series)))
-    return ShownChart(
+    shown = ShownChart(
         chart,
         kind,
         _with_names(categories, chart.position) if kind == "category" else [],
@@ -115,6 +144,31 @@ def shown_chart(chart: Chart, headings: Sequence[str], rows: Sequence[Sequence[C
         panels or [""],
         _with_empty_bins(chart, points) if chart.mark == "histogram" else points,
     )
+    return _with_look(shown)
+
+
+def _with_look(chart: ShownChart) -> ShownChart:
+    look = chart.look
+    description = chart.description
+    strokes = look.strokes if len(look.strokes) == len(chart.series) else ()
+    points = list(chart.points)
+    for accent in look.accents:
+        if accent.point < len(points):
+            points[accent.point] = points[accent.point]._replace(colour=accent.colour)
+    lines = [
+        ReferenceLine(line.axis, line.value, line.label, Stroke(colour=line.colour), is_typed=True)
+        for line in look.lines
+    ]
+    if description.mark == "rule":
+        if len(points) != 1:
+            raise TableError("A reference line does not have one value.")
+        axis: Literal["x", "y"] = "x" if description.is_horizontal else "y"
+        stroke = strokes[0] if strokes else Stroke()
+        value = points[0].values[0]
+        lines = (
+            [] if value is None else [ReferenceLine(axis, value, description.title, stroke, is_typed=False)]
+        )
+    return replace(chart, points=points, strokes=strokes, lines=lines)
 
 
 def overlay(first: ShownChart, second: ShownChart) -> ShownChart | None:
@@ -133,6 +187,15 @@ def overlay(first: ShownChart, second: ShownChart) -> ShownChart | None:
         )
 
     description = first.description
+    lines = [*first.lines, *(line for line in second.lines if line not in first.lines)]
+    if len(lines) > 2 * MAX_LINES:
+        return None
+    if "rule" in (description.mark, second.description.mark):
+        plot, rule = (second, first) if description.mark == "rule" else (first, second)
+        fits = plot.description.mark == "rule" or all(plot.can_have_rule(line.axis) for line in rule.lines)
+        # Without a number, a line belongs to the chart before it.
+        is_together = description.axes == second.description.axes and (description.axes or rule is second)
+        return replace(plot, lines=lines) if is_together and fits else None
     if not description.axes or frame_of(first) != frame_of(second) or description.mark in ("pie", "heatmap"):
         return None
     has_own_stack = second.description.stacking == "stacked" and len(second.series) > 1
@@ -146,7 +209,13 @@ def overlay(first: ShownChart, second: ShownChart) -> ShownChart | None:
         description=second.description.model_copy(update={"omitted": omitted}),
         series=[*first.series, *second.series],
         points=[*first.points, *moved],
+        strokes=[*_all_strokes(first), *_all_strokes(second)],
+        lines=lines,
     )
+
+
+def _all_strokes(chart: ShownChart) -> Sequence[Stroke]:
+    return chart.strokes or [Stroke()] * len(chart.series)
 
 
 def _limit_points(count: float) -> None:

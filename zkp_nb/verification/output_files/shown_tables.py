@@ -3,9 +3,9 @@
 from __future__ import annotations
 
 import re
-from collections.abc import Sequence
+from collections.abc import Mapping, Sequence
 from contextlib import suppress
-from dataclasses import dataclass
+from dataclasses import dataclass, field
 from decimal import Decimal
 from functools import cached_property
 from typing import Final
@@ -15,6 +15,7 @@ from zkp_nb.formats.methods.notebook import ROW_COUNT, TablePart, TableStyle, it
 from zkp_nb.verification.output_files.grid import Cell, Grid, Time, is_number
 from zkp_nb.verification.output_files.proven_digits import BOUNDED_DIGITS, Digits, ProvenDigits, bounded_text
 from zkp_nb.verification.output_files.shown_charts import ShownChart, shown_chart
+from zkp_nb.verification.output_files.shown_shading import Place, cell_colours
 
 _GAP: Final = "..."
 _MAX_PADDING: Final = 100
@@ -29,6 +30,7 @@ class ShownTable:
         labels: how many of its first columns label the rows.
         footer: the full length of a table that is shortened; otherwise empty.
         chart: what is drawn from it, if anything.
+        colours: those of its cells, by their row and their place among the value columns.
     """
 
     style: TableStyle
@@ -37,6 +39,7 @@ class ShownTable:
     labels: int
     footer: str = ""
     chart: ShownChart | None = None
+    colours: Mapping[Place, str] = field(default_factory=dict)
 
     @property
     def is_inline(self) -> bool:
@@ -138,10 +141,13 @@ def shown_table(
             row.insert(labels + part.edge_columns, _GAP)
     has_footer = length != len(rows) or not rows
     chart = None
-    if part.chart and not (part.max_rows or part.edge_columns):
+    is_whole = not (part.max_rows or part.edge_columns)
+    if part.chart and is_whole:
         with suppress(TableError):  # The table is shown without it.
             chart = shown_chart(part.chart, grid.names, [row[end:] for row in rows])
-    return ShownTable(part.style, header, texts, labels, f"[{length} rows]" if has_footer else "", chart)
+    colours = cell_colours(part.shadings, [row[len(grid.index) :] for row in rows]) if is_whole else {}
+    footer = f"[{length} rows]" if has_footer else ""
+    return ShownTable(part.style, header, texts, labels, footer, chart, colours)
 
 
 def _header_of(grid: Grid, part: TablePart) -> list[list[str]]:

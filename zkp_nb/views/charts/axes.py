@@ -3,11 +3,13 @@
 from __future__ import annotations
 
 import math
+import re
 from collections.abc import Sequence
 from datetime import UTC, datetime, timedelta
 from typing import Final, NamedTuple
 
-from zkp_nb.formats.methods.charts import Scale, Unit
+from zkp_nb.formats.methods.charts import Scale
+from zkp_nb.formats.methods.looks import MAX_DECIMALS, LabelFormat, Unit
 from zkp_nb.views.charts.svg import value_text
 
 _EPOCH: Final = datetime(1970, 1, 1, tzinfo=UTC)
@@ -30,6 +32,8 @@ _TIME_STEPS: Final = (
     14 * _DAY,
 )
 _MARGIN: Final = 0.04
+_YEAR_AND_MONTH: Final = re.compile(r"[0-9]{4}-(0[1-9]|1[0-2])")
+_MONTH_NAMES: Final = ("Jan", "Feb", "Mar", "Apr", "May", "Jun", "Jul", "Aug", "Sep", "Oct", "Nov", "Dec")
 
 
 class Tick(NamedTuple):
@@ -50,9 +54,12 @@ class Axis(NamedTuple):
     is_reversed: bool = False
     title: str = ""
     unit: Unit = ""
+    labels: LabelFormat | None = None
 
     def label(self, value: float) -> str:
         """A value beside its mark."""
+        if self.labels:
+            return self.labels.text(value)
         return _with_unit(value_text(value * _factor_of(self.unit)), self.unit)
 
     def fraction(self, value: float) -> float:
@@ -71,8 +78,16 @@ class Axis(NamedTuple):
 
 def category_axis(labels: Sequence[str]) -> Axis:
     """Each label has a band of width 1 around its index."""
-    ticks = [Tick(place, label) for place, label in enumerate(labels)]
+    ticks = [Tick(place, label) for place, label in enumerate(_with_month_names(labels))]
     return Axis(-0.5, len(labels) - 0.5, ticks, is_category=True)
+
+
+def _with_month_names(labels: Sequence[str]) -> Sequence[str]:
+    """The months of one year read `Jan 2026`, `Feb` and so on."""
+    if len({label[:4] for label in labels}) != 1 or not all(map(_YEAR_AND_MONTH.fullmatch, labels)):
+        return labels
+    first, *others = (_MONTH_NAMES[int(label[5:]) - 1] for label in labels)
+    return [f"{first} {labels[0][:4]}", *others]
 
 
 def number_axis(
@@ -87,6 +102,16 @@ def number_axis(
         axis = _linear_axis(shown, count, is_whole=is_whole, may_be_years=may_be_years and not scale.unit)
     ticks = [Tick(value / factor, _with_unit(label, scale.unit)) for value, label in axis.ticks]
     return axis._replace(low=axis.low / factor, high=axis.high / factor, ticks=ticks, unit=scale.unit)
+
+
+def with_tick_format(axis: Axis, own: LabelFormat) -> Axis:
+    """The axis with the author's format, and with as many more decimals as its ticks need."""
+    numbers = [own.scaled(tick.value) for tick in axis.ticks]
+    for decimals in range(own.decimals, MAX_DECIMALS - 1):
+        if all(math.isclose(round(number, decimals), number) for number in numbers):
+            exact = own.model_copy(update={"decimals": decimals})
+            return axis._replace(ticks=[Tick(tick.value, exact.text(tick.value)) for tick in axis.ticks])
+    return axis
 
 
 def _factor_of(unit: Unit) -> int:

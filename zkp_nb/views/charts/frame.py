@@ -48,7 +48,7 @@ class Frame:
             max((text_width(tick.label) for tick in self._y.ticks), default=0), width * 0.36
         )
         self._y_title = wrapped(self._y.title, height + 2 * _TOP, 3)
-        self._left = len(self._y_title) * LINE_HEIGHT + self._label_width + _GAP + 6
+        self._left = len(self._y_title) * (LINE_HEIGHT + 5) + self._label_width + _GAP + 6
         self._is_slanted = self._x.is_category and not self._fits_upright()
         if self._is_slanted:
             spacing = self._x_spacing()
@@ -124,7 +124,8 @@ class Frame:
     def _x_labels(self) -> Drawing:
         spacing = self._x_spacing()
         widest = max((text_width(word) for tick in self._x.ticks for word in tick.label.split()), default=0)
-        every = math.ceil((LINE_HEIGHT if self._is_slanted else widest + 4) / spacing)
+        gap = 4 if self._x.is_category else 12
+        every = math.ceil((LINE_HEIGHT if self._is_slanted else widest + gap) / spacing)
         shapes = []
         height = 0.0
         for tick in self._x.ticks[::every]:

@@ -9,8 +9,9 @@ from typing import Final, NamedTuple
 
 from zkp_nb.formats.methods.charts import Steps
 from zkp_nb.verification.output_files.shown_charts import Point, ShownChart
+from zkp_nb.views.charts.colours import Palette
 from zkp_nb.views.charts.frame import Frame
-from zkp_nb.views.charts.svg import colour_of, shape, text, text_width
+from zkp_nb.views.charts.svg import shape, text, text_width
 from zkp_nb.views.markup import Element
 
 _BAND_SHARES: Final = {"bar": 0.76, "box": 0.6}
@@ -67,7 +68,9 @@ def _shares_positions(chart: ShownChart) -> bool:
     return len({(point.panel, point.position) for point in chart.points}) < len(chart.points)
 
 
-def bar_shapes(chart: ShownChart, placed: Sequence[Placed], frame: Frame) -> Iterator[Element]:
+def bar_shapes(
+    chart: ShownChart, placed: Sequence[Placed], frame: Frame, palette: Palette
+) -> Iterator[Element]:
     """Yields bars or bins, and their values if there is room."""
     description = chart.description
     is_shared = _shares_positions(chart) or (description.mark == "histogram" and len(chart.series) > 1)
@@ -80,19 +83,24 @@ def bar_shapes(chart: ShownChart, placed: Sequence[Placed], frame: Frame) -> Ite
         box[thickness] = max(box[thickness], 1)  # One far outlier would make all bars invisible.
         # An outline would hide a thin bar.
         outline = "gap" if min(box["width"], box["height"]) > 4 else ""
-        paint = {"fill": colour_of(bar.point.series), "fill_opacity": ".55" if is_layered else "1"}
+        colour = palette.of_point(bar.point)
+        paint = {"fill": colour, "fill_opacity": ".55" if is_layered else "1"}
         yield shape("rect", **box, **paint, class_=outline, stroke_width=0.6)
-        labels.append(_label_inside(bar, box, frame) if is_stacked else _label_at_end(bar, box, frame))
+        labels.append(
+            _label_inside(bar, box, frame, palette.ink(colour))
+            if is_stacked
+            else _label_at_end(bar, box, frame)
+        )
     is_simple = description.mark == "bar" and len(labels) <= _MAX_UNASKED_LABELS and not is_layered
     if description.has_value_labels or (is_simple and all(labels)):
         yield from filter(None, labels)
 
 
-def _label_inside(bar: Placed, box: dict[str, float], frame: Frame) -> Element | None:
+def _label_inside(bar: Placed, box: dict[str, float], frame: Frame, ink: str) -> Element | None:
     label = frame.value.label(bar.point.values[0] or 0)
     if text_width(label) > box["width"] or box["height"] < 12:
         return None
-    return text(label, box["x"] + box["width"] / 2, box["y"] + box["height"] / 2, class_="value on-light")
+    return text(label, box["x"] + box["width"] / 2, box["y"] + box["height"] / 2, class_=f"value {ink}")
 
 
 def _label_at_end(bar: Placed, box: dict[str, float], frame: Frame) -> Element | None:
@@ -100,11 +108,17 @@ def _label_at_end(bar: Placed, box: dict[str, float], frame: Frame) -> Element |
     label = frame.value.label(bar.point.values[0] or 0)
     x, y = frame.point(bar.middle, bar.base)
     if frame.is_horizontal:
-        return text(label, box["x"] + box["width"] + 4, y, "start", "value") if box["height"] >= 10 else None
-    return text(label, x, box["y"] - 8, class_="value") if text_width(label) <= box["width"] + 2 else None
+        return (
+            text(label, box["x"] + box["width"] + 4, y, "start", "value halo")
+            if box["height"] >= 10
+            else None
+        )
+    return (
+        text(label, x, box["y"] - 8, class_="value halo") if text_width(label) <= box["width"] + 2 else None
+    )
 
 
-def box_shapes(_: ShownChart, placed: Sequence[Placed], frame: Frame) -> Iterator[Element]:
+def box_shapes(_: ShownChart, placed: Sequence[Placed], frame: Frame, palette: Palette) -> Iterator[Element]:
     """Yields boxes with their medians and whiskers."""
     for box in filter(lambda box: box.levels, placed):
         lower, median, upper, *whiskers = box.levels
@@ -113,12 +127,14 @@ def box_shapes(_: ShownChart, placed: Sequence[Placed], frame: Frame) -> Iterato
         for quartile, whisker in zip((lower, upper), whiskers, strict=False):
             yield frame.line(box.middle, box.middle, quartile, whisker, "ink")
             yield frame.line(box.middle - half / 2, box.middle + half / 2, whisker, whisker, "ink")
-        colour = colour_of(box.point.series)
+        colour = palette.of_point(box.point)
         yield shape("rect", **frame.box(*sides, lower, upper), fill=colour, fill_opacity=0.7, stroke=colour)
         yield shape("g", frame.line(*sides, median, median, "ink"), stroke_width=2)
 
 
-def line_shapes(chart: ShownChart, placed: Sequence[Placed], frame: Frame) -> Iterator[Element]:
+def line_shapes(
+    chart: ShownChart, placed: Sequence[Placed], frame: Frame, palette: Palette
+) -> Iterator[Element]:
     """Yields lines, areas or points. A missing value breaks a line."""
 
     def series_if_shown(vertex: Placed) -> int | None:
@@ -134,7 +150,7 @@ def line_shapes(chart: ShownChart, placed: Sequence[Placed], frame: Frame) -> It
         if series is None:
             continue
         run = [*group]
-        colour = colour_of(series)
+        colour = palette.of_series(series)
         tops = [(vertex.middle, vertex.levels[0]) for vertex in run]
         outline = _with_steps(tops, description.steps)
         if description.mark == "area":
@@ -145,12 +161,18 @@ def line_shapes(chart: ShownChart, placed: Sequence[Placed], frame: Frame) -> It
         if description.mark != "point":
             pixels = _pixels(outline, frame)
             yield shape(
-                "polyline", points=pixels, fill="none", stroke=colour, stroke_width=2, stroke_linejoin="round"
+                "polyline",
+                points=pixels,
+                fill="none",
+                stroke=colour,
+                stroke_width=2,
+                stroke_linejoin="round",
+                **palette.dashes(series),
             )
         if description.mark == "point" or description.has_markers or len(run) == 1:
-            for top in tops:
+            for vertex, top in zip(run, tops, strict=True):
                 x, y = frame.point(*top)
-                yield shape("circle", cx=x, cy=y, r=3.5, fill=colour)
+                yield shape("circle", cx=x, cy=y, r=3.5, fill=palette.of_point(vertex.point))
 
 
 def _with_steps(vertices: list[tuple[float, float]], steps: Steps) -> list[tuple[float, float]]:

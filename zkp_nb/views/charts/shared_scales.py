@@ -5,9 +5,11 @@ from __future__ import annotations
 from collections.abc import Iterable
 from dataclasses import replace
 
-from zkp_nb.formats.methods.charts import Scale, Unit
+from zkp_nb.formats.methods.charts import Scale
+from zkp_nb.formats.methods.looks import Unit
 from zkp_nb.verification.output_files.shown_charts import ShownChart
 from zkp_nb.views.charts.marks import place_points
+from zkp_nb.views.charts.reference_lines import line_values
 
 
 class SharedScales:
@@ -24,11 +26,13 @@ class SharedScales:
                 continue
             placed = place_points(chart)
             levels = [level for mark in placed for level in mark.levels]
+            levels += line_values(chart, on_values=True)
             if description.mark in ("bar", "histogram", "area"):
                 levels.append(0)
             self._add(description.value, levels)
             if chart.axis_kind == "number":
-                self._add(description.position, [end for mark in placed for end in (mark.start, mark.end)])
+                ends = [end for mark in placed for end in (mark.start, mark.end)]
+                self._add(description.position, [*ends, *line_values(chart, on_values=False)])
 
     def applied_to(self, chart: ShownChart) -> ShownChart:
         """The chart with the ranges of its groups."""

@@ -22,9 +22,11 @@ STYLE: Final = (
     "text{font:12px Helvetica,Arial,sans-serif;fill:#424a53}"
     ".title{font-size:15px;font-weight:700;fill:#1f2328}.value{font-size:11px}"
     ".back{fill:#fff}.grid{stroke:#888;stroke-opacity:.22}.rule{stroke:#6e7781}.ink{stroke:#1f2328}.gap{stroke:#fff}"
+    ".halo{stroke:#fff;stroke-width:4px;stroke-linejoin:round;paint-order:stroke}"
     "@media(prefers-color-scheme:dark){text{fill:#c3cbd3}.title{fill:#e6edf3}"
-    ".back{fill:#151b23}.ink{stroke:#e6edf3}.gap{stroke:#151b23}}"
+    ".back{fill:#151b23}.ink{stroke:#e6edf3}.gap,.halo{stroke:#151b23}}"
     ".on-dark{fill:#fff}.on-light{fill:#111}"
+    "@media(prefers-color-scheme:dark){.night-on-dark{fill:#fff}.night-on-light{fill:#111}}"
 )
 
 

@@ -22,6 +22,7 @@ _CHARTS: Final = {
     "box": "a box plot",
     "heatmap": "a heat map",
     "histogram": "a histogram",
+    "rule": "a reference line",
 }
 
 
@@ -90,6 +91,8 @@ def _chart_words(chart: Chart) -> str:
     words = [chart.figure_title, chart.title]
     for scale in (chart.position, chart.value, chart.series, chart.panel):
         words += [scale.title, *scale.listed, *scale.names]
+    for line in chart.look.lines if chart.look else ():
+        words += [line.label, f"a typed line at {line.value:g}"]
     quoted = ", ".join(_quote(text) for text in dict.fromkeys(words) if text)
     return f" as {_CHARTS.get(chart.mark, f'a {chart.mark} chart')}" + (f" with {quoted}" if quoted else "")
 

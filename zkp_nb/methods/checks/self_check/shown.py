@@ -16,7 +16,7 @@ import pandas as pd
 from zkp_nb.compiler.compilation import Compilation, CompiledResult, ShownSite
 from zkp_nb.formats.methods.document import Method
 from zkp_nb.formats.methods.notebook import ShownResult, TablePart, ValuePart, iteration_column
-from zkp_nb.methods.checks.self_check.charts.comparison import ChartTable, DrawingFailed, drawn_rows
+from zkp_nb.methods.checks.self_check.charts.comparison import ChartTable, DrawingFailed, Sighting, drawn_rows
 from zkp_nb.methods.checks.self_check.charts.undescribed import check_table
 from zkp_nb.methods.checks.self_check.shown_frames import (
     ShownDifferently,
@@ -40,7 +40,11 @@ class _Pair(NamedTuple):
 
 
 class ShownResults:
-    """The confirmed results of a method, with the places at which its script shows them."""
+    """The confirmed results of a method, with the places at which its script shows them.
+
+    Attributes:
+        sightings: for the name of a chart, each time that the last compared run has drawn it.
+    """
 
     def __init__(self, method: Method, compilation: Compilation) -> None:
         self.method = method
@@ -55,7 +59,8 @@ class ShownResults:
             for compiled in compilation.shown
         }
         self.at_site: dict[ShownSite, list[CompiledResult]] = {}
-        for compiled in compilation.shown:
+        self.sightings: dict[str, list[Sighting]] = {}
+        for compiled in filter(lambda compiled: not compiled.line, compilation.shown):
             self.at_site.setdefault(compiled.site, []).append(compiled)
         self.by_output: dict[str, list[ShownResult]] = {}
         for result in self.results.values():
@@ -120,7 +125,7 @@ class ShownFrames:
             return self._failed_drawings[output]
         site = self._shown.sites[self._shown.by_output[output][0].name]
         failure = self._run.statements.get(site.statement)
-        is_alone = len(self._shown.at_site[site]) == 1
+        is_alone = len(self._shown.at_site.get(site, ())) == 1
         return failure if failure and is_alone and site.location in failure.stack else None
 
     def _rows_of(self, result: ShownResult) -> list[dict[str, Cell]]:
@@ -131,7 +136,8 @@ class ShownFrames:
 
     def _pairs_of(self, result: ShownResult) -> list[_Pair]:
         site = self._shown.sites[result.name]
-        neighbours = self._shown.at_site[site]
+        own_compiled = self._shown.compiled[result.name]
+        neighbours = [own_compiled] if own_compiled.line else self._shown.at_site[site]
         results = [self._shown.results.get(compiled.result.name, compiled.result) for compiled in neighbours]
         iterations: list[list[Iteration]] = []
         for compiled, other in zip(neighbours, results, strict=True):
@@ -143,6 +149,9 @@ class ShownFrames:
                 iterations.append([_iteration_in(row, other) for row in self._rows_of(other)])
         turns = order_turns(results, iterations)
         real = self._run.showings.get(site, [])
+        if own_compiled.line:
+            real = [RealShowing(TABLE, (), drawing) for drawing in self._run.lines.get(site, ())]
+            real = real[own_compiled.line.number :][:1] if own_compiled.is_once else real
         if len(real) != len(turns):
             raise ShownDifferently(
                 f"its line shows {len(real)} results in the script, and {len(turns)} in the method"
@@ -215,6 +224,7 @@ class ShownFrames:
         if any(real.drawing and real.drawing.has_tie for _, real in pairs):
             self._evaluation.check_bins(part.output)
         drawn: list[Sequence[Cell]] = []
+        sightings = self._shown.sightings[result.name] = []
         for values, real in pairs:
             assert real.drawing
             iteration = _iteration_in(values, result)
@@ -222,7 +232,9 @@ class ShownFrames:
             table = ChartTable(own.columns[:width], rows, is_ordered)
             if part.chart:
                 compiled = self._shown.compiled[result.name]
-                drawn += drawn_rows(part.chart, table, real.drawing, compiled, is_finished=is_finished)
+                drawn += drawn_rows(
+                    part.chart, table, real.drawing, compiled, sightings, is_finished=is_finished
+                )
             else:
                 check_table(table, real.drawing)
                 drawn += rows

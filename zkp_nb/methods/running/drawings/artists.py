@@ -2,7 +2,8 @@
 
 from __future__ import annotations
 
-from collections.abc import Iterator, Sequence
+from collections.abc import Iterator, Mapping, Sequence
+from contextlib import suppress
 from functools import partial
 from typing import Any, Final, TypeVar
 
@@ -23,7 +24,8 @@ from matplotlib.patches import Patch, Polygon, Wedge
 from matplotlib.ticker import FixedFormatter, FixedLocator, FuncFormatter
 
 from zkp_nb.methods.running.drawings.appearances import appearance_of
-from zkp_nb.methods.running.drawings.records import Drawing, DrawnPoint, Unreadable
+from zkp_nb.methods.running.drawings.artist_looks import look_of, paints_of
+from zkp_nb.methods.running.drawings.records import Drawing, DrawnPoint, Paint, Unreadable
 from zkp_nb.methods.running.drawings.watching import Watch
 
 _T = TypeVar("_T")
@@ -60,7 +62,7 @@ class _Ticks:
         return place
 
 
-def read_artists(watch: Watch, function: str) -> Drawing:
+def read_artists(watch: Watch, function: str, options: Mapping[str, object]) -> Drawing:
     """What the artists of a call show now."""
     drawing = Drawing(has_tie=watch.has_tie, titles=[])
     marks: list[Artist] = []
@@ -78,6 +80,8 @@ def read_artists(watch: Watch, function: str) -> Drawing:
         ]
         drawing.titles = [*(drawing.titles or ()), *titles]
     drawing.appearance = appearance_of(watch, drawing.mark, marks)
+    with suppress(Exception):  # A formatter is the script's code. A chart is confirmed without its look too.
+        drawing.look = look_of(list(watch.added), marks, drawing, options)
     if watch.plotter is None:
         drawing.series_order = [*dict.fromkeys(point.series for point in drawing.points)]
     elif "hue" in watch.plotter.variables:
@@ -95,6 +99,7 @@ class _Reader:
         self._artists = artists
         self._drawing = drawing
         self._ticks = (_Ticks(axes.xaxis), _Ticks(axes.yaxis))
+        self._paints: dict[Artist, list[Paint]] = {}
         self._legend: dict[str | None, list[str]] = {}
         if legend := axes.get_legend():
             for handle, text in zip(legend.legend_handles, legend.get_texts(), strict=False):
@@ -146,7 +151,13 @@ class _Reader:
             panel=panel or (self._axes.get_title() if len(self._watch.added) > 1 else None),
             name=ticks.text(place, reach),
             series_name=names[0] if len(names) == 1 else None,
+            paint=self._paint(artist),
         )
+
+    def _paint(self, artist: Artist, number: int = 0) -> Paint:
+        if artist not in self._paints:
+            self._paints[artist] = paints_of(artist)
+        return self._paints[artist][number % len(self._paints[artist])]
 
     def _bars(self) -> Iterator[DrawnPoint]:
         for number, bars in enumerate(filter(len, self._all(BarContainer))):
@@ -186,21 +197,25 @@ class _Reader:
                 lower, upper = (
                     line.get_xydata()[:, 1 - axis] for line in parts["whiskers"][2 * number :][:2]
                 )
-                yield self._point(
+                point = self._point(
                     median, ends[:, axis].mean(), lower[0], ends[0, 1 - axis], upper[0], lower[1], upper[1]
                 )
+                box = parts["boxes"][number] if parts["boxes"] else None
+                yield point._replace(paint=self._paint(box) if isinstance(box, Patch) else Paint())
 
     def _violins(self) -> Iterator[DrawnPoint]:
         self._drawing.is_horizontal = self._watch.plotter.orient == "y"
         axis = int(self._drawing.is_horizontal)
         lines = iter(self._all(Line2D))
+        bodies = map(self._paint, self._all(PolyCollection))
         for line in lines:
             places, whiskers = np.asarray(line.get_xydata()).T[[axis, 1 - axis]]
             if places[0] != places[-1]:  # Equal values have one line, and no violin.
-                yield self._point(line, places.mean(), *[whiskers[0]] * 5)
+                yield self._point(line, places.mean(), *[whiskers[0]] * 5)._replace(paint=Paint())
                 continue
             box, median = (np.asarray(next(lines).get_xydata())[:, 1 - axis] for _ in range(2))
-            yield self._point(line, places[0], box[0], median[0], box[1], *whiskers)
+            point = self._point(line, places[0], box[0], median[0], box[1], *whiskers)
+            yield point._replace(paint=next(bodies, Paint()))
 
     def _slices(self) -> Iterator[DrawnPoint]:
         for number, wedge in enumerate(self._all(Wedge)):
@@ -237,7 +252,7 @@ class _Reader:
         for dots in self._all(PathCollection):
             colours = np.asarray(dots.get_facecolor())
             for number, (place, value) in enumerate(np.ma.array(dots.get_offsets(), float).filled(np.nan)):
-                point = self._point(dots, place, value)
+                point = self._point(dots, place, value)._replace(paint=self._paint(dots, number))
                 if not hues:
                     yield point
                 elif (colour := to_hex(colours[number])) in hues:

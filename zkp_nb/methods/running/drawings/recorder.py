@@ -4,12 +4,23 @@ from __future__ import annotations
 
 import sys
 from collections.abc import Callable, Mapping, Sequence
+from contextlib import suppress
+from dataclasses import replace
 from functools import partial
 from typing import Any, Final
 
-from zkp_nb.methods.running.drawings.records import Drawing, Unreadable
+from zkp_nb.methods.running.drawings.records import (
+    FIGURE_NUMBERS,
+    Drawing,
+    DrawnPoint,
+    Paint,
+    Subplot,
+    Unreadable,
+)
+from zkp_nb.methods.running.drawings.trace_looks import read_line
 from zkp_nb.methods.running.drawings.traces import read_traces
-from zkp_nb.methods.running.drawings.vega_lite import read_specification
+from zkp_nb.methods.running.drawings.vega_lite import read_rule, read_specification
+from zkp_nb.methods.running.drawings.vega_looks import columns_in, subplots_in
 
 _BOOTSTRAPS: Final = ("barplot", "lineplot", "pointplot", "regplot", "lmplot")
 
@@ -42,7 +53,7 @@ class DrawingRecorder:
         watch = Watch([getattr(function, "__self__", None), options.get("ax")])
         with watch.installed():
             result = function(*args, **options)
-        read = partial(read_artists, watch, "survival" if library == "lifelines" else name)
+        read = partial(read_artists, watch, "survival" if library == "lifelines" else name, options)
         drawing = _attempt(read)
         holders = [*watch.added, *(axes.figure for axes in watch.added)]
         self._open.append((holders, lambda: _add_final_state(drawing, _attempt(read))))
@@ -53,14 +64,13 @@ class DrawingRecorder:
             drawing = _attempt(partial(read_traces, [figure]))
             self._loose_traces[id(figure)] = figure, drawing
             return drawing
-        drawing = Drawing()
         traces = figure.data
-        self._open.append(
-            (
-                [figure],
-                lambda: vars(drawing).update(vars(_attempt(partial(read_traces, traces, figure.layout)))),
-            )
-        )
+
+        def read() -> Drawing:
+            return read_traces(traces, figure.layout)
+
+        drawing = _attempt(read)
+        self._open.append(([figure], lambda: _replace_but_for_paint(drawing, _attempt(read))))
         return drawing
 
     def after_call(self, name: str, arguments: Sequence[object], figure: Any) -> None:
@@ -105,9 +115,37 @@ class DrawingRecorder:
             self.finish(getattr(function, "__self__", function))
 
 
-def altair_drawing(chart: object) -> Drawing:
-    """What a chart of Altair shows."""
-    return _attempt(partial(read_specification, chart))
+def line_drawings(function: str, result: object, options: Mapping[str, object]) -> list[Drawing]:
+    """The reference lines that a call has just drawn. A line that cannot be read is not published."""
+    with suppress(Exception):
+        if function.startswith("add_"):
+            return read_line(function, result)
+        from zkp_nb.methods.running.drawings.artist_looks import read_lines
+
+        return read_lines(function, result, options)
+    return [Drawing(problem="it has an unknown form")]
+
+
+def altair_drawings(chart: Any, *, is_split: bool) -> tuple[list[Drawing], list[Drawing]]:
+    """What a chart of Altair shows, and its reference lines. With `is_split`, each of its layers is a chart."""
+    charts = []
+    lines = []
+    figure = next(FIGURE_NUMBERS)
+    try:
+        spec = chart.to_dict(validate=False)
+        subplots = list(subplots_in(spec)) if is_split else [[spec]]
+        for place, layers in enumerate(subplots):
+            for layer in layers:
+                mark = layer.get("mark", {}).get("type") if layers[1:] else ""
+                if mark == "rule":
+                    lines += read_rule(layer)
+                elif mark != "text":
+                    charts.append(_attempt(partial(read_specification, layer, layers)))
+                    if subplots[1:]:
+                        charts[-1].look.subplot = Subplot(figure, place, columns_in(spec))
+    except Exception as error:  # noqa: BLE001 - as in `_attempt`.
+        return [_unread(error)], []
+    return charts, lines
 
 
 def _attempt(read: Callable[[], Drawing]) -> Drawing:
@@ -116,7 +154,30 @@ def _attempt(read: Callable[[], Drawing]) -> Drawing:
     except Unreadable as error:
         return Drawing(problem=str(error))
     except Exception as error:  # noqa: BLE001 - the script must go on, and its chart is then not confirmed.
-        return Drawing(problem=f"it has an unknown form ({type(error).__name__})")
+        return _unread(error)
+
+
+def _unread(error: Exception) -> Drawing:
+    return Drawing(problem=f"it has an unknown form ({type(error).__name__})")
+
+
+def _replace_but_for_paint(drawing: Drawing, final: Drawing) -> None:
+    """A figure of plotly counts as it is shown. Only its colours are also kept from when it was made."""
+
+    def key_of(point: DrawnPoint) -> str:
+        return repr((point.label, point.series, point.panel))
+
+    first = {key_of(point): point.paint for point in drawing.points}
+    gradient = drawing.look.gradient
+    vars(drawing).update(vars(final))
+    drawing.look = replace(final.look, gradient=gradient, last_gradient=final.look.gradient)
+    drawing.points = [
+        point._replace(
+            paint=first.get(key_of(point), Paint()),
+            last_paint=point.paint,
+        )
+        for point in final.points
+    ]
 
 
 def _add_appearance(drawing: Drawing, trace: object, figure: Any) -> None:
@@ -127,6 +188,12 @@ def _add_appearance(drawing: Drawing, trace: object, figure: Any) -> None:
     drawing.appearance = final.appearance
     if final.problem or final.mark != drawing.mark or content_of(final) != content_of(drawing):
         drawing.appearance.distortion = final.problem or "it is changed after it is drawn"
+        return
+    drawing.look = final.look
+    drawing.points = [
+        point._replace(last_paint=last.paint)
+        for point, last in zip(drawing.points, final.points, strict=True)
+    ]
 
 
 def _add_final_state(drawing: Drawing, final: Drawing) -> None:
@@ -138,10 +205,11 @@ def _add_final_state(drawing: Drawing, final: Drawing) -> None:
         drawing.problem = drawing.problem or final.problem or "it is changed after it is drawn"
         return
     drawing.titles = final.titles
+    drawing.look = replace(final.look, gradient=drawing.look.gradient, last_gradient=final.look.gradient)
     drawing.appearance = final.appearance
     if repr([point.base for point in drawing.points]) != repr([point.base for point in final.points]):
         drawing.appearance.distortion = "it is changed after it is drawn"
     drawing.points = [
-        point._replace(name=last.name, series_name=last.series_name)
+        point._replace(name=last.name, series_name=last.series_name, last_paint=last.paint)
         for point, last in zip(drawing.points, final.points, strict=True)
     ]

@@ -4,11 +4,26 @@ from __future__ import annotations
 
 from collections.abc import Sequence
 from dataclasses import dataclass, field
-from typing import NamedTuple
+from itertools import count
+from numbers import Real
+from typing import Any, Final, NamedTuple
+
+from zkp_nb.formats.methods.looks import Dashes, Gradient
+from zkp_nb.methods.running.drawings.number_formats import Labels
+
+FIGURE_NUMBERS: Final = count(1)
 
 
 class Unreadable(Exception):
     """The library has drawn something that is not read."""
+
+
+class Paint(NamedTuple):
+    """How a mark is drawn. Its colour is None if that is not known."""
+
+    colour: str | None = None
+    opacity: float = 1
+    dashes: Dashes = ""
 
 
 class DrawnPoint(NamedTuple):
@@ -22,6 +37,7 @@ class DrawnPoint(NamedTuple):
         extent: the two edges of a bar.
         base: where a bar or an area starts.
         name, series_name: the texts of its tick and of its legend entry when the figure is finished.
+        paint, last_paint: when it is drawn, and when the figure is finished if that is known.
     """
 
     place: float
@@ -34,6 +50,8 @@ class DrawnPoint(NamedTuple):
     number: int = 0
     name: str | None = None
     series_name: str | None = None
+    paint: Paint = Paint()
+    last_paint: Paint | None = None
 
 
 class DrawnAxis(NamedTuple):
@@ -66,6 +84,31 @@ class Appearance:
     distortion: str = ""
 
 
+class Subplot(NamedTuple):
+    """The place of axes among those of a figure, row by row, and how many of their width fit in a row."""
+
+    figure: int
+    place: int
+    columns: int
+
+
+@dataclass
+class DrawnLook:
+    """What a reader may get of a chart's look, beside the paint of its points.
+
+    Attributes:
+        gradient, last_gradient: as the `paint` and the `last_paint` of a point.
+        labels, ticks: the texts on its axes, and those along the axis of its values.
+    """
+
+    gradient: Gradient | None = None
+    last_gradient: Gradient | None = None
+    labels: Labels = field(default_factory=lambda: Labels(True))
+    ticks: Labels = field(default_factory=lambda: Labels(True))
+    subplot: Subplot | None = None
+    has_hatching: bool = False
+
+
 @dataclass
 class Drawing:
     """The points of one call.
@@ -78,7 +121,7 @@ class Drawing:
         has_tie: a value lies on the edge of a bin, so rounding errors decide on its side.
         problem: why it was not read.
         has_failed: the library has raised an error, as pandas does for an empty table.
-        appearance: that of the finished chart.
+        appearance, look: those of the finished chart.
     """
 
     mark: str = ""
@@ -90,3 +133,15 @@ class Drawing:
     problem: str = ""
     has_failed: bool = False
     appearance: Appearance = field(default_factory=Appearance)
+    look: DrawnLook = field(default_factory=DrawnLook)
+
+
+def line_drawing(axis: str, coordinate: object, paint: Paint) -> Drawing:
+    """A reference line at a place on the `x` or the `y` axis."""
+    value = float(coordinate) if isinstance(coordinate, Real) else float("nan")
+    return Drawing("rule", [DrawnPoint(0, None, (value,), paint=paint)], is_horizontal=axis == "x")
+
+
+def figure_number(figure: Any) -> int:
+    """A number that no other figure of the run has. Python gives the id of a closed figure to a later one."""
+    return int(vars(figure).setdefault("_zkp_number", next(FIGURE_NUMBERS)))

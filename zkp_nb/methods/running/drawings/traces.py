@@ -4,13 +4,23 @@ from __future__ import annotations
 
 import re
 from collections.abc import Callable, Iterator, Mapping, Sequence
+from contextlib import suppress
 from typing import Any, Final
 
 import numpy as np
 import pandas as pd
 
-from zkp_nb.methods.running.drawings.records import Appearance, Drawing, DrawnAxis, DrawnPoint, Unreadable
+from zkp_nb.compiler.conventions.colours import css_colour
+from zkp_nb.methods.running.drawings.records import (
+    Appearance,
+    Drawing,
+    DrawnAxis,
+    DrawnPoint,
+    Paint,
+    Unreadable,
+)
 from zkp_nb.methods.running.drawings.summaries import box_values, is_quantity, present, stacks
+from zkp_nb.methods.running.drawings.trace_looks import look_of, paints_of
 
 _DATE: Final = re.compile(r"[0-9]{4}-[0-9]{1,2}(-[0-9]{1,2}.*)?")
 _FUNCTIONS: Final[Mapping[str, Callable[[Any], Any]]] = {"sum": sum, "avg": np.mean, "min": min, "max": max}
@@ -29,7 +39,7 @@ def read_traces(traces: Sequence[Any], layout: Any = None) -> Drawing:
             raise Unreadable("the browser changes its numbers")
         if trace.type in ("pie", "heatmap"):
             drawing.mark = trace.type
-            drawing.points += _slices(trace) if trace.type == "pie" else _cells(trace)
+            drawing.points += _slices(trace, layout) if trace.type == "pie" else _cells(trace)
             continue
         drawing.mark = _mark_of(trace)
         drawing.is_horizontal = _is_horizontal(trace)
@@ -40,6 +50,7 @@ def read_traces(traces: Sequence[Any], layout: Any = None) -> Drawing:
         # plotly express lists a vertical axis from its end, so that it reads from the top.
         for label in (*listed[:: -1 if axis == "y" else 1], *labels):
             categories.setdefault(label, len(categories))
+        paints = paints_of(trace, labels)
         for label, numbers in _aggregated(trace, labels, values):
             place = (
                 label.value
@@ -48,9 +59,14 @@ def read_traces(traces: Sequence[Any], layout: Any = None) -> Drawing:
                 if is_quantity(label)
                 else categories[label]
             )
-            drawing.points.append(DrawnPoint(place, label, numbers, trace.name or None, _panel_of(trace)))
+            point = DrawnPoint(place, label, numbers, trace.name or None, _panel_of(trace))
+            drawing.points.append(point._replace(paint=paints.get(label, Paint())))
     drawing.series_order = [*dict.fromkeys(point.series for point in drawing.points)]
     drawing.appearance = _appearance_of(traces, layout)
+    if layout is not None and traces:
+        measured = "x" if drawing.is_horizontal else "y"
+        with suppress(Exception):  # A chart is confirmed without its look too.
+            drawing.look = look_of(traces, layout, _axes_of(traces[0], layout).get(measured, {}), measured)
     return drawing
 
 
@@ -155,7 +171,7 @@ def _aggregated(trace: Any, labels: list[Any], values: list[Any]) -> Iterator[tu
             yield label, (float(_FUNCTIONS[trace.histfunc](numbers)),)
 
 
-def _slices(trace: Any) -> Iterator[DrawnPoint]:
+def _slices(trace: Any, layout: Any) -> Iterator[DrawnPoint]:
     labels = _items(trace.labels)
     sums: dict[object, float] = {}
     for label, value in zip(
@@ -164,9 +180,14 @@ def _slices(trace: Any) -> Iterator[DrawnPoint]:
         if value is not None:
             sums[label] = sums.get(label, 0) + value
     total = sum(sums.values()) or 1
+    paints = paints_of(trace, labels)
+    if trace.marker.colors is None and layout and layout.piecolorway:
+        ranked = sorted(sums, key=lambda label: -sums[label])
+        paints = {label: Paint(css_colour(it)) for label, it in zip(ranked, layout.piecolorway, strict=False)}
     for label, value in sums.items():
         if value > 0:
-            yield DrawnPoint(-round(value, 9), "null" if label is None else label, (value / total,))
+            point = DrawnPoint(-round(value, 9), "null" if label is None else label, (value / total,))
+            yield point._replace(paint=paints.get(label, Paint()))
 
 
 def _cells(trace: Any) -> Iterator[DrawnPoint]:

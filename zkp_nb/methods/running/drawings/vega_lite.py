@@ -4,12 +4,22 @@ from __future__ import annotations
 
 import statistics
 from collections.abc import Callable, Iterator, Mapping, Sequence
+from contextlib import suppress
 from typing import Any, Final
 
 import pandas as pd
 
-from zkp_nb.methods.running.drawings.records import Appearance, Drawing, DrawnAxis, DrawnPoint, Unreadable
+from zkp_nb.methods.running.drawings.records import (
+    Appearance,
+    Drawing,
+    DrawnAxis,
+    DrawnPoint,
+    Paint,
+    Unreadable,
+    line_drawing,
+)
 from zkp_nb.methods.running.drawings.summaries import box_values, present, stacks
+from zkp_nb.methods.running.drawings.vega_looks import Spec, look_of, paint_of
 
 _MARKS: Final = {"arc": "pie", "boxplot": "box", "circle": "point", "rect": "heatmap", "square": "point"}
 _AGGREGATES: Final[Mapping[str, Callable[[Sequence[float]], float]]] = {
@@ -26,9 +36,8 @@ _COLOURS: Final = ("color", "fill")
 _RECOMPUTING: Final = ("extent", "impute", "theta2", "x2", "y2")
 
 
-def read_specification(chart: Any) -> Drawing:
-    """What a chart with one mark shows."""
-    spec = chart.to_dict(validate=False)
+def read_specification(spec: Spec, siblings: Sequence[Spec] = ()) -> Drawing:
+    """What a chart with one mark shows. `siblings` are the layers of its subplot."""
     if "mark" not in spec or "transform" in spec:
         raise Unreadable("it has layers or transforms")
     mark = _MARKS.get(spec["mark"]["type"], spec["mark"]["type"])
@@ -50,6 +59,19 @@ def read_specification(chart: Any) -> Drawing:
     def labels_of(row: Mapping[str, object], *names: str) -> tuple[object, ...]:
         return tuple(row[encoding[name]["field"]] for name in names if "field" in encoding.get(name, {}))
 
+    def paint_of_group(rows: Sequence[Mapping[str, object]]) -> Paint:
+        published = [
+            encoding[name]["field"] for name in (axis, coloured) if "field" in encoding.get(name, {})
+        ]
+        if len(rows) == 1 and not is_aggregate:
+            published.append(value["field"])
+        with suppress(Exception):  # A chart is confirmed without its look too.
+            return paint_of(spec, rows[0], published, legend)
+        return Paint()
+
+    legend = sorted(
+        {label for rows in groups.values() for label in labels_of(rows[0], "color")}, key=_rank_of
+    )
     points = [
         DrawnPoint(
             0,
@@ -57,6 +79,7 @@ def read_specification(chart: Any) -> Drawing:
             numbers,
             labels_of(rows[0], coloured, f"{axis}Offset")[:1] or None,
             labels_of(rows[0], "row", "column") or None,
+            paint=paint_of_group(rows),
         )
         for rows in groups.values()
         for numbers in _values(mark, value, [row.get(value.get("field")) for row in rows])
@@ -64,8 +87,8 @@ def read_specification(chart: Any) -> Drawing:
     if mark == "pie":
         total = sum(point.values[0] for point in points) or 1
         points = [point._replace(values=(point.values[0] / total,)) for point in points]
-    title = spec.get("title", "")
-    titles = [str(title["text"] if isinstance(title, dict) else title)]
+    headings = (spec.get("title", ""), spec.get("figure_title", ""))
+    titles = [str(title["text"] if isinstance(title, dict) else title) for title in headings]
     position = encoding[axis]
     if isinstance(sort := position.get("sort"), dict):
         if (sort.get("field"), sort.get("op")) != (value.get("field"), value.get("aggregate", "sum")):
@@ -76,7 +99,28 @@ def read_specification(chart: Any) -> Drawing:
     for name in encoding.keys() & {"x", "y"}:
         scale = encoding[name].get("scale") or {}
         appearance.axes.add(DrawnAxis(name, scale.get("type", "linear"), bool(scale.get("reverse"))))
-    return Drawing(mark, placed, measured == "x", titles=titles, appearance=appearance)
+    drawing = Drawing(mark, placed, measured == "x", titles=titles, appearance=appearance)
+    with suppress(Exception):
+        drawing.look = look_of(spec, value, siblings)
+    return drawing
+
+
+def _rank_of(label: object) -> tuple[int, Any]:
+    return (1, label) if isinstance(label, int | float) else (0, "") if label is None else (2, str(label))
+
+
+def read_rule(spec: Spec) -> list[Drawing]:
+    """The reference line of a layer of rules, if it has the form of one."""
+    channels = {name: it for name, it in spec["encoding"].items() if name != "tooltip" and "value" not in it}
+    if channels.keys() not in ({"x"}, {"y"}) or "transform" in spec:
+        return []
+    ((axis, channel),) = channels.items()
+    values = [channel.get("datum")]
+    if "datum" not in channel:
+        values = [row[channel["field"]] for row in spec["datasets"][spec["data"]["name"]]]
+    if "aggregate" in channel:
+        values = [_AGGREGATES[channel["aggregate"]](present(values))]
+    return [line_drawing(axis, values[0] if len(values) == 1 else None, paint_of(spec, {}, (), ()))]
 
 
 def _distortion_of(spec: Mapping[str, Any]) -> str:

@@ -42,12 +42,27 @@ class ChartTable(NamedTuple):
     is_ordered: bool
 
 
+class Sighting(NamedTuple):
+    """A chart of the method beside the library's, with their points in pairs."""
+
+    chart: ShownChart
+    drawing: Drawing
+    pairs: Sequence[Pair]
+
+
 def drawn_rows(
-    description: Chart, table: ChartTable, drawing: Drawing, compiled: CompiledResult, *, is_finished: bool
+    description: Chart,
+    table: ChartTable,
+    drawing: Drawing,
+    compiled: CompiledResult,
+    sightings: list[Sighting],
+    *,
+    is_finished: bool,
 ) -> list[list[Cell]]:
     """The rows of the table, with the library's numbers.
 
     Args:
+        sightings: gets the two charts.
         is_finished: the script has run all statements that set the chart's words.
 
     Raises:
@@ -61,6 +76,7 @@ def drawn_rows(
         raise ShownDifferently(f"the library's chart cannot be compared, as {drawing.problem}")
     chart = _with_proven_labels(description, table)
     pairs = [*pair_points(chart, drawing)]
+    sightings.append(Sighting(chart, drawing, pairs))
     rows = _with_numbers(chart, table, pairs)
     # Many rows can have that value, so this must not pass for a tie.
     if drawing.has_tie and rows != [[*row] for row in table.rows]:
