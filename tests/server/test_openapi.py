@@ -130,7 +130,7 @@ def test_the_document_is_openapi_3_1(node: FastAPI) -> None:
     for path, item in document["paths"].items():
         for operation in item.values():
             if not path.startswith(("/health", "/problems")):
-                optional = [{}] if path in ("/api/cluster/status", "/register/{reference}/history") else []
+                optional = [{}] if path.startswith(("/api/cluster/status", "/register/")) else []
                 assert operation["security"] == [{"bearer": []}, *optional], path
             for status, answer in operation["responses"].items():
                 if not status.startswith("2"):

@@ -49,9 +49,11 @@ def fetch_linked(link: Link, given_id: str, download: Download) -> tuple[bytes, 
         return fetch_result(link.address, state, download, link.position), own_id
     except LedgerError:
         ending = ending_clause(state, is_authors=method.author_vouches)
-        if ending and method.has_id(own_id):
-            raise LedgerError(f"There is no result to check: {ending}.") from None
-        raise
+        if not ending:
+            raise
+        # Without this method's id, the key that signed the ending is only the register's word.
+        source = "" if method.has_id(own_id) else "the register says that "
+        raise LedgerError(f"There is no result to check: {source}{ending}.") from None
 
 
 def fetch_story(address: str, reference: str, download: Download) -> Story:
