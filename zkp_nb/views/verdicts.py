@@ -32,8 +32,8 @@ from zkp_nb.views.published import key_line
 from zkp_nb.views.report import all_published, checks_table, claims_and_results
 
 
-def audit_view(audit: Audit, medium: Medium = "page") -> Content:
-    """Returns the verdict, the values and their origin. The other sections of a report are folded."""
+def audit_view(audit: Audit, medium: Medium = "page", answers: Content = None) -> Content:
+    """Returns the verdict, the values with any answers, and their origin. A report's other sections are folded."""
     trace = audit.trace
     sections = {
         "All published values": all_published(audit) if has_more_values(audit) else None,
@@ -50,6 +50,7 @@ def audit_view(audit: Audit, medium: Medium = "page") -> Content:
         subject_line(audit),
         published_values(audit) if trace.published else None,
         proven_results(trace),
+        answers,
         data_and_method(audit) if has_basis(audit) else None,
         [folded(heading, content) for heading, content in sections.items() if content],
     ]

@@ -76,7 +76,7 @@ def check_files(
             try:
                 audit = _audit(paths, method, policy, download)
                 audit = replace(audit, trace=trace_as_trusted(audit))
-                view += [audit_view(audit, own.medium), _answers(audit, download)]
+                view.append(audit_view(audit, own.medium, _answers(audit, download)))
             except (MethodError, PolicyError):
                 raise
             except ZkpError as error:
