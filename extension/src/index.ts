@@ -71,7 +71,10 @@ const viewer: JupyterFrontEndPlugin<void> = {
     const types = KINDS.map(kind => `zkp-${kind}`);
     register(FILE_TYPE, new ReceiptPageFactory(options('Receipt', [FILE_TYPE])));
     register('zkp-file', new FilePageFactory(options('zkp Viewer', types), app.serviceManager.contents));
-    register('zkp-question', new QuestionPageFactory(options('Question', ['zkp-question']), app.serviceManager));
+    register(
+      'zkp-question',
+      new QuestionPageFactory(options('Question', ['zkp-question']), app.serviceManager)
+    );
   }
 };
 

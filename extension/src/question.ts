@@ -10,7 +10,8 @@ import { add, build, prose, type Markup } from '../../zkp_nb/views/static/receip
 import { button } from './dom';
 
 const MIME_TYPE = 'application/vnd.zkp-nb.question+json';
-const NO_PACKAGE = 'The default kernel lacks zkp_nb. Install it there, or run `zkp prove` on this file in a terminal.';
+const NO_PACKAGE =
+  'The default kernel lacks zkp_nb. Install it there, or run `zkp prove` on this file in a terminal.';
 // The asker may have sent a module along with the question, so nothing is imported from the question's folder.
 const PREAMBLE =
   'import os, sys; sys.path[:] = [path for path in sys.path if os.path.abspath(path) != os.getcwd()]\n' +
@@ -46,7 +47,7 @@ class QuestionPage extends Widget {
     void _context.ready.then(() => this._review([]));
   }
 
-  dispose(): void {
+  override dispose(): void {
     if (!this.isDisposed) {
       this._endSession();
     }
@@ -89,7 +90,12 @@ class QuestionPage extends Widget {
     await this._services.ready;
     const { path } = this._context;
     const kernel = { name: this._services.kernelspecs.specs?.default };
-    return this._services.sessions.startNew({ path, name: PathExt.basename(path), type: 'zkp-question', kernel });
+    return this._services.sessions.startNew({
+      path,
+      name: PathExt.basename(path),
+      type: 'zkp-question',
+      kernel
+    });
   }
 
   private _endSession(): void {
