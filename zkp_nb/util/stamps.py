@@ -53,8 +53,9 @@ class Stamps:
         if (path, is_recursive) not in self._folders:
             self._folders[path, is_recursive] = _stamp_of_folder(path, is_recursive)
 
-    def update(self, later: Stamps) -> None:
-        """Adds the files of other stamps."""
+    def update(self, later: Stamps | None) -> None:
+        """Adds the files of other stamps. None stands for unknown files, which are never current."""
+        later = later or Stamps({"": os.urandom(16)})
         self._files = later._files | self._files
         self._folders = later._folders | self._folders
 

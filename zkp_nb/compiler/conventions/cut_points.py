@@ -68,6 +68,18 @@ def assigned_sites(code: str) -> dict[int, str]:
     return targets
 
 
+def site_lines(code: str) -> dict[int, int]:
+    """The line of the expression at each site."""
+    lines = {}
+    for node in ast.walk(mark_cut_points(ast.parse(code))):
+        match node:
+            case ast.Call(func=ast.Name(id=function), args=[_, ast.Constant(value=int(site))]) if (
+                function == CUT
+            ):
+                lines[site] = node.lineno
+    return lines
+
+
 class _SiteMarker(ast.NodeTransformer):
     def __init__(self, sites: Container[int] | None) -> None:
         self._sites = sites

@@ -2,10 +2,10 @@
 
 from __future__ import annotations
 
-from collections.abc import Collection, Iterable, Mapping
+from collections.abc import Callable, Collection, Hashable, Iterable, Mapping, MutableMapping
 from contextlib import suppress
 from copy import copy
-from typing import NamedTuple
+from typing import NamedTuple, TypeVar, cast
 
 from zkp_nb.compiler.compilation import Compilation
 from zkp_nb.errors import TableError, ZkpError
@@ -25,6 +25,7 @@ from zkp_nb.proving.evaluation.plans import (
     Tables,
     bind_frames,
     instantiate_outputs,
+    key_on,
     read_plans,
     result_of,
     unwrap,
@@ -33,6 +34,9 @@ from zkp_nb.proving.project.source_fit import schema_difference
 from zkp_nb.table.index import index_columns
 from zkp_nb.table.recorded.columns import committable_part
 from zkp_nb.table.recorded.libraries import Frame
+
+_Plan = TypeVar("_Plan", Template, op.Project)
+_Outcome = TypeVar("_Outcome")
 
 
 class Evaluated(NamedTuple):
@@ -50,6 +54,9 @@ class Evaluation:
         tables: the same data as they would be committed. By default they are the columns that the method reads,
             and a frame that lacks the method's schema fails every output.
         tracing: a lowering whose witnesses are kept, for the privacy review.
+
+    Attributes:
+        kept: if set, it shares its results with the evaluations of other methods, wherever the tables are equal.
     """
 
     def __init__(
@@ -61,6 +68,7 @@ class Evaluation:
     ) -> None:
         self.method = method
         self.frames = frames
+        self.kept: MutableMapping[Hashable, object] | None = None
         self._tables = tables
         self._tracing = tracing
         self._instances: dict[Template, op.Project | ZkpError] = {}
@@ -100,10 +108,13 @@ class Evaluation:
     ) -> dict[str, Evaluated | ZkpError]:
         """Each of these outputs, or why it has no result. Those that are new are evaluated together."""
         templates = {name: self.method.outputs[name] for name in outputs}
-        uninstantiated = {name: own for name, own in templates.items() if own not in self._instances}
-        if uninstantiated:
-            instances = instantiate_outputs(uninstantiated, self.tables, lowering=lowering)
-            self._instances.update({templates[name]: plan for name, plan in instances.items()})
+
+        def instantiate(new: list[Template]) -> dict[Template, op.Project | ZkpError]:
+            by_number = {str(number): template for number, template in enumerate(new)}
+            instances = instantiate_outputs(by_number, self.tables, lowering=lowering)
+            return dict(zip(new, instances.values(), strict=True))
+
+        self._compute_new(templates.values(), self._instances, instantiate)
         plans = {name: self._instances[template] for name, template in templates.items()}
         valid = {name: plan for name, plan in plans.items() if not isinstance(plan, ZkpError)}
         wanted = list(valid.values())
@@ -157,14 +168,32 @@ class Evaluation:
         return first_mismatch(self.method.outputs[output], self.tables, frame, tolerance)
 
     def _evaluate_plans(self, plans: Iterable[op.Project], lowering: type[Evaluator]) -> None:
-        new = {plan: plan for plan in plans if plan not in self._evaluated}
-        if not new:
-            return
-        is_hiding = bool(self._tracing) and hides_groups(self.method, self.tables)
-        readings = read_plans(
-            new, self.tables, self._read, lowering=self._tracing or lowering, hides_groups=is_hiding
-        )
-        self._evaluated.update(readings)
+        def read(new: list[op.Project]) -> dict[op.Project, Evaluated | ZkpError]:
+            is_hiding = bool(self._tracing) and hides_groups(self.method, self.tables)
+            return read_plans(
+                {plan: plan for plan in new},
+                self.tables,
+                self._read,
+                lowering=self._tracing or lowering,
+                hides_groups=is_hiding,
+            )
+
+        self._compute_new(plans, self._evaluated, read)
+
+    def _compute_new(
+        self,
+        plans: Iterable[_Plan],
+        known: dict[_Plan, _Outcome],
+        compute: Callable[[list[_Plan]], Mapping[_Plan, _Outcome]],
+    ) -> None:
+        """Adds to `known` those that it lacks. The ones that are not kept are computed together."""
+        new = [plan for plan in dict.fromkeys(plans) if plan not in known]
+        kept = {} if self.kept is None else self.kept
+        keys = {} if self.kept is None else {plan: key_on(plan, self.tables) for plan in new}
+        known.update({plan: cast(_Outcome, kept[key]) for plan, key in keys.items() if key in kept})
+        if missing := [plan for plan in new if plan not in known]:
+            known.update(compute(missing))
+        kept.update({key: known[plan] for plan, key in keys.items()})
 
     def _read(self, lowered: LoweredPlan) -> Evaluated:
         return Evaluated(result_of(lowered), lowered if self._tracing else None)

@@ -11,7 +11,13 @@ from zkp_nb.circuits.wording import first_few, listed
 from zkp_nb.compiler.compilation import CompiledResult
 from zkp_nb.formats.methods.left_out import outputs_by_result
 from zkp_nb.formats.published import output_name
-from zkp_nb.methods.checks.rehearsal import CircuitSize, rehearse_figures, rehearse_for_proof, report_on
+from zkp_nb.methods.checks.rehearsal import (
+    CircuitSize,
+    rehearse_figures,
+    rehearse_for_proof,
+    rehearse_new_circuits,
+    report_on,
+)
 from zkp_nb.methods.checks.review.findings import ReviewFinding
 from zkp_nb.methods.checks.review.prepared_rows import people_with_prepared, repeats_prepared_rows
 from zkp_nb.methods.checks.review.reviewing import Review, Reviewer, people_in
@@ -59,7 +65,10 @@ def check_provable(draft: Draft) -> bool:
     It comes after every other change of the method, since the proof can then take over its witness.
     """
     evaluation = draft.counted_evaluation()
-    circuits = rehearse_for_proof(evaluation)
+    if draft.kept:
+        circuits = rehearse_new_circuits(evaluation, draft.kept.circuits)
+    else:
+        circuits = rehearse_for_proof(evaluation)
     if isinstance(circuits.get(evaluation.method.row_counts), str):
         draft.row_counts = RowCounts(is_too_large=True)
         return check_provable(draft)
@@ -100,8 +109,9 @@ def check_against_notebook(draft: Draft, worker: Worker, edited: Collection[int]
         rows,
         from_kernel,
     )
-    draft.unrepeated = unrepeated_sources(draft.preparation, draft.compilation, run.saved)
-    draft.drawn_lines = run.lines
+    draft.compiled.seen.update(run.seen)
+    draft.unrepeated = unrepeated_sources(draft.preparation, draft.compilation, run.shown.saved)
+    draft.drawn_lines = run.shown.lines
     outcomes |= _unrepeated_outcomes(draft)
     draft.remarks = {name: outcome.detail for name, outcome in outcomes.items() if outcome.detail}
     faults = find_file_faults(evaluation.method, draft.script.folder, draft.compilation, selection.outputs)

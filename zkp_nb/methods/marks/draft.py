@@ -6,10 +6,8 @@ from collections.abc import Collection, Iterable, Mapping, Sequence
 from dataclasses import replace
 from typing import Final
 
-from zkp_nb.compiler import compile_script
 from zkp_nb.compiler.compilation import CompiledResult, ShownSite
 from zkp_nb.compiler.conventions.cut_points import CutPoint
-from zkp_nb.compiler.prepared.plain_values import Preparation
 from zkp_nb.compiler.prepared.tables import HIDDEN_LABEL
 from zkp_nb.compiler.source.document import Document
 from zkp_nb.compiler.source.script import Script
@@ -26,6 +24,8 @@ from zkp_nb.methods.checks.self_check.charts.comparison import Sighting
 from zkp_nb.methods.evaluation.outputs import Evaluation
 from zkp_nb.methods.making.shown import ShownMaker
 from zkp_nb.methods.marks.analysis import Analysis
+from zkp_nb.methods.marks.compiling import CompiledNotebook
+from zkp_nb.methods.marks.kept_work import KeptWork
 from zkp_nb.methods.marks.mark import State
 from zkp_nb.methods.marks.outcomes import Outcome
 from zkp_nb.methods.marks.own_content import OwnContent, is_kept
@@ -47,11 +47,12 @@ _HIDDEN_LABELS: Final = "It shows the column names of prepared data, which may b
 
 
 class Draft:
-    """Creating it compiles the notebook.
+    """The results of a compiled notebook, and what is known of each.
 
     Attributes:
         document: the notebook as the author wrote it. `script` is its analysis.
         preparation: None if the method is for other data too.
+        kept: the work on earlier versions, while the author writes.
         prepared: the prepared sources.
         outcomes: what the checks have found so far, by the name of a result.
         sightings, drawn_lines: the charts of the plain run by the name of their result, and its reference lines.
@@ -67,14 +68,17 @@ class Draft:
         script: Script,
         document: Document,
         analysis: Analysis,
-        preparation: Preparation | None,
+        compiled: CompiledNotebook,
+        kept: KeptWork | None,
         title: str,
         signers: Sequence[tuple[str, str]],
     ) -> None:
         self.document = document
         self.analysis = analysis
-        self.preparation = preparation
-        self.compilation = compile_script(script, _preparation=preparation)
+        self.compiled = compiled
+        self.kept = kept
+        self.preparation = compiled.preparation
+        self.compilation = compiled.compilation
         self.prepared = prepared_files(self.compilation)
         self.unrepeated: set[str] = set()
         self.circuits: Collection[CircuitSize] = ()
@@ -92,10 +96,10 @@ class Draft:
                 name, "unconfirmed", f"{problem.location}: This step cannot be compiled."
             )
         self.outcomes: dict[str, Outcome] = {}
-        for compiled in self.selection.all_results:
+        for result in (own.result for own in self.selection.all_results):
             # Fixed text is compared with no run, so a placeholder in it would be published.
-            if any(isinstance(part, str) and HIDDEN_LABEL in part for part in compiled.result.parts):
-                self.record({compiled.result.name: Outcome("withheld", _HIDDEN_LABELS)})
+            if any(isinstance(part, str) and HIDDEN_LABEL in part for part in result.parts):
+                self.record({result.name: Outcome("withheld", _HIDDEN_LABELS)})
         self._maker = ShownMaker(self.script, self.compilation, self.selection, title, {}, signers, None)
         self._evaluation: Evaluation | None = None
         self._evaluated_results: object = None
@@ -112,6 +116,8 @@ class Draft:
             return self._evaluation
         method = self._maker.assemble()
         earlier = self._evaluation or traced_evaluation(method, self.selection.tables)
+        if self.kept:
+            earlier.kept = self.kept.evaluated
         self._evaluation = earlier.for_method(method)
         self._evaluated_results = results
         return self._evaluation

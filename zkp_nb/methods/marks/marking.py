@@ -6,7 +6,6 @@ from collections.abc import Callable, Collection, Iterator, Mapping, Sequence
 from contextlib import ExitStack, closing
 from dataclasses import dataclass, field, replace
 from pathlib import Path
-from tempfile import TemporaryDirectory, mkdtemp
 from typing import NamedTuple, TypeAlias
 
 from zkp_nb.compiler.compilation import CompiledResult
@@ -34,13 +33,15 @@ from zkp_nb.methods.marks.checks import (
     check_privacy,
     check_provable,
 )
+from zkp_nb.methods.marks.compiling import compile_notebook
 from zkp_nb.methods.marks.draft import Draft
 from zkp_nb.methods.marks.hidden_content import without_hidden_content
+from zkp_nb.methods.marks.kept_work import KeptWork
 from zkp_nb.methods.marks.listing import list_cautions, list_marks, with_rows_behind
 from zkp_nb.methods.marks.looks import dress_results
 from zkp_nb.methods.marks.mark import Mark, tally
 from zkp_nb.methods.marks.own_content import OwnContent
-from zkp_nb.methods.marks.prepared import committed_values, start_preparation, with_prepared_steps
+from zkp_nb.methods.marks.prepared import committed_values, with_prepared_steps
 from zkp_nb.methods.marks.untyped_text import TypedWords, fixed_texts
 from zkp_nb.methods.running.runs import Worker
 from zkp_nb.progress import Progress
@@ -104,11 +105,13 @@ class Editing(NamedTuple):
         worker: is kept from one edit to the next.
         edited: the cells that the author has not run as they stand. The worker does not run them either.
         show_first: gets the marks as soon as the notebook is compiled.
+        kept: the work on earlier versions of the notebook. Its worker must continue runs.
     """
 
     worker: Worker
     edited: Collection[int] = ()
     show_first: Callable[[Sequence[Mark]], None] | None = None
+    kept: KeptWork | None = None
 
 
 @sharing_work()
@@ -151,12 +154,12 @@ def mark_notebook(
     folder = notebook.parent.resolve()
     analysis = extract_analysis(document, frames or {}, folder, is_own_data=not check)
     person = [*dict.fromkeys([*person, *analysis.person])]
-    prepared_folder = LastingFolder()
     with ExitStack() as stack:
         scratch = stack.enter_context(confidential_folder())
-        worker, edited, show_first = editing or Editing(stack.enter_context(closing(Worker(scratch))))
-        saved_folder = Path(stack.enter_context(TemporaryDirectory(dir=worker.scratch)))
-        copy = scratch / f"{notebook.stem}.ipynb"
+        worker, edited, show_first, kept = editing or Editing(stack.enter_context(closing(Worker(scratch))))
+        if kept:
+            stack.enter_context(kept.continued())
+        copy = (kept.folder.path if kept else scratch) / f"{notebook.stem}.ipynb"
         analysis.document.write(copy)
         options = (shown or ShownOptions())._replace(is_on=True, is_reviewed=True, is_own_data=not check)
         script = Script(str(copy), folder, public=(*public, *analysis.public), shown=options, is_copy=True)
@@ -165,11 +168,8 @@ def mark_notebook(
         def checked_draft(given: Mapping[CutPoint, Path]) -> tuple[Draft, Review | None]:
             """The review is None if no result is left."""
             _report_stage(progress, "Compiling the notebook")
-            preparation = None
-            if not check:
-                files = Path(mkdtemp(dir=prepared_folder.path))
-                preparation = start_preparation(script, worker, edited, given, files, saved_folder)
-            draft = Draft(script, document, analysis, preparation, name or output_name(notebook), signers)
+            compiled = compile_notebook(script, worker, edited, given, kept.compilations if kept else {})
+            draft = Draft(script, document, analysis, compiled, kept, name or output_name(notebook), signers)
             if show_first:
                 show_first(list_marks(draft))
             try:
@@ -224,7 +224,7 @@ def mark_notebook(
         review,
         draft.person_in(person, method.sources),
         draft.circuits,
-        prepared_folder,
+        draft.compiled.prepared_folder,
         own_content,
         [*list_cautions(draft)],
         _untyped_words(method, typed),

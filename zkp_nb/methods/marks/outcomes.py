@@ -69,7 +69,7 @@ def compare_results(
     edited: Collection[int],
     rows: RowsRequest | None,
     from_kernel: Collection[str],
-) -> tuple[dict[str, Outcome], ShownRun, Mapping[str, Sequence[Sighting]]]:
+) -> tuple[dict[str, Outcome], Run, Mapping[str, Sequence[Sighting]]]:
     """The outcome of each result that has outputs, the run with the values that `rows` asks for, and its charts.
 
     The run ends before the first edited cell.
@@ -85,13 +85,16 @@ def compare_results(
             charts.setdefault((compiled.changed_at or compiled.site.statement).cell, []).append(
                 compiled.result
             )
+    # A chart that is left out counts too, so that leaving it out does not change the run.
+    drawing = {(own.changed_at or own.site.statement).cell for own in compilation.shown if own.outputs}
     pictures = {
         number: saved_pictures(cell.outputs)
         for number, cell in document.code_cells.items()
-        if any(chart.outputs for chart in charts.get(number, ()))
+        if number in charts and number in drawing
     }
-    pictured = [*filter(pictures.get, pictures)]
     shown = ShownResults(method, compilation)
+    has_chart = any(chart.outputs for own in charts.values() for chart in own)
+    pictured = list(filter(pictures.get, pictures)) if has_chart else []
     run = run_again(script, shown, worker, first_edited - 1, pictured, rows)
     by_output = compare_run(method, shown, run, evaluation)
     comparisons = {
@@ -151,7 +154,7 @@ def compare_results(
         for compiled in results
         if compiled.outputs
     }
-    return outcomes, run.shown, shown.sightings
+    return outcomes, run, shown.sightings
 
 
 def apply_findings(

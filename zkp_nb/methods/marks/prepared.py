@@ -3,7 +3,9 @@
 from __future__ import annotations
 
 import ast
+import shutil
 import sys
+import weakref
 from collections.abc import Collection, Mapping, Sequence
 from functools import partial
 from pathlib import Path
@@ -26,6 +28,7 @@ from zkp_nb.methods.running.shown_records import ShownRequest
 from zkp_nb.proving.disclosure.source import shape
 from zkp_nb.table.recorded.libraries import Frame
 from zkp_nb.util.lazy_polars import pl
+from zkp_nb.util.stamps import Stamps
 
 
 def start_preparation(
@@ -34,17 +37,19 @@ def start_preparation(
     edited: Collection[int],
     given: Mapping[CutPoint, Path],
     folder: Path,
-    scratch: Path,
+    seen: Stamps,
 ) -> Preparation:
     """Lets the compiler run a notebook up to its first edited cell.
 
     Args:
         given, folder: as in `Preparation`.
-        scratch: a folder below that of the worker.
+        seen: gets the files that the plain run looks at.
     """
     last = Location(_text_of(script).name, sys.maxsize, min(edited, default=sys.maxsize) - 1)
-    run_plain = partial(_run_plain, script, worker, last)
-    return Preparation(folder, Path(mkdtemp(dir=scratch)), run_plain, _write_columns, given)
+    run_plain = partial(_run_plain, script, worker, last, seen)
+    preparation = Preparation(folder, Path(mkdtemp(dir=worker.scratch)), run_plain, _write_columns, given)
+    weakref.finalize(preparation, shutil.rmtree, preparation.scratch, ignore_errors=True)
+    return preparation
 
 
 def committed_values(script: Script, analysis: Analysis, frames: Mapping[str, Path]) -> dict[CutPoint, Path]:
@@ -69,7 +74,9 @@ def repeat_request(preparation: Preparation | None, compilation: Compilation) ->
         return None
     given = preparation.request.given
     points = frozenset([*given, *(step.point for step in prepared_files(compilation).values())])
-    return RowsRequest(Path(mkdtemp(dir=preparation.scratch)), points, {}, given)
+    folder = preparation.scratch / "repeated"
+    folder.mkdir(exist_ok=True)
+    return RowsRequest(folder, points, {}, given)
 
 
 def unrepeated_sources(
@@ -125,9 +132,12 @@ def _names_by_path(compilation: Compilation, sources: Collection[str]) -> dict[P
     return {compilation.sources[name].path: name for name in reversed(list(sources))}
 
 
-def _run_plain(script: Script, worker: Worker, last: Location, rows: RowsRequest) -> PlainValues:
+def _run_plain(
+    script: Script, worker: Worker, last: Location, seen: Stamps, rows: RowsRequest
+) -> PlainValues:
     shown = ShownRequest(last, is_repeat=True, rows=rows)
-    run = worker.run(Request(script, shown=shown), TIME_LIMIT)
+    run = worker.run(Request(script, shown=shown, series="values"), TIME_LIMIT)
+    seen.update(run.seen)
     return PlainValues(run.shown.saved, run.shown.incomplete)
 
 

@@ -56,7 +56,9 @@ def run_again(
         pictured=tuple(pictured),
         rows=rows,
     )
-    return worker.run(Request(script, files=shown.method.files, shown=request), TIME_LIMIT)
+    return worker.run(
+        Request(script, files=shown.method.files, shown=request, series="comparison"), TIME_LIMIT
+    )
 
 
 def compare_run(

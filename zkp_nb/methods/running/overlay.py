@@ -18,15 +18,16 @@ import sqlite3
 import sys
 import tempfile
 import threading
-from collections.abc import Callable, Iterator
-from contextlib import contextmanager, suppress
+from collections.abc import Callable, Iterator, Mapping, Sequence
+from contextlib import AbstractContextManager, contextmanager, suppress
 from functools import wraps
 from importlib.machinery import SOURCE_SUFFIXES, FileFinder, SourceFileLoader
 from itertools import islice, takewhile
 from pathlib import Path
-from typing import Final, Self, TypeAlias
+from typing import Final, NamedTuple, Self, TypeAlias
 
 from zkp_nb.util.effects import WRITING_FLAGS, is_file_name, sqlite_file
+from zkp_nb.util.stamps import Stamps
 
 _JOURNALS: Final = ("-wal", "-shm", "-journal", ".wal")
 """Beside a database of SQLite or DuckDB, these files hold its latest changes."""
@@ -48,6 +49,15 @@ Function: TypeAlias = Callable[..., object]
 AnyPath: TypeAlias = str | os.PathLike[str]
 
 
+class Changes(NamedTuple):
+    """What a script has done to the file system, by the paths that it sees, and its working folder."""
+
+    removed: Sequence[str]
+    folders: Sequence[str]
+    files: Mapping[Path, bytes]
+    working_folder: str
+
+
 class Overlay:
     """A mirror of the file system that holds only what the script wrote.
 
@@ -57,9 +67,14 @@ class Overlay:
         scratch: a folder that is not mirrored, and holds the mirror.
         is_confined: the operating system refuses to write outside `scratch`. The mirror can then safely hold links to
             the user's files, so that native code also finds those by a relative path.
+
+    Attributes:
+        seen: after `watch`, the user's files that the script has looked at.
     """
 
     def __init__(self, scratch: Path, *, is_confined: bool) -> None:
+        self.seen: Stamps | None = None
+        self._is_watched: Callable[[str], bool] = bool
         self._scratch = scratch
         self._is_confined = is_confined
         self._root = Path(tempfile.mkdtemp(dir=scratch))
@@ -69,8 +84,9 @@ class Overlay:
         self._thread = threading.local()
         self._replaced: dict[int, Function] = {}
 
-    def reset(self, folder: Path) -> None:
-        """Forgets what was written, and enters a folder."""
+    def reset(self, folder: Path) -> Path:
+        """Forgets what was written and seen, and enters a folder. Returns the new mirror."""
+        self.seen = None
         with self._bypassed():
             old, self._root = self._root, Path(tempfile.mkdtemp(dir=self._scratch))
             self._written.clear()
@@ -80,6 +96,46 @@ class Overlay:
             if self._root in Path.cwd().parents:
                 self._add_subfolders()
             shutil.rmtree(old, ignore_errors=True)
+        return self._root
+
+    def watch(self, is_watched: Callable[[str], bool]) -> None:
+        """Notes in `seen` each path that passes a test, until the next `reset`."""
+        self.seen = Stamps()
+        self._is_watched = is_watched
+
+    def unredirected(self) -> AbstractContextManager[None]:
+        """Inside it, this thread sees the real file system."""
+        return self._bypassed()
+
+    def changes(self, max_bytes: int) -> Changes | None:
+        """All that `restore` needs. None if the script has written more than so many bytes."""
+        with self._bypassed():
+            paths = {path for path in self._written if self._root not in path.parents}
+            folders = []
+            for folder, _, names in os.walk(self._root):
+                paths.update(Path(folder, name) for name in names)
+                if self._is_removed(Path(folder)) or not os.path.isdir(self.original(folder)):
+                    folders.append(self.original(folder))
+            files = [path for path in paths if not path.is_symlink() and path.is_file()]
+            if sum(path.stat().st_size for path in files) > max_bytes:
+                return None
+            contents = {Path(self.original(path)): path.read_bytes() for path in files}
+            return Changes(list(map(self.original, self._removed)), folders, contents, self.original("."))
+
+    def restore(self, changes: Changes, mirror: Path) -> None:
+        """Makes the changes again, in a mirror that another process has got from `reset`."""
+        with self._bypassed():
+            self._root = mirror
+            self._written.clear()
+            self._removed.clear()
+            os.chdir(mirror)  # The earlier mirror is gone.
+            for path in changes.removed:
+                self._remove(path)
+            for folder in changes.folders:
+                self._add_folder(self.mirror(folder))
+            for file, content in changes.files.items():
+                Path(self.writable(file)).write_bytes(content)
+            self._change_folder(changes.working_folder)
 
     def original(self, path: AnyPath) -> str:
         """The absolute path that a path has outside the mirror."""
@@ -175,6 +231,7 @@ class Overlay:
             return name
         mirror = self.mirror(os.path.expanduser(name))
         original = self.original(mirror)
+        self._see(original)
         if self._is_removed(mirror):
             return str(mirror)
         is_there = mirror.is_file() or (mirror.is_dir() and not os.path.exists(original))
@@ -194,6 +251,7 @@ class Overlay:
         self._written.add(mirror)
         if current != str(mirror):
             for suffix in ("", *_JOURNALS):
+                self._see(current + suffix)
                 self._copy_in(current + suffix, Path(f"{mirror}{suffix}"))
         return str(mirror)
 
@@ -206,6 +264,7 @@ class Overlay:
         folder = mirror
         while _PATTERN.search(self.original(folder)) and not os.path.exists(self.readable(folder)):
             folder = folder.parent
+        self._see_folder(self.original(folder), is_recursive=mirror.parent != folder or "**" in name)
         has_changes = any(changed.is_relative_to(folder) for changed in self._written | self._removed)
         if not has_changes:
             return self.readable(name)
@@ -295,6 +354,14 @@ class Overlay:
                 return
             self._shortened = start
 
+    def _see(self, original: str) -> None:
+        if self.seen and self._is_watched(original) and not Path(original).is_relative_to(self._scratch):
+            self.seen.add(original)
+
+    def _see_folder(self, original: str, *, is_recursive: bool) -> None:
+        if self.seen and self._is_watched(original) and not Path(original).is_relative_to(self._scratch):
+            self.seen.add_folder(original, is_recursive=is_recursive)
+
     def _copy_in(self, original: str, mirror: Path) -> None:
         if mirror.is_symlink():
             mirror.unlink()
@@ -369,6 +436,7 @@ class Overlay:
     def _scan_folder(self, path: AnyPath | None = None) -> _Entries:
         folder = "." if path is None else os.fsdecode(path)
         mirror = self.mirror(folder)
+        self._see_folder(self.original(mirror), is_recursive=False)
         entries = {
             entry.name: entry
             for entry in os.scandir(self.readable(folder))

@@ -34,10 +34,8 @@ class Reports:
     """
 
     def __init__(self, files: Sequence[OutputFile], path_of: Callable[[object], Path | None]) -> None:
-        self.files, self._path_of = (
-            [file for file in files if file.format not in (*TABLE_FORMATS, "text")],
-            path_of,
-        )
+        self.files = report_files(files)
+        self._path_of = path_of
         self._sheets: dict[Path, dict[object, Frame]] = {}
         self._texts: dict[str, Frame] = {}
         self._open_files = WeakSet[IO[Any]]()
@@ -100,6 +98,11 @@ class Reports:
         if not table.places:
             return self._texts[text.strip()]
         return frame_as_written("to_csv", path, {"self": _frame_in_document(json.loads(text), table)})
+
+
+def report_files(files: Sequence[OutputFile]) -> list[OutputFile]:
+    """The files that `Reports` captures."""
+    return [file for file in files if file.format not in (*TABLE_FORMATS, "text")]
 
 
 def write_variables(files: Sequence[OutputFile], variables: Mapping[str, object], folder: Path) -> None:

@@ -10,7 +10,7 @@ import tempfile
 from collections.abc import Mapping
 from concurrent.futures import ThreadPoolExecutor
 from contextlib import suppress
-from dataclasses import dataclass, field
+from dataclasses import dataclass, field, replace
 from pathlib import Path
 from typing import Final, Literal
 
@@ -19,6 +19,7 @@ from zkp_nb.formats.methods.files import OutputFile
 from zkp_nb.methods.running.capture import Captured, ReadCall
 from zkp_nb.methods.running.shown_records import ShownRequest, ShownRun
 from zkp_nb.table.recorded.libraries import Frame
+from zkp_nb.util.stamps import Stamps
 
 _ENVIRONMENT: Final = {
     "MPLBACKEND": "agg", "PYTHONHASHSEED": "0", "PYTHONIOENCODING": "utf-8", "ZKP_NB_SERVER": "",
@@ -56,6 +57,8 @@ class Request:
     Attributes:
         replacements, files: as in `Capture`.
         watched: the lines of which to tell whether they ran.
+        series: a run of a notebook may continue an earlier one of the same series; see `checkpoints`. Runs of
+            different series share no random numbers.
     """
 
     script: Script
@@ -63,6 +66,7 @@ class Request:
     watched: frozenset[Location] = frozenset()
     files: tuple[OutputFile, ...] = ()
     shown: ShownRequest | None = None
+    series: str = ""
 
 
 @dataclass(frozen=True)
@@ -98,6 +102,7 @@ class Run:
         skipped: the refused actions and the errors that followed from them. Each has ended only its statement, so
             variables may differ from those of the author's run from there on.
         copies: where the run has written each of the request's files. They last until the worker's next run.
+        seen: the user's files that a run of a series has looked at.
     """
 
     frames: Captured = field(default_factory=Captured)
@@ -108,21 +113,28 @@ class Run:
     shown: ShownRun = field(default_factory=ShownRun)
     skipped: tuple[Failure, ...] = ()
     copies: Mapping[Path, Path] = field(default_factory=dict)
+    seen: Stamps | None = None
 
 
 class Worker:
     """A process that writes only below `scratch`, and has no network.
 
     It starts on first use, and again after it was stopped.
+
+    Args:
+        continues_runs: it heeds the `series` of a request. That pays only if a notebook is run after each edit.
     """
 
-    def __init__(self, scratch: Path) -> None:
+    def __init__(self, scratch: Path, *, continues_runs: bool = False) -> None:
+        self._continues_runs = continues_runs
         self.scratch = scratch.resolve()
         self._errors = self.scratch / "errors.txt"
         self._process: subprocess.Popen[bytes] | None = None
 
     def run(self, request: Request, time_limit: float) -> Run:
         """Runs a script for at most so many seconds."""
+        if not self._continues_runs:
+            request = replace(request, series="")
         process = self._process = self._process or self._start()
         # A thread, since Windows cannot wait for a pipe with a time limit.
         with ThreadPoolExecutor(1) as thread:

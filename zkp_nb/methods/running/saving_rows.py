@@ -33,12 +33,17 @@ class RowSaver:
 
     def __init__(self, request: RowsRequest) -> None:
         self.saved: dict[CutPoint, Path] = {}
-        self.sites = {point.site for point in request.points if not point.variable}
-        self._request = request
+        self.follow(request)
         self._turns = Counter[int]()
         self._earlier: dict[str, object] = {}
         self._line = 0
         self._bytes = 0
+
+    def follow(self, request: RowsRequest) -> None:
+        """Takes another request for the rest of the run. The saved files have been put into its folder."""
+        self._request = request
+        self.sites = {point.site for point in request.points if not point.variable}
+        self.saved.update({point: request.folder / path.name for point, path in self.saved.items()})
 
     def start_statement(self, line: int) -> None:
         """Copies the tables that a top-level statement starts from."""

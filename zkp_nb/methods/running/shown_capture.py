@@ -81,6 +81,7 @@ class ShownCapture:
     Args:
         is_local: whether a file holds the user's own code.
         describe: says why an exception stopped the script.
+        on_cell: gets the number and the source of each cell before it runs, when all above it is recorded.
     """
 
     def __init__(
@@ -89,6 +90,7 @@ class ShownCapture:
         request: ShownRequest,
         is_local: Callable[[str], bool],
         describe: Callable[[BaseException], Failure],
+        on_cell: Callable[[int, str], None],
     ) -> None:
         self.run = ShownRun(rendered=PictureRecorder(request.pictured))
         self._folder = folder
@@ -96,13 +98,15 @@ class ShownCapture:
         self._last = request.last
         self._is_local = is_local
         self._describe = describe
+        self._on_cell = on_cell
+        self._cell = 0
         self._statement = request.last
         self._sources: dict[str, SourceText] = {}
         self._expressions: set[int] = set()
         self._may_have_changed = False
         self._texts = TableTexts()
         self._drawings = DrawingRecorder()
-        self._saver = RowSaver(request.rows or RowsRequest(folder, frozenset(), {}, {}))
+        self._saver = RowSaver(self._rows_request())
         self.run.saved = self._saver.saved
 
     @contextmanager
@@ -125,8 +129,20 @@ class ShownCapture:
             self._drawings.finish()
             self.run.rendered.add_open_figures(self._statement.cell)
 
-    def compile(self, file: str) -> CodeType:
-        """The marked code of one of the script's files."""
+    def follow(self, request: ShownRequest) -> None:
+        """Takes another request for the rest of the run. It must ask the same of the cells that have run."""
+        pictures = self.run.rendered.pictures
+        self.run.rendered.pictures = {cell: pictures.get(cell, set()) for cell in request.pictured}
+        self._request = request
+        self._last = request.last
+        self._cell = 0
+        self._saver.follow(self._rows_request())
+
+    def _rows_request(self) -> RowsRequest:
+        return self._request.rows or RowsRequest(self._folder, frozenset(), {}, {})
+
+    def compile(self, file: str, first_cell: int = 0) -> CodeType:
+        """The marked code of one of the script's files, from a cell on."""
         text = self._sources[file] = read_source(Path(os.path.abspath(file)), self._folder)
         tree = ast.parse(text.code, file)
         is_main = text.name == self._last.file
@@ -142,6 +158,11 @@ class ShownCapture:
         if is_main:
             tree = mark_statements(tree, text)
             tree.body = [node for node in tree.body if not self._follows_error(text.location(node.lineno))]
+            tree.body = [
+                node
+                for node in tree.body
+                if text.location(node.lineno).cell >= first_cell or isinstance(node, ast.ImportFrom)
+            ]  # Only an import from `__future__` is unmarked.
         return compile_skipping(tree, file)
 
     def _follows_error(self, location: Location) -> bool:
@@ -156,6 +177,10 @@ class ShownCapture:
         if self._statement.cell != earlier.cell:
             self.run.rendered.add_open_figures(earlier.cell)
             self._drawings.close_figures()
+        if self._statement.cell != self._cell:
+            self._cell = self._statement.cell
+            text = self._sources[sys._getframe(1).f_code.co_filename]
+            self._on_cell(self._cell, text.cells[self._cell - 1])
         if (self._statement.cell, self._statement.line) > (self._last.cell, self._last.line):
             raise SystemExit
         self._may_have_changed = line not in self._expressions

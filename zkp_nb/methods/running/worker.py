@@ -6,6 +6,7 @@ import dis
 import faulthandler
 import os
 import pickle
+import random
 import runpy
 import site
 import sys
@@ -23,15 +24,18 @@ from types import FrameType, ModuleType
 from typing import Final, TypeAlias
 from unittest.mock import patch
 
+import numpy as np
 from pandas.errors import IntCastingNaNError, MergeError
 from polars.exceptions import ColumnNotFoundError
 
 from zkp_nb.compiler.source.script import Location, Script, notebook_names, read_source
 from zkp_nb.methods.running.capture import Capture
+from zkp_nb.methods.running.checkpoints import Checkpoints, Resumed
 from zkp_nb.methods.running.confinement import Confinement
 from zkp_nb.methods.running.guard import Guard
 from zkp_nb.methods.running.libraries import fresh_state, prepare_libraries
 from zkp_nb.methods.running.overlay import Overlay
+from zkp_nb.methods.running.prefixes import stamp_named_files
 from zkp_nb.methods.running.reports import write_variables
 from zkp_nb.methods.running.runs import Failure, Request, Run
 from zkp_nb.methods.running.showing import only_shows
@@ -72,20 +76,35 @@ def serve(scratch: Path, confinement: Confinement) -> None:
     Guard(overlay, confinement, _is_local).install()
     for descriptor in range(3):
         os.dup2(os.open(os.devnull, os.O_RDWR), descriptor)
+    checkpoints = Checkpoints(overlay, [requests, answers])
     while requests.peek(1):
-        answers.write(_answer(pickle.load(requests), overlay))
+        request = pickle.load(requests)
+        answer = checkpoints.delegate(request)
+        try:
+            answer = answer or _answer(request, overlay, checkpoints)
+        finally:
+            checkpoints.finish(answer or b"")
+        answers.write(answer)
         answers.flush()
 
 
-def _answer(request: Request, overlay: Overlay) -> bytes:
+def _answer(request: Request, overlay: Overlay, checkpoints: Checkpoints) -> bytes:
     script, start, failure = request.script, time.process_time(), None
     capture, modules = Capture(request.replacements, overlay.original, request.files), {*sys.modules}
     overlay.reset(script.folder)
-    _source.cache_clear()
-    _location.cache_clear()
+    _forget_sources()
+    if request.series:
+        overlay.watch(_is_users_data)
+        random.seed()
+        np.random.seed()
     files = [] if script.is_module else [os.path.abspath(script.folder / script.path)]
+    on_cell = partial(_reach_cell, overlay, checkpoints)
     shown = request.shown and ShownCapture(
-        script.folder, request.shown, _is_local, partial(_failure, script=script)
+        script.folder,
+        request.shown,
+        _is_local,
+        partial(_failure, script=script),
+        on_cell,
     )
     with (
         fresh_state(),
@@ -97,9 +116,10 @@ def _answer(request: Request, overlay: Overlay) -> bytes:
         _watch(request) as reached,
     ):
         try:
-            write_variables(request.files, _execute(script, files, shown), script.folder)
+            write_variables(request.files, _execute(script, files, shown, checkpoints), script.folder)
         except BaseException as error:  # noqa: BLE001 - whatever ends a script
             failure = _failure(error, script)
+    request = checkpoints.request
     if skipped and not (failure and failure.is_error):
         # It explains a missing result, and does not count against the others.
         failure = replace(skipped[0], origin="accident", is_error=False, is_explicit=False)
@@ -112,6 +132,7 @@ def _answer(request: Request, overlay: Overlay) -> bytes:
         tuple(_source(Path(file), script.folder).code for file in files if _is_local(file)),
         time.process_time() - start, shown.run if shown else ShownRun(), tuple(skipped),
         {script.folder / file.path: overlay.mirror(script.folder / file.path) for file in request.files},
+        overlay.seen,
     )  # fmt: skip
     try:
         return pickle.dumps(run)
@@ -121,7 +142,21 @@ def _answer(request: Request, overlay: Overlay) -> bytes:
         )
 
 
-def _execute(script: Script, files: list[str], shown: ShownCapture | None) -> dict[str, object]:
+def _reach_cell(overlay: Overlay, checkpoints: Checkpoints, cell: int, source: str) -> None:
+    checkpoints.reach(cell)
+    if overlay.seen:
+        with overlay.unredirected():
+            stamp_named_files(source, overlay.original("."), overlay.seen)
+
+
+def _forget_sources() -> None:
+    _source.cache_clear()
+    _location.cache_clear()
+
+
+def _execute(
+    script: Script, files: list[str], shown: ShownCapture | None, checkpoints: Checkpoints
+) -> dict[str, object]:
     """Runs the script as `__main__`, and returns its variables. The file of a module is added to `files`."""
     path = Path(os.path.abspath(script.folder / script.path))
     first = script.folder if script.is_module or script.is_copy else path.resolve().parent
@@ -137,20 +172,46 @@ def _execute(script: Script, files: list[str], shown: ShownCapture | None) -> di
             vars(main).update(notebook_names(), **{"display": display} if shown else {})
         sys.modules["__main__"] = main
         try:
-            source = _source(path, script.folder).code
-            code = shown.compile(str(path)) if shown else compile_skipping(source, str(path))
-            exec(code, vars(main))  # noqa: S102
+            if shown:
+                _run_cells(shown, str(path), vars(main), checkpoints)
+            else:
+                exec(compile_skipping(_source(path, script.folder).code, str(path)), vars(main))  # noqa: S102
         finally:
             sys.modules["__main__"] = runner
     return vars(main)
 
 
+def _run_cells(
+    shown: ShownCapture, file: str, variables: dict[str, object], checkpoints: Checkpoints
+) -> None:
+    """Runs the marked code. The fork of a checkpoint goes on with the code of a later request."""
+    first_cell = 0
+    while True:
+        try:
+            exec(shown.compile(file, first_cell), variables)  # noqa: S102
+        except Resumed as resumed:
+            first_cell = resumed.cell
+        else:
+            return
+        assert checkpoints.request.shown
+        shown.follow(checkpoints.request.shown)
+        _forget_sources()
+
+
+def _is_library(file: str) -> bool:
+    return file.startswith(_LIBRARIES) or "site-packages" in file or "dist-packages" in file
+
+
+def _is_users_data(file: str) -> bool:
+    """Whether a change of a file can change a run. The request stands for the notebook."""
+    return not (_is_library(file) or file.startswith(("/proc/", "/sys/")) or file.endswith(".ipynb"))
+
+
 @cache
 def _is_local(file: str) -> bool:
     """Whether a file holds the user's own code."""
-    is_library = file.startswith(_LIBRARIES) or "site-packages" in file or "dist-packages" in file
     return (
-        not is_library
+        not _is_library(file)
         and file.endswith((".py", ".ipynb"))
         and os.path.isfile(file)
         and not is_installed(file)

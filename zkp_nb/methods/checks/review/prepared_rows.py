@@ -16,7 +16,7 @@ import numpy as np
 from zkp_nb.circuits.plans.integers import Places
 from zkp_nb.errors import StatementError, ZkpError
 from zkp_nb.formats.cells.vectors import Mask
-from zkp_nb.formats.plan.operators import tables_of
+from zkp_nb.formats.plan.operators import Plan, operators_of, tables_of
 from zkp_nb.methods.checks.review.figures import Figures, trace_figures
 from zkp_nb.methods.checks.review.origins import Role
 from zkp_nb.methods.checks.review.people import People, find_people
@@ -224,14 +224,16 @@ def _has_own_partner(others: Iterable[_JoinSide], is_own: Mask, unsettled: Colle
 def _join_sides(evaluation: Evaluation, tracer: Tracer) -> Iterator[list[_JoinSide]]:
     """Yields the inputs of each join."""
     evaluated = evaluation.evaluated(evaluation.method.outputs).values()
-    lowerings = {
-        own.lowered.lowering: None for own in evaluated if not isinstance(own, ZkpError) and own.lowered
-    }
-    for lowering in lowerings:
+    steps: dict[object, set[Plan]] = {}
+    for own in evaluated:
+        if not isinstance(own, ZkpError) and own.lowered:
+            steps.setdefault(own.lowered.lowering, set()).update(operators_of(own.lowered.plan))
+    for lowering, used in steps.items():
         assert isinstance(lowering, TracedLowering)
         for plan, inputs in lowering.joined.items():
             relation = lowering.relations.get(plan)
-            if relation is None:
+            # A lowering may also have the joins of results that were left out, or edited since.
+            if relation is None or plan not in used:
                 continue
             rows = relation.rows
             try:
