@@ -12,6 +12,7 @@ import os
 import statistics
 import subprocess
 import time
+from collections.abc import Callable
 from pathlib import Path
 from tempfile import TemporaryDirectory
 from typing import Any
@@ -30,10 +31,10 @@ class Page:
         self._comms: dict[str, str] = {}
         self._requests = 0
 
-    def run(self, code: str) -> float:
+    def run(self, code: str, on_message: Callable[[dict[str, Any]], None] | None = None) -> float:
         """Runs a cell, and returns its seconds."""
         start = time.perf_counter()
-        reply = self._client.execute_interactive(code, output_hook=self._note_comm)["content"]
+        reply = self._client.execute_interactive(code, output_hook=on_message or self._note_comm)["content"]
         if reply["status"] != "ok":
             raise RuntimeError(reply)
         return time.perf_counter() - start

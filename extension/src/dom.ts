@@ -4,10 +4,11 @@ import { keepKeys } from '../../zkp_nb/views/static/graph.js';
 import { add } from '../../zkp_nb/views/static/receipt.js';
 
 /** Appends a button. */
-export function button(parent: HTMLElement, label: string, act: () => void): void {
+export function button(parent: HTMLElement, label: string, act: () => void): HTMLElement {
   const made = add(parent, 'button', label, 'zkp-button');
   keepKeys(made);
   made.addEventListener('click', act);
+  return made;
 }
 
 /** Lets the reader keep bytes as a file. */

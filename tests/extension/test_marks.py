@@ -1,5 +1,6 @@
 """Marks and publishing in JupyterLab, as the first tutorial describes them."""
 
+import os
 import re
 import shutil
 from pathlib import Path
@@ -8,6 +9,7 @@ from playwright.sync_api import expect
 
 import zkp_nb as zkp
 from tests.extension.test_graph_panel import at_work, opened, run_all, written  # noqa: F401
+from zkp_nb.proving.project.publications import draft_setups_folder
 
 TUTORIAL = Path(__file__).parents[2] / "notebooks" / "00-confirm-your-notebook.ipynb"
 PATIENCE = 120_000
@@ -130,6 +132,37 @@ def test_marks_follow_moves_deletions_and_restarts(page, jupyter, at_work, shot)
     expect_marks(page, CAN)
     page.get_by_text("Marks", exact=True).first.click()
     expect(page.locator(".zkp-marks")).to_have_count(0)
+
+
+def test_the_kernel_runs_cells_while_it_publishes_and_it_can_be_cancelled(page, jupyter, at_work, shot, dark):  # noqa: F811
+    shutil.copy(TUTORIAL.with_name("staff.csv"), at_work)
+    cells = ("import pandas as pd\nstaff = pd.read_csv('staff.csv')\nlen(staff)", "import os")
+    opened(page, jupyter, written(at_work / "job.ipynb", cells))
+    run_all(page)
+    page.get_by_text("Publish…", exact=True).first.click()
+    dialog = page.locator("dialog.zkp-publish")
+    expect(dialog).to_contain_text("1 can be confirmed", timeout=PATIENCE)
+    # Publishing waits to read this file, so it cannot end before it is cancelled.
+    pipe = draft_setups_folder(at_work / ".zkp") / "endless.bases"
+    pipe.parent.mkdir(parents=True)
+    os.mkfifo(pipe)
+    dialog.get_by_role("button", name="Publish", exact=True).click()
+    expect(dialog).to_contain_text("Building the circuit", timeout=PATIENCE)
+    command(page, "notebook:run-cell", 1)
+    expect(page.locator(".jp-InputPrompt").nth(1)).to_have_text("[3]:", timeout=PATIENCE)
+    shot("publishing-light")
+    dialog.get_by_role("button", name="Cancel").click()
+    expect(dialog).to_contain_text("It was cancelled.", timeout=PATIENCE)
+    assert not [*at_work.glob("*.result*")]
+
+    pipe.unlink()
+    dialog.get_by_role("button", name="Publish", exact=True).click()
+    expect(dialog.get_by_role("button", name="Cancel")).to_be_visible()
+    page.locator(".cm-content").nth(1).click()
+    expect(dialog.get_by_role("link", name="Open as a reader")).to_be_visible(timeout=PATIENCE)
+    expect(page.locator(".cm-content").nth(1)).to_be_focused()
+    dark()
+    shot("published-docked-dark")
 
 
 def test_the_magic_opens_the_dialog_which_writes_a_proposal(page, jupyter, at_work, shot):  # noqa: F811

@@ -65,7 +65,7 @@ def test_a_newer_edit_cancels_a_run_that_does_not_end(tmp_path):
     with closing(BackgroundMarker(tmp_path / "scratch", answers.put)) as marker:
         submit(1, "import threading\nthreading.Event().wait()")
         assert answers.get(timeout=120)["tally"] == "1 not compared yet"
-        while not (tmp_path / "scratch" / "errors.txt").exists():  # The plain run starts.
+        while not any((tmp_path / "scratch").glob("*/*/errors.txt")):  # The plain run starts.
             time.sleep(0.1)
         submit(2, "")
         assert answers.get(timeout=120)["id"] == 2

@@ -1,4 +1,4 @@
-// The dialog that shows what will become public, and publishes it. See `zkp_nb/notebook/marks/dialog.py`.
+// The dialog that shows what will become public, and publishes it. See `zkp_nb/parties/publication/dialog.py`.
 
 import { PathExt } from '@jupyterlab/coreutils';
 import type { NotebookPanel } from '@jupyterlab/notebook';
@@ -28,6 +28,8 @@ interface IOutcome {
 }
 
 interface IUpdate {
+  /** The action runs like a cell, since it needs a prover of the session. */
+  readonly blocksKernel?: boolean;
   readonly progress?: readonly [stage: string, done: number, total: number];
   /** The headline of the notebook's last publication in the register. */
   readonly earlier?: string;
@@ -37,6 +39,7 @@ interface IUpdate {
 }
 
 const MAX_REASON = 300;
+const DOCKED = 'zkp-publish-docked';
 
 /** Nothing is written until the author has seen the review and pressed a button. */
 export class PublishDialog {
@@ -51,11 +54,16 @@ export class PublishDialog {
   private _earlier = '';
   private _reason = '';
   private _isSeparate = false;
-  private _isWorking = false;
+  private readonly _dismissal = button(this._footer, 'Close', () => this._dismiss());
+  /** Ends the wait for the running action. */
+  private _settle: (() => void) | null = null;
+  private _blocksKernel = false;
+  private _isWriting = false;
   private _without: string[] = [];
 
   static open(panel: NotebookPanel, link: KernelLink, contents: Contents.IManager): void {
-    if (!document.querySelector('body > dialog.zkp-publish')) {
+    document.querySelector<HTMLDialogElement>(`dialog.${DOCKED}:not([aria-busy='true'])`)?.close();
+    if (!document.querySelector('body > dialog.zkp-publish[open]')) {
       void new PublishDialog(panel, link, contents)._review([]);
     }
   }
@@ -71,9 +79,10 @@ export class PublishDialog {
     this._status.setAttribute('role', 'status');
     this._body.tabIndex = 0;
     this._body.addEventListener('change', event => void this._switch(event.target as HTMLInputElement));
-    button(this._footer, 'Close', () => this._node.close());
-    this._node.addEventListener('close', () => this._dispose());
+    this._title.tabIndex = -1;
+    this._node.addEventListener('close', () => this._node.open || this._dispose());
     _link.received.connect((_, data) => this._update((data.dialog ?? {}) as IUpdate), this);
+    _link.lost.connect(() => this._settle && this._update({ error: 'The kernel has stopped.' }), this);
     this._node.showModal();
   }
 
@@ -96,6 +105,7 @@ export class PublishDialog {
     this._body.querySelector<HTMLInputElement>(`[data-results~="${results[0]}"]`)?.focus();
   }
 
+  /** Resolves when the action has ended. The kernel only starts it. */
   private async _call(action: string, options: () => JSONObject): Promise<void> {
     this._setEnabled(false);
     this._showProgress('Waiting for the kernel', 0, 0);
@@ -103,14 +113,47 @@ export class PublishDialog {
       await this._link.connect();
       await this._link.call('comm', 'page'); // Queued cells run first, so their outputs are complete.
       if (this._node.open) {
+        const ended = new Promise<void>(resolve => (this._settle = resolve));
+        this._setWriting(action === 'publish' || action === 'propose');
         // A JSON string is also a Python string.
         await this._link.call('dialog', `answer("${action}", ${JSON.stringify(JSON.stringify(options()))})`);
+        await ended;
       }
     } catch (error) {
       this._update({ error: (error as Error).message });
     }
-    this._isWorking = false;
     this._setEnabled(true);
+  }
+
+  /** While it proves, the dialog moves to a corner. It comes back unless the author has gone on working. */
+  private _setWriting(isWriting: boolean): void {
+    if (isWriting === this._isWriting) {
+      return;
+    }
+    this._isWriting = isWriting;
+    this._dismissal.textContent = isWriting ? 'Cancel' : 'Close';
+    this._node.setAttribute('aria-busy', `${isWriting}`);
+    if (isWriting || this._node.contains(document.activeElement)) {
+      this._node.close();
+      this._node.classList.toggle(DOCKED, isWriting);
+      this._node[isWriting ? 'show' : 'showModal']();
+      this._title.focus();
+    } else {
+      // The notebook may have changed since the review.
+      this._showCard(['p', {}, []]);
+      this._withdrawal.replaceChildren();
+    }
+  }
+
+  private _dismiss(): void {
+    if (!this._isWriting) {
+      this._node.close();
+    } else if (this._blocksKernel) {
+      void this._link.kernel?.interrupt();
+    } else {
+      this._showProgress('Cancelling', 0, 0);
+      this._link.send({ dialog: 'cancel' });
+    }
   }
 
   private _setEnabled(isEnabled: boolean): void {
@@ -120,9 +163,16 @@ export class PublishDialog {
     this._body.querySelectorAll('input').forEach(input => (input.disabled = !isEnabled));
   }
 
-  private _update({ progress, earlier, review, outcome, error }: IUpdate): void {
-    if (progress) {
-      this._isWorking = true;
+  private _update({ blocksKernel, progress, earlier, review, outcome, error }: IUpdate): void {
+    if (review || outcome || error) {
+      this._settle?.();
+      this._settle = null;
+      this._blocksKernel = false;
+      this._setWriting(false);
+    }
+    if (blocksKernel) {
+      this._blocksKernel = true;
+    } else if (progress) {
       this._showProgress(...progress);
     } else if (earlier) {
       this._earlier = earlier;
@@ -149,12 +199,13 @@ export class PublishDialog {
   }
 
   private _showCard(card: Markup): void {
-    this._isWorking = false;
     for (const part of [this._body, this._choices, this._status, this._actions]) {
       part.replaceChildren();
     }
     build(this._body, card);
-    this._body.focus();
+    if (!this._node.classList.contains(DOCKED)) {
+      this._body.focus();
+    }
   }
 
   private _showReview({ card, author, flagged, setups }: IReview): void {
@@ -227,10 +278,10 @@ export class PublishDialog {
   }
 
   private _dispose(): void {
-    // Only after the first progress report is it this dialog's work that runs, and not a cell.
-    if (this._isWorking) {
+    if (this._blocksKernel) {
       void this._link.kernel?.interrupt();
     }
+    this._link.send({ dialog: 'closed' });
     Signal.clearData(this);
     this._node.remove();
   }

@@ -107,6 +107,7 @@ def test_a_switch_and_an_edit_keep_the_work_on_the_other_results(tmp_path, worke
 
     mark("len(staff)")
     first = mark("len(staff)")
+    assert mark("len(staff)").review is first.review
     switched = mark("len(staff)", without=("cell_3",))
     assert [mark.state for mark in switched.marks] == ["confirmable", "withheld"]
     assert switched.prepared_folder is first.prepared_folder  # It belongs to one compilation.

@@ -37,6 +37,8 @@ class KeptWork:
         folder: for the copy of the notebook. A checkpoint knows it by its path.
         evaluated: see `Evaluation`.
         circuits: see `rehearse_new_circuits`.
+        compilations: see `compile_notebook`.
+        last: the outcome of the latest checks, which the dialog asks for again.
     """
 
     def __init__(self) -> None:
@@ -44,6 +46,7 @@ class KeptWork:
         self.evaluated = ChainMap[Hashable, object]()
         self.circuits: dict[Hashable, Circuit] = {}
         self.compilations: dict[Hashable, CompiledNotebook] = {}
+        self.last: object = None
         self._shared: SharedResults = {}
 
     @contextmanager
@@ -63,6 +66,7 @@ class KeptWork:
         if available_memory() < psutil.Process().memory_info().rss:  # The kernel comes first.
             self.evaluated.maps[:] = [{}]
             self.compilations.clear()
+            self.last = None
             self._shared.clear()
 
 

@@ -114,6 +114,14 @@ class Editing(NamedTuple):
     kept: KeptWork | None = None
 
 
+class _Checked(NamedTuple):
+    """A draft after its checks, with all that they were given beside its compilation."""
+
+    inputs: object
+    draft: Draft
+    review: Review | None
+
+
 @sharing_work()
 def mark_notebook(
     notebook: Path,
@@ -166,10 +174,30 @@ def mark_notebook(
         public_files = read_public_files(script)
 
         def checked_draft(given: Mapping[CutPoint, Path]) -> tuple[Draft, Review | None]:
-            """The review is None if no result is left."""
             _report_stage(progress, "Compiling the notebook")
             compiled = compile_notebook(script, worker, edited, given, kept.compilations if kept else {})
+            inputs = (
+                script,
+                document,
+                analysis,
+                name,
+                signers,
+                person,
+                sorted(edited),
+                is_attended,
+                row_counts,
+            )
+            last = kept.last if kept else None
+            if isinstance(last, _Checked) and last.inputs == inputs and last.draft.compiled is compiled:
+                return last.draft, last.review
             draft = Draft(script, document, analysis, compiled, kept, name or output_name(notebook), signers)
+            review = check_draft(draft)
+            if kept:
+                kept.last = _Checked(inputs, draft, review)
+            return draft, review
+
+        def check_draft(draft: Draft) -> Review | None:
+            """The review is None if no result is left."""
             if show_first:
                 show_first(list_marks(draft))
             try:
@@ -189,11 +217,11 @@ def mark_notebook(
                         add_row_counts(draft)
                     _report_stage(progress, "Building their circuits")
                     if check_provable(draft):
-                        return draft, review
+                        return review
             except ScriptRefused:
                 if draft.selection.outputs:
                     raise
-                return draft, None
+                return None
 
         committed = committed_values(script, analysis, frames or {})
         draft, review = checked_draft(committed)

@@ -1,8 +1,9 @@
 """The kernel's end of the extension's marks and of its dialog for publishing.
 
 on opening:     {"command": "on" | "off" | "publish" | ""}, which a magic asks of the page
-page to kernel: {"id", "name", "content", "edited"} to mark the notebook, and {} to stop
-kernel to page: the answers of `zkp_nb.methods.marks.serving`, and {"dialog": ...} from `dialog`
+page to kernel: {"id", "name", "content", "edited"} to mark the notebook, and {} to stop;
+                {"dialog": "cancel"} to stop its action, and {"dialog": "closed"}
+kernel to page: the marks of `zkp_nb.parties.publication.serving`, and {"dialog": ...} with the updates of an action
 
 A page without the extension closes the comm at once. `stand_ins` then play its part in the kernel.
 """
@@ -10,6 +11,7 @@ A page without the extension closes the comm at once. `stand_ins` then play its 
 from __future__ import annotations
 
 from collections.abc import Callable, Mapping
+from functools import cached_property
 from pathlib import Path
 from typing import Any, Final, Protocol
 
@@ -35,7 +37,10 @@ class _PageLink:
     def __init__(self) -> None:
         self.stand_ins: dict[str, StandIn] = {}
         self._comm: Any = None
-        self._marker: BackgroundMarker | None = None
+
+    @cached_property
+    def marker(self) -> BackgroundMarker:
+        return BackgroundMarker(session_folder(), self.send)
 
     def open(self, command: str = "", on_refusal: Callable[[], None] | None = None) -> None:
         from comm import create_comm
@@ -43,7 +48,7 @@ class _PageLink:
         # An earlier comm stays open, since its refusal may be waiting behind the cells of Run All.
         # This one is opened last, because another thread can handle the page's answer.
         self._comm = comm = create_comm(target_name=TARGET, primary=False)
-        comm.on_msg(lambda message: self.mark(message["content"]["data"]))
+        comm.on_msg(lambda message: self._receive(message["content"]["data"]))
         comm.on_close(lambda _: self._on_close(comm, on_refusal))
         comm.open({"command": command})
 
@@ -59,19 +64,24 @@ class _PageLink:
         if on_refusal:
             on_refusal()
 
+    def _receive(self, request: Mapping[str, Any]) -> None:
+        if request.get("dialog") == "cancel":
+            self.marker.cancel()
+        elif request.get("dialog") == "closed":
+            self.marker.end_dialog()
+        else:
+            self.mark(request)
+
     def mark(self, request: Mapping[str, Any]) -> None:
         if not request:
-            if self._marker:
-                self._marker.close()
-            self._marker = None
+            self.marker.stop_marks()
             return
         try:
             frames = {variable: str(path) for variable, path in frame_files().items()}
         except ZkpError as error:
             self.send({"id": request["id"], "error": str(error), "isFinal": True})
             return
-        self._marker = self._marker or BackgroundMarker(session_folder(), self.send)
-        self._marker.submit({**request, "path": str(notebook_path(request["name"])), "frames": frames})
+        self.marker.submit({**request, "path": str(notebook_path(request["name"])), "frames": frames})
 
 
 page: Final = _PageLink()

@@ -17,6 +17,7 @@ import ipywidgets as widgets
 
 from zkp_nb.notebook.marks.author_output import AuthorOutput
 from zkp_nb.notebook.marks.between_cells import run_between_cells
+from zkp_nb.notebook.marks.comm import page
 from zkp_nb.notebook.marks.dialog import answer
 from zkp_nb.views.cards import card, quiet, style, warnings
 from zkp_nb.views.markup import Element, element, prose, to_html
@@ -53,7 +54,9 @@ class WidgetDialog:
         self._status = widgets.HTML()
         self._actions = widgets.HBox(layout={"flex_flow": "row wrap"})
         self._offer({"Review": self._review_saved})
-        self._box = widgets.VBox([self._body, self._choices, self._status, self._actions])
+        self._cancel = widgets.Button(description="Cancel", layout={"display": "none"})
+        self._cancel.on_click(lambda _: page.marker.cancel())
+        self._box = widgets.VBox([self._body, self._choices, self._status, self._actions, self._cancel])
         view = {"version_major": 2, "version_minor": 0, "model_id": self._box.model_id}
         output.show(without_widgets, forms={_VIEW_TYPE: view})
 
@@ -130,6 +133,7 @@ class WidgetDialog:
     def _set_working(self, is_working: bool) -> None:
         self._is_working = is_working
         self._status.value = ""
+        self._cancel.layout.display = None if is_working else "none"
         for control in (*self._choices.children, *self._actions.children):
             control.disabled = is_working
 
@@ -178,9 +182,9 @@ class WidgetDialog:
             links.append(
                 element("a", "Open as a reader", href=outcome["link"], target="_blank", rel="noopener")
             )
-        if page := outcome["page"]:
+        if name := outcome["page"]:
             links.append(
-                element("a", "Download the page for readers", href=f"./{quote(page)}", download=page)
+                element("a", "Download the page for readers", href=f"./{quote(name)}", download=name)
             )
         self._box.close()
         self._output.show("The dialog has finished.", [lines, [element("p", link) for link in links]])

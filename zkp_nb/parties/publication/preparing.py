@@ -5,7 +5,7 @@ from __future__ import annotations
 import os
 import time
 from collections.abc import Callable, Iterator, Mapping, Sequence
-from dataclasses import dataclass
+from dataclasses import dataclass, replace
 from functools import cached_property, partial
 from math import ceil
 from pathlib import Path
@@ -15,9 +15,11 @@ from zkp_nb.compiler.source.script import ShownOptions
 from zkp_nb.formats.methods.document import Method
 from zkp_nb.methods.assembly.assembling import ScriptRefused
 from zkp_nb.methods.checks.cumulative.footprint import Footprint
+from zkp_nb.methods.checks.rehearsal import CircuitSize, rehearse_for_proof
 from zkp_nb.methods.checks.review import Review
+from zkp_nb.methods.evaluation.outputs import Evaluation
 from zkp_nb.methods.marks.mark import tally
-from zkp_nb.methods.marks.marking import KernelValues, MarkedNotebook, mark_notebook
+from zkp_nb.methods.marks.marking import Editing, KernelValues, MarkedNotebook, mark_notebook
 from zkp_nb.parties.custody.files.findings import Finding
 from zkp_nb.parties.publication.author import default_author
 from zkp_nb.parties.publication.datasets import DatasetPlan, plan_datasets
@@ -184,6 +186,7 @@ def prepare(
     is_attended: bool = True,
     project: Path | None = None,
     row_counts: bool = True,
+    editing: Editing | None = None,
 ) -> Publication:
     """Runs a notebook again on its real files, and reviews its results.
 
@@ -207,7 +210,7 @@ def prepare(
         row_counts=row_counts and not Policy.from_environment().pads_sources,
     )
     started = time.time()
-    marked = mark(progress=progress, kernel_values=kernel_values, is_attended=is_attended)
+    marked = mark(progress=progress, kernel_values=kernel_values, is_attended=is_attended, editing=editing)
     method = required_method(notebook, marked)
     digests = {name: digest_of(path) for name, path in marked.sources.items()}
     files = {name: path for name, path in marked.sources.items() if not method.sources[name].prepared}
@@ -230,6 +233,13 @@ def prepare(
         values=values,
         given_project=project,
     )
+
+
+def with_exact_size(publication: Publication) -> Publication:
+    """Builds the circuits, which the proof takes over. Marks build those of new results apart from the others."""
+    circuits = rehearse_for_proof(Evaluation(publication.method, {}, publication.marked.tables)).values()
+    rows = (circuit.rows for circuit in circuits if isinstance(circuit, CircuitSize))
+    return replace(publication, setup_rows=max([publication.setup_rows, *rows]))
 
 
 def project_of(notebook: Path, given: Path | None) -> Path:

@@ -1,0 +1,191 @@
+"""The actions of the dialog for publishing. Each ends with one update: a review, an outcome or an error."""
+
+from __future__ import annotations
+
+import os
+import time
+from collections.abc import Callable, Mapping, Sequence
+from math import ceil
+from pathlib import Path
+from typing import Any, Final, NamedTuple, cast
+
+from zkp_nb.compiler.source.script import ShownOptions
+from zkp_nb.errors import ProvingInterrupted, ZkpError
+from zkp_nb.formats.methods.headline import headline_of
+from zkp_nb.methods.marks.marking import Editing, KernelValues
+from zkp_nb.parties.publication.editions import EditionRequest, replaceable_publication
+from zkp_nb.parties.publication.preparing import LINKING, Publication, prepare, with_exact_size
+from zkp_nb.parties.publication.preview import preview_content
+from zkp_nb.parties.publication.proposing import propose
+from zkp_nb.parties.publication.publishing import publish
+from zkp_nb.parties.publication.setups import SetupChoice
+from zkp_nb.parties.publication.withdrawing import withdraw_publication
+from zkp_nb.progress import REDRAW_S
+from zkp_nb.util.connection import Connection, using_connection
+from zkp_nb.util.shared_work import sharing_work
+from zkp_nb.views.cards import quiet
+from zkp_nb.views.markup import Content, Element, bullets, element, prose
+
+_FRESH: Final = " fresh"
+"""Ends the value of a choice of setup that also asks for fresh ids."""
+
+
+class Session(NamedTuple):
+    """What an action needs of the author's session.
+
+    Attributes:
+        send: takes each update for the page.
+        editing: that of the marks, if they are made in this process.
+    """
+
+    connection: Connection
+    project: Path
+    kernel_values: KernelValues
+    send: Callable[[dict[str, object]], None]
+    editing: Editing | None = None
+
+
+class _Reporter:
+    """Sends the progress of an action, no more often than a page can draw it."""
+
+    def __init__(self, session: Session) -> None:
+        self._send = session.send
+        self._stage = ""
+        self._reported_at = 0.0
+
+    def __call__(self, stage: str, done: int, total: int) -> None:
+        if stage != self._stage or time.monotonic() > self._reported_at + REDRAW_S:
+            self._stage = stage
+            self._reported_at = time.monotonic()
+            self._send({"progress": [stage, done, total]})
+
+
+class Dialog:
+    """Holds the last review, which is what `publish` publishes."""
+
+    def __init__(self) -> None:
+        self._publication: Publication | None = None
+        self._earlier_page = ""
+
+    def act(self, action: str, arguments: Mapping[str, Any], session: Session) -> None:
+        """Does one of the actions. An error becomes its last update."""
+        actions: dict[str, Callable[..., dict[str, object]]] = {
+            "review": self._review,
+            "publish": self._publish,
+            "withdraw": self._withdraw,
+            "propose": self._propose,
+        }
+        try:
+            session.send({"progress": ["Starting", 0, 0]})
+            session.send(actions[action](session, **arguments))
+        except (KeyboardInterrupt, ProvingInterrupted) as error:
+            session.send({"error": " ".join(["It was cancelled.", *getattr(error, "__notes__", ())])})
+        except ZkpError as error:
+            session.send({"error": str(error)})
+        except Exception as error:  # noqa: BLE001 - no cell would show it
+            text = f"{type(error).__name__}: {error}"
+            session.send({"error": " ".join([text, *getattr(error, "__notes__", ())])})
+
+    def _review(
+        self, session: Session, notebook: str, content: str, without: Sequence[str], frames: Mapping[str, str]
+    ) -> dict[str, object]:
+        self._publication = None
+        # It is sent first, so that a notebook whose review fails can still be withdrawn.
+        if earlier := replaceable_publication(Path(notebook), session.project, session.connection):
+            self._earlier_page = earlier.page
+            session.send({"earlier": headline_of(earlier)})
+        publication = self._publication = prepare(
+            Path(notebook),
+            content=content.encode(),
+            frames={variable: Path(file) for variable, file in frames.items()},
+            shown=ShownOptions(without=tuple(without)),
+            connection=session.connection,
+            progress=_Reporter(session),
+            kernel_values=session.kernel_values,
+            project=session.project,
+            editing=session.editing,
+        )
+        names = {mark.name for mark in publication.marked.marks}
+        review = {
+            "card": _review_card(publication, without),
+            "author": publication.author,
+            "setups": _setup_choices(publication),
+            "flagged": sorted(names & {finding.result for finding in publication.review.findings}),
+        }
+        return {"review": review}
+
+    @sharing_work()
+    def _publish(
+        self, session: Session, author: str, setup: str, reason: str | None = None
+    ) -> dict[str, object]:
+        choice = cast("SetupChoice", setup.removesuffix(_FRESH))
+        edition = None if reason is None else EditionRequest(reason, self._earlier_page)
+        progress = _Reporter(session)
+        publication = self._reviewed()
+        progress("Building the circuit", 0, 0)
+        published = publish(
+            with_exact_size(publication),
+            by=author,
+            setup=choice,
+            fresh_id=setup.endswith(_FRESH),
+            edition=edition,
+            progress=progress,
+        )
+        return self._finish(
+            [*published.lines()], published.page.name if published.page else "", published.link
+        )
+
+    def _withdraw(self, session: Session, reason: str) -> dict[str, object]:
+        self._publication = None
+        with using_connection(session.connection):
+            lines = withdraw_publication(self._earlier_page, reason, session.project)
+        return {
+            "outcome": {"card": _card(element("p", prose(line)) for line in lines), "page": "", "link": ""}
+        }
+
+    def _propose(self, session: Session) -> dict[str, object]:
+        return self._finish([*propose(self._reviewed(), progress=_Reporter(session)).lines()])
+
+    def _reviewed(self) -> Publication:
+        if self._publication is None:
+            raise ZkpError("This review is out of date.", todo="Close the dialog, and open it again.")
+        return self._publication
+
+    def _finish(self, lines: Sequence[str], page_name: str = "", link: str = "") -> dict[str, object]:
+        assert self._publication
+        folder = f"{self._publication.notebook.parent}{os.sep}"
+        self._publication = None
+        card = _card(element("p", prose(line.replace(f" {folder}", " "))) for line in lines)
+        return {"outcome": {"card": card, "page": page_name, "link": link}}
+
+
+def _card(*content: Content) -> Element:
+    return element("div", *content, class_="zkp-card")
+
+
+def _review_card(publication: Publication, without: Sequence[str]) -> Element:
+    return _card(
+        preview_content(publication, without),
+        element("p", element("strong", "Datasets")),
+        bullets(
+            [*publication.dataset_sentences(), f"{LINKING} To avoid that, choose a setup with fresh ids."]
+        ),
+        quiet(
+            [
+                "Readers are told that you vouch for the data. For an independent custodian, write a proposal.",
+                publication.setup_offer,
+            ]
+        ),
+    )
+
+
+def _setup_choices(publication: Publication) -> list[tuple[str, str]]:
+    """The first is the default, which downloads nothing."""
+    draft = ("draft", "Draft: convinces only you")
+    choices = [("public", "Public setup"), draft]
+    if publication.download_bytes:
+        choices = [
+            draft,
+            ("public", f"Public setup: downloads {ceil(publication.download_bytes / 1e6):,} MB"),
+        ]
+    return choices + [(value + _FRESH, f"{label}, with fresh ids") for value, label in choices]
