@@ -155,7 +155,7 @@ def test_the_kernel_runs_cells_while_it_publishes_and_it_can_be_cancelled(page, 
     expect(dialog).to_contain_text("It was cancelled.", timeout=PATIENCE)
     assert not [*at_work.glob("*.result*")]
 
-    pipe.unlink()
+    shutil.rmtree(at_work / ".zkp")
     dialog.get_by_role("button", name="Publish", exact=True).click()
     expect(dialog.get_by_role("button", name="Cancel")).to_be_visible()
     page.locator(".cm-content").nth(1).click()

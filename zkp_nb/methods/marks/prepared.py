@@ -48,7 +48,7 @@ def start_preparation(
     last = Location(_text_of(script).name, sys.maxsize, min(edited, default=sys.maxsize) - 1)
     run_plain = partial(_run_plain, script, worker, last, seen)
     preparation = Preparation(folder, Path(mkdtemp(dir=worker.scratch)), run_plain, _write_columns, given)
-    weakref.finalize(preparation, shutil.rmtree, preparation.scratch, ignore_errors=True)
+    weakref.finalize(preparation, _delete_folder, preparation.scratch)
     return preparation
 
 
@@ -139,6 +139,11 @@ def _run_plain(
     run = worker.run(Request(script, shown=shown, series="values"), TIME_LIMIT)
     seen.update(run.seen)
     return PlainValues(run.shown.saved, run.shown.incomplete)
+
+
+def _delete_folder(folder: Path) -> None:
+    """It may run during a later compilation, which refuses the changes of files that no function of ours makes."""
+    shutil.rmtree(folder, ignore_errors=True)
 
 
 def _write_columns(columns: Mapping[str, Cells], path: Path) -> None:

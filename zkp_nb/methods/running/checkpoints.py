@@ -31,7 +31,7 @@ import psutil
 import pyarrow as pa
 from pyarrow import parquet
 
-from zkp_nb.methods.running.overlay import Changes, Overlay
+from zkp_nb.methods.running.overlay import Changes, Overlay, bypassed
 from zkp_nb.methods.running.prefixes import prefix_keys
 from zkp_nb.methods.running.runs import Request
 from zkp_nb.util.memory import available_memory
@@ -133,7 +133,7 @@ class Checkpoints:
         key = self._task.wanted.get(cell)
         if key is None:
             return
-        with self._overlay.unredirected():
+        with bypassed():
             open_files = self._open_files()
             can_fork = open_files is not None and _threads() <= self._usual_threads and _has_spare_memory()
         changes = self._overlay.changes(_MAX_FILE_BYTES) if can_fork else None
@@ -147,7 +147,7 @@ class Checkpoints:
         self._task = self._serve(connection)
         assert self._task.mirror
         random.setstate(random_state)
-        with self._overlay.unredirected():
+        with bypassed():
             for file in open_files:
                 file.reopen()
             self._note_usual_state(open_files)
@@ -169,7 +169,7 @@ class Checkpoints:
             self._sockets = socket.socketpair(socket.AF_UNIX, socket.SOCK_SEQPACKET)
             self._sockets[0].setblocking(False)
             self._pipes.append(self._sockets[0])
-            with self._overlay.unredirected():
+            with bypassed():
                 self._note_usual_state(())
         with suppress(BlockingIOError):
             while True:
@@ -226,7 +226,7 @@ class Checkpoints:
         try:
             while True:
                 task: _Task = worker.recv()
-                with self._overlay.unredirected():
+                with bypassed():
                     if not (self._overlay.seen and self._overlay.seen.are_current()):
                         break
                 answers, self._answers = Pipe(duplex=False)

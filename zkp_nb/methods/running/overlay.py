@@ -19,7 +19,7 @@ import sys
 import tempfile
 import threading
 from collections.abc import Callable, Iterator, Mapping, Sequence
-from contextlib import AbstractContextManager, contextmanager, suppress
+from contextlib import contextmanager, suppress
 from functools import wraps
 from importlib.machinery import SOURCE_SUFFIXES, FileFinder, SourceFileLoader
 from itertools import islice, takewhile
@@ -45,6 +45,8 @@ _SHORT_NAME: Final = ".z~"
 _EARLY_BINDERS: Final = ("bz2", "glob", "pathlib", "pathlib._local", "tarfile", "tempfile")
 """These keep functions such as `os.scandir` under names of their own, from before they were patched."""
 
+_thread: Final = threading.local()
+
 Function: TypeAlias = Callable[..., object]
 AnyPath: TypeAlias = str | os.PathLike[str]
 
@@ -56,6 +58,16 @@ class Changes(NamedTuple):
     folders: Sequence[str]
     files: Mapping[Path, bytes]
     working_folder: str
+
+
+@contextmanager
+def bypassed(*, is_bypassed: bool = True) -> Iterator[None]:
+    """Inside it, this thread sees the real file system."""
+    before, _thread.is_bypassed = getattr(_thread, "is_bypassed", False), is_bypassed
+    try:
+        yield
+    finally:
+        _thread.is_bypassed = before
 
 
 class Overlay:
@@ -81,13 +93,12 @@ class Overlay:
         self._written: set[Path] = set()
         self._removed: set[Path] = set()
         self._shortened: Path | None = None
-        self._thread = threading.local()
         self._replaced: dict[int, Function] = {}
 
     def reset(self, folder: Path) -> Path:
         """Forgets what was written and seen, and enters a folder. Returns the new mirror."""
         self.seen = None
-        with self._bypassed():
+        with bypassed():
             old, self._root = self._root, Path(tempfile.mkdtemp(dir=self._scratch))
             self._written.clear()
             self._removed.clear()
@@ -103,13 +114,9 @@ class Overlay:
         self.seen = Stamps()
         self._is_watched = is_watched
 
-    def unredirected(self) -> AbstractContextManager[None]:
-        """Inside it, this thread sees the real file system."""
-        return self._bypassed()
-
     def changes(self, max_bytes: int) -> Changes | None:
         """All that `restore` needs. None if the script has written more than so many bytes."""
-        with self._bypassed():
+        with bypassed():
             paths = {path for path in self._written if self._root not in path.parents}
             folders = []
             for folder, _, names in os.walk(self._root):
@@ -124,7 +131,7 @@ class Overlay:
 
     def restore(self, changes: Changes, mirror: Path) -> None:
         """Makes the changes again, in a mirror that another process has got from `reset`."""
-        with self._bypassed():
+        with bypassed():
             self._root = mirror
             self._written.clear()
             self._removed.clear()
@@ -199,7 +206,7 @@ class Overlay:
             def move(path: object, mode: object) -> object:
                 if self._is_bypassed or not isinstance(path, str | os.PathLike):
                     return path
-                with self._bypassed():
+                with bypassed():
                     is_reading = isinstance(mode, str) and mode == "r"  # It saves copying the file.
                     return self.readable(path) if is_reading else locate(path)
 
@@ -270,7 +277,7 @@ class Overlay:
             return self.readable(name)
         matches = [str(mirror)]
         if folder != mirror:
-            with self._bypassed(is_bypassed=False):
+            with bypassed(is_bypassed=False):
                 matches = glob.glob(self.original(mirror), recursive=True)
         for match in matches:
             self.writable_tree(match)
@@ -286,7 +293,7 @@ class Overlay:
 
     def is_in_scratch(self, path: AnyPath) -> bool:
         """Whether a path, with its links followed, leads to nothing of the user's."""
-        with self._bypassed():
+        with bypassed():
             return Path(os.path.realpath(path)).is_relative_to(self._scratch)
 
     def admit_change(self, path: str, *, is_opening: bool) -> None:
@@ -294,7 +301,7 @@ class Overlay:
         is_redirected = self._is_bypassed
         if is_redirected and not is_opening:  # Only opening would follow a link out of the mirror.
             return
-        with self._bypassed():
+        with bypassed():
             if not is_redirected and self._root in Path(os.path.abspath(path)).parents:
                 self.writable(path)
             if not self.is_in_scratch(path):
@@ -304,15 +311,7 @@ class Overlay:
 
     @property
     def _is_bypassed(self) -> bool:
-        return getattr(self._thread, "is_bypassed", False)
-
-    @contextmanager
-    def _bypassed(self, *, is_bypassed: bool = True) -> Iterator[None]:
-        before, self._thread.is_bypassed = self._is_bypassed, is_bypassed
-        try:
-            yield
-        finally:
-            self._thread.is_bypassed = before
+        return getattr(_thread, "is_bypassed", False)
 
     def _replace(self, owner: object, name: str, replacement: Function) -> None:
         function = getattr(owner, name)
@@ -326,7 +325,7 @@ class Overlay:
                 raise PermissionError("Code that is being checked cannot use `dir_fd`")
             if self._is_bypassed or has_descriptor or (args and isinstance(args[0], int)):
                 return function(*args, **kwargs)
-            with self._bypassed():
+            with bypassed():
                 return replacement(*args, **kwargs)
 
         self._patch(owner, name, wrapper)
@@ -407,7 +406,7 @@ class Overlay:
     def _open(self, file: AnyPath, mode: str = "r", *args: object, **kwargs: object) -> object:
         function: Function = open
         if callable(opener := kwargs.get("opener")):  # It may open another file than it is given.
-            kwargs["opener"] = self._bypassed(is_bypassed=False)(opener)
+            kwargs["opener"] = bypassed(is_bypassed=False)(opener)
         return function(
             self.writable(file) if {*mode} & {*"wax+"} else self.readable(file), mode, *args, **kwargs
         )

@@ -34,7 +34,7 @@ from zkp_nb.methods.running.checkpoints import Checkpoints, Resumed
 from zkp_nb.methods.running.confinement import Confinement
 from zkp_nb.methods.running.guard import Guard
 from zkp_nb.methods.running.libraries import fresh_state, prepare_libraries
-from zkp_nb.methods.running.overlay import Overlay
+from zkp_nb.methods.running.overlay import Overlay, bypassed
 from zkp_nb.methods.running.prefixes import stamp_named_files
 from zkp_nb.methods.running.reports import write_variables
 from zkp_nb.methods.running.runs import Failure, Request, Run
@@ -145,7 +145,7 @@ def _answer(request: Request, overlay: Overlay, checkpoints: Checkpoints) -> byt
 def _reach_cell(overlay: Overlay, checkpoints: Checkpoints, cell: int, source: str) -> None:
     checkpoints.reach(cell)
     if overlay.seen:
-        with overlay.unredirected():
+        with bypassed():
             stamp_named_files(source, overlay.original("."), overlay.seen)
 
 
@@ -210,12 +210,10 @@ def _is_users_data(file: str) -> bool:
 @cache
 def _is_local(file: str) -> bool:
     """Whether a file holds the user's own code."""
-    return (
-        not _is_library(file)
-        and file.endswith((".py", ".ipynb"))
-        and os.path.isfile(file)
-        and not is_installed(file)
-    )
+    if _is_library(file) or not (file.endswith((".py", ".ipynb")) and os.path.isfile(file)):
+        return False
+    with bypassed():  # It lists folders that the script does not depend on.
+        return not is_installed(file)
 
 
 @cache
