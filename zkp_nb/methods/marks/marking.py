@@ -106,12 +106,14 @@ class Editing(NamedTuple):
         edited: the cells that the author has not run as they stand. The worker does not run them either.
         show_first: gets the marks as soon as the notebook is compiled.
         kept: the work on earlier versions of the notebook. Its worker must continue runs.
+        is_for_publishing: the method may be published, so it needs its footprint.
     """
 
     worker: Worker
     edited: Collection[int] = ()
     show_first: Callable[[Sequence[Mark]], None] | None = None
     kept: KeptWork | None = None
+    is_for_publishing: bool = False
 
 
 class _Checked(NamedTuple):
@@ -164,7 +166,8 @@ def mark_notebook(
     person = [*dict.fromkeys([*person, *analysis.person])]
     with ExitStack() as stack:
         scratch = stack.enter_context(confidential_folder())
-        worker, edited, show_first, kept = editing or Editing(stack.enter_context(closing(Worker(scratch))))
+        editing = editing or Editing(stack.enter_context(closing(Worker(scratch))), is_for_publishing=True)
+        worker, edited, show_first, kept, is_for_publishing = editing
         if kept:
             stack.enter_context(kept.continued())
         copy = (kept.folder.path if kept else scratch) / f"{notebook.stem}.ipynb"
@@ -239,7 +242,7 @@ def mark_notebook(
     compilation = draft.compilation
     evaluation = draft.evaluation().for_method(method)
     footprint = None
-    if draft.reviewer and not (check or editing):
+    if draft.reviewer and is_for_publishing and not check:
         footprint = article_footprint(
             method, draft.evaluation().tables, draft.reviewer, draft.row_counts.exact_rows
         )

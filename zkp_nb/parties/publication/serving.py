@@ -141,7 +141,7 @@ class _Server:
             self._send({"id": request.id, "dialog": update, "isFinal": is_final})
 
         connection = Connection(**request.connection | {"fallbacks": tuple(request.connection["fallbacks"])})
-        editing = Editing(self._worker, kept=self._kept)
+        editing = Editing(self._worker, kept=self._kept, is_for_publishing=True)
         session = Session(connection, request.project, partial(self._ask_kernel, request.id), send, editing)
         # A review stops only between two stages, which leaves the kept work whole.
         self._is_interruptible = request.action != "review"
