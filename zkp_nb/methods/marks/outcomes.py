@@ -27,7 +27,6 @@ from zkp_nb.methods.marks.saved_files import have_same_table, is_left_by_run
 from zkp_nb.methods.marks.saved_outputs import SavedOutputs, display_decimals
 from zkp_nb.methods.marks.saved_pictures import OTHER_PICTURE, picture_difference, saved_pictures
 from zkp_nb.methods.running.runs import Run, Worker
-from zkp_nb.methods.running.shown_records import ShownRun
 from zkp_nb.verification.output_files.shown import showings_of
 
 _RUN_AGAIN: Final = "It is not published. Run all cells from the top."
