@@ -42,3 +42,12 @@ def test_a_publication_reads_builds_and_audits_once(tmp_path, monkeypatch):
     # The compiler reads the file, and the handover its copy. The plain run, in another process, is the third reader.
     assert calls["read_csv"] == 2
     assert calls["evaluate_shared"] == 1
+    assert calls["_verify_proofs"] == 1
+
+
+@pytest.mark.slow("methods")
+def test_the_review_says_if_the_proofs_will_not_fit_in_memory(tmp_path, monkeypatch):
+    monkeypatch.setenv("ZKP_NB_PROJECT", str(tmp_path / "project"))
+    monkeypatch.setattr("zkp_nb.methods.proving.effort.available_memory", lambda: 0)
+    lines = prepare(run_notebook(tmp_path, [READ, "staff.pay.sum()"])).lines()
+    assert any("GB of memory, but only 0.0 GB are free" in line for line in lines)

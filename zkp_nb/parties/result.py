@@ -7,6 +7,7 @@ from collections.abc import Callable, Iterable, Iterator, Mapping, Sequence
 from contextlib import AbstractContextManager, ExitStack, closing, nullcontext
 from dataclasses import dataclass, field, replace
 from pathlib import Path
+from typing import Final
 
 from zkp_nb.circuits.naming import fence
 from zkp_nb.circuits.wording import listed
@@ -24,7 +25,7 @@ from zkp_nb.formats.bundles import (
 )
 from zkp_nb.formats.handovers import HandoverStatement
 from zkp_nb.formats.methods.document import Method
-from zkp_nb.methods.proving.outputs import prove_outputs
+from zkp_nb.methods.proving.outputs import ProvenOutputs, prove_outputs
 from zkp_nb.methods.proving.resuming import FinishedReceipts
 from zkp_nb.methods.proving.shared_proofs import MIN_OUTPUTS
 from zkp_nb.methods.proving.sources import adopted_frames, handed_over_part, save_unread_sources
@@ -38,15 +39,19 @@ from zkp_nb.proving.local import LocalProver
 from zkp_nb.proving.project import Project
 from zkp_nb.proving.setup_headers import holds_bases
 from zkp_nb.util.connection import current_connection, using_connection
+from zkp_nb.util.files import save
 from zkp_nb.util.scratch import confidential_folder
 from zkp_nb.util.shared_work import sharing_work
 from zkp_nb.util.text import printable
-from zkp_nb.verification.auditing import audit
+from zkp_nb.verification.auditing import Audit, audit
 from zkp_nb.verification.disclosure.report import Disclosure
 from zkp_nb.verification.published import PublishedTable
 from zkp_nb.verification.register.rules import statement_ids
 from zkp_nb.verification.register.standing import without_standing
+from zkp_nb.verification.result_check import check_result
 from zkp_nb.verification.shown_cells import ShownNotebook
+
+_WOULD_FAIL: Final = "The result would fail its check."
 
 
 @dataclass(frozen=True)
@@ -118,8 +123,7 @@ def prove_result(
             filed.check_current(statement_ids(statements))
         covered = handed_over_part(project, method)
         comparison = _compare_script(script, project, covered, progress) if script else []
-        finished = FinishedReceipts(target)
-        result = _write_result(project, method, target, _review_in(bundles), progress, finished, announce)
+        result = _write_result(project, method, target, _review_in(bundles), progress, announce)
     if filed:
         file_result(target)
     return replace(result, _comparison=comparison)
@@ -133,17 +137,28 @@ def prove_signed_files(
     target: Path,
     progress: Progress | None,
     article: Method | None = None,
-) -> None:
+) -> Audit:
     """As `prove_result`, for an author who has just signed the files, under the method's setup. Nothing is filed.
 
     It does not resume: the receipts of an earlier attempt carry handovers for another agreement.
 
     Args:
         article: if the method is an answer, the method that it is about.
+
+    Returns:
+        The check of the file by a reader who has no id, without its standing at a ledger.
     """
-    with confidential_folder() as scratch, closing(_open_project(scratch / "project", method)) as project:
-        _adopt_sources(project, method, files)
-        _write_result(project, method, target, review, progress, article=article)
+    with confidential_folder() as scratch:
+        with closing(_open_project(scratch / "project", method)) as project:
+            _adopt_sources(project, method, files)
+            proven = _prove(project, method, scratch, review, progress)
+        unchecked = scratch / target.name
+        write_bundle(unchecked, "result", _members(method, proven, scratch, article))
+        checked = without_standing(check_result(unchecked, online=False))
+        if failures := [finding for finding in checked.failures if finding.status == "failed"]:
+            raise MethodError(_WOULD_FAIL, why=failures[0].detail)
+        save(target, target.suffix, unchecked.read_bytes(), "The result")
+    return checked
 
 
 def _write_result(
@@ -152,30 +167,46 @@ def _write_result(
     target: Path,
     review: Sequence[str] | None,
     progress: Progress | None,
-    finished: FinishedReceipts | None = None,
-    announce: Callable[[str], object] | None = None,
-    article: Method | None = None,
+    announce: Callable[[str], object] | None,
 ) -> ResultFile:
     """Proves the outputs from the adopted sources, audits them, and writes the file."""
-    covered = handed_over_part(project, method)
+    finished = FinishedReceipts(target)
     with confidential_folder() as scratch:
-        proven = prove_outputs(project, covered, scratch / FILES, progress, finished, announce, review)
-        proven.paths.extend(save_unread_sources(project, covered, scratch / FILES))
+        proven = _prove(project, method, scratch, review, progress, finished, announce)
         checked = audit(scratch / FILES, {"method": {"file": method, "id": method.agreement_id}})
         checked = without_standing(checked)
         if checked.ok:
-            members: dict[str, Path | bytes] = {METHOD: method.to_bytes()}
-            if article:
-                members[ARTICLE] = article.to_bytes()
-            members |= {path.relative_to(scratch).as_posix(): path for path in proven.paths}
-            write_bundle(target, "result", members)
-    if finished:
-        finished.remove()
+            write_bundle(target, "result", _members(method, proven, scratch))
+    finished.remove()
     if not checked.ok:
-        raise MethodError("The result would fail its check.", why=checked.failures[0].detail)
+        raise MethodError(_WOULD_FAIL, why=checked.failures[0].detail)
     tables = {table.name: table for table in checked.trace.published.values()}
     statements = tuple(checked.handovers.values())
     return ResultFile(target, method, tables, statements, proven.disclosed, checked._shown)
+
+
+def _prove(
+    project: Project,
+    method: Method,
+    scratch: Path,
+    review: Sequence[str] | None,
+    progress: Progress | None,
+    finished: FinishedReceipts | None = None,
+    announce: Callable[[str], object] | None = None,
+) -> ProvenOutputs:
+    covered = handed_over_part(project, method)
+    proven = prove_outputs(project, covered, scratch / FILES, progress, finished, announce, review)
+    proven.paths.extend(save_unread_sources(project, covered, scratch / FILES))
+    return proven
+
+
+def _members(
+    method: Method, proven: ProvenOutputs, scratch: Path, article: Method | None = None
+) -> dict[str, Path | bytes]:
+    members: dict[str, Path | bytes] = {METHOD: method.to_bytes()}
+    if article:
+        members[ARTICLE] = article.to_bytes()
+    return members | {path.relative_to(scratch).as_posix(): path for path in proven.paths}
 
 
 def _loading_bases(project: Project) -> AbstractContextManager[None]:

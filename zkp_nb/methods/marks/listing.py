@@ -23,6 +23,7 @@ from zkp_nb.methods.marks.draft import Draft
 from zkp_nb.methods.marks.looks import dress_results
 from zkp_nb.methods.marks.mark import Mark
 from zkp_nb.methods.marks.own_content import KEEP_COMMENT
+from zkp_nb.methods.proving.effort import memory_warnings
 
 _ZKP_CALL: Final = re.compile(r"%zkp|\bzkp\.\w")
 """The output of such a cell may be our own card or message."""
@@ -89,6 +90,7 @@ def list_cautions(draft: Draft) -> Iterator[str]:
         yield f"The notebook reads the environment variable {fence(variable)}, which is taken as not set."
     if draft.row_counts.is_too_large:
         yield "The rows at each step are not counted, because that would make the proof too large."
+    yield from memory_warnings([circuit.cells for circuit in set(draft.circuits)])
     if not draft.document.has_outputs:
         yield "The notebook has no saved outputs, so its figures come from a run from the top."
 

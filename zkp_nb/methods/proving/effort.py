@@ -3,7 +3,7 @@
 from __future__ import annotations
 
 import os
-from collections.abc import Iterator, Sequence
+from collections.abc import Collection, Iterator, Sequence
 from math import ceil
 from typing import Final, NamedTuple
 
@@ -35,8 +35,22 @@ class Effort(NamedTuple):
         time = f"{10 * ceil(self.seconds / 10)} s" if self.seconds < 90 else f"{ceil(self.seconds / 60)} min"
         results = count_of(self.results, "result")
         yield f"Proving {results} takes roughly {time} and {self.memory / 1e9:.1f} GB of memory."
-        if self.memory - _BASE_BYTES > (free := available_memory()):
-            yield f"Warning: only {free / 1e9:.1f} GB are free. Close other programs, or use a larger machine."
+        if shortage := _shortage(self.memory):
+            yield f"Warning: {shortage}"
+
+
+def memory_warnings(cells: Collection[int]) -> Iterator[str]:
+    """Yields a warning if circuits of so many cells, which may share a proof, need more memory than is free."""
+    held = max([min(sum(cells), MAX_CELLS), *cells])
+    memory = _BASE_BYTES + _BYTES_PER_CELL * held
+    if shortage := _shortage(memory):
+        yield f"The proofs need roughly {memory / 1e9:.1f} GB of memory, but {shortage}"
+
+
+def _shortage(memory: int) -> str:
+    if memory - _BASE_BYTES > (free := available_memory()):
+        return f"only {free / 1e9:.1f} GB are free. Close other programs, or use a larger machine."
+    return ""
 
 
 def effort_of(results: Sequence[Result], source_rows: int) -> Effort:

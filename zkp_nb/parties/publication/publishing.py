@@ -40,6 +40,7 @@ from zkp_nb.util.commands import shell_command, shell_word
 from zkp_nb.util.connection import using_connection
 from zkp_nb.util.scratch import confidential_folder
 from zkp_nb.util.shared_work import sharing_work
+from zkp_nb.verification.auditing import Audit
 from zkp_nb.verification.auditing.conclusions import is_authors_draft
 from zkp_nb.verification.register.wording import verdict_link
 from zkp_nb.views.page.result_page import write_result_page
@@ -213,18 +214,21 @@ def prove_and_file(
         )
         keeper = Keeper(files.project, method, files.values, signed, is_fresh=files.is_fresh)
         keeper.keep_datasets(setup)
-        prove_signed_files(method, files.copies.values(), review, target, progress, article)
+        checked = prove_signed_files(method, files.copies.values(), review, target, progress, article)
         keeper.keep_publication(files.origin, target, files.digests, link, files.footprint)
         if method.ledger:
             file_result(target)
-        page = _write_page(target, method, notes)
+        # Filing adds the ledger's history to the result.
+        page = _write_page(target, method, None if method.ledger else checked, notes)
     return Published(target, page, method, is_authors_draft(method), (*notes, *keeper.notes), link, article)
 
 
-def _write_page(result: Path, method: Method, notes: list[str]) -> Path | None:
+def _write_page(result: Path, method: Method, checked: Audit | None, notes: list[str]) -> Path | None:
     """A filed result is public with or without its page, so a failure is then only a note."""
     try:
-        return write_result_page(result.with_name(f"{result.name}.html"), result, method.agreement_id)
+        return write_result_page(
+            result.with_name(f"{result.name}.html"), result, method.agreement_id, checked
+        )
     except (ZkpError, OSError) as error:
         if method.ledger is None:
             raise
