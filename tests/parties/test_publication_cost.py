@@ -11,7 +11,7 @@ from zkp_nb.parties.publication.preparing import prepare
 from zkp_nb.parties.publication.publishing import publish
 from zkp_nb.util.shared_work import sharing_work
 
-COUNTED = ("read_csv", "evaluate_shared", "_verify_proofs")
+COUNTED = ("read_csv", "evaluate_shared", "audit")
 
 
 @contextmanager
@@ -42,7 +42,7 @@ def test_a_publication_reads_builds_and_audits_once(tmp_path, monkeypatch):
     # The compiler reads the file, and the handover its copy. The plain run, in another process, is the third reader.
     assert calls["read_csv"] == 2
     assert calls["evaluate_shared"] == 1
-    assert calls["_verify_proofs"] == 1
+    assert calls["audit"] == 1
 
 
 @pytest.mark.slow("methods")
