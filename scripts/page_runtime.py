@@ -1,7 +1,7 @@
 """Adds the verifier page's runtime to the installed package, unless its wheel brought a current one.
 
 Dockerfile.production runs this, because nodes serve the page and may not reach the internet. Wheels come from pip's
-index, and Pyodide from NPM_CONFIG_REGISTRY, so that a build can use mirrors. Every file must have its pinned hash.
+index, and the rest from NPM_CONFIG_REGISTRY, so that a build can use mirrors. Every file must have its pinned hash.
 """
 
 import os

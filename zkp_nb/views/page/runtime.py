@@ -1,4 +1,4 @@
-"""The Python runtime of the page: Pyodide and the libraries that a verifier needs, as bytecode where possible.
+"""The Python runtime of the page: Pyodide, mcl and the libraries that a verifier needs, as bytecode where possible.
 
 The build backend runs this module and ships its result, `runtime.zip`, so that writing a page needs no network. It
 therefore uses only the standard library. Compiling sources would take most of a page's start-up time; it needs Node.js.
@@ -24,7 +24,17 @@ BUNDLE: Final = HERE / "runtime.zip"
 
 Files = dict[str, bytes]
 
-_PYODIDE: Final = ("pyodide.mjs", "pyodide.asm.mjs", "pyodide.asm.wasm", "pyodide-lock.json")
+_NPM_FILES: Final = {
+    "Pyodide": (
+        "pyodide.mjs",
+        "pyodide.asm.mjs",
+        "pyodide.asm.wasm",
+        "pyodide-lock.json",
+        "python_stdlib.zip",
+    ),
+    "mcl-wasm": ("browser/mcl.js",),
+}
+"""What the page needs of each npm package."""
 
 INCLUDED: Final = (
     # What a verdict rests on; see SECURITY.md.
@@ -33,7 +43,7 @@ INCLUDED: Final = (
     # What shows it. The views also draw a project's ledger.
     "receipt.py", "progress.py", "ledger/",
     *(f"views/{path.name}" for path in HERE.parent.iterdir() if path != HERE),
-    "views/page/__init__.py", "views/page/inside.py", "views/page/checking.py",
+    "views/page/__init__.py", "views/page/inside.py", "views/page/checking.py", "views/page/arithmetic.",
 )  # fmt: skip
 """The packages and modules of `zkp_nb` in the page. The verifier's wheel has them too."""
 
@@ -106,27 +116,27 @@ def assemble(fetch: Callable[[Part], bytes], node: str | None = None) -> Runtime
     Raises:
         OSError, subprocess.SubprocessError: Node.js cannot run Pyodide.
     """
-    pyodide: Files = {}
+    from_npm: Files = {}
     files: Files = {}
     for part in parts():
         if part.file.endswith(".whl"):
             files |= _unzipped(fetch(part), "page/")
             continue
         with tarfile.open(fileobj=io.BytesIO(fetch(part))) as archive:
-            for name in (*_PYODIDE, "python_stdlib.zip"):
+            for name in _NPM_FILES[part.name.split()[0]]:
                 member = archive.extractfile(f"package/{name}")
                 assert member is not None
-                pyodide[name] = member.read()
-    files |= _unzipped(pyodide["python_stdlib.zip"], "stdlib/")
+                from_npm[name.rpartition("/")[2]] = member.read()
+    files |= _unzipped(from_npm["python_stdlib.zip"], "stdlib/")
     files = {name: data for name, data in files.items() if not _UNUSED.match(name)}
     own = own_files()
-    bytecode = _compiled(files | own, pyodide, node) if node else {}
+    bytecode = _compiled(files | own, from_npm, node) if node else {}
     files = dict((f"{name}c", bytecode[name]) if name in bytecode else (name, files[name]) for name in files)
     stdlib = {
         name.removeprefix("stdlib/"): files.pop(name) for name in [*files] if name.startswith("stdlib/")
     }
     return Runtime(
-        tarred(files | pyodide | {"python_stdlib.zip": _zipped(stdlib)}),
+        tarred(files | from_npm | {"python_stdlib.zip": _zipped(stdlib)}),
         {source_key(name, source): bytecode[name] for name, source in own.items() if name in bytecode},
     )
 

@@ -10,7 +10,7 @@ from collections import defaultdict
 from collections.abc import Iterable, Iterator, Sequence
 from functools import reduce
 from itertools import accumulate
-from typing import Final, Protocol, TypeAlias, TypeVar
+from typing import ClassVar, Final, Protocol, TypeAlias, TypeVar
 
 from py_ecc.fields import optimized_bn128_FQ as FQ
 from py_ecc.fields import optimized_bn128_FQ2 as FQ2
@@ -60,11 +60,61 @@ _WINDOW: Final = 4
 
 G1Point: TypeAlias = tuple[FQ, FQ, FQ]
 G2Point: TypeAlias = tuple[FQ2, FQ2, FQ2]
+Affine: TypeAlias = tuple[int, int]
+AffineG2: TypeAlias = tuple[FQ2, FQ2]
+
+
+class Arithmetic(Protocol):
+    """The operations that take the time. They get at least one point, each on its curve and none the identity."""
+
+    def square_root(self, square: int) -> int:
+        """A root in the base field if there is one, and otherwise any number."""
+
+    def is_in_subgroup(self, point: AffineG2) -> bool:
+        """Whether a point of the twist has the order `r`."""
+
+    def sum_of_multiples(self, terms: Sequence[tuple[int, Affine]]) -> Affine | None:
+        """The sum of `scalar * point`, for scalars from 1 to `r - 1`; None if it is the identity."""
+
+    def product_is_one(self, pairs: Sequence[tuple[Affine, AffineG2]]) -> bool:
+        """Whether the product of the pairings is 1."""
+
+
+class PlainArithmetic:
+    """The `Arithmetic` in plain Python."""
+
+    def square_root(self, square: int) -> int:
+        return pow(square, (field_modulus + 1) // 4, field_modulus)
+
+    def is_in_subgroup(self, point: AffineG2) -> bool:
+        return _is_in_subgroup((*point, FQ2.one()))
+
+    def sum_of_multiples(self, terms: Sequence[tuple[int, Affine]]) -> Affine | None:
+        """Straus: all terms share the doublings. On plain integers, as objects would take most of the time."""
+        addends: defaultdict[int, list[Projective]] = defaultdict(list)
+        for scalar, point in terms:
+            for bit, multiple in _window_multiples(scalar, (*point, 1)):
+                addends[bit].append(multiple)
+        total = (0, 1, 0)
+        for bit in range(max(addends), -1, -1):
+            total = reduce(_add_points, addends[bit], _add_points(total, total))
+        x, y, z = total
+        if z == 0:
+            return None
+        scale = pow(z, -1, field_modulus)
+        return x * scale % field_modulus, y * scale % field_modulus
+
+    def product_is_one(self, pairs: Sequence[tuple[Affine, AffineG2]]) -> bool:
+        return product_is_one(pairs)
 
 
 class Bn254:
-    """BN254, in the projective coordinates of py_ecc."""
+    """BN254, in the projective coordinates of py_ecc.
 
+    The verifier page replaces `arithmetic`. The encodings and the curves' equations are always checked here.
+    """
+
+    arithmetic: ClassVar[Arithmetic] = PlainArithmetic()
     generator: G1Point = G1
     generator2: G2Point = G2
 
@@ -76,7 +126,7 @@ class Bn254:
         if flags == 0b00 or x >= field_modulus:
             return None
         square = (x * x * x + 3) % field_modulus
-        y = pow(square, (field_modulus + 1) // 4, field_modulus)
+        y = self.arithmetic.square_root(square)
         if y * y % field_modulus != square:
             return None
         larger = max(y, field_modulus - y)
@@ -88,31 +138,29 @@ class Bn254:
         if max(parts) >= field_modulus:
             return None
         point = FQ2([parts[1], parts[0]]), FQ2([parts[3], parts[2]]), FQ2.one()
-        return point if is_on_curve(point, b2) and _is_in_subgroup(point) else None
+        return point if is_on_curve(point, b2) and self.arithmetic.is_in_subgroup(point[:2]) else None
 
     def combine(self, terms: Iterable[tuple[int, G1Point]]) -> G1Point:
-        """Straus: all terms share the doublings. On plain integers, as objects would take most of the time."""
-        addends: defaultdict[int, list[Projective]] = defaultdict(list)
+        """A commitment often occurs in several terms, whose scalars are added first."""
+        scalars: defaultdict[Affine, int] = defaultdict(int)
         for scalar, point in terms:
             if not is_inf(point):
-                for bit, multiple in _window_multiples(scalar % ORDER, (point[0].n, point[1].n, point[2].n)):
-                    addends[bit].append(multiple)
-        total = (0, 1, 0)
-        for bit in range(max(addends, default=-1), -1, -1):
-            total = reduce(_add_points, addends[bit], _add_points(total, total))
-        x, y, z = map(FQ, total)
-        return x, y, z
+                scalars[_affine(point)] += scalar
+        affine = [(scalar % ORDER, point) for point, scalar in scalars.items() if scalar % ORDER]
+        total = self.arithmetic.sum_of_multiples(affine) if affine else None
+        return Z1 if total is None else (FQ(total[0]), FQ(total[1]), FQ(1))
 
     def product_is_one(self, pairs: Sequence[tuple[G1Point, G2Point]]) -> bool:
         """Pairings with the identity are 1."""
-        return product_is_one(
-            [
-                ((x.n, y.n), normalize(right))
-                for left, right in pairs
-                if not is_inf(left) and not is_inf(right)
-                for x, y in [normalize(left)]
-            ]
-        )
+        affine = [
+            (_affine(left), normalize(right)) for left, right in pairs if not (is_inf(left) or is_inf(right))
+        ]
+        return not affine or self.arithmetic.product_is_one(affine)
+
+
+def _affine(point: G1Point) -> Affine:
+    x, y = point[:2] if point[2].n == 1 else normalize(point)
+    return x.n, y.n
 
 
 def _is_in_subgroup(point: G2Point) -> bool:

@@ -22,6 +22,7 @@ _MAX_NESTING: Final = 16
 _MAX_LIST: Final = 1 << 16
 _MAX_JSON: Final = 1 << 24
 _INTEGER: Final = re.compile(r"0|-?[1-9][0-9]{0,99}")
+_SURROGATE: Final = re.compile(r"[\ud800-\udfff]")
 _STRING: Final = re.compile(rb'"(?:[^"\\]|\\.)*"', re.DOTALL)
 
 
@@ -189,12 +190,15 @@ def _columns_by_node(program: Program) -> list[frozenset[int]]:
 
 def _find_linear_columns(program: Program, below: Sequence[frozenset[int]]) -> tuple[bool, ...]:
     """From the last column to the first: a column is linear if it is never multiplied by itself or a linear column."""
-    pairs = ((below[node.a], below[node.b]) for node in program.nodes if node.kind == "*")
-    products = [(a, b) for a, b in pairs if a and b]
+    factors: list[set[int]] = [set() for _ in range(program.columns)]
+    for a, b in {(below[node.a], below[node.b]) for node in program.nodes if node.kind == "*"}:
+        for k in a:
+            factors[k] |= b
+        for k in b:
+            factors[k] |= a
     linear: set[int] = set()
     for k in reversed(range(program.columns)):
-        with_k = linear | {k}
-        if not any((k in a and with_k & b) or (k in b and with_k & a) for a, b in products):
+        if k not in factors[k] and linear.isdisjoint(factors[k]):
             linear.add(k)
     return tuple(k in linear for k in range(program.columns))
 
@@ -430,7 +434,7 @@ class _Reader:
         return value
 
     def _as_string(self, value: object, name: str) -> str:
-        if not isinstance(value, str) or any("\ud800" <= c <= "\udfff" for c in value):
+        if not isinstance(value, str) or _SURROGATE.search(value):
             _refuse(f"{name} is not text.")
         return value
 
