@@ -92,9 +92,11 @@ from zkp_nb.views.page import inside
 inside.preload()
 receipts = [(Path(name).name, SimpleNamespace(to_bytes=Path(name).read_bytes)) for name in sys.argv[1:]]
 for receipt in receipts:
-    ((name, view),) = json.loads(inside.check([receipt], [], "{}"))["receipts"]
+    inside.check([receipt], [], "{}")
+    ((name, view),) = json.loads(inside.proofs())["receipts"]
     assert view["ok"], name
-assert json.loads(inside.check(receipts[-5:], [], "{}"))["graph"]
+inside.check(receipts[-5:], [], "{}")
+assert json.loads(inside.proofs())["graph"]
 """
 
 

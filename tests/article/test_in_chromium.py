@@ -109,10 +109,24 @@ def test_the_register(published, notebook_file, tab):
     check_article(tab, notebook_file)
 
 
-def test_a_link_ends_in_a_verdict(published, notebook_file, tab):
+def test_a_link_shows_the_story_and_ends_in_a_verdict(published, notebook_file, tab):
+    held, received = [], []
+    tab.route("**/*.part", lambda route: held.append(route))
+    tab.on("response", lambda response: received.append(int(response.headers.get("content-length", 0))))
+    tab.set_viewport_size({"width": 375, "height": 667})
     tab.goto(verdict_link(published.method))
+    tab.locator("#preview img.zkp-chart").evaluate("(image) => image.decode()")
+    assert tab.get_by_role("heading", name="Pay by sex").bounding_box()["y"] < 300
+    assert tab.inner_text("#waiting").startswith("… Not yet checked.")
+    assert sum(received) < 500_000
+    tab.locator("#progress").wait_for()
+    while len(held) < 2:
+        tab.evaluate("() => new Promise(requestAnimationFrame)")
+    for route in held:
+        route.continue_()
     assert verdicts(tab) == ["confirmed"]
     assert "id came from the link" in tab.text_content(".zkp-banner")
+    assert tab.locator("#differs").count() == 0
     check_article(tab, notebook_file)
     assert tab.locator("mfrac").first.evaluate("(node) => node instanceof MathMLElement")
 
@@ -129,3 +143,18 @@ def test_a_page_checks_the_result_that_it_holds(published, notebook_file, tab):
     assert saved.value.path().read_bytes() == published.path.read_bytes()
     tab.fill("#method_id", "")
     assert verdicts(tab) == ["unconfirmed"]
+
+
+def test_a_first_view_with_another_figure_is_announced_and_replaced(published, browser, tab):
+    page = write_result_page(Path("edited.html"), published.path, published.id).resolve()
+    html = page.read_text("utf-8")
+    assert html.count(">58000<") == 1
+    page.write_text(html.replace(">58000<", ">85000<"), "utf-8")
+    with browser.new_page(java_script_enabled=False) as plain:
+        plain.goto(page.as_uri())
+        assert "Pay by sex" in plain.inner_text("body")
+        assert "nothing on this page is confirmed" in plain.inner_text("#waiting")
+    tab.goto(page.as_uri())
+    assert verdicts(tab) == ["confirmed"]
+    assert "differs from the result" in tab.get_by_role("alert").inner_text()
+    assert tab.locator("td.zkp-cell").all_text_contents() == ["60000", "58000"]

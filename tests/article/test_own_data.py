@@ -10,7 +10,8 @@ import zkp_nb as zkp
 from tests.parties.conftest import finished_job as finished_job
 from zkp_nb import cli
 from zkp_nb.views.frontpage import verdict_banner
-from zkp_nb.views.markup import to_html
+from zkp_nb.views.markup import element, to_html
+from zkp_nb.views.page import first_view
 from zkp_nb.views.page.result_page import write_result_page
 
 VOUCHES = "The author vouches for the data"
@@ -61,7 +62,7 @@ def test_with_the_authors_own_setup_it_is_a_draft(published, server, capsys):
 @pytest.mark.slow("page")
 def test_a_page_confirms_nothing_before_its_check(published, finished_job):
     html = write_result_page(Path("page.html"), published.path, published.id).read_text("utf-8")
-    assert re.findall("<mark[^>]*>([^<]*)", html) == ["? Not confirmed"]
+    assert re.findall("<mark[^>]*>([^<]*)", html) == ["… Not yet checked"]
     with pytest.raises(zkp.ZkpError, match="not of the agreement"):
         write_result_page(Path("other.html"), published.path, finished_job.agreement.id)
 
@@ -76,3 +77,29 @@ def test_the_served_page_is_compressed_and_can_be_kept(server):
         server.anyone.get("/register/check", headers={"If-None-Match": page.headers["ETag"]}).status_code
         == 304
     )
+
+
+@pytest.mark.slow("page")
+def test_a_browser_gets_the_story_without_the_verifier(published, server):
+    address = f"/register/check?result={published.method.reference}/latest.result"
+    page = server.anyone.get(address)
+    assert page.num_bytes_downloaded < 100_000
+    assert "<h1>Pay by sex</h1>" in page.text
+    assert re.findall("<mark[^>]*>([^<]*)", page.text) == ["… Not yet checked"]
+    for part in re.findall('data-address="([^"]*)"', page.text):
+        assert "immutable" in server.anyone.get(f"/register/{part}").headers["Cache-Control"]
+    assert server.anyone.get("/register/check/0.part").status_code == 404
+
+    server.client.put("/api/v1/register", json={"public": False})
+    try:
+        assert "Pay by sex" not in server.anyone.get(address).text
+    finally:
+        server.client.put("/api/v1/register", json={"public": True})
+
+
+def test_a_first_view_leaves_out_the_pictures_that_exceed_its_room(published, monkeypatch):
+    pictures = [element("img", src="p" * size, alt="map", class_="zkp-own-picture") for size in (60, 60, 30)]
+    monkeypatch.setattr(first_view, "story_view", lambda _: element("div", pictures))
+    view = first_view.first_view(zkp.check_result(published.path), picture_bytes=100)
+    assert [len(source) for source in re.findall('src="(p*)"', view.html)] == [60, 30]
+    assert view.html.count('alt="map"') == 3

@@ -104,7 +104,7 @@ def test_whoever_trusts_one_of_them_is_convinced_by_the_page(
 
     def said(contribution: str) -> str:
         files = [("a.zkp", SimpleNamespace(to_bytes=world.receipt.to_bytes))]
-        return inside.check(files, [], json.dumps({"contribution": contribution}))
+        return inside.check(files, [], json.dumps({"contribution": contribution})) + inside.proofs()
 
     assert "from a ceremony with somebody whom you know" in said(world.bo.id)
     assert "made by people whom you do not know" in said("")

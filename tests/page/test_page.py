@@ -41,6 +41,7 @@ def receipts(tmp_path_factory: pytest.TempPathFactory) -> Path:
 
 def _proof(page, name):
     page.locator("#proofs").evaluate("part => part.open = true")
+    page.locator("#receipts section").first.wait_for()
     return page.locator("#receipts section", has=page.get_by_role("heading", name=f"{name}.zkp"))
 
 

@@ -19,6 +19,7 @@ from zkp_nb.verification import shown_cells
 from zkp_nb.views.author_text import markdown_view
 from zkp_nb.views.markup import to_html
 from zkp_nb.views.page.checking import Confirmations, check_files
+from zkp_nb.views.page.first_view import FirstView
 from zkp_nb.views.page.runtime import INCLUDED
 from zkp_nb.views.page.writing import HeldResult, page_html
 from zkp_nb.views.parties import result_bundle
@@ -238,7 +239,7 @@ def test_markdown_keeps_its_structure():
 def test_a_page_in_place_of_its_result_names_the_button_that_saves_it(proven, tmp_path):
     agreement_id = proven.method.agreement_id
     content = Path(proven).read_bytes()
-    held = HeldResult(name="pay.result", content=content, title="Pay", agreement_id=agreement_id, preview="")
+    held = HeldResult("pay.result", content, agreement_id, FirstView("Pay"))
     html = page_html(result=held)
     page = tmp_path / "pay.result.html"
     page.write_text(html, "utf-8")

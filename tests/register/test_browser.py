@@ -33,7 +33,7 @@ def test_from_the_first_page_to_a_verdict(job, server, page, tmp_path):
     assert verdicts(page) == ["unconfirmed"]
     page.keyboard.insert_text(job.id)
     assert verdicts(page) == ["confirmed"]
-    assert page.inner_text(".zkp-banner").strip() == "✓ Confirmed. · corrected data"
+    assert page.text_content(".zkp-banner summary") == "✓ Confirmed. · corrected data"
     page.click(".zkp-banner summary")
     assert "The data are a correction" in page.inner_text(".zkp-banner")
 

@@ -164,18 +164,23 @@ def report_title(audit: Audit) -> str:
 
 
 def subject_line(audit: Audit) -> Content:
-    """Returns the organisation, the period and the date that the signers of the data state."""
-    event = "Dated by the author:" if is_publication(audit.method) else "Data handed over on"
+    """Returns the organisation, the period and the date that the custodians state. An author hands nothing over."""
     dates = defaultdict[str, set[str]](set)
     for handover in audit.handovers.values():
         dates[", ".join(filter(None, (handover.organisation, handover.period)))].add(
             handover.date.partition("T")[0]
         )
+    if is_publication(audit.method):
+        return [
+            element("p", element("b", without_ticks(subject)), class_="zkp-subject")
+            for subject in dates
+            if subject
+        ]
     return [
         element(
             "p",
             [element("b", without_ticks(subject)), " · "] if subject else None,
-            f"{event} {listed(sorted(days))}",
+            f"Data handed over on {listed(sorted(days))}",
             class_="zkp-subject",
         )
         for subject, days in dates.items()

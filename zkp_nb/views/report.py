@@ -227,7 +227,10 @@ def audit_bundle(audit: Audit) -> Bundle:
 
 def checks_table(audit: Audit) -> Element:
     """Returns the findings, the failures first."""
-    edges = {edge.description: edge for edge in (*audit.trace.order.changes, *audit.trace.order.facts)}
+    # Only the steps of a failure are put in words, which takes time.
+    has_failed_steps = any(finding.steps for finding in audit.failures)
+    described = (*audit.trace.order.changes, *audit.trace.order.facts) if has_failed_steps else ()
+    edges = {edge.description: edge for edge in described}
     rows = [
         (
             _mark(each),

@@ -92,7 +92,8 @@ class NotebookView:
         )
         tally = tally_sentence(notebook, left_out, prepared_results(self._method))
         return element(
-            "div",
+            "details",
+            element("summary", "Proofs cover only the marked results"),
             element("p", f"{tally} {words}", class_="zkp-quiet"),
             folded("How to read the definitions", conventions),
             class_="zkp-key-to-marks",

@@ -26,7 +26,7 @@ from zkp_nb.views.frontpage import (
     who_could_cheat,
     words_banner,
 )
-from zkp_nb.views.markup import Content, element, folded, prose, table
+from zkp_nb.views.markup import Content, Element, element, folded, prose, table
 from zkp_nb.views.method import method_view
 from zkp_nb.views.published import key_line
 from zkp_nb.views.report import all_published, checks_table, claims_and_results
@@ -47,13 +47,18 @@ def audit_view(audit: Audit, medium: Medium = "page", answers: Content = None) -
         element("h3", "The result"),
         verdict_banner(audit, medium),
         changes_view(audit),
-        subject_line(audit),
-        published_values(audit) if trace.published else None,
+        story_view(audit),
         proven_results(trace),
         answers,
         data_and_method(audit) if has_basis(audit) else None,
         [folded(heading, content) for heading, content in sections.items() if content],
     ]
+
+
+def story_view(audit: Audit) -> Element:
+    """Returns whom a result is about, and its notebook or its tables."""
+    values = published_values(audit) if audit.trace.published else None
+    return element("div", subject_line(audit), values, class_="zkp-story")
 
 
 def slip_view(slip: Slip, missing: Sequence[Unconfirmed], medium: Medium) -> Content:

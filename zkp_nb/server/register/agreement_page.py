@@ -4,7 +4,6 @@ from __future__ import annotations
 
 from collections.abc import Callable, Mapping, Sequence
 from dataclasses import replace
-from threading import Lock
 from typing import Final
 from urllib.parse import urlencode
 
@@ -16,6 +15,7 @@ from zkp_nb.formats.register import RegisterEntry, RegisterError, ResultEvent, W
 from zkp_nb.server.cache import Cache
 from zkp_nb.server.register.layout import badge
 from zkp_nb.server.register.list_page import agreements_table
+from zkp_nb.server.register.rendering import rendered_once
 from zkp_nb.server.register.service import Register, audit_result
 from zkp_nb.server.register.story_page import story_sections
 from zkp_nb.server.register.tables import Progress, listed, progress_of
@@ -31,7 +31,6 @@ from zkp_nb.views.published import all_values
 from zkp_nb.views.report import all_published
 
 _MAX_RIVALS: Final = 10
-_rendering: Final = Lock()
 _WITHOUT_RESULT: Final[Mapping[Progress, str]] = {
     "agreed": "The data have not all been handed over yet.",
     "handed over": "The data were handed over, and no result from them has been filed yet.",
@@ -81,14 +80,7 @@ class AgreementPage:
         return "".join(parts)
 
     def _cached(self, digest: str, render: Callable[[], Content]) -> str:
-        """The HTML for a stored file, which never changes and takes long to check."""
-        key = f"/register {digest}"
-        html = self._cache.get(key)
-        if html is None:
-            with _rendering:  # The first readers of a new result share one check.
-                html = self._cache.get(key) or to_html(render()).encode()
-                self._cache.put(key, html)
-        return html.decode()
+        return rendered_once(self._cache, digest, lambda: to_html(render()).encode()).decode()
 
     def _method(self) -> Method:
         return self._register.method(self._state)

@@ -20,11 +20,16 @@ from zkp_nb.formats.methods.ids import AGREED, reference_of
 from zkp_nb.formats.register import REFERENCE, AgreementEvent, ResultEvent
 from zkp_nb.server.http import node_of
 from zkp_nb.server.problems import Problem, of_error
-from zkp_nb.server.register.access import ReadableRegister, count_anonymous, token_needed
+from zkp_nb.server.register.access import ReadableRegister, count_anonymous, readable_register, token_needed
 from zkp_nb.server.register.agreement_page import AgreementPage
 from zkp_nb.server.register.layout import page_response
 from zkp_nb.server.register.list_page import Search, list_html
-from zkp_nb.server.register.verifier_page import verifier_response
+from zkp_nb.server.register.verifier_page import (
+    linked_first_view,
+    part_response,
+    small_page_response,
+    whole_page_response,
+)
 from zkp_nb.verification.result_check import parse_id
 from zkp_nb.views.markup import element, prose, to_html, without_fences
 
@@ -94,10 +99,36 @@ async def show_list(
 
 
 @router.get("/register/check")
-async def show_verifier(request: Request) -> Response:
-    """The verifier page. It holds nothing from the register, so it needs no token."""
+async def show_verifier(request: Request, result: Text = "") -> Response:
+    """The verifier page, with the story of the result that it is to check. Only that story may need a token."""
+    if "text/html" not in request.headers.get("accept", "") and not result:
+        return await download_verifier(request)
+    node = node_of(request)
+    view = None
+    if not result:
+        await count_anonymous(request)
+    else:
+        try:
+            view = await node.work(linked_first_view, await readable_register(request), node.cache, result)
+        except Problem as problem:
+            # The page fetches the result, and then tells its reader what is wrong.
+            if problem.slug not in ("unauthenticated", "forbidden", "not-found"):
+                raise
+    return await node.work(small_page_response, request.headers, view)
+
+
+@router.get("/register/check-receipts.html")
+async def download_verifier(request: Request) -> Response:
+    """The verifier page as one file."""
     await count_anonymous(request)
-    return await node_of(request).work(verifier_response, request.headers)
+    return await node_of(request).work(whole_page_response, request.headers)
+
+
+@router.get("/register/check/{digest}.part")
+async def download_verifier_part(request: Request, digest: str) -> Response:
+    """A part of the verifier."""
+    await count_anonymous(request)
+    return await node_of(request).work(part_response, digest)
 
 
 @router.get("/register/{reference}")

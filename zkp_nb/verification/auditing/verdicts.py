@@ -299,7 +299,7 @@ def _notes(conclusion: Conclusion) -> Iterator[Note]:
         yield Note(f"The data are a correction: {listed(reasons)}.", "corrected data")
     if conclusion.author_vouches and conclusion.verdict != "confirmed":  # Otherwise the line says it.
         yield Note(_AUTHOR_VOUCHES)
-    yield Note(conclusion.prepared, "partly from prepared data")
+    yield Note(conclusion.prepared, "prepared data")
     yield Note(accepted_sentence(statements, by_author=conclusion.is_publication), "warnings about the data")
 
 

@@ -1,4 +1,4 @@
-"""What runs in the page: the package's own verifier in plain Python, in a browser.
+"""What runs in the page: the package's own verifier in Python, with its curve arithmetic in WebAssembly.
 
 The page has neither data libraries nor OpenSSL. A verifier needs neither: the data libraries are never
 loaded, and another library checks signatures.
@@ -11,13 +11,18 @@ import json
 import os
 import sys
 from collections.abc import Callable, Iterable
-from functools import partial
+from functools import lru_cache, partial
 from tempfile import mkdtemp
 from types import ModuleType
-from typing import Any, Protocol
+from typing import TYPE_CHECKING, Any, Protocol
 
 from zkp_nb.errors import LedgerError
 from zkp_nb.util.shared_work import sharing_work
+
+if TYPE_CHECKING:
+    from zkp_nb.verification.provenance import Trace
+
+_last_trace: Trace | None = None
 
 
 class Buffer(Protocol):
@@ -35,16 +40,21 @@ def preload() -> None:
 def signatures_by(ecdsa: Any) -> None:
     """Has the library `ecdsa` check Ed25519 signatures under the names that `zkp_nb.ledger` knows."""
 
+    # The receipts of a result repeat the same few signatures. A failure raises, and so is not cached.
+    @lru_cache(maxsize=256)
+    def verify(key: bytes, signature: bytes, data: bytes) -> None:
+        ecdsa.VerifyingKey.from_string(key, curve=ecdsa.Ed25519).verify(signature, data)
+
     class Ed25519PublicKey:
-        def __init__(self, key: Any) -> None:
+        def __init__(self, key: bytes) -> None:
             self._key = key
 
         @classmethod
         def from_public_bytes(cls, data: bytes) -> Ed25519PublicKey:
-            return cls(ecdsa.VerifyingKey.from_string(data, curve=ecdsa.Ed25519))
+            return cls(data)
 
         def verify(self, signature: bytes, data: bytes) -> None:
-            self._key.verify(signature, data)
+            verify(self._key, signature, data)
 
     base = "cryptography"
     _module(base)
@@ -59,6 +69,14 @@ def signatures_by(ecdsa: Any) -> None:
         Ed25519PublicKey=Ed25519PublicKey,
         Ed25519PrivateKey=None,
     )
+
+
+def curves_by(operations: Any) -> None:
+    """Has the operations of arithmetic.js do the verifier's curve arithmetic."""
+    from zkp_nb.verification.verifiers.reference.group import Bn254
+    from zkp_nb.views.page.arithmetic import CompiledArithmetic
+
+    Bn254.arithmetic = CompiledArithmetic(operations)
 
 
 def graphs_by(layout: Callable[[str], str]) -> None:
@@ -110,13 +128,11 @@ def check(
     ask_register: Callable[[str], tuple[int, Buffer]] | None = None,
 ) -> str:
     """Returns what page.js draws, as JSON, for the files of both steps and the JSON of the text fields."""
-    from zkp_nb.verification.provenance.words import remarks, result_origins
-    from zkp_nb.views.graphview import graph_json
     from zkp_nb.views.markup import element
     from zkp_nb.views.page.checking import Confirmations, check_files
-    from zkp_nb.views.receiptview import verdict_view
-    from zkp_nb.views.traceview import trace_graph
 
+    global _last_trace
+    _last_trace = None
     fields = json.loads(entered)
     _trust_only(fields.pop("contribution", ""))
     confirmations = Confirmations({name: data.to_bytes() for name, data in own}, **fields)
@@ -125,18 +141,27 @@ def check(
         confirmations,
         partial(_download, ask_register) if ask_register else None,
     )
-    receipts = () if audit is None else audit.trace.receipts
-    answer: dict[str, object] = {
-        "verdict": element("div", content),
-        "receipts": [
-            (receipt.name, verdict_view(receipt.verdict, receipt.file, "in this page"))
-            for receipt in receipts
-        ],
-    }
-    if audit is not None and len(receipts) > 1:
-        origins = [origin.sentence for origin in result_origins(audit.trace)]
-        answer |= {
-            "origins": [*origins, *remarks(audit.trace)],
-            "graph": graph_json(trace_graph(audit.trace)),
-        }
+    _last_trace = None if audit is None else audit.trace
+    has_proofs = audit is not None and len(audit.trace.receipts) > 0
+    return json.dumps({"verdict": element("div", content), "hasProofs": has_proofs})
+
+
+@sharing_work()
+def proofs() -> str:
+    """Returns the receipts of the last check and their graph, as JSON. A verdict does not wait for these."""
+    from zkp_nb.verification.provenance.words import remarks, result_origins
+    from zkp_nb.views.graphview import graph_json
+    from zkp_nb.views.receiptview import verdict_view
+    from zkp_nb.views.traceview import trace_graph
+
+    trace = _last_trace
+    assert trace is not None
+    views = [
+        (receipt.name, verdict_view(receipt.verdict, receipt.file, "in this page"))
+        for receipt in trace.receipts
+    ]
+    answer: dict[str, object] = {"receipts": views}
+    if len(views) > 1:
+        origins = [origin.sentence for origin in result_origins(trace)]
+        answer |= {"origins": [*origins, *remarks(trace)], "graph": graph_json(trace_graph(trace))}
     return json.dumps(answer)

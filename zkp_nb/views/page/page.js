@@ -4,6 +4,7 @@ const text = (name) => document.getElementById(name).textContent;
 const module = (source) => URL.createObjectURL(new Blob([source], { type: "text/javascript" }));
 const { add, build, prose, receiptCard } = await import(module(text("receipt.js")));
 const { showGraph } = await import(module(text("graph.js")));
+const { replaceFirstView } = await import(module(text("story.js")));
 
 // A file name may hold control characters that reorder or hide its text.
 const printable = (name) => name.replace(/[\p{Cc}\p{Cf}\p{Zl}\p{Zp}]/gu, (each) => `\\u{${each.codePointAt(0).toString(16)}}`);
@@ -11,9 +12,12 @@ const printable = (name) => name.replace(/[\p{Cc}\p{Cf}\p{Zl}\p{Zp}]/gu, (each) 
 const MAX_BYTES = 2 ** 29; // of all files, which the worker holds in memory
 const TYPING_PAUSE = 600; // milliseconds
 
-const [state, verdict, proofs, together, receipts] = ["state", "verdict", "proofs", "together", "receipts"].map((id) =>
-  document.getElementById(id),
-);
+// The shares of the progress bar at which the verifier is loaded, and has started.
+const [LOADED, STARTED] = [0.25, 0.4];
+
+const [waitingLine, state, progress, verdict, preview, proofs, together, receipts] = [
+  "waiting", "state", "progress", "verdict", "preview", "proofs", "together", "receipts",
+].map((id) => document.getElementById(id));
 const fields = [...document.querySelectorAll("input[type=text]")];
 // The files of each step by their paths. Only those of `own` can confirm anything.
 const chosen = { received: new Map(), own: new Map() };
@@ -21,15 +25,24 @@ const embedded = new Set();
 // The register that serves this page, if one does. A link to it may name a result and an agreement id.
 const register = document.body.dataset.served === "true" && location.protocol.startsWith("http") ? new URL(".", location.origin + location.pathname).href : undefined;
 const linked = new URLSearchParams(register ? location.hash.slice(1) : "");
+const linkedPath = linked.get("result") ?? (register && new URLSearchParams(location.search).get("result"));
 const idField = document.getElementById("method_id");
 let medium = "page"; // or "sent-link" or "sent-page", while the id is the one that came with the result
+let hasNoResult = false; // the linked one cannot be fetched, which the verifier's progress must not hide
 let revision = 0; // of the inputs; an answer to an earlier one is dropped
+
+// A server never sees a link's fragment. Asked for the result by name, it sends the story with the page.
+if (linkedPath && new URLSearchParams(location.search).get("result") !== linkedPath) {
+  location.replace(`?result=${encodeURIComponent(linkedPath).replace("%2F", "/")}${location.hash}`);
+  await new Promise(() => {});
+}
 
 // The worker answers questions in the order in which they were asked.
 const worker = new Worker(module(text("worker.js")));
 const waiting = [];
-worker.onmessage = ({ data }) => waiting.shift()(data);
-worker.onerror = () => (state.textContent = "This browser cannot run the verifier. Use a newer one, or “zkp verify”.");
+// The number of equations is not known beforehand, so each one fills a share of what is left of the bar.
+worker.onmessage = ({ data }) => (data.equation ? (progress.value += (1 - progress.value) / 12) : waiting.shift()(data));
+worker.onerror = () => announce("This browser cannot run the verifier. Use a newer one, or “zkp verify”.");
 const ask = (...question) => {
   worker.postMessage(question);
   return new Promise((resolve) => waiting.push(resolve));
@@ -37,7 +50,7 @@ const ask = (...question) => {
 
 // What the page holds of a kind, by name: [name, bytes].
 function held(kind) {
-  return [...document.querySelectorAll(`script[data-${kind}]`)].map((each) => {
+  return [...document.querySelectorAll(`script[data-${kind}]:not([data-address])`)].map((each) => {
     each.remove();
     return [each.dataset[kind], decoded(each.textContent)];
   });
@@ -51,14 +64,51 @@ function decoded(base64) {
   return data;
 }
 
-let queue = ask("start", Object.fromEntries(held("part"))).then(({ error }) => {
-  announce(error === undefined ? "" : `The verifier does not start in this browser: ${error}`);
-  document.body.dataset.ready = String(error === undefined);
+// The parts that a register's page only links to: [name, bytes].
+function fetchedParts() {
+  const links = [...document.querySelectorAll("script[data-address]")].map((link) => link.dataset);
+  const total = links.reduce((sum, { size }) => sum + Number(size), 0);
+  const count = (chunk, stream) => {
+    progress.value += (LOADED * chunk.length) / total;
+    stream.enqueue(chunk);
+  };
+  return Promise.all(
+    links.map(async ({ part, address }) => {
+      const response = await fetch(address);
+      if (!response.ok) throw new Error(`the register answers with the status ${response.status}`);
+      return [part, await new Response(response.body.pipeThrough(new TransformStream({ transform: count }))).blob()];
+    }),
+  );
+}
+
+async function start() {
+  showProgress("Loading the verifier.", 0);
+  let parts;
+  try {
+    parts = [...held("part"), ...(await fetchedParts())];
+  } catch (error) {
+    return `The verifier cannot be loaded: ${error.message}. Load the page again.`;
+  }
+  if (!hasNoResult) showProgress("Starting the verifier.", LOADED);
+  const { error } = await ask("start", Object.fromEntries(parts));
+  return error === undefined ? "" : `The verifier does not start in this browser: ${error}`;
+}
+
+let queue = start().then((problem) => {
+  if (!hasNoResult) announce(problem, problem === "" && document.body.dataset.layout === "form");
+  document.body.dataset.ready = String(problem === "");
 });
 
 function announce(message, isSpokenOnly = false) {
   state.textContent = message;
-  state.classList.toggle("spoken", isSpokenOnly);
+  progress.hidden = true;
+  waitingLine.classList.toggle("spoken", isSpokenOnly);
+}
+
+function showProgress(message, share) {
+  announce(message);
+  progress.hidden = false;
+  progress.value = share;
 }
 
 // Removes the verdict at once, so that it never stands beside other inputs than its own.
@@ -77,7 +127,7 @@ function refresh(delay = 0) {
 
 async function check(current) {
   if (current !== revision || document.body.dataset.ready !== "true") return;
-  announce("Checking. This can take a minute.");
+  showProgress("Checking the proofs.", STARTED);
   const size = [...chosen.received.values(), ...chosen.own.values()].reduce((sum, file) => sum + file.size, 0);
   const entered = { ...Object.fromEntries(fields.map((field) => [field.id, field.value.trim()])), medium };
   const { answer, error } =
@@ -85,17 +135,27 @@ async function check(current) {
       ? { error: "The files are larger than 512 MiB. Add only the result, or use `zkp audit`." }
       : await ask("check", [...chosen.received], [...chosen.own], entered, register);
   if (current !== revision) return;
-  document.getElementById("preview").replaceChildren();
-  if (error === undefined) draw(answer);
-  else prose(add(verdict, "div", undefined, "zkp-banner"), "p", `Not checked. ${error}`);
+  // A reader who has chosen other files is not told how these differ from the first view.
+  if (![...chosen.received.values()].some((file) => embedded.has(file))) preview.replaceChildren();
+  conclude(() => (error === undefined ? draw(answer) : drawError(error)));
+}
+
+// Puts the outcome in the place of the first view and of the progress bar.
+function conclude(drawOutcome) {
+  const isAsShown = replaceFirstView(preview, verdict, () => {
+    drawOutcome();
+    const lines = [...verdict.querySelectorAll(".zkp-banner > p:first-child, .zkp-banner > details > summary")];
+    announce(lines.map((line) => line.textContent).join(" "), true);
+  });
   verdict.setAttribute("aria-busy", "false");
-  const headlines = [...verdict.querySelectorAll(".zkp-banner > p:first-child, .zkp-banner > details > summary")];
-  announce(headlines.map((line) => line.textContent).join(" "), true);
-  const isConfirmed = verdict.querySelector("[data-status=confirmed]") !== null;
   // Someone who is reading the article is interrupted only by bad news.
+  const isConfirmed = isAsShown && verdict.querySelector("[data-status=confirmed]") !== null;
   if (isConfirmed && document.body.dataset.layout === "article") return;
-  showForm();
-  if (error === undefined) headlines[0]?.parentNode.scrollIntoView({ block: "nearest" });
+  verdict.querySelector("#differs, .zkp-banner")?.scrollIntoView({ block: "nearest" });
+}
+
+function drawError(reason) {
+  prose(add(verdict, "div", undefined, "zkp-banner zkp-banner-unconfirmed"), "p", `Not checked. ${reason}`);
 }
 
 function showForm() {
@@ -104,21 +164,33 @@ function showForm() {
 
 function draw(answer) {
   build(verdict, answer.verdict);
-  proofs.hidden = answer.receipts.length === 0;
+  proofs.hidden = !answer.hasProofs;
+  drawProofs();
+}
+
+// Only once they are opened. A graph also takes its size from its place, which has none while it is folded.
+async function drawProofs() {
+  if (proofs.hidden || !proofs.open || receipts.hasChildNodes()) return;
+  const current = revision;
+  const note = add(receipts, "p", "Reading the receipts.");
+  const { answer, error } = await ask("proofs");
+  if (current !== revision) return;
+  if (error !== undefined) {
+    note.textContent = `The receipts cannot be shown. ${error}`;
+    return;
+  }
+  note.remove();
   for (const [name, view] of answer.receipts) {
     const section = add(receipts, "section");
     add(section, "h4", printable(name));
     receiptCard(add(section, "div"), { kind: "checked", view });
   }
   together.hidden = answer.graph === undefined;
-  // A graph takes its size from its place, which has none while it is folded.
-  proofs.ontoggle = () => {
-    if (!proofs.open || together.hidden || together.hasChildNodes()) return;
-    for (const sentence of answer.origins) prose(together, "p", sentence);
-    showGraph(together, answer.graph);
-  };
-  proofs.ontoggle();
+  if (together.hidden) return;
+  for (const sentence of answer.origins) prose(together, "p", sentence);
+  showGraph(together, answer.graph);
 }
+proofs.ontoggle = drawProofs;
 
 const isWholeResult = (path) => /\/|\.(result|html?)$/i.test(path);
 const isSlip = (path) => path.endsWith(".slip");
@@ -200,6 +272,7 @@ async function takeDropped(step, items) {
 for (const input of document.querySelectorAll("input[type=file]")) {
   input.previousElementSibling.onclick = () => input.click();
   input.onchange = () => {
+    showForm();
     take(input.closest(".drop").id, [...input.files].map((file) => [file.webkitRelativePath || file.name, file]));
     input.value = "";
   };
@@ -234,14 +307,18 @@ function showEnding(sentence) {
   const banner = add(verdict, "div", undefined, "zkp-banner zkp-banner-unconfirmed");
   banner.setAttribute("role", "alert");
   add(add(banner, "p"), "b", sentence);
-  add(add(banner, "p"), "a", "See its history in the register").href = linked.get("result").split("/")[0];
+  add(add(banner, "p"), "a", "See its history in the register").href = linkedPath.split("/")[0];
 }
 
 async function takeLinkedResult(path) {
   try {
     if (!/^[0-9a-f]{40}\/(\d+|latest)\.result$/.test(path)) throw new Error("the link is incomplete");
     const response = await fetch(new URL(path, register), { headers: { "Zkp-For-Page": "1" } });
-    if (response.status === 410) return showEnding(await response.text());
+    if (response.status === 410) {
+      const sentence = await response.text();
+      hasNoResult = true;
+      return conclude(() => showEnding(sentence));
+    }
     if (response.status === 401) throw new Error("it needs a token from the register's operator");
     if (!response.ok) throw new Error(`it answers with the status ${response.status}`);
     const name = decodeURIComponent(response.headers.get("Content-Disposition").split("''").pop());
@@ -249,11 +326,16 @@ async function takeLinkedResult(path) {
     embedded.add(file);
     take("received", [[name, file]]);
   } catch (error) {
-    add(add(verdict, "div", undefined, "zkp-banner"), "p", `Not checked. The result cannot be fetched from the register: ${error.message}.`);
+    const reason = `The result cannot be fetched from the register: ${error.message}.`;
+    hasNoResult = true;
+    // Nothing speaks against a story that is shown already, so it stays, as not yet checked.
+    if (preview.querySelector(".zkp-story")) announce(reason);
+    else conclude(() => drawError(reason));
   }
 }
 
 if (register) addEventListener("hashchange", () => location.reload());
+document.getElementById("show-form").hidden = false;
 document.getElementById("show-form").onclick = () => {
   showForm();
   idField.focus();
@@ -266,8 +348,12 @@ if (suppliedId) {
     if (idField.value === "") medium = "page";
   });
 }
-if (linked.has("result")) {
-  if (suppliedId) document.body.dataset.layout = "article";
-  else idField.focus();
-  await takeLinkedResult(linked.get("result"));
+if (linkedPath) {
+  document.body.dataset.layout = "article";
+  if (!suppliedId) {
+    document.body.classList.add("asks-for-id");
+    medium = "viewer"; // as there, the field stands alone above the verdict
+    idField.focus({ preventScroll: true });
+  }
+  await takeLinkedResult(linkedPath);
 }

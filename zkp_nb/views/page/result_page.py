@@ -8,15 +8,14 @@ from zkp_nb.errors import ReceiptError
 from zkp_nb.util.files import save
 from zkp_nb.verification.auditing import Audit
 from zkp_nb.verification.result_check import check_result, parse_id
-from zkp_nb.views.frontpage import published_values, report_title
-from zkp_nb.views.markup import to_html
+from zkp_nb.views.page.first_view import first_view
 from zkp_nb.views.page.writing import HeldResult, page_html
 
 
 def write_result_page(path: Path, result: Path, agreement_id: str, audit: Audit | None = None) -> Path:
     """Writes a verifier page that checks this result when it is opened, and returns its path.
 
-    Until that check ends, the page shows the figures as not confirmed. Its verdict says that the agreement id came
+    Until that check ends, the page shows the story as not yet checked. Its verdict says that the agreement id came
     with the page.
 
     Args:
@@ -36,11 +35,5 @@ def write_result_page(path: Path, result: Path, agreement_id: str, audit: Audit 
             f"No page was written, since {result} is not of the agreement {agreement_id}.",
             todo="Give the id of the agreement that it was proven for.",
         )
-    held = HeldResult(
-        name=result.name,
-        content=result.read_bytes(),
-        agreement_id=agreement_id,
-        title=report_title(audit),
-        preview=to_html(published_values(audit)),
-    )
+    held = HeldResult(result.name, result.read_bytes(), agreement_id, first_view(audit))
     return save(path, ".html", page_html(result=held).encode(), "The page")

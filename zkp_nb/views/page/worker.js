@@ -24,15 +24,19 @@ const tasks = {
     }
     python.runPython("import sys; sys.path.insert(0, '/page'); sys.dont_write_bytecode = True");
     inside = python.pyimport("zkp_nb.views.page.inside");
+    inside.preload();
     inside.signatures_by(python.pyimport("ecdsa"));
     const scripts = ["dagre.min.js", "layout.js"].map((name) => text(`page/zkp_nb/views/static/${name}`));
     inside.graphs_by((await module(`${scripts.join(";")}; export { layout };`)).layout);
-    inside.preload();
+    await module(text("mcl.js")); // which sets `self.mcl`
+    const { arithmetic } = await module(text("page/zkp_nb/views/page/arithmetic.js"));
+    inside.curves_by(await arithmetic(self.mcl, () => postMessage({ equation: true })));
   },
   async check(received, own, entered, register) {
     const askRegister = register && ((path) => getSynchronously(new URL(path, register)));
     return JSON.parse(inside.check(await contents(received), await contents(own), JSON.stringify(entered), askRegister));
   },
+  proofs: () => JSON.parse(inside.proofs()),
 };
 
 // [status, bytes] of a response, with the status 0 if there is none. Python cannot wait for a promise.

@@ -15,6 +15,8 @@ from zkp_nb.errors import ZkpError
 from zkp_nb.srs import cache_folder
 from zkp_nb.util.files import save
 from zkp_nb.util.version import package_version
+from zkp_nb.views.markup import element, to_html
+from zkp_nb.views.page.first_view import FirstView
 from zkp_nb.views.page.runtime import (
     Part,
     Runtime,
@@ -31,6 +33,8 @@ _SERVED_PRIVACY = (
     "Your files stay on your device. "
     'This page only asks <a href="./">this register</a> whether a result is current.'
 )
+_SERVED_WITHOUT_SCRIPT = ' You can read each result in <a href="./">the register</a>.'
+_OFFLINE_COPY = ' <a href="check-receipts.html" download>Download that copy</a> to use it offline.'
 
 
 class PageError(ZkpError):
@@ -38,13 +42,20 @@ class PageError(ZkpError):
 
 
 class HeldResult(NamedTuple):
-    """A result file in a page. `preview` is the HTML that the page shows until it has checked the file."""
+    """A result file in a page, and what the page shows until it has checked the file."""
 
     name: str
     content: bytes
     agreement_id: str
-    title: str
-    preview: str
+    first_view: FirstView
+
+
+class LinkedPart(NamedTuple):
+    """A part of the verifier that a page fetches from its own server, with its size in bytes."""
+
+    name: str
+    address: str
+    size: int
 
 
 def write_page(path: Path, receipts: Iterable[tuple[str, bytes]] = ()) -> tuple[Path, str]:
@@ -74,34 +85,51 @@ def page_html(
     is_served: bool = False,
 ) -> str:
     """Returns the text of the page; see `write_page`. One that a register serves may contact that server."""
+    held = [_data("part", name, content) for name, content in verifier_parts().items()]
+    held += (_data("receipt", name, content) for name, content in receipts)
+    if result is None:
+        return _filled_page(held, None, is_served=is_served)
+    held.append(_data("result", result.name, result.content))
+    return _filled_page(held, result.first_view, result.agreement_id, is_served=is_served)
+
+
+def linking_page_html(linked_parts: Iterable[LinkedPart], view: FirstView | None) -> str:
+    """Returns a register's page without the verifier, which it loads while its reader reads."""
+    links = (
+        element("script", type="text/plain", data_part=name, data_address=address, data_size=str(size))
+        for name, address, size in linked_parts
+    )
+    return _filled_page([*map(to_html, links)], view, is_served=True)
+
+
+def verifier_parts() -> dict[str, bytes]:
+    """Returns the archives that worker.js unpacks, by name."""
+    runtime = read_bundle() or assemble(_fetched)
+    return {"runtime": runtime.archive, "zkp_nb": _own_archive(runtime)}
+
+
+def _filled_page(held: list[str], view: FirstView | None, agreement_id: str = "", *, is_served: bool) -> str:
     here = files(__package__)
     static = files("zkp_nb.views") / "static"
-    runtime = read_bundle() or assemble(_fetched)
-    held = [_data("part", "runtime", runtime.archive), _data("part", "zkp_nb", _own_archive(runtime))]
-    if result:
-        held.append(_data("result", result.name, result.content))
     script = (here / "page.js").read_text("utf-8")
-    texts = [here / "worker.js", static / "receipt.js", static / "graph.js"]
+    texts = [here / "worker.js", here / "story.js", static / "receipt.js", static / "graph.js"]
     views = files("zkp_nb.views")
     styles = [views / "card.css", views / "report.css", static / "panel.css", here / "page.css"]
     filled = {
         "policy": _policy(script) + ("; connect-src 'self'" if is_served else ""),
         "served": str(is_served).lower(),
-        "title": escape(result.title) if result else "Check a result",
-        "layout": "article" if result else "form",
-        "agreement": escape(result.agreement_id) if result else "",
-        "preview": result.preview if result else "",
+        "title": escape(view.title) if view else "Check a result",
+        "layout": "article" if view else "form",
+        "agreement": escape(agreement_id),
+        "id_name": "Id of the result" if view and view.is_publication else "Agreement id",
+        "preview": view.html if view else "",
+        "without_script": _SERVED_WITHOUT_SCRIPT if is_served and not view else "",
+        "offline_copy": _OFFLINE_COPY if is_served else "",
         "privacy": _SERVED_PRIVACY if is_served else _PRIVACY,
         "style": "".join(each.read_text("utf-8") for each in styles),
         "version": package_version(),
         "contents": escape(", ".join(each.name for each in parts())),
-        "parts": "\n".join(
-            [
-                *(_text(each.name, each.read_text("utf-8")) for each in texts),
-                *held,
-                *(_data("receipt", name, data) for name, data in receipts),
-            ]
-        ),
+        "parts": "\n".join([*(_text(each.name, each.read_text("utf-8")) for each in texts), *held]),
         "script": script,
     }
     html = (here / "page.html").read_text("utf-8")

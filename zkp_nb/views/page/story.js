@@ -1,0 +1,53 @@
+// Replaces the first view of a story by the one that the check gave, and tells the reader if the two differ.
+
+// The marks change with the check. A graph is left out where its writer had no program to lay it out.
+const NOT_COMPARED = ':has(> mark[class^="zkp-is-"]), .zkp-mark-waived, .zkp-wide';
+const DIFFERS = "Warning: what this page showed before the check differs from the result that it checked. Disregard what you have read. Everything below comes from the check.";
+const REFUSED = "Warning: the check did not confirm what this page showed before it. Disregard what you have read.";
+
+/** Has `draw` fill `verdict`, and empties `preview`. Returns whether the reader has seen nothing but what was checked. */
+export function replaceFirstView(preview, verdict, draw) {
+  // Whatever stands in the first view counts as read, also outside its story.
+  const shown = preview.querySelector(".zkp-story") && content(preview);
+  const place = preview.getBoundingClientRect().top;
+  const isReading = scrollY > 0;
+  const opened = [...preview.querySelectorAll("details")].map((fold) => fold.open);
+  draw();
+  preview.replaceChildren();
+  if (!shown) return true;
+
+  const story = verdict.querySelector(".zkp-story");
+  const isValid = story !== null && verdict.querySelector("[data-status=failed]") === null;
+  if (isValid && areEqual(shown, content(story))) {
+    story.querySelectorAll("details").forEach((fold, number) => (fold.open = opened[number]));
+    if (isReading) scrollBy(0, story.getBoundingClientRect().top - place);
+    return true;
+  }
+  const warning = Object.assign(document.createElement("div"), { id: "differs", textContent: isValid ? DIFFERS : REFUSED });
+  warning.setAttribute("role", "alert");
+  verdict.prepend(warning);
+  return false;
+}
+
+// The text of a story with its links and formulas, and its pictures.
+function content(root) {
+  const seen = { text: "", pictures: [] };
+  const visit = (node) => {
+    if (node.nodeType === Node.TEXT_NODE) seen.text += node.data;
+    if (node.nodeType !== Node.ELEMENT_NODE || node.matches(NOT_COMPARED)) return;
+    if (node.localName === "img") seen.pictures.push(node.getAttribute("src"));
+    if (node.localName === "a") seen.text += node.getAttribute("href");
+    // The markup of a formula depends on the version of the library that made it.
+    if (node.localName === "math") seen.text += node.getAttribute("alttext");
+    else node.childNodes.forEach(visit);
+    if (["td", "th", "mark"].includes(node.localName)) seen.text += "|"; // so that no digit can change cells
+  };
+  root.childNodes.forEach(visit);
+  return { ...seen, text: seen.text.replace(/\s/g, "") };
+}
+
+// A large picture is left out of a register's first view.
+function areEqual(shown, checked) {
+  const isSamePicture = (source, number) => source === null || source === checked.pictures[number];
+  return shown.text === checked.text && shown.pictures.length === checked.pictures.length && shown.pictures.every(isSamePicture);
+}
