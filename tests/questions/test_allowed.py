@@ -49,6 +49,8 @@ def test_filters_groups_and_aggregates_need_no_consent(desk, query):
             "`religion` of `staff`, which the article does",
         ),
         ("SELECT avg(pay) a FROM staff WHERE name <> 'Person 7'", "column `name`"),
+        ("SELECT var_pop(CASE WHEN age = 44 THEN pay ELSE 0 END) v FROM staff", "formula"),
+        ("SELECT median(CASE WHEN age > 42 THEN pay ELSE 0 END) m FROM staff", "formula"),
         ("SELECT max(pay) m FROM staff", "greatest value of `pay`"),
         ("SELECT quantile_cont(pay, 0.51) q FROM staff", "quantile 0.51"),
         ("SELECT sum(pay) s FROM (SELECT pay FROM staff ORDER BY pay LIMIT 50)", "first or last rows"),

@@ -251,6 +251,21 @@ def test_an_answer_from_prepared_data_says_so(tmp_path, monkeypatch):
     assert [*check(answer.result, published.method.agreement_id).prepared] == ["query"]
 
 
+@pytest.mark.slow("methods")
+def test_the_answer_to_a_padded_article_is_padded(tmp_path, monkeypatch):
+    monkeypatch.chdir(tmp_path)
+    STAFF.to_csv("staff.csv", index=False)
+    with party("author"):
+        monkeypatch.setenv("ZKP_NB_OUTPUTS_ONLY", "1")
+        published = publish(prepare(run_notebook(tmp_path, CELLS)))
+        question = asked(Article.read(published.result), "days.py", DAYS)
+        answer = publish_answer(reviewed(question.path))
+        monkeypatch.delenv("ZKP_NB_OUTPUTS_ONLY")
+        with pytest.raises(MethodError, match="hides the sizes of its tables"):
+            reviewed(question.path)
+    assert check(answer.result, published.method.agreement_id).trace.sources[0].record.is_padded
+
+
 @pytest.mark.slow("server")
 def test_a_filed_answer_is_current_only_while_its_article_is(tmp_path, monkeypatch):
     monkeypatch.chdir(tmp_path)

@@ -63,7 +63,7 @@ def answer_question(
     from zkp_nb.progress import progress_bar
 
     question = receive(path, method, project)
-    for line in (*question_lines(method), question.subject):
+    for line in (*question_lines(method, question.records), question.subject):
         say(line)
     if question.consents:
         say(f"It needs your consent. {WARNING}")

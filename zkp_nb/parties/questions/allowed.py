@@ -69,8 +69,11 @@ def needed_consents(question: Method, article: Method, schemas: op.Schemas) -> l
     rules = _Rules(Terms(schemas), Vocabulary(article))
     plans = [plan for template in question.outputs.values() for plan in grouping_plans(template)]
     operators = dict.fromkeys(operator for plan in plans for operator in op.operators_of(plan))
-    items = [item for operator in operators for item in rules.of_operator(operator)]
-    items += (item for plan in plans for item in rules.of_output(plan))
+    try:
+        items = [item for operator in operators for item in rules.of_operator(operator)]
+        items += (item for plan in plans for item in rules.of_output(plan))
+    except RecursionError:
+        raise _long_formula() from None
     return list(dict.fromkeys(items))
 
 
@@ -175,7 +178,7 @@ class _Rules:
             yield from self._of_columns(term)
             yield f"It takes the {name} of {'the distinct values of ' * is_repeated}{_shown(term)}."
         elif term not in self._vocabulary:
-            conditions, value = split_measured(without_checks(measure.arg or ONE))
+            conditions, value = split_measured(measure)
             for condition in conditions:
                 yield from self._of_test(self._terms.term(operator, condition))
             if not isinstance(value, Literal):
@@ -264,8 +267,12 @@ def _division_checks(value: Expr) -> list[Expr]:
 def _shown(term: Expr) -> str:
     """Consent to a shortened formula would be worthless."""
     if tree_size(term) > MAX_PRINTED:
-        raise MethodError(
-            f"The question has a formula of its own with more than {MAX_PRINTED} parts.",
-            todo="Its asker must write a shorter one.",
-        )
+        raise _long_formula()
     return fence(term_text(term))
+
+
+def _long_formula() -> MethodError:
+    return MethodError(
+        f"The question has a formula of its own with more than {MAX_PRINTED} parts.",
+        todo="Its asker must write a shorter one.",
+    )

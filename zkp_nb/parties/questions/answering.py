@@ -118,7 +118,7 @@ def review_answer(
         method, tables, people, earlier_footprints(question.project)
     )
     rows = _setup_rows(evaluation)
-    srs_id = next(iter(question.datasets.values())).record.srs_id
+    srs_id = next(iter(question.records.values())).srs_id
     setup = setup_of_datasets(srs_id, question.article, question.project, rows)
     if differences := rehearse(evaluation, CheckReport()).differences:
         raise MethodError(
@@ -133,7 +133,7 @@ def review_answer(
     ]
     return Answer(
         question,
-        notebook_with(method, published_tables(method, published), published),
+        notebook_with(method, published_tables(method, published), published, question.records),
         review,
         warnings,
         footprint,

@@ -45,11 +45,12 @@ class AskedQuestion:
 
     path: Path
     method: Method
+    article: Article
     consents: Sequence[str]
 
     def lines(self) -> Iterator[str]:
         """Yields the question in words, and what to do with it."""
-        yield from question_lines(self.method)
+        yield from question_lines(self.method, self.article.records)
         if self.consents:
             yield "The author is asked to allow each of these, and may decline:"
             yield from (f"  ! {item}" for item in self.consents)
@@ -96,7 +97,9 @@ def ask(
     check_growth(question, {table: article.records[table].n_rows for table in question.sources})
     schemas = {table: list(article.families(table)) for table in question.sources}
     consents = needed_consents(question, article.method, schemas)
-    return AskedQuestion(save(target, SUFFIX, question.to_bytes(), "The question"), question, consents)
+    return AskedQuestion(
+        save(target, SUFFIX, question.to_bytes(), "The question"), question, article, consents
+    )
 
 
 def _compile_python(

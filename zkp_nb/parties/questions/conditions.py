@@ -2,9 +2,12 @@
 
 from __future__ import annotations
 
+from collections.abc import Container
 from typing import Final
 
+from zkp_nb.formats.plan.conditions import without_checks
 from zkp_nb.formats.plan.expressions import NULL, Call, Expr, Literal, call, conjuncts
+from zkp_nb.formats.plan.operators import Measure
 
 ONE: Final = Literal(type="number", value="1")
 ZERO: Final = Literal(type="number", value="0")
@@ -25,17 +28,25 @@ def required_parts(predicate: Expr) -> list[Expr]:
     return parts
 
 
-def split_measured(arg: Expr) -> tuple[list[Expr], Expr]:
-    """The conditions and the value in the argument of a measure, such as `CASE WHEN age > 40 THEN pay END`."""
+def split_measured(measure: Measure) -> tuple[list[Expr], Expr]:
+    """The conditions and the value of a measure, such as the sum of `CASE WHEN age > 40 THEN pay END`.
+
+    Only a total skips a row that is 0. The variance of one person's pay and many zeros gives that pay.
+    """
+    is_total = measure.function in ("count", "sum", "avg") and not measure.distinct
+    return _split(without_checks(measure.arg or ONE), (NULL, ZERO) if is_total else (NULL,))
+
+
+def _split(arg: Expr, skipped: Container[Expr]) -> tuple[list[Expr], Expr]:
     match arg:
-        case Call(function="case", args=(test, value, otherwise)) if otherwise in (NULL, ZERO):
-            conditions, inner = split_measured(value)
+        case Call(function="case", args=(test, value, otherwise)) if otherwise in skipped:
+            conditions, inner = _split(value, skipped)
             return [*required_parts(test), *conditions], inner
-        case Call(function="case", args=(test, otherwise, value)) if otherwise in (NULL, ZERO):
-            conditions, inner = split_measured(value)
+        case Call(function="case", args=(test, otherwise, value)) if otherwise in skipped:
+            conditions, inner = _split(value, skipped)
             return [call("not", call("coalesce", test, FALSE)), *conditions], inner
-        case Call(function="coalesce", args=(value, otherwise)) if otherwise == ZERO:
-            return split_measured(value)
-        case Call() if arg.definition.result == "bool":
+        case Call(function="coalesce", args=(value, otherwise)) if otherwise in skipped:
+            return _split(value, skipped)
+        case Call() if arg.definition.result == "bool" and ZERO in skipped:
             return required_parts(arg), ONE
     return [], arg

@@ -99,6 +99,7 @@ def _check_content(question: Method) -> None:
         or notebook._has_unproven_content
         or any(cell.source for cell in cells)
         or any(result.status not in ("confirmed", "constant") or result.reason for result in results)
+        or any(file.format != "csv" for file in question.files)
         or any(template.notes for template in question.outputs.values())
     )
     if has_extras:

@@ -8,7 +8,7 @@ from __future__ import annotations
 import json
 import os
 import time
-from collections.abc import Callable, Sequence
+from collections.abc import Callable, Mapping, Sequence
 from pathlib import Path
 from typing import Final
 
@@ -16,6 +16,7 @@ from IPython.display import display
 
 from zkp_nb.circuits.naming import fence
 from zkp_nb.errors import ZkpError
+from zkp_nb.formats.datasets import DatasetRecord
 from zkp_nb.formats.methods.document import Method
 from zkp_nb.parties.questions.allowed import WARNING
 from zkp_nb.parties.questions.answering import Answer, publish_answer, review_answer
@@ -42,9 +43,9 @@ class _Page:
         self._answer = None
         path = Path(name).absolute()
         method = read_question(path)
-        _send(question=_card(_question_view(method)))
+        _send(question=_card(_question_view(method, {})))
         question = receive(path, method)
-        _send(question=_card(_question_view(method, question.subject)))
+        _send(question=_card(_question_view(method, question.records, question.subject)))
         if not set(question.consents) <= set(allowed):
             card = _card(element("h3", "It needs your consent"), warnings([WARNING]))
             _send(consents={"card": card, "items": list(question.consents)})
@@ -97,8 +98,8 @@ def _card(*content: Content) -> object:
     return element("div", *content, class_="zkp-card")
 
 
-def _question_view(method: Method, subject: str = "") -> Content:
-    steps = map(section_view, step_sections(method))
+def _question_view(method: Method, records: Mapping[str, DatasetRecord], subject: str = "") -> Content:
+    steps = map(section_view, step_sections(method, records))
     return [
         heading("question", fence(method.name)),
         quiet([subject] if subject else []),

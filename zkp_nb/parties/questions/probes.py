@@ -41,6 +41,12 @@ def probes_of(plan: op.Plan, terms: Terms) -> list[Probe]:
     for operator in op.operators_of(without_checks(plan)):
         if isinstance(operator, op.Aggregate) and terms.reads_rows(operator):
             measures = [own for own in operator.measures if not _is_position(operator, own, terms)]
+            # One person can dominate a variance too, which the review notices only in a mean.
+            measures += [
+                own.model_copy(update={"name": f"mean for {own.name}", "function": "avg"})
+                for own in measures
+                if own.function in ("var_samp", "var_pop")
+            ]
             probes.append(Probe(_table(operator.input, operator.keys, measures), is_step=True))
             # A sum of 0 and 1 is a count, and its mean is a rate. Either tells the other.
             partners = [
@@ -71,7 +77,7 @@ def _table(rows: op.Plan, keys: Sequence[op.Named], measures: Sequence[op.Measur
 
 
 def _tested_rows(aggregate: op.Aggregate, measures: Sequence[op.Measure], terms: Terms) -> Iterator[Probe]:
-    choices = [split_measured(measure.arg)[0] if measure.arg else [] for measure in measures] or [[]]
+    choices = [split_measured(measure)[0] for measure in measures] or [[]]
     for conditions in dict.fromkeys(map(tuple, choices)):
         rows = (
             op.Filter(input=aggregate.input, predicate=all_of(conditions)) if conditions else aggregate.input

@@ -10,6 +10,7 @@ from pathlib import Path
 
 from zkp_nb.circuits.naming import fence
 from zkp_nb.errors import MethodError, TableError, ZkpError
+from zkp_nb.formats.datasets import DatasetRecord
 from zkp_nb.formats.methods.document import Method
 from zkp_nb.formats.methods.headline import headline_of
 from zkp_nb.formats.methods.questions import foreign_source
@@ -17,6 +18,7 @@ from zkp_nb.ledger.keys import own_signer
 from zkp_nb.parties.publication.sources import digest_of
 from zkp_nb.parties.questions.allowed import needed_consents
 from zkp_nb.parties.questions.limits import check_growth
+from zkp_nb.proving.disclosure.policy import Policy
 from zkp_nb.proving.project import project_folder
 from zkp_nb.proving.project.kept_datasets import KeptDataset, has_values, kept_dataset
 from zkp_nb.proving.project.publications import PublicationRecord, read_publications
@@ -44,11 +46,16 @@ class ReceivedQuestion:
     consents: Sequence[str]
 
     @property
+    def records(self) -> dict[str, DatasetRecord]:
+        """The public record of each source."""
+        return {name: dataset.record for name, dataset in self.datasets.items()}
+
+    @property
     def subject(self) -> str:
         """A sentence on what it is about."""
         return (
             f"It is about your article {fence(headline_of(self.article))} of {self.record.time[:10]}. "
-            "Its title and its printed text are the asker's words. None of the asker's code is run."
+            "The question's title and printed text are the asker's words. None of the asker's code is run."
         )
 
     def read_source(self, name: str, moved: Sequence[Path]) -> tuple[Path, str, Table]:
@@ -107,6 +114,11 @@ def receive(path: Path, question: Method, project: Path | None = None) -> Receiv
     for name, source in question.sources.items():
         if source.unmet_columns({column.name: column.type["kind"] for column in records[name].data_columns}):
             raise _foreign_table(name)
+    if any(record.is_padded for record in records.values()) and not Policy.from_environment().pads_sources:
+        raise MethodError(
+            "The article hides the sizes of its tables, and the proof of an answer would tell more about them.",
+            todo="Set ZKP_NB_OUTPUTS_ONLY=1, as when you published it.",
+        )
     check_growth(question, {name: own.n_rows for name, own in records.items()})
     schemas = {name: [column.name for column in own.data_columns] for name, own in records.items()}
     consents = needed_consents(question, article, schemas)

@@ -74,8 +74,8 @@ class Terms:
 
     def term(self, operator: op.Plan, expr: Expr) -> Expr:
         """The term of one of an operator's expressions."""
-        inputs = map(self.relation, op.inputs_of(operator))
-        terms = {Column(name=name): term for source in inputs for name, term in source.terms.items()}
+        inputs = [self.relation(source).terms for source in op.inputs_of(operator)]
+        terms = {Column(name=name): own[name] for name in columns_of(expr) for own in inputs if name in own}
         return substitute(without_checks(expr), terms)
 
     def reads_rows(self, operator: op.Plan) -> bool:

@@ -80,7 +80,7 @@ class Population:
         """Adds the rows without a partner, which were corrected or removed since."""
         is_matched = partners >= 0
         places = np.where(is_matched, rows[partners], len(self.people) + (~is_matched).cumsum() - 1)
-        persons = np.arange(table.people.max() + 1) + self.people.max() + 1
+        persons = np.arange(table.people.max() + 2) + self.people.max() + 1
         # A corrected row belongs to the person who is in its place now, unless they have other rows that tell.
         is_free = np.ones(len(rows), np.bool_)
         is_free[partners[is_matched]] = False
@@ -88,6 +88,7 @@ class Population:
         corrected = np.flatnonzero(is_free[:shared] & ~is_matched[:shared])
         persons[table.people[corrected]] = self.people[rows[corrected]]
         persons[table.people[is_matched]] = self.people[places[is_matched]]
+        persons[-1] = -1
         self.people = np.concatenate([self.people, persons[table.people[~is_matched]]])
         self._known.append((table, places))
         return places
