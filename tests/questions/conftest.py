@@ -1,6 +1,7 @@
 from contextlib import chdir
 from pathlib import Path
 from types import SimpleNamespace
+from unittest.mock import patch
 
 import pytest
 
@@ -33,7 +34,9 @@ def reviewed(path, allowed=(), moved=()):
 def finished_story(tmp_path_factory):
     """An article, a question about it, and the answer."""
     folder = tmp_path_factory.mktemp("story")
-    with chdir(folder), party("author"):
+    # Writing the two pages would take a third of the time. The slow tests write them.
+    no_page = patch("zkp_nb.parties.publication.publishing.write_result_page", return_value=None)
+    with chdir(folder), party("author"), no_page:
         staff_table().to_csv("staff.csv", index=False)
         published = publish(prepare(run_notebook(folder, CELLS)), by="Desk")
         article = Article.read(published.result)

@@ -1,6 +1,7 @@
 """Articles and questions in SQL, which are reviewed without a project or a proof."""
 
 from dataclasses import dataclass, field
+from functools import cache
 
 import pandas as pd
 import polars as pl
@@ -117,6 +118,14 @@ class Desk:
 
 
 def published_desk(table=None, queries=ARTICLE):
+    if table is None and queries == ARTICLE:
+        usual = _usual_desk()
+        return Desk(dict(usual.frames), usual.article, list(usual.footprints))
     desk = Desk({"staff": staff_table() if table is None else table})
     desk.publish(*queries)
     return desk
+
+
+@cache
+def _usual_desk():
+    return published_desk(staff_table())

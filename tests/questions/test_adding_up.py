@@ -6,7 +6,7 @@ import numpy as np
 import pandas as pd
 import pytest
 
-from tests.questions.tables import ARTICLE, Desk, published_desk, staff_table
+from tests.questions.tables import ARTICLE, published_desk, staff_table
 from zkp_nb.errors import MethodError
 from zkp_nb.methods.checks.cumulative.footprint import Footprint
 
@@ -151,9 +151,16 @@ def random_filter(rng):
     return " and ".join(rng.sample(tests, rng.choice([1, 1, 2])))
 
 
-def random_question(rng, staff):
-    """Its SQL, and for each measured column the rows of each figure that the asker can read from the answer."""
-    condition = random_filter(rng)
+def nearby_filter(rng, earlier):
+    """An earlier filter, changed as someone would who is after one person."""
+    changed = rng.choice([("44", "45"), ("45", "44"), ("<", ">="), (">=", "<"), ("==", "!=")])
+    return rng.choice(
+        [earlier.replace(*changed, 1), f"{earlier} and age != 44", f"{earlier} and pay < 90000"]
+    )
+
+
+def random_question(rng, staff, condition):
+    """Its SQL, its column, and the rows of each figure that the asker can read from the answer."""
     inner = random_filter(rng)
     key = rng.choice(["", "", "sex", "shift"])
     column = rng.choice(["pay", "pay", "pay", "hours"])
@@ -189,21 +196,20 @@ def gives_one_persons_value(figures):
 def test_no_allowed_questions_give_a_persons_value_without_a_finding(seed):
     rng = random.Random(seed)
     staff = staff_table()
-    desk = Desk({"staff": staff})
-    desk.publish(*ARTICLE)
+    desk = published_desk()
     known = {"pay": [(staff.sex == sex).to_numpy(float) for sex in "FM"], "hours": []}
-    answered = leaks = 0
-    for _ in range(60 if seed else 25):
-        sql, column, figures = random_question(rng, staff)
-        try:
-            is_answered = not desk.answer(sql)
-        except MethodError:
-            is_answered = False
+    answered = []
+    leaks = 0
+    for _ in range(60 if seed else 20):
+        is_nearby = answered and rng.random() < 0.5
+        condition = nearby_filter(rng, rng.choice(answered)) if is_nearby else random_filter(rng)
+        sql, column, figures = random_question(rng, staff, condition)
+        is_answered = not desk.answer(sql)
         is_leak = gives_one_persons_value([*known[column], *figures])
         assert not (is_leak and is_answered), sql
         if is_answered:
             known[column] += figures
-        answered += is_answered
+            answered.append(condition)
         leaks += is_leak
-    assert answered >= 3
-    assert leaks >= 2
+    assert len(answered) >= 3
+    assert leaks

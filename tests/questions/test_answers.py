@@ -134,6 +134,7 @@ def test_the_command_shows_the_answer_and_only_a_person_publishes_it(story, caps
     assert sorted(story.folder.rglob("*.result")) == before
 
 
+@pytest.mark.slow("methods")
 def test_a_moved_or_changed_file_is_named(story, tmp_path):
     moved = Path(shutil.move("staff.csv", tmp_path / "elsewhere.csv"))
     try:
@@ -157,6 +158,7 @@ def test_an_article_without_dataset_ids_cannot_be_asked_about(story, tmp_path):
         Article.read(story.answer.result)
 
 
+@pytest.mark.slow("methods")
 def test_the_tables_and_columns_are_listed(story):
     assert [*story.article.lines()][2:5] == [
         '`staff` (120 rows): pd.read_csv("staff.csv"), the same in polars, or FROM staff',

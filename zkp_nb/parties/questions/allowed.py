@@ -207,7 +207,7 @@ class _Rules:
 
     def _tested_values(self, term: Expr) -> list[Expr]:
         """What is left of a term without its comparisons, logic and constants."""
-        values = []
+        values: list[Expr] = []
         pending = [term]
         seen = set[Expr]()
         while pending:

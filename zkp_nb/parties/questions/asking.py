@@ -132,7 +132,7 @@ def _compile_python(
 def _with_article_names(
     compilation: Compilation, article: Article, tables: Mapping[Path, str]
 ) -> Compilation:
-    names = {}
+    names: dict[str, str] = {}
     for name, file in compilation.sources.items():
         table = tables.get(file.path.resolve())
         options = file.reading.options.keys() if file.reading else set()

@@ -6,7 +6,7 @@ import re
 from collections.abc import Sequence
 from datetime import datetime, timedelta
 from pathlib import Path
-from typing import Final
+from typing import Any, Final
 
 import pyarrow as pa
 import pyarrow.csv
@@ -33,7 +33,7 @@ def write_dummy_files(article: Article, code: str, folder: Path) -> dict[Path, s
     labels = [text for text in dict.fromkeys(strings) if text not in names and not Path(text).suffix]
     labels = [*labels[:_MAX_LABELS], "one", "two"]
     formats = _time_formats(article.method)
-    tables = {}
+    tables: dict[Path, str] = {}
     for name, record in article.records.items():
         columns = {}
         for place, column in enumerate(record.data_columns):
@@ -57,7 +57,7 @@ def write_dummy_files(article: Article, code: str, folder: Path) -> dict[Path, s
 
 def _values(
     type_: ColumnType, numbers: Sequence[int], labels: Sequence[str], time_format: str | None
-) -> pa.Array:
+) -> pa.Array[Any]:
     times = [datetime(2020, 1, 13) + timedelta(days=31 * number) for number in numbers]
     match type_.kind:
         case "int":

@@ -69,7 +69,7 @@ def _is_position(aggregate: op.Aggregate, measure: op.Measure, terms: Terms) -> 
 def _table(rows: op.Plan, keys: Sequence[op.Named], measures: Sequence[op.Measure]) -> op.Project:
     """Its columns are numbered, since the review skips some names."""
     aggregate = op.Aggregate(input=rows, keys=tuple(keys), measures=tuple(measures or [_COUNT]))
-    names = (own.name for own in (*aggregate.keys, *aggregate.measures))
+    names = op.output_names(aggregate, (), {})
     columns = (
         op.Named(name=f"{number}. {name}", expr=Column(name=name)) for number, name in enumerate(names, 1)
     )

@@ -16,7 +16,7 @@ from zkp_nb.circuits.wording import first_few, listed
 from zkp_nb.methods.checks.cumulative.footprint import NO_AMOUNTS, Amounts, Figure, Footprint
 from zkp_nb.methods.checks.cumulative.isolation import new_isolations
 from zkp_nb.methods.checks.cumulative.recording import TESTS
-from zkp_nb.methods.checks.cumulative.row_keys import Keys, Population
+from zkp_nb.methods.checks.cumulative.row_keys import Keys, Population, classes_of
 from zkp_nb.methods.checks.review.findings import ReviewFinding
 from zkp_nb.methods.checks.review.influence import Floats
 from zkp_nb.verification.disclosure.small_groups import FEW_ROWS
@@ -132,9 +132,7 @@ class _Audit:
         self._members = members
         self._random = np.random.default_rng(int.from_bytes(os.urandom(16)))
         self._variants = self._find_variants() if by_amounts else {}
-        _, self._first_rows, self._atoms = np.unique(
-            self._signatures(), return_index=True, return_inverse=True
-        )
+        self._atoms, self._representatives = classes_of(self._signatures())
 
     def exposures(self, most: int, *, needs_both: bool) -> Iterator[tuple[str, int, list[str]]]:
         """Yields each new result that isolates at most so many people, their number, and the earlier titles."""
@@ -145,11 +143,11 @@ class _Audit:
         is_new = np.array([member.source == len(self._placed) - 1 for member in members], np.bool_)
         if not is_new.any():
             return
-        is_used = matrix.any(axis=0)
-        matrix = matrix[:, is_used]
+        used = np.flatnonzero(matrix.any(axis=0))
+        matrix = matrix[:, used]
         if matrix.size * min(matrix.shape) > _MAX_WORK:
             raise _TooLarge
-        groups = np.resize(groups, len(is_used))[is_used]
+        groups = groups[used % len(groups)]
         known = [member for member, own in zip(members, is_new, strict=True) if not own]
         new = members[len(known) :]
         for isolation in new_isolations(matrix[~is_new], matrix[is_new], groups, needs_both=needs_both):
@@ -197,23 +195,26 @@ class _Audit:
         """
         persons = self._people + 1
         span = int(persons.max()) + 1
-        pairs = np.unique(self._atoms * span + persons)
-        counts = np.bincount(pairs // span)
-        owners = persons[self._first_rows]
+        # An atom with many rows has many people, which saves counting them.
+        is_large = np.bincount(self._atoms) > most * np.bincount(persons)[1:].max(initial=1)
+        rows = np.flatnonzero(~is_large[self._atoms])
+        pairs = np.unique(self._atoms[rows] * span + persons[rows])
+        counts = np.where(is_large, most + 1, np.bincount(pairs // span, minlength=len(is_large)))
+        owners = persons[self._representatives]
         labels = np.where(counts == 1, owners, span + np.arange(len(counts)))
         _, first_atoms, groups = np.unique(labels, return_index=True, return_inverse=True)
         return np.where((counts <= most) & (owners > 0), groups, -1), counts[first_atoms]
 
     def _matrix(self) -> tuple[list[_Member], Floats]:
         """The distinct figures, each with the first publication that has it, and their rows of the matrix."""
-        atom_count = len(self._first_rows)
+        atom_count = len(self._representatives)
         variants: Mapping[tuple[int, int], Places] = {
-            key: variant[self._first_rows] for key, variant in self._variants.items()
+            key: variant[self._representatives] for key, variant in self._variants.items()
         }
         width = atom_count * max((int(variant.max()) + 1 for variant in variants.values()), default=1)
         if len(self._members) * width > 10 * _MAX_CELLS:
             raise _TooLarge
-        classes = [footprint.classes[self._first_rows] for footprint in self._placed]
+        classes = [footprint.classes[self._representatives] for footprint in self._placed]
         distinct: dict[bytes, _Member] = {}
         for member in self._members:
             source, figure = member

@@ -13,7 +13,7 @@ from zkp_nb.formats.cells.vectors import Mask
 from zkp_nb.formats.methods.document import Method
 from zkp_nb.formats.methods.left_out import outputs_by_result
 from zkp_nb.methods.checks.cumulative.footprint import NO_AMOUNTS, Amounts, Figure, Footprint, SourceRows
-from zkp_nb.methods.checks.cumulative.row_keys import TableRows
+from zkp_nb.methods.checks.cumulative.row_keys import TableRows, classes_of
 from zkp_nb.methods.checks.review.figures import Figures
 from zkp_nb.methods.checks.review.influence import Summands, Total
 from zkp_nb.methods.checks.review.origins import COLUMN_BITS, CONSTANT, COUNT, is_statistic
@@ -94,10 +94,7 @@ class Recorder:
             signatures[figure.rows] += (
                 factor if figure.weights is None else factor * figure.weights.astype(np.uint64)
             )
-        distinct = np.unique(signatures)
-        classes = np.searchsorted(distinct, signatures)
-        representatives = np.zeros(len(distinct), np.int64)
-        representatives[classes] = np.arange(self._row_count)
+        classes, representatives = classes_of(signatures)
         is_representative = np.zeros(self._row_count, np.bool_)
         is_representative[representatives] = True
         figures = []

@@ -8,6 +8,7 @@ from typing import Final, NamedTuple, TypeAlias
 
 import numpy as np
 import numpy.typing as npt
+import pandas as pd
 
 from zkp_nb.circuits.plans.integers import Places
 from zkp_nb.formats.cells.columns import Column
@@ -43,7 +44,7 @@ class TableRows(NamedTuple):
         for column in table.columns if (people >= 0).any() else ():
             cells = _cell_keys(column)
             keys += cells
-            heads.append(int(mix(cells[:_HEAD_ROWS].cumsum()).sum()))
+            heads.append(int(_mix(cells[:_HEAD_ROWS].cumsum()).sum()))
         return cls(keys, np.array(heads, np.uint64), people)
 
 
@@ -63,17 +64,15 @@ class Population:
 
     def place(self, table: TableRows) -> Places:
         """Returns the number of each row of an earlier table, or -1 for all if it shares no rows with the others."""
-        if len(table.heads):
-            for known, rows in self._known:
-                if np.array_equal(known.keys, table.keys):
-                    return rows
-            for match in (_equal_rows, _rows_in_place):
-                candidates = [(match(table, known), rows) for known, rows in self._known if len(known.heads)]
-                partners, rows = max(
-                    candidates, key=lambda own: (own[0] >= 0).sum(), default=(np.array([]), ())
-                )
-                if 2 * (partners >= 0).sum() >= max(min(len(partners), len(rows)), 1):
-                    return self._add(table, partners, np.asarray(rows))
+        comparable = [(known, rows) for known, rows in self._known if len(known.heads) and len(table.heads)]
+        for known, rows in comparable:
+            if np.array_equal(known.keys, table.keys):
+                return rows
+        for match in (_equal_rows, _rows_in_place) if comparable else ():
+            candidates = ((match(table, known), rows) for known, rows in comparable)
+            partners, rows = max(candidates, key=lambda own: (own[0] >= 0).sum())
+            if 2 * (partners >= 0).sum() >= min(len(partners), len(rows)):
+                return self._add(table, partners, rows)
         return np.full(len(table.keys), -1)
 
     def _add(self, table: TableRows, partners: Places, rows: Places) -> Places:
@@ -94,7 +93,15 @@ class Population:
         return places
 
 
-def mix(numbers: Keys) -> Keys:
+def classes_of(keys: Keys) -> tuple[Places, Places]:
+    """Numbers the distinct keys. Returns the number of each row, and one row for each number."""
+    classes, distinct = pd.factorize(keys)  # It needs no sort.
+    representatives = np.zeros(len(distinct), np.int64)
+    representatives[classes] = np.arange(len(keys))
+    return classes, representatives
+
+
+def _mix(numbers: Keys) -> Keys:
     """A hash of each number."""
     for _ in range(2):
         numbers = (numbers ^ (numbers >> np.uint64(32))) * _ODD
@@ -113,7 +120,7 @@ def _cell_keys(column: Column) -> Keys:
         cells = cells * (UNITS["ns"] // UNITS[type_.unit])
     words = cells.view(np.uint64) if cells.itemsize == 8 else cells.astype(np.uint64)
     name = np.frombuffer(sha256(column.name.encode(errors="replace")).digest()[:8], np.uint64)
-    keys = mix(words ^ name)
+    keys = _mix(words ^ name)
     return keys if column.null is None else np.where(column.null, name, keys)
 
 
