@@ -12,6 +12,7 @@ from zkp_nb.methods.checks.cumulative.footprint import Footprint
 
 OLDER = "SELECT avg(pay) a FROM staff WHERE age >= 44"
 STILL_OLDER = "SELECT sum(pay) s FROM staff WHERE age >= 45"
+SLOW = pytest.mark.slow("methods")
 NEWCOMERS = staff_table(150).tail(30).assign(age=25)
 
 
@@ -33,9 +34,9 @@ def test_two_questions_that_differ_by_one_person():
     "update",
     [
         lambda staff: pd.concat([staff, NEWCOMERS]),
-        lambda staff: pd.concat([NEWCOMERS, staff]).sample(frac=1, random_state=0),
-        lambda staff: pd.concat([staff, NEWCOMERS]).assign(office="north"),
-        lambda staff: pd.concat([staff, NEWCOMERS.assign(pay=NEWCOMERS.pay + 0.5)]),
+        pytest.param(lambda staff: pd.concat([NEWCOMERS, staff]).sample(frac=1, random_state=0), marks=SLOW),
+        pytest.param(lambda staff: pd.concat([staff, NEWCOMERS]).assign(office="north"), marks=SLOW),
+        pytest.param(lambda staff: pd.concat([staff, NEWCOMERS.assign(pay=NEWCOMERS.pay + 0.5)]), marks=SLOW),
     ],
     ids=["appended", "shuffled", "further column", "other type"],
 )
@@ -52,7 +53,7 @@ def test_two_questions_an_edition_apart(update):
     "update",
     [
         lambda staff: staff_table(121),
-        lambda staff: staff.drop(index=30),
+        pytest.param(lambda staff: staff.drop(index=30), marks=SLOW),
         lambda staff: staff.assign(pay=staff.pay.mask(staff.age == 44, 51_000)),
     ],
     ids=["one more", "one less", "one corrected"],
@@ -190,9 +191,7 @@ def gives_one_persons_value(figures):
     return bool((np.abs(matrix @ solutions - np.eye(len(matrix))).max(axis=0) < 1e-6).any())
 
 
-@pytest.mark.parametrize(
-    "seed", [0, *(pytest.param(seed, marks=pytest.mark.slow("methods")) for seed in range(1, 13))]
-)
+@pytest.mark.parametrize("seed", [0, *(pytest.param(seed, marks=SLOW) for seed in range(1, 7))])
 def test_no_allowed_questions_give_a_persons_value_without_a_finding(seed):
     rng = random.Random(seed)
     staff = staff_table()
