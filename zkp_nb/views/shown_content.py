@@ -25,6 +25,9 @@ from zkp_nb.views.markup import Content, Element, element, folded
 _MAX_DRAWING: Final = 100_000
 """Points that are drawn for one notebook. Later charts are shown as their tables."""
 
+_MAX_LEVELLED: Final = 50
+"""Subplots of one figure whose titles are measured."""
+
 _BLANKS: Final = "Some values of its table are blank. They are not drawn, and need not be 0."
 _TYPED_LINE: Final = "A dotted line across the chart is at a value that the author typed. No proof covers it."
 
@@ -73,7 +76,8 @@ class ContentView:
         notes: list[str] = []
         titles: list[str] = []
         is_whole = True
-        headroom = max(headroom_of(plot.chart) for plot in plots)
+        affordable = (plot.chart for plot in plots[:_MAX_LEVELLED] if drawing_cost(plot.chart) <= self._room)
+        headroom = max(map(headroom_of, affordable), default=0)
         for plot in plots:
             images, own_notes = self._images_of(plot.chart, headroom)
             is_whole &= bool(images)

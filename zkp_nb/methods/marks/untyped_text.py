@@ -74,7 +74,9 @@ def fixed_texts(result: ShownResult) -> Iterator[str]:
             yield part
         elif isinstance(part, TablePart) and (chart := part.chart):
             yield from (chart.title, chart.figure_title)
-            yield from (line.label for line in (chart.look.lines if chart.look else ()))
+            for line in chart.look.lines if chart.look else ():
+                # The compiler takes a column of a pivot for a constant too. A larger number is a time.
+                yield f"{line.label} {line.value:.10g}" if abs(line.value) < 1e8 else line.label
             for scale in (chart.position, chart.value, chart.series, chart.panel):
                 yield from (scale.title, *map(str, scale.names))
 
