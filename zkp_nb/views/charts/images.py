@@ -22,7 +22,7 @@ _BY_WIDTH: Final = "@media(max-width:500px){#wide{display:none}#narrow{display:i
 """An image holds a layout for phones too, since an untrusted notebook cannot choose between two images."""
 
 _LEVELS: Final = re.compile(r"\('([^']*(?:', '[^']*)+)'\)")
-_TITLE_SCALE: Final = 1.48
+_TITLE_SCALE: Final = 1.56
 _KINDS: Final = {"histogram": "Histogram", "box": "Box plot", "heatmap": "Heat map", "point": "Scatter plot"}
 
 
