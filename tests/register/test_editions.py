@@ -10,6 +10,7 @@ import pytest
 
 import zkp_nb as zkp
 from tests.methods.marks.authoring import READ, run_notebook, staff_table
+from tests.page.reader import PATIENCE, verdicts
 from tests.parties.conftest import party
 from tests.register.conftest import member_of
 from tests.register.test_rules import whole_log
@@ -108,6 +109,21 @@ def test_an_old_file_is_superseded_and_says_what_it_changed(story):
     ages = STAFF.age.head(60)
     assert corrected.moves == (Move("Older", str(sum(ages > 40)), str(sum(ages >= 50))),)
     assert not zkp.check_result("second.result", story.second.method.agreement_id, online=False).ok
+
+
+@pytest.mark.slow("page")
+def test_a_link_shows_at_once_only_the_edition_that_stands(story, server, browser):
+    reference = story.first.method.reference
+    position = server.register.state(reference).last_result.position
+    replaced = server.anyone.get(f"/register/check?result={reference}/{position}.result").text
+    assert "The age limit was wrong" in replaced
+    assert "Older:" not in replaced
+    with browser.new_page() as tab:
+        tab.set_default_timeout(PATIENCE)
+        tab.goto(story.first.link)
+        assert "Older:" in tab.inner_text("#preview .zkp-story")
+        assert verdicts(tab) == ["confirmed"]
+        assert tab.locator("#differs").count() == 0
 
 
 def test_a_register_cannot_falsify_what_changed(story, server):

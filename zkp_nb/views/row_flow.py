@@ -49,9 +49,10 @@ def flow_view(shown: ShownNotebook, verdict: str) -> Content:
     children: dict[int | None, list[FlowStep]] = {}
     for step in graph.steps:
         children.setdefault(step.parent, []).append(step)
+    mark = element("span", verdict, class_="zkp-verdict")
     return element(
         "div",
-        element("p", f"These steps and numbers have the mark of the results: {verdict}.", class_="zkp-quiet"),
+        element("p", "These steps and numbers have the mark of the results: ", mark, ".", class_="zkp-quiet"),
         element("p", _NO_COUNTS, class_="zkp-warning") if flow.lacks_counts else None,
         [_chain(root, children, results, 0) for root in children.get(None, ())],
         element("p", _LIMITS, class_="zkp-quiet") if flow.method.row_counts else None,

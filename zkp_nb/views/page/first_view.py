@@ -1,6 +1,7 @@
 """What a page shows of a result at once, while the reader's browser is still checking it.
 
-It is the story as `audit_view` draws it, with other marks. page.js compares the two when the check ends.
+It is the story as `audit_view` draws it, with other marks. story.js compares the two when the check ends, so any
+other text of a story that depends on the verdict must have the class `zkp-verdict`.
 """
 
 from __future__ import annotations
@@ -16,6 +17,7 @@ from zkp_nb.views.markup import Element, to_html
 from zkp_nb.views.verdicts import story_view
 
 _NOT_YET_CHECKED: Final = "… Not yet checked"
+_MARK_CLASSES: Final = ("zkp-is-unconfirmed", "zkp-verdict")
 
 
 class FirstView(NamedTuple):
@@ -38,7 +40,7 @@ def first_view(audit: Audit, *, picture_bytes: float = float("inf")) -> FirstVie
 
     def unchecked(node: Element) -> Element:
         nonlocal room
-        if node.tag == "mark" and node.children == (UNCONFIRMED,):
+        if node.attributes.get("class") in _MARK_CLASSES and node.children == (UNCONFIRMED,):
             return node._replace(children=(_NOT_YET_CHECKED,))
         if node.attributes.get("class") == "zkp-own-picture":
             size = len(node.attributes["src"])

@@ -1,7 +1,7 @@
 // Replaces the first view of a story by the one that the check gave, and tells the reader if the two differ.
 
-// The marks change with the check. A graph is left out where its writer had no program to lay it out.
-const NOT_COMPARED = ':has(> mark[class^="zkp-is-"]), .zkp-mark-waived, .zkp-wide';
+// The marks change with the check.
+const NOT_COMPARED = ':has(> mark[class^="zkp-is-"]), .zkp-verdict, .zkp-mark-waived';
 const DIFFERS = "Warning: what this page showed before the check differs from the result that it checked. Disregard what you have read. Everything below comes from the check.";
 const REFUSED = "Warning: the check did not confirm what this page showed before it. Disregard what you have read.";
 
