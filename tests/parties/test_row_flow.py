@@ -18,9 +18,11 @@ from zkp_nb.formats.plan import operators as op
 from zkp_nb.formats.plan.expressions import Column, call
 from zkp_nb.formats.receipt import ReceiptFile
 from zkp_nb.methods.assembly.row_counts import with_row_counts
+from zkp_nb.parties.publication.dialog import Dialog, Session
 from zkp_nb.parties.publication.preparing import prepare
 from zkp_nb.parties.publication.preview import preview_content
 from zkp_nb.parties.publication.publishing import publish
+from zkp_nb.util.connection import Connection
 from zkp_nb.verification.row_flow import RowFlow
 from zkp_nb.views.markup import to_html
 from zkp_nb.views.shown_notebook import NotebookView
@@ -227,3 +229,18 @@ def test_a_hostile_method_gets_no_summary(publication):
     flow = RowFlow(method, {"staff": publication.marked.tables["staff"].record})
     assert "too long for a summary" in flow.summary(["n"])
     assert flow.graph() is None
+
+
+@pytest.mark.slow("methods")
+def test_the_dialog_has_switches_for_the_counts_and_the_code(notebook, tmp_path):
+    updates = []
+    session = Session(Connection(), tmp_path, lambda names: {}, updates.append)
+    without = ["row-counts", "private-code"]
+    arguments = {"notebook": str(notebook), "content": notebook.read_text(), "without": without, "frames": {}}
+    Dialog().act("review", arguments, session)
+    card = to_html(updates[-1]["review"]["card"])
+    assert re.findall(r'data-results="([^"]*)"[^>]*?( checked)?(?:="")?>', card)[-2:] == [
+        (name, "") for name in without
+    ]
+    assert "No row counts were published" in card
+    assert ".merge(floors" in card

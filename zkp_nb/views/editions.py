@@ -29,7 +29,10 @@ def answers_view(article: Method, story: Story) -> Content:
         return None
     note = "The register lists these questions, in their askers' words. Open one to check its answer."
     return element(
-        "section", element("h3", "Questions that the author answered"), element("p", note), element("ul", items)
+        "section",
+        element("h3", "Questions that the author answered"),
+        element("p", note),
+        element("ul", items),
     )
 
 

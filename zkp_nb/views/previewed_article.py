@@ -48,17 +48,24 @@ class PreviewedArticle(NotebookView):
             warnings([*dict.fromkeys(text for annotation in own for text in annotation.warnings)]),
             quiet([*dict.fromkeys(text for annotation in own for text in annotation.notes)]),
         ]
-        switch = _switch(own) if self._has_switches else None
-        aside = element("aside", remarks, switch, class_="zkp-for-author") if switch or any(remarks) else None
+        control = _switch_of(own) if self._has_switches else None
+        aside = (
+            element("aside", remarks, control, class_="zkp-for-author") if control or any(remarks) else None
+        )
         return element("div", super().passage(passage), aside)
 
 
-def _switch(annotations: Sequence[Annotation]) -> Element | None:
+def switch(names: str, words: str, full_words: str, is_on: bool) -> Element:
+    """Returns a checkbox. When it is turned off, the dialog reviews again without these names."""
+    state = {"checked": ""} if is_on else {}
+    box = element("input", type="checkbox", data_results=names, aria_label=full_words, **state)
+    return element("label", box, f" {words}")
+
+
+def _switch_of(annotations: Sequence[Annotation]) -> Element | None:
     """Printed results that share an output share its switch."""
     switched = [annotation for annotation in annotations if annotation.is_published is not None]
     if not switched:
         return None
     results = " ".join(annotation.result for annotation in switched)
-    state = {"checked": ""} if switched[0].is_published else {}
-    box = element("input", type="checkbox", data_results=results, aria_label=f"Publish {results}", **state)
-    return element("label", box, " Publish this")
+    return switch(results, "Publish this", f"Publish {results}", bool(switched[0].is_published))

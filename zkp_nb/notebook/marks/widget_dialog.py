@@ -147,7 +147,7 @@ class WidgetDialog:
         self._status.value = card(element("div", warnings([error]), role="alert"))
 
     def _show_review(self, review: Mapping[str, Any]) -> None:
-        switches: dict[str, bool] = {}
+        switches: dict[str, Mapping[str, str]] = {}
         self._body.value = f"<style>{style()}</style>{to_html(_without_switches(review['card'], switches))}"
         self._name.value = self._name.value or review["author"]
         setups = tuple((label, value) for value, label in review["setups"])
@@ -169,8 +169,8 @@ class WidgetDialog:
         self._offer(actions)
         self._set_working(False)
 
-    def _checkbox(self, results: str, is_published: bool) -> Any:
-        box = widgets.Checkbox(is_published, description=f"Publish {results}", indent=False)
+    def _checkbox(self, results: str, attributes: Mapping[str, str]) -> Any:
+        box = widgets.Checkbox("checked" in attributes, description=attributes["aria-label"], indent=False)
         box.observe(partial(self._switch, results.split()), "value")
         return box
 
@@ -190,16 +190,15 @@ class WidgetDialog:
         self._output.show("The dialog has finished.", [lines, [element("p", link) for link in links]])
 
 
-def _without_switches(markup: Sequence[Any], switches: dict[str, bool]) -> Element:
-    """Returns a card in which each switch has become its results' names, and adds its position to `switches`.
+def _without_switches(markup: Sequence[Any], switches: dict[str, Mapping[str, str]]) -> Element:
+    """Returns a card in which each switch has become a remark, and adds its attributes to `switches`.
 
     The kernel would not learn of a click in an HTML widget.
     """
     tag, attributes, children = markup
     first = children[0] if children else ""
     if tag == "label" and not isinstance(first, str) and "data-results" in first[1]:
-        results = first[1]["data-results"]
-        switches[results] = "checked" in first[1]
-        return element("div", quiet([f"The switch `{results}` is below the preview."]))
+        switches[first[1]["data-results"]] = first[1]
+        return element("div", quiet([f"The switch “{first[1]['aria-label']}” is below the preview."]))
     inner = (child if isinstance(child, str) else _without_switches(child, switches) for child in children)
     return Element(tag, attributes, tuple(inner))

@@ -25,9 +25,18 @@ from zkp_nb.util.connection import Connection, using_connection
 from zkp_nb.util.shared_work import sharing_work
 from zkp_nb.views.cards import quiet
 from zkp_nb.views.markup import Content, Element, bullets, element, prose
+from zkp_nb.views.previewed_article import switch
 
 _FRESH: Final = " fresh"
 """Ends the value of a choice of setup that also asks for fresh ids."""
+
+_ROW_COUNTS: Final = "row-counts"
+_PRIVATE_CODE: Final = "private-code"
+_OPTIONS: Final = {
+    _ROW_COUNTS: "Publish how many rows each step leaves",
+    _PRIVATE_CODE: "Keep the code private",
+}
+"""These have switches like those of the results, and are on unless `without` names them."""
 
 
 class Session(NamedTuple):
@@ -98,7 +107,11 @@ class Dialog:
             Path(notebook),
             content=content.encode(),
             frames={variable: Path(file) for variable, file in frames.items()},
-            shown=ShownOptions(without=tuple(without)),
+            shown=ShownOptions(
+                with_code=_PRIVATE_CODE in without,
+                without=tuple(name for name in without if name not in _OPTIONS),
+            ),
+            row_counts=_ROW_COUNTS not in without,
             connection=session.connection,
             progress=_Reporter(session),
             kernel_values=session.kernel_values,
@@ -166,6 +179,7 @@ def _card(*content: Content) -> Element:
 def _review_card(publication: Publication, without: Sequence[str]) -> Element:
     return _card(
         preview_content(publication, without),
+        [element("p", switch(name, words, words, name not in without)) for name, words in _OPTIONS.items()],
         element("p", element("strong", "Datasets")),
         bullets(
             [*publication.dataset_sentences(), f"{LINKING} To avoid that, choose a setup with fresh ids."]
