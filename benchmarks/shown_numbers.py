@@ -39,16 +39,15 @@ def wrong_numbers(confirmed: NotebookNode, plain: NotebookNode) -> list[str]:
         str(number)
         for output in confirmed_outputs(confirmed)
         if output.metadata.zkp.kind not in UNCOMPARED_KINDS
-        for number in numbers_in(without_prepared_notes(output))
+        for number in numbers_in(published_text(output))
         if number not in expected and not any(is_shown_as(number, shown) for shown in expected)
     ]
 
 
-def without_prepared_notes(output: NotebookNode) -> str:
-    """The text of a confirmed output. A note on each prepared source follows its mark, with numbers of its own."""
-    mark, *lines = output.data["text/plain"].split("\n")
-    note_count = len(output.metadata.zkp.get("prepared", ()))
-    return "\n".join([mark, *lines[note_count:]])
+def published_text(output: NotebookNode) -> str:
+    """The figures and tables of a confirmed output. Our notes around them have numbers of their own."""
+    lines = output.data["text/plain"].split("\n")
+    return "\n".join(line for line in lines if line.startswith((">", "|")))
 
 
 def drawn_in(cell: NotebookNode) -> list[float]:
