@@ -53,6 +53,7 @@ def read(reader, link, stage):
     reader.goto("about:blank")
     reader.goto(link)
     assert verdicts(reader) == ["confirmed"], reader.inner_text("main")
+    expect(reader.locator("#differs")).to_have_count(0)
     for summary in reader.get_by_text("What changed in edition").all():
         summary.click()
     shoot(reader, stage)
