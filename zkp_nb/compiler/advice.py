@@ -3,9 +3,11 @@
 from __future__ import annotations
 
 import re
+from collections.abc import Mapping
+from dataclasses import replace
 from typing import Final
 
-from zkp_nb.compiler.compilation import Problem
+from zkp_nb.compiler.compilation import Problem, ProblemCode
 
 WAY_OUT: Final = (
     "Leave out what needs it, or compute it beforehand as a column of the data, which no proof covers."
@@ -23,6 +25,8 @@ EQUIVALENTS: Final = {
     "norm": "np.sqrt((x**2).sum())",
 }
 """What to write for a function of a column of positive numbers, with its default options."""
+
+_BY_CODE: Final[Mapping[ProblemCode, str]] = {"invalid-python": "Correct the line."}
 
 _REWRITES: Final = (
     (r"`ewm`", "Use a window of rows instead, such as `x.rolling(3).mean()`."),
@@ -43,7 +47,6 @@ _DEFAULT_REWRITES: Final = (
         r"^Periods and bins can become columns",
         "Name the bins with `labels`, or convert periods with `astype(str)`.",
     ),
-    (r"^This is not valid Python", "Correct the line."),
     (r"with these arguments\.$", f"Try it without optional arguments, one operation at a time. {WAY_OUT}"),
 )
 
@@ -51,7 +54,7 @@ _DEFAULT_REWRITES: Final = (
 def with_advice(problem: Problem) -> Problem:
     """The problem with the most specific rewrite that is known."""
     cause = problem.cause
-    rewrite = problem.rewrite
+    rewrite = problem.rewrite or _BY_CODE.get(problem.code, "")
     if not rewrite:
         cause, *sentences = _ADVICE_IN_CAUSE.split(cause)
         rewrite = " ".join(sentences)
@@ -60,4 +63,4 @@ def with_advice(problem: Problem) -> Problem:
         rewrite = f"For a column `x` of positive numbers, write `{EQUIVALENTS[function[1]]}`."
     known = _REWRITES if rewrite else (*_REWRITES, *_DEFAULT_REWRITES)
     rewrite = next((text for pattern, text in known if re.search(pattern, cause)), rewrite or WAY_OUT)
-    return Problem(problem.location, cause, rewrite)
+    return replace(problem, cause=cause, rewrite=rewrite)

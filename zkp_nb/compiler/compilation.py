@@ -18,17 +18,32 @@ from zkp_nb.table.recorded.libraries import Frame
 OMITTED_LINE = "(a line that is not confirmed)"
 """Stands in a printed text for a line with a value that cannot be compiled."""
 
-ADD_DUMMY_DATA = "Put dummy data with the same columns there."
-"""The advice for a source file that does not exist."""
+ProblemCode: TypeAlias = Literal[
+    "",
+    "changed-twin",
+    "invalid-python",
+    "missing-file",
+    "needs-public-file",
+    "script-fails",
+    "unsupported-member",
+]
+"""The kinds of problem that some code treats apart from the others, which have none."""
 
 
 @dataclass(frozen=True)
 class Problem:
-    """Why an output has no method, and how to change the script."""
+    """Why an output has no method, and how to change the script.
+
+    Attributes:
+        cause, rewrite: for people. Programs read `code` and `subject`.
+        subject: the dotted name of an unsupported member, or the type of the error with which the script fails.
+    """
 
     location: Location
     cause: str
     rewrite: str = ""
+    code: ProblemCode = ""
+    subject: str = ""
 
     def __str__(self) -> str:
         return f"{self.location}: {self.cause} {self.rewrite}".rstrip()

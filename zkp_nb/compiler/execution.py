@@ -73,7 +73,11 @@ def executed(session: Session, spreads: Spreads) -> Iterator[None]:
             with flow.entered(end := Join("script", [context.state, session.environment.variables])):
                 flow.run_path(end, _run_main)
             if not end.parked:
-                session.stop("The script fails on any data.", "Check that it runs in plain Python.")
+                session.stop(
+                    "The script fails on any data.",
+                    "Check that it runs in plain Python.",
+                    code="script-fails",
+                )
             flow.resume(end)
             write_variables()
         yield

@@ -220,10 +220,7 @@ class _Passes:
         self._skipped = skipped
 
     def _explained(self, problems: Sequence[Problem]) -> tuple[Problem, ...]:
-        session = self._first.session
-        return tuple(
-            with_library_cause(with_advice(problem), session, self._library_problems) for problem in problems
-        )
+        return tuple(with_library_cause(with_advice(problem), self._library_problems) for problem in problems)
 
     def _past_stops(self, best: _Run) -> _Run:
         """The run that skips the statements at which the compiler gave up, where that is safe."""

@@ -11,7 +11,7 @@ from types import FrameType
 from typing import TYPE_CHECKING, Final, NoReturn
 
 from zkp_nb.compiler import state
-from zkp_nb.compiler.compilation import Problem
+from zkp_nb.compiler.compilation import Problem, ProblemCode
 from zkp_nb.compiler.control_flow.guards import Guard, Test, negate
 from zkp_nb.compiler.objects.values import HOOKS, Foreign, Value
 from zkp_nb.compiler.schema.headers import HeaderWatch
@@ -120,9 +120,11 @@ class Session:
             trace = trace.tb_next
         return location
 
-    def reason(self, cause: str, rewrite: str = "") -> str:
+    def reason(self, cause: str, rewrite: str = "", *, code: ProblemCode = "") -> str:
         """The key in `causes` of a problem at this line. Stand-ins pass it on as the reason of an unknown value."""
-        return cause if cause in self.causes else self._register([Problem(self.location(), cause, rewrite)])
+        if cause in self.causes:
+            return cause
+        return self._register([Problem(self.location(), cause, rewrite, code)])
 
     def reason_for(self, problem: Problem) -> str:
         """The key of a problem at any line."""
@@ -140,13 +142,13 @@ class Session:
         self.causes[reason] = tuple(dict.fromkeys(problems))
         return reason
 
-    def unknown(self, cause: str, rewrite: str = "") -> Foreign:
+    def unknown(self, cause: str, rewrite: str = "", *, code: ProblemCode = "") -> Foreign:
         """A value that has no translation. It is a problem only for the outputs that depend on it."""
-        return Foreign(self.reason(cause, rewrite))
+        return Foreign(self.reason(cause, rewrite, code=code))
 
-    def stop(self, cause: str, rewrite: str = "") -> NoReturn:
+    def stop(self, cause: str, rewrite: str = "", *, code: ProblemCode = "") -> NoReturn:
         """Ends the run, for a problem whose effects cannot be contained."""
-        self.problems += self.causes[self.reason(cause, rewrite)]
+        self.problems += self.causes[self.reason(cause, rewrite, code=code)]
         raise Stop
 
     def require_known_files(self) -> None:

@@ -100,13 +100,11 @@ class Libraries:
         compiled: those that this run compiles like local modules. Their `files` are not among `LoadedCode.texts`,
             so a location is always a line of the script.
         names: by their ids, members of libraries with their names.
-        unsupported_members: the dotted names that the script took from unknown libraries.
     """
 
     compiled: frozenset[str] = frozenset()
     files: set[str] = field(default_factory=set)
     names: dict[int, tuple[str, Value]] = field(default_factory=dict)
-    unsupported_members: set[str] = field(default_factory=set)
 
 
 @dataclass(eq=False)

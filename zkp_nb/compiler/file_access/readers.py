@@ -11,7 +11,6 @@ from pathlib import Path
 from pkgutil import resolve_name
 from typing import Final, Self
 
-from zkp_nb.compiler.compilation import ADD_DUMMY_DATA
 from zkp_nb.compiler.control_flow import flow
 from zkp_nb.compiler.control_flow.iteration import require_fresh
 from zkp_nb.compiler.file_access.files import OpenFile, path_of, unknown_path
@@ -190,10 +189,9 @@ def _read(reader: str, file: Value, options: dict[str, Value]) -> Value:
     if isinstance(file, str) and "://" in file:
         return session.unknown(*_NOT_LOCAL)
     if path is None:
-        advice = advice_for_constant(file)
-        return (
-            session.unknown("The data decide which file is read.", advice) if advice else unknown_path(file)
-        )
+        if advice := advice_for_constant(file):
+            return session.unknown("The data decide which file is read.", advice, code="needs-public-file")
+        return unknown_path(file)
     if isinstance(file, OpenFile) and file.encoding:
         options = {"encoding": file.encoding, **options}
     infers_gzip = path.suffix == ".gz" and (reader != "pandas.read_fwf" or is_version_3())
@@ -209,7 +207,9 @@ def _read(reader: str, file: Value, options: dict[str, Value]) -> Value:
         if (handler := flow.handler_of(FileNotFoundError)) and not issubclass(Exception, handler.catches):
             raise FileNotFoundError(path.name)
         name = path_from(session.script.folder, path)
-        return session.unknown(f"{name} does not exist.", ADD_DUMMY_DATA)
+        return session.unknown(
+            f"{name} does not exist.", "Put dummy data with the same columns there.", code="missing-file"
+        )
     session.files.opened.add(path)
     sheets = options.get("sheet_name", 0) if reader == "pandas.read_excel" else 0
     if sheets is None:
@@ -223,10 +223,10 @@ def _read_public(reader: str, path: Path, file: object, options: Mapping[str, Va
     """pandas gives the real frame; see `constant_tables`."""
     current().files.opened.add(path)
     if not (READERS.fullmatch(reader) and is_constant(options)):
-        return current().unknown(
-            f"The public file {path.name} cannot be read in this way.",
-            advice_for_constant(options) or "Use `read_csv` with constant options.",
-        )
+        cause = f"The public file {path.name} cannot be read in this way."
+        if advice := advice_for_constant(options):
+            return current().unknown(cause, advice, code="needs-public-file")
+        return current().unknown(cause, "Use `read_csv` with constant options.")
     is_open_file = isinstance(file, TextIOWrapper | BytesIO)
     if is_open_file:
         require_fresh(file)
@@ -254,13 +254,12 @@ def _constant_table(reader: str, text: object, options: Mapping[str, Value]) -> 
 
 def _stand_in_for(reader: str, path: Path, options: dict[str, Value]) -> Value:
     if not is_constant(options):
-        advice = advice_for_constant(options, path)
-        if not advice and (unknowns := unknowns_in(options)):
+        cause = "The data decide how this file is read."
+        if advice := advice_for_constant(options, path):
+            raise Unsupported(current().reason(cause, advice, code="needs-public-file"))
+        if unknowns := unknowns_in(options):
             raise Unsupported(current().joint_reason(unknowns))
-        raise Unsupported(
-            "The data decide how this file is read.",
-            todo=advice or "Write the reader's options in the script.",
-        )
+        raise Unsupported(cause, todo="Write the reader's options in the script.")
     files = current().files
     if "sql" in options:
         options |= table_options(options.pop("sql"))

@@ -67,9 +67,8 @@ def run_module(name: str, spec: ModuleSpec) -> ModuleType:
             text.code, spec.origin, text if is_marked else None, has_cut_points=has_cut_points
         )
     except SyntaxError as error:
-        session.problems.append(
-            Problem(text.location(error.lineno or 1), f"This is not valid Python: {error.msg}.")
-        )
+        cause = f"This is not valid Python: {error.msg}."
+        session.problems.append(Problem(text.location(error.lineno or 1), cause, code="invalid-python"))
         raise Stop from None
     session.notes.constants |= constants
     exec(code, vars(module))  # noqa: S102 - the user asked to run it

@@ -13,6 +13,7 @@ from typing import Final
 
 import numpy as np
 
+from zkp_nb.compiler.compilation import Problem, ProblemCode
 from zkp_nb.compiler.control_flow.exceptions import exit_script
 from zkp_nb.compiler.file_access import documents, files, readers
 from zkp_nb.compiler.libraries.constant_calls import library_member
@@ -124,14 +125,14 @@ class Module(Library):
         """What stands for it if it is an unsupported function. Stand-ins take those of scikit-learn for modules."""
         path = self.dotted_name
         only_reads = bool(_READING.fullmatch(path))
-        if not only_reads:
-            current().libraries.unsupported_members.add(path)
         rewrite = (
             NO_FITTING
             if re.match(r"sklearn\.(model_selection|inspection)|xgboost|lightgbm|catboost", path)
             else ""
         )
-        reason = current().reason(f"`{path}` is not supported.", rewrite)
+        code: ProblemCode = "" if only_reads else "unsupported-member"
+        problem = Problem(current().location(), f"`{path}` is not supported.", rewrite, code, path)
+        reason = current().reason_for(problem)
         return library_member(Foreign(reason, only_reads=only_reads, name=path.rpartition(".")[2]), path)
 
     def public_names(self) -> list[str]:

@@ -22,36 +22,32 @@ _MAX_SOURCE_BYTES: Final = 256 * 1024
 
 def libraries_to_compile(session: Session, problems: Iterable[Problem]) -> frozenset[str]:
     """The small pure-Python libraries that caused some of these problems of a run."""
-    names = {_library_behind(problem, session) for problem in problems} - {""} - session.libraries.compiled
+    names = {_library_behind(problem) for problem in problems} - {""} - session.libraries.compiled
     return frozenset(name for name in names if not _obstacle(name))
 
 
-def with_library_cause(problem: Problem, session: Session, in_trial: Sequence[Problem]) -> Problem:
+def with_library_cause(problem: Problem, in_trial: Sequence[Problem]) -> Problem:
     """The problem, and why the library behind it is not compiled, if there is one.
 
     Args:
         in_trial: the problems of the run that tried to compile it.
     """
-    library = _library_behind(problem, session)
+    library = _library_behind(problem)
     if not library:
         return problem
     if obstacle := _obstacle(library):
         rewrite = "Install it with pip." if obstacle == _MISSING else problem.rewrite
-        return Problem(problem.location, f"{problem.cause} `{library}` {obstacle}.", rewrite)
+        return replace(problem, cause=f"{problem.cause} `{library}` {obstacle}.", rewrite=rewrite)
     inner = min(in_trial, key=lambda other: other.location != problem.location, default=None)
     if inner is None:
         return problem
     return replace(problem, cause=f"{problem.cause} Compiling `{library}` fails: {with_advice(inner).cause}")
 
 
-def _library_behind(problem: Problem, session: Session) -> str:
+def _library_behind(problem: Problem) -> str:
     """The third-party library whose member a problem names, or ""."""
-    names = {
-        member.partition(".")[0]
-        for member in session.libraries.unsupported_members
-        if f"`{member}`" in problem.cause
-    }
-    return min(names - sys.stdlib_module_names, default="")
+    name = problem.subject.partition(".")[0] if problem.code == "unsupported-member" else ""
+    return "" if name in sys.stdlib_module_names else name
 
 
 def _obstacle(name: str) -> str:

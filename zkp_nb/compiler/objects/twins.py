@@ -4,7 +4,6 @@ from __future__ import annotations
 
 from collections.abc import Iterable
 from dataclasses import dataclass, field
-from typing import Final
 
 from zkp_nb.compiler.control_flow import heap
 from zkp_nb.compiler.control_flow.merging import spoil
@@ -12,9 +11,6 @@ from zkp_nb.compiler.objects.values import ABSENT, Value, is_instance, is_open, 
 from zkp_nb.compiler.session import current
 from zkp_nb.frontends.pandas.scalars import Row
 from zkp_nb.frontends.symbolic import Unknown
-
-_CAUSE: Final = "A record was changed after it had been picked from a list or dictionary, which has it too."
-_REWRITE: Final = "Change the records in a plain loop over all of them, before you pick or sort them."
 
 
 @dataclass(eq=False)
@@ -61,7 +57,7 @@ def spoil_twins() -> None:
             if not any(map(stale_reason, parts_of(watch.record))):
                 for twin in watch.twins.values():
                     if not any(map(stale_reason, parts_of(twin))):
-                        spoil(twin, current().unknown(_CAUSE, _REWRITE))
+                        spoil(twin, _stale())
             continue
         for key in {**old, **new}:
             if not heap.is_same(old.get(key, ABSENT), value := new.get(key, ABSENT)) and not stale_reason(
@@ -69,13 +65,21 @@ def spoil_twins() -> None:
             ):
                 for twin in watch.twins.values():
                     if not stale_reason((contents := heap.read(twin)).get(key)):
-                        heap.write(twin, {**contents, key: current().unknown(_CAUSE, _REWRITE)})
+                        heap.write(twin, {**contents, key: _stale()})
+
+
+def _stale() -> Unknown:
+    return current().unknown(
+        "A record was changed after it had been picked from a list or dictionary, which has it too.",
+        "Change the records in a plain loop over all of them, before you pick or sort them.",
+        code="changed-twin",
+    )
 
 
 def stale_reason(value: Value) -> str:
     """That of the unknown value which `spoil_twins` has put in this place; otherwise empty."""
     for _, option in options_of(value):
         problems = current().causes.get(option.reason, ()) if isinstance(option, Unknown) else ()
-        if any(problem.cause == _CAUSE for problem in problems):
+        if any(problem.code == "changed-twin" for problem in problems):
             return str(option.reason)
     return ""

@@ -99,7 +99,7 @@ def _skipped_statements(text: SourceText, line: int, problem: Problem | None) ->
     """The statements on a line, or after an error those up to the end of its cell. Outside a notebook, none runs."""
     later = [statement for statement in _module_of(text).body if statement.lineno >= line]
     cutter = current().cutter
-    is_error = problem is not None and problem.cause.startswith("The script fails")
+    is_error = problem is not None and problem.code == "script-fails"
     if not is_error or (cutter and not cutter.has_failed(text.location(line))):
         return [statement for statement in later if statement.lineno == line]
     cell = text.location(line).cell

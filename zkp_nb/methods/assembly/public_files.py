@@ -62,7 +62,7 @@ def public_file_advice(script: Script, compilation: Compilation) -> str:
     from zkp_nb.compiler import compile_script  # Proving needs no compiler.
     from zkp_nb.compiler.file_access.public_advice import public_option_advice
 
-    if any("add --public" in problem.rewrite for problem in _problems_of(compilation)):
+    if any(problem.code == "needs-public-file" for problem in _problems_of(compilation)):
         return ""
 
     def count_with(names: Sequence[str]) -> int:

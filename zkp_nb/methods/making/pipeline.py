@@ -10,7 +10,7 @@ from typing import Final
 from zkp_nb.circuits.naming import fence
 from zkp_nb.circuits.wording import listed
 from zkp_nb.compiler import compile_script
-from zkp_nb.compiler.compilation import ADD_DUMMY_DATA, Compilation, CompiledOutput, Problem
+from zkp_nb.compiler.compilation import Compilation, CompiledOutput, Problem
 from zkp_nb.compiler.source.script import Script, read_source
 from zkp_nb.errors import MethodError
 from zkp_nb.formats.methods.document import output_name
@@ -153,9 +153,7 @@ def _require_dummy_files(script: Script, compilation: Compilation) -> None:
     problems = [*compilation.problems]
     problems += (problem for output in compilation.outputs for problem in output.problems)
     problems += (problem for result in compilation.shown for problem in result.problems)
-    if missing := [
-        f"✗ {problem}" for problem in dict.fromkeys(problems) if problem.rewrite == ADD_DUMMY_DATA
-    ]:
+    if missing := [f"✗ {problem}" for problem in dict.fromkeys(problems) if problem.code == "missing-file"]:
         code = "" if script.is_module else read_source(script.folder / script.path, script.folder).code
         from zkp_nb.compiler.source.named_columns import named_columns  # It loads polars.
 

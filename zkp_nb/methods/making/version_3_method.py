@@ -78,7 +78,7 @@ class Version3Method:
     @cached_property
     def uses(self) -> list[Use]:
         """Before any trial. Empty if version 3 has no method for the script with these options."""
-        if any("SyntaxError" in problem.cause for problem in self.compilation.problems):
+        if any(problem.subject == SyntaxError.__name__ for problem in self.compilation.problems):
             return []
         try:
             selection = self._new_selection()

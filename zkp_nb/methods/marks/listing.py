@@ -11,7 +11,7 @@ from typing import Final
 from zkp_nb.circuits.naming import fence
 from zkp_nb.circuits.wording import listed
 from zkp_nb.compiler.advice import WAY_OUT
-from zkp_nb.compiler.compilation import ADD_DUMMY_DATA, CompiledResult, PreparedFile, Problem
+from zkp_nb.compiler.compilation import CompiledResult, PreparedFile, Problem
 from zkp_nb.compiler.conventions.statement_marks import MARKS
 from zkp_nb.compiler.shown.effects import parse_statements
 from zkp_nb.compiler.source.script import without_magics
@@ -204,7 +204,7 @@ def _prepared_detail(steps: Sequence[PreparedFile]) -> str:
 
 def _with_problem(mark: Mark, problem: Problem) -> Mark:
     _, line, cell = problem.location
-    if problem.rewrite == ADD_DUMMY_DATA:
+    if problem.code == "missing-file":
         problem = replace(problem, rewrite="Give its path from the notebook's folder.")
     if not cell:
         return mark._replace(detail=_for_author(str(problem)))
