@@ -6,9 +6,11 @@ import inspect
 import re
 from collections.abc import Callable, Iterable, Mapping, Sequence
 from contextlib import suppress
+from dataclasses import replace
 from functools import partial
 from typing import Final
 
+from zkp_nb.compiler.compilation import Problem
 from zkp_nb.compiler.control_flow import flow, heap
 from zkp_nb.compiler.control_flow.loops import repeat
 from zkp_nb.compiler.control_flow.merging import is_scalar, note_change, spoil
@@ -207,11 +209,15 @@ def call_unknown(function: Unknown, args: Sequence[Value], options: Mapping[str,
 def _possibly_changed(function: Foreign) -> Foreign:
     """What the arguments of an unknown function become. The script may not use its result at all."""
     session = current()
-    cause = session.causes[session.reason(function.reason)][0].cause
-    return session.unknown(
-        f"{cause} It might change the table or list that it is given here.",
+    origin = session.causes[session.reason(function.reason)][0]
+    problem = Problem(
+        session.location(),
+        f"{origin.cause} It might change the table or list that it is given here.",
         "If it only reads it, give it a `.copy()`. What it returns or draws itself still cannot be confirmed.",
     )
+    if origin.code == "unsupported-member":
+        problem = replace(problem, code=origin.code, subject=origin.subject)
+    return Foreign(session.reason_for(problem))
 
 
 def run_callbacks(values: Sequence[Value], unknown: Foreign) -> None:

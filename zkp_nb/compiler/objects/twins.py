@@ -7,7 +7,7 @@ from dataclasses import dataclass, field
 
 from zkp_nb.compiler.control_flow import heap
 from zkp_nb.compiler.control_flow.merging import spoil
-from zkp_nb.compiler.objects.values import ABSENT, Value, is_instance, is_open, options_of, parts_of
+from zkp_nb.compiler.objects.values import ABSENT, Foreign, Value, is_instance, is_open, options_of, parts_of
 from zkp_nb.compiler.session import current
 from zkp_nb.frontends.pandas.scalars import Row
 from zkp_nb.frontends.symbolic import Unknown
@@ -68,7 +68,7 @@ def spoil_twins() -> None:
                         heap.write(twin, {**contents, key: _stale()})
 
 
-def _stale() -> Unknown:
+def _stale() -> Foreign:
     return current().unknown(
         "A record was changed after it had been picked from a list or dictionary, which has it too.",
         "Change the records in a plain loop over all of them, before you pick or sort them.",

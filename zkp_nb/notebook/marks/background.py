@@ -52,7 +52,7 @@ class _Job:
     @property
     def is_repeatable(self) -> bool:
         """Whether it writes nothing, and needs no earlier job in its process."""
-        return self.request.get("action", "review") == "review"
+        return str(self.request.get("action", "review")) == "review"
 
     @property
     def content(self) -> object:

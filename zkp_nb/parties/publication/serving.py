@@ -140,7 +140,8 @@ class _Server:
                 self._stop_if_superseded()
             self._send({"id": request.id, "dialog": update, "isFinal": is_final})
 
-        connection = Connection(**request.connection | {"fallbacks": tuple(request.connection["fallbacks"])})
+        fields: dict[str, Any] = {**request.connection, "fallbacks": tuple(request.connection["fallbacks"])}
+        connection = Connection(**fields)
         editing = Editing(self._worker, kept=self._kept, is_for_publishing=True)
         session = Session(connection, request.project, partial(self._ask_kernel, request.id), send, editing)
         # A review stops only between two stages, which leaves the kept work whole.
