@@ -81,9 +81,8 @@ def publish_notebook(job: Path, work: Path, options: argparse.Namespace) -> Outc
         publication = prepare(path)
         marks = publication.marked.marks
         (work / "marks.log").write_text("\n".join(map(str, marks)), encoding="utf-8")
-        confirmable, prepared = count_marked(marks, labels, outcome.causes)
         if options.marks_only:
-            outcome.confirmed, outcome.prepared = confirmable, prepared
+            outcome.confirmed, outcome.prepared = count_marked(marks, labels, outcome.causes)
             return outcome
         published = publish(publication)
         use_home(work.parent / "_reader")
@@ -93,8 +92,11 @@ def publish_notebook(job: Path, work: Path, options: argparse.Namespace) -> Outc
         outcome.failure = str(error)
         return outcome
     assert checked._shown
-    outcome.confirmed, outcome.prepared = confirmable, prepared
-    outcome.wrong += disagreements(marks, checked._shown)
+    # A print in a branch that the data do not take is proven too, but shows nothing.
+    visible = {name for passage in checked._shown.passages() for name in passage.names}
+    credited = [mark for mark in marks if mark.name in visible or mark.state not in PROVEN_STATES]
+    outcome.confirmed, outcome.prepared = count_marked(credited, labels, outcome.causes)
+    outcome.wrong += disagreements(marks, checked._shown, visible)
     confirmed_cells = (cell for cell in confirmed.cells if cell.cell_type == "code")
     shown_cells = (shown for shown in checked._shown.cells if shown.cell.kind == "code")
     for number, (plain, cell, shown) in enumerate(
@@ -148,7 +150,7 @@ def count_marked(marks: Sequence[Mark], labels: Sequence[int], causes: Counter[s
     return total_confirmable, total_prepared
 
 
-def disagreements(marks: Sequence[Mark], shown: ShownNotebook) -> Iterator[str]:
+def disagreements(marks: Sequence[Mark], shown: ShownNotebook, visible: set[str]) -> Iterator[str]:
     """Yields each result that is published against its mark, or is missing in spite of it."""
     marked = {mark.name for mark in marks if mark.state in PROVEN_STATES and mark.kind != "file"}
     results = [result for cell in shown.cells if not cell.problem for result in cell.cell.results]
@@ -157,7 +159,7 @@ def disagreements(marks: Sequence[Mark], shown: ShownNotebook) -> Iterator[str]:
         yield f"the mark of {name}, which is {'' if name in published else 'not '}published"
     marked_prepared = {mark.name for mark in marks if mark.state == "prepared"}
     shown_prepared = {name for passage in shown.passages() if passage.prepared for name in passage.names}
-    for name in sorted((marked_prepared ^ shown_prepared) & marked & published):
+    for name in sorted((marked_prepared ^ shown_prepared) & marked & published & visible):
         yield f"the mark of {name}, which is {'' if name in shown_prepared else 'not '}shown as prepared"
     shown_code = [cell for cell, _, _ in shown.cells if cell.kind == "code"]
     marked_kept = {mark.cell for mark in marks if mark.state == "kept"}

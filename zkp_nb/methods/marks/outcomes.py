@@ -175,7 +175,7 @@ def apply_findings(
             sources = {
                 source for path in compiled.outputs for source in method.outputs[output_name(path)].sources
             }
-            assumed = " ".join(assumptions[source] for source in sorted(sources))
+            assumed = " ".join(dict.fromkeys(assumptions[source] for source in sorted(sources)))
             changed[name] = Outcome("withheld", f"{sentences['single-people']} {assumed} {_NO_PEOPLE}")
         elif "condition" in sentences:
             changed[name] = Outcome("unconfirmed", sentences["condition"])
