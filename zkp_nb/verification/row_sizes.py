@@ -139,6 +139,6 @@ class StepSizes:
 
 def may_drop_groups(rows: t.Rows) -> bool:
     """Whether it is a step after a grouping that keeps only some of the groups."""
-    if is_detailed(rows) or not isinstance(rows, t.Subset):
+    if is_detailed(rows) or not isinstance(rows, t.Subset) or isinstance(rows.table, t.Regression):
         return False
     return not isinstance(rows, t.Joined) or (rows.how == "inner" and rows.test is not t.TRUE)

@@ -175,7 +175,11 @@ def _may_skip_groups(term: t.Term) -> bool:
     if isinstance(term, t.Statistic):
         rows = term.rows.members if term.per_group and isinstance(term.rows, t.Groups) else term.rows
         is_conditional = term.where is not t.TRUE and not term.where.categories
-        return is_conditional and _is_step(rows) and not is_detailed(rows)
+        return (
+            is_conditional
+            and _is_step(rows)
+            and not (is_detailed(rows) or isinstance(rows.table, t.Regression))
+        )
     if not isinstance(term, t.Joined) or term.test is t.TRUE:
         return False
     left, right = term.parent.sides
