@@ -83,8 +83,14 @@ def next_steps(missing: Sequence[Unconfirmed], medium: Medium) -> Content:
     return [element("p", element("strong", "Next: "), prose(step)) for step in dict.fromkeys(steps)]
 
 
-def verdict_banner(audit: Audit, medium: Medium = "card", *, has_reasons: bool = True) -> Content:
-    """Returns the verdict of an audit. It is folded to one line if the reader need not act, except in a report."""
+def verdict_banner(
+    audit: Audit, medium: Medium = "card", *, has_reasons: bool = True, has_count: bool = True
+) -> Content:
+    """Returns the verdict of an audit. It is folded to one line if the reader need not act, except in a report.
+
+    Args:
+        has_count: say how many checks passed. A prover can change that number.
+    """
     reasons = [finding for finding in audit.failures if finding.status == "failed"] or [
         finding
         for finding in audit.findings
@@ -101,7 +107,10 @@ def verdict_banner(audit: Audit, medium: Medium = "card", *, has_reasons: bool =
         link = element("a", "Open its page in the register", href=audit.standing.page, rel="noreferrer")
         lines.append(element("p", link))
     is_open = audit.status != "confirmed" or medium == "report"
-    return words_banner(audit.status, verdict_words(audit._conclusion, medium), lines, is_open=is_open)
+    words = verdict_words(audit._conclusion, medium)
+    if not has_count:
+        words = words._replace(checks=tuple(note for note in words.checks if note.label))
+    return words_banner(audit.status, words, lines, is_open=is_open)
 
 
 def _trusted(audit: Audit) -> Iterator[str]:

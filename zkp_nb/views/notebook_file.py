@@ -128,7 +128,7 @@ def _header(audit: Audit, view: NotebookView, shown: ShownNotebook) -> Element:
     flow = flow_view(shown, view.verdict)
     return element(
         "div",
-        verdict_banner(audit),
+        verdict_banner(audit, has_count=False),
         subject_line(audit),
         element("p", prose(_CHECK_IT_YOURSELF), class_="zkp-quiet"),
         view.legend(audit.left_out),

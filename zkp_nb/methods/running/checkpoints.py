@@ -163,6 +163,7 @@ class Checkpoints:
 
     def _collect(self) -> None:
         """Takes in the new checkpoints, and ends those that were used longest ago."""
+        assert sys.platform == "linux"
         if self._sockets is None:
             # A checkpoint outlives the fork that made it, and a container may have no process that would reap it.
             ctypes.CDLL(None).prctl(_SET_CHILD_SUBREAPER, *map(ctypes.c_long, (1, 0, 0, 0)))
@@ -205,6 +206,7 @@ class Checkpoints:
 
     def _fork_checkpoint(self, key: bytes) -> Connection | None:
         """Returns the connection to the worker in the checkpoint, and None in this process."""
+        assert sys.platform == "linux"
         assert self._sockets
         ours, theirs = Pipe()
         try:
@@ -223,6 +225,7 @@ class Checkpoints:
 
     def _serve(self, worker: Connection) -> _Task:
         """Is the life of a checkpoint. It returns only in a fork, with the task for that."""
+        assert sys.platform == "linux"
         try:
             while True:
                 task: _Task = worker.recv()
@@ -274,6 +277,7 @@ def _with_saved_rows_moved(changes: Changes, earlier: Request, later: Request) -
 
 def _pass_on(answers: Connection, worker: Connection, process: int) -> None:
     """Raises `EOFError` if either side has ended."""
+    assert sys.platform == "linux"
     try:
         if worker in wait([answers, worker]):
             raise EOFError

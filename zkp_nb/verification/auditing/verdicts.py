@@ -208,7 +208,7 @@ def verdict_words(conclusion: Conclusion, medium: Medium = "terminal", *, who_ha
         tone,
         SHAPES[tone],
         _line(conclusion, medium, who_has),
-        tuple(note for note in _notes(conclusion) if note.sentence),
+        tuple(note for note in _notes(conclusion, medium) if note.sentence),
         tuple(_check_notes(conclusion, under)),
     )
     if conclusion.missing:
@@ -267,9 +267,14 @@ def _line(conclusion: Conclusion, medium: Medium, who_has: str) -> str:
         line = f"{_status_word(conclusion.verdict, medium)}{_as_of(standing)}."
     if conclusion.verdict == "draft":
         return f"{line} {_AUTHOR_MADE_SETUP}"
-    if conclusion.verdict == "confirmed" and conclusion.author_vouches:
+    if conclusion.author_vouches and _line_says_who_vouches(conclusion, medium):
         return f"{line} {_AUTHOR_VOUCHES}"
     return line
+
+
+def _line_says_who_vouches(conclusion: Conclusion, medium: Medium) -> bool:
+    """A banner folds its notes away. A terminal shows them all, and programs read their order in `Audit.summary`."""
+    return conclusion.verdict == "confirmed" and medium != "terminal"
 
 
 def _status_word(verdict: Verdict, medium: Medium) -> str:
@@ -284,7 +289,7 @@ def _as_of(standing: Standing | None) -> str:
     return ""
 
 
-def _notes(conclusion: Conclusion) -> Iterator[Note]:
+def _notes(conclusion: Conclusion, medium: Medium) -> Iterator[Note]:
     """Yields what qualifies the result. A note without a sentence does not apply."""
     yield Note(conclusion.answer, "an answer on the article's data")
     if conclusion.standing and conclusion.standing.why_offline:
@@ -297,7 +302,7 @@ def _notes(conclusion: Conclusion) -> Iterator[Note]:
     statements = conclusion.statements
     if reasons := dict.fromkeys(fence(statement.reason) for statement in statements if statement.reason):
         yield Note(f"The data are a correction: {listed(reasons)}.", "corrected data")
-    if conclusion.author_vouches and conclusion.verdict != "confirmed":  # Otherwise the line says it.
+    if conclusion.author_vouches and not _line_says_who_vouches(conclusion, medium):
         yield Note(_AUTHOR_VOUCHES)
     yield Note(conclusion.prepared, "prepared data")
     yield Note(accepted_sentence(statements, by_author=conclusion.is_publication), "warnings about the data")
