@@ -47,7 +47,9 @@ def test_the_source_names_only_declared_functions():
     trees = (ast.parse(text) for text in sources if "formats.plan" in text or "computed(" in text)
     named = {name for tree in trees for name in names_in(tree)}
     assert {"coalesce", "add_months", "neg"} <= named
-    assert named - FUNCTIONS.keys() == {"category", "for_each"}  # only in the templates of methods
+    in_templates = {"category", "for_each"}
+    in_terms = {"tables", "union", "window"}  # The terms of questions are compared, and never proven.
+    assert named - FUNCTIONS.keys() == in_templates | in_terms
 
 
 def test_duckdb_and_numpy_have_the_declared_names():

@@ -1,7 +1,6 @@
 """Asking, answering and checking, with real proofs."""
 
 import shutil
-from contextlib import suppress
 from dataclasses import replace
 from pathlib import Path
 
@@ -14,7 +13,7 @@ from tests.questions.conftest import CELLS, DAYS, asked, reviewed
 from tests.questions.tables import staff_table
 from tests.register.conftest import TOKEN, running_node
 from zkp_nb import cli
-from zkp_nb.errors import MethodError, ReceiptError, TableError, ZkpError
+from zkp_nb.errors import MethodError, TableError, ZkpError
 from zkp_nb.formats.bundles import ARTICLE, METHOD, open_bundle, write_bundle
 from zkp_nb.formats.methods.document import Method
 from zkp_nb.parties.publication.author import ensure_key
@@ -80,9 +79,16 @@ def test_an_answer_to_another_question_is_refused(story):
 
 
 def forge(story, question, out, **changes):
-    """Publishes as the honest program would, which ends by refusing to write the page."""
-    with suppress(ReceiptError):
-        publish_answer(replace(story.review, question=question, **changes), out)
+    """Publishes as the honest program would, and keeps the file that the program then refuses."""
+
+    def write_twice(path, kind, members):
+        write_bundle(path, kind, members)
+        shutil.copy(path, out)
+
+    with pytest.MonkeyPatch.context() as patch:
+        patch.setattr("zkp_nb.parties.result.write_bundle", write_twice)
+        with pytest.raises(MethodError, match="would fail its check"):
+            publish_answer(replace(story.review, question=question, **changes), out)
     return out
 
 
