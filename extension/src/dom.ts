@@ -19,3 +19,14 @@ export function save(bytes: BlobPart, name: string): void {
   link.click();
   URL.revokeObjectURL(link.href);
 }
+
+/** Replaces the content of `parent` with a progress bar. A `total` of 0 means that the length is unknown. */
+export function showProgress(parent: HTMLElement, stage: string, done: number, total: number): void {
+  parent.replaceChildren();
+  const bar = add(parent, 'progress');
+  bar.setAttribute('aria-label', stage);
+  if (total > 0) {
+    bar.value = done / total;
+  }
+  add(parent, 'span', ` ${stage}`);
+}

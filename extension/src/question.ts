@@ -7,7 +7,7 @@ import type { JSONObject } from '@lumino/coreutils';
 import { Widget } from '@lumino/widgets';
 
 import { add, build, prose, type Markup } from '../../zkp_nb/views/static/receipt.js';
-import { button } from './dom';
+import { button, showProgress } from './dom';
 
 const MIME_TYPE = 'application/vnd.zkp-nb.question+json';
 const NO_PACKAGE =
@@ -60,7 +60,7 @@ class QuestionPage extends Widget {
   }
 
   private async _call(action: string, options: JSONObject): Promise<void> {
-    this._showProgress('Starting', 0, 0);
+    showProgress(this._status, 'Starting', 0, 0);
     this._actions.replaceChildren();
     try {
       const { kernel } = await (this._session ??= this._startSession());
@@ -105,7 +105,7 @@ class QuestionPage extends Widget {
 
   private _update({ progress, question, consents, answer, outcome, error }: IUpdate): void {
     if (progress) {
-      this._showProgress(...progress);
+      showProgress(this._status, ...progress);
     } else if (question) {
       this._question.replaceChildren();
       build(this._question, question);
@@ -125,16 +125,6 @@ class QuestionPage extends Widget {
       prose(this._status, 'span', error, 'zkp-publish-error');
       button(this._actions, 'Try again', () => void this._review([]));
     }
-  }
-
-  private _showProgress(stage: string, done: number, total: number): void {
-    this._status.replaceChildren();
-    const bar = add(this._status, 'progress');
-    bar.setAttribute('aria-label', stage);
-    if (total > 0) {
-      bar.value = done / total;
-    }
-    add(this._status, 'span', ` ${stage}`);
   }
 
   private _showCard(card: Markup): void {

@@ -7,7 +7,7 @@ import type { JSONObject } from '@lumino/coreutils';
 import { Signal } from '@lumino/signaling';
 
 import { add, build, type Markup } from '../../../zkp_nb/views/static/receipt.js';
-import { button } from '../dom';
+import { button, showProgress } from '../dom';
 import type { KernelLink } from './kernel';
 import { snapshot } from './snapshot';
 import { addProse } from './view';
@@ -108,7 +108,7 @@ export class PublishDialog {
   /** Resolves when the action has ended. The kernel only starts it. */
   private async _call(action: string, options: () => JSONObject): Promise<void> {
     this._setEnabled(false);
-    this._showProgress('Waiting for the kernel', 0, 0);
+    showProgress(this._status, 'Waiting for the kernel', 0, 0);
     try {
       await this._link.connect();
       await this._link.call('comm', 'page'); // Queued cells run first, so their outputs are complete.
@@ -151,7 +151,7 @@ export class PublishDialog {
     } else if (this._blocksKernel) {
       void this._link.kernel?.interrupt();
     } else {
-      this._showProgress('Cancelling', 0, 0);
+      showProgress(this._status, 'Cancelling', 0, 0);
       this._link.send({ dialog: 'cancel' });
     }
   }
@@ -173,7 +173,7 @@ export class PublishDialog {
     if (blocksKernel) {
       this._blocksKernel = true;
     } else if (progress) {
-      this._showProgress(...progress);
+      showProgress(this._status, ...progress);
     } else if (earlier) {
       this._earlier = earlier;
       this._withdrawal.replaceChildren();
@@ -186,16 +186,6 @@ export class PublishDialog {
       this._status.replaceChildren();
       addProse(add(this._status, 'span', undefined, 'zkp-publish-error'), error);
     }
-  }
-
-  private _showProgress(stage: string, done: number, total: number): void {
-    this._status.replaceChildren();
-    const bar = add(this._status, 'progress');
-    bar.setAttribute('aria-label', stage);
-    if (total > 0) {
-      bar.value = done / total;
-    }
-    add(this._status, 'span', ` ${stage}`);
   }
 
   private _showCard(card: Markup): void {
