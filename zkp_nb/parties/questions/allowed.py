@@ -110,16 +110,9 @@ class _Rules:
                     if not isinstance(column.expr, Column | Literal):
                         yield from self._of_value(self._terms.term(operator, column.expr))
             case op.Aggregate():
-                for key in operator.keys:
-                    yield from self._of_test(self._terms.term(operator, key.expr))
-                for measure in operator.measures:
-                    yield from self._of_measure(operator, measure)
+                yield from self._of_aggregate(operator)
             case op.Window():
-                terms = self._terms.relation(operator).terms
-                for measure in operator.measures:
-                    if terms[measure.name] != POSITION and terms[measure.name] not in self._vocabulary:
-                        action = f"computes {fence(measure.function)} across rows"
-                        yield self._step_item(action, operator)
+                yield from self._of_window(operator)
             case op.Join() | op.Union():
                 yield from self._of_combination(operator)
             case op.Sort(limit=None, offset=0):
@@ -147,6 +140,18 @@ class _Rules:
                 others.remove(expr)
         if any(has_position(self._terms.term(operator, expr)) for expr in others):
             yield _SHOWS_POSITIONS
+
+    def _of_aggregate(self, operator: op.Aggregate) -> Iterator[str]:
+        for key in operator.keys:
+            yield from self._of_test(self._terms.term(operator, key.expr))
+        for measure in operator.measures:
+            yield from self._of_measure(operator, measure)
+
+    def _of_window(self, operator: op.Window) -> Iterator[str]:
+        terms = self._terms.relation(operator).terms
+        for measure in operator.measures:
+            if terms[measure.name] != POSITION and terms[measure.name] not in self._vocabulary:
+                yield self._step_item(f"computes {fence(measure.function)} across rows", operator)
 
     def _of_combination(self, operator: op.Join | op.Union) -> Iterator[str]:
         inputs = op.inputs_of(operator)
