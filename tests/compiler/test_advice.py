@@ -1,6 +1,7 @@
 """A refusal suggests a rewrite that applies, and that compiles."""
 
 import re
+from pathlib import Path
 
 import numpy as np
 import pytest
@@ -8,7 +9,11 @@ from scipy import stats
 
 import zkp_nb as zkp
 from tests.compiler.conftest import DUMMY
+from zkp_nb.compiler.advice import WAY_OUT, with_advice
+from zkp_nb.compiler.compilation import Problem
+from zkp_nb.compiler.source.script import Location, Script
 from zkp_nb.errors import MethodError
+from zkp_nb.util.reasons import Reason
 
 START = "from scipy import stats\nx = df.hours\n"
 
@@ -71,3 +76,15 @@ def test_a_caller_in_python_is_told_of_keywords(job):
     assert "--public 'used columns.csv'" in refusal(job, code)
     with pytest.raises(MethodError, match=r"add public=\['used columns.csv'\]\."):
         zkp.make_method("job.py")
+
+
+def test_advice_follows_the_code_and_not_the_words():
+    def rewrite_for(cause):
+        return with_advice(Problem(Location("job.py", 1), cause), Script("job.py", Path())).rewrite
+
+    assert "`.2f`" in rewrite_for(Reason("Other words.", code="unsupported-format"))
+    assert rewrite_for("This format is not supported. Use `ewm`.") == WAY_OUT
+
+
+def test_an_unknown_column_keeps_its_own_advice(job):
+    assert refusal(job, "out = np.reciprocal(x).sum()").endswith("gives integers. Write `1 / x`.")

@@ -220,7 +220,8 @@ class _Passes:
         self._skipped = skipped
 
     def _explained(self, problems: Sequence[Problem]) -> tuple[Problem, ...]:
-        return tuple(with_library_cause(with_advice(problem), self._library_problems) for problem in problems)
+        advised = (with_advice(problem, self._script) for problem in problems)
+        return tuple(with_library_cause(problem, self._library_problems) for problem in advised)
 
     def _past_stops(self, best: _Run) -> _Run:
         """The run that skips the statements at which the compiler gave up, where that is safe."""

@@ -18,16 +18,18 @@ from typing import TYPE_CHECKING, Any, Final, NamedTuple, NoReturn, Protocol
 
 import numpy as np
 
-from zkp_nb.formats.plan.expressions import NULL, TRUE, Expr, Literal, Unsupported, call
+from zkp_nb.formats.plan.expressions import NULL, TRUE, Expr, Literal, Opaque, Unsupported, call
 from zkp_nb.formats.plan.operators import Named, Plan, Project, SortKey
+from zkp_nb.util.reasons import Reason, unsupported_name
 
 if TYPE_CHECKING:
     from zkp_nb.circuits.models.objectives import Objective
     from zkp_nb.frontends.categories import Spreads
 
-NO_FITTING: Final = (
-    "A method or a published table cannot fit a scikit-learn model. "
-    "Use `ols` or `logit` of statsmodels for a regression, or read the model's predictions from a source."
+NO_FITTING: Final = Reason(
+    "A method or a published table cannot fit a scikit-learn model.",
+    "Use `ols` or `logit` of statsmodels for a regression, or read the model's predictions from a source.",
+    code="fitted-model",
 )
 
 SPLIT_OF: Final = "split of"
@@ -92,7 +94,7 @@ class Symbolic:
     def __getattr__(self, name: str) -> Any:
         if name.startswith("_"):
             raise AttributeError(name)
-        raise Unsupported(f"`{name}` is not supported.")
+        raise Unsupported(unsupported_name(name))
 
     def __bool__(self) -> bool:
         raise Unsupported("The code branches on a value of the data.")
@@ -154,6 +156,11 @@ class Unknown(Symbolic):
         raise Unsupported(self.reason)
 
     __getattr__ = __bool__ = __iter__ = __len__ = __getitem__ = __index__ = as_result = _refuse
+
+
+def opaque_expr(reason: str) -> Opaque:
+    """An unknown expression. Validation would turn a `Reason` into a plain string."""
+    return Opaque.model_construct(reason=reason)
 
 
 def refusal(value: object, message: str) -> Unsupported:

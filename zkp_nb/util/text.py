@@ -47,4 +47,6 @@ def printable(text: str) -> str:
     >>> print(printable("a\x1b[31m\n"))
     a\x1b[31m\n
     """
+    if not UNPRINTABLE.search(text):
+        return text  # A `Reason` keeps its parts.
     return UNPRINTABLE.sub(lambda found: ascii(found[0])[1:-1], text)

@@ -23,6 +23,7 @@ from zkp_nb.compiler.objects.values import ABSENT, Foreign, Value, is_constant
 from zkp_nb.compiler.session import current
 from zkp_nb.formats.methods.table_calls import TABLE_FORMATS
 from zkp_nb.frontends.symbolic import Unknown
+from zkp_nb.util.reasons import Reason
 
 _MAX_SETTINGS_BYTES: Final = 2**20
 _SETTINGS: Final = re.compile(r"(?i).*\.(ya?ml|toml)|.*(config|settings|params|parameters).*\.json")
@@ -35,7 +36,7 @@ class OpenFile(Foreign):
 
     def __init__(self, path: Path, mode: str, encoding: str | None) -> None:
         reason = current().reason(
-            f"The value comes from {path.name}, which is not read as a table.",
+            Reason(f"The value comes from {path.name}, which is not read as a table.", code="public-option"),
             "Read a table with pandas or polars. If neither can read this file, save its table as CSV beforehand, and "
             "read that. If the file is small and not confidential, name it with --public.",
         )

@@ -71,6 +71,7 @@ from zkp_nb.frontends.pandas.series import Series
 from zkp_nb.frontends.pandas.table import Table
 from zkp_nb.frontends.python.evaluator import OPERATORS
 from zkp_nb.frontends.symbolic import Unknown
+from zkp_nb.util.reasons import unsupported_name
 
 _HOLDERS: Final = frozenset(
     """builtins_slice builtins_super dataclasses_field dataclasses_fields dataclasses_is_dataclass dataclasses_replace
@@ -405,7 +406,7 @@ def _call_on_data(
         if isinstance(function, type) and issubclass(function, np.number):
             return values[0].astype(function)
         if scalar is None:
-            raise Unsupported(f"`{name}` is not supported for tables.")
+            raise Unsupported(unsupported_name(name, "for tables"))
         return scalar.passed_to(function, *values, **named)
 
     result = in_library(f"`{name}`", pass_scalars, is_text=is_text)

@@ -55,6 +55,7 @@ from zkp_nb.frontends.pandas.scalars import Row, Scalar
 from zkp_nb.frontends.pandas.table import Level, Table, is_columns
 from zkp_nb.frontends.polars import expressions
 from zkp_nb.frontends.symbolic import Symbolic, Unknown
+from zkp_nb.util.reasons import Reason, unsupported_call
 
 
 class LibraryError(BaseException):
@@ -135,8 +136,8 @@ def _refuse_captured_row(result: Value, given: Sequence[Value]) -> None:
 def _unknown_for(name: str, error: Exception) -> Foreign:
     if isinstance(error, KeyError):
         cause = f"{name} needs a column or label that is not there: {error}."
-        return current().unknown(cause, "Check its spelling, and add it to the dummy data.")
-    return current().unknown(f"{name} is not supported with these arguments.")
+        return current().unknown(Reason(cause, code="missing-label"))
+    return current().unknown(unsupported_call(name))
 
 
 def settle(value: Value) -> Value:

@@ -25,6 +25,7 @@ from zkp_nb.formats.methods.table_calls import READERS
 from zkp_nb.frontends.equivalents.registry import has_equivalents
 from zkp_nb.frontends.python.libraries import FRONT_ENDS, Library
 from zkp_nb.frontends.symbolic import CONTEXT, NO_FITTING, Unknown, is_version_3
+from zkp_nb.util.reasons import Reason, unsupported_name
 
 
 def _any_of(names: str) -> re.Pattern[str]:
@@ -125,13 +126,13 @@ class Module(Library):
         """What stands for it if it is an unsupported function. Stand-ins take those of scikit-learn for modules."""
         path = self.dotted_name
         only_reads = bool(_READING.fullmatch(path))
-        rewrite = (
-            NO_FITTING
-            if re.match(r"sklearn\.(model_selection|inspection)|xgboost|lightgbm|catboost", path)
-            else ""
-        )
+        cause = unsupported_name(path)
+        rewrite = ""
+        if re.match(r"sklearn\.(model_selection|inspection)|xgboost|lightgbm|catboost", path):
+            cause = Reason(cause.cause, code="fitted-model")
+            rewrite = NO_FITTING
         code: ProblemCode = "" if only_reads else "unsupported-member"
-        problem = Problem(current().location(), f"`{path}` is not supported.", rewrite, code, path)
+        problem = Problem(current().location(), cause, rewrite, code, path)
         reason = current().reason_for(problem)
         return library_member(Foreign(reason, only_reads=only_reads, name=path.rpartition(".")[2]), path)
 
@@ -161,7 +162,11 @@ def set_member(module: Module, name: str, value: Value) -> None:
 def display(name: str) -> Foreign:
     """Something that only shows, logs or draws what it is given."""
     reason = current().reason(
-        f"The value comes from `{name}`, which is taken only to show things.",
+        Reason(
+            f"The value comes from `{name}`, which is taken only to show things.",
+            code="display-only",
+            subject=name,
+        ),
         "Use the table that goes into it, not what it returns.",
     )
     return Foreign(reason, is_display=True, name=name.rpartition(".")[2], dotted_name=name)

@@ -11,9 +11,9 @@ from importlib.util import find_spec
 from pathlib import Path
 from typing import Final
 
-from zkp_nb.compiler.advice import with_advice
 from zkp_nb.compiler.compilation import Problem
 from zkp_nb.compiler.session import Session
+from zkp_nb.util.reasons import as_reason
 
 _MISSING: Final = "is not installed"
 _MAX_SOURCE_BYTES: Final = 256 * 1024
@@ -41,7 +41,9 @@ def with_library_cause(problem: Problem, in_trial: Sequence[Problem]) -> Problem
     inner = min(in_trial, key=lambda other: other.location != problem.location, default=None)
     if inner is None:
         return problem
-    return replace(problem, cause=f"{problem.cause} Compiling `{library}` fails: {with_advice(inner).cause}")
+    return replace(
+        problem, cause=f"{problem.cause} Compiling `{library}` fails: {as_reason(inner.cause).cause}"
+    )
 
 
 def _library_behind(problem: Problem) -> str:

@@ -32,6 +32,7 @@ from zkp_nb.frontends.pandas.cols import COPY_ON_WRITE, opaque
 from zkp_nb.frontends.pandas.frame import DataFrame
 from zkp_nb.frontends.pandas.scalars import Scalar
 from zkp_nb.frontends.symbolic import Unknown, is_version_3
+from zkp_nb.util.reasons import Reason, as_reason
 
 MUTATORS: Final = frozenset(
     {
@@ -210,9 +211,10 @@ def _possibly_changed(function: Foreign) -> Foreign:
     """What the arguments of an unknown function become. The script may not use its result at all."""
     session = current()
     origin = session.causes[session.reason(function.reason)][0]
+    cause = f"{origin.cause} It might change the table or list that it is given here."
     problem = Problem(
         session.location(),
-        f"{origin.cause} It might change the table or list that it is given here.",
+        Reason(cause, subject=as_reason(origin.cause).subject),
         "If it only reads it, give it a `.copy()`. What it returns or draws itself still cannot be confirmed.",
     )
     if origin.code == "unsupported-member":

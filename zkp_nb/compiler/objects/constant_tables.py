@@ -25,6 +25,7 @@ from zkp_nb.frontends.pandas.frame import DataFrame
 from zkp_nb.frontends.pandas.merging import counter
 from zkp_nb.frontends.pandas.table import Level, Table
 from zkp_nb.frontends.relations.combining import one_row
+from zkp_nb.util.reasons import Reason
 
 _MAX_ROWS: Final = 1000
 
@@ -45,7 +46,10 @@ def constant_stand_in(table: pd.DataFrame | pd.Series) -> Table:
     """The stand-in with the same labels and cells."""
     if not 0 < len(table) <= _MAX_ROWS:
         raise Unsupported(
-            f"A public table that is combined with the data must have between 1 and {_MAX_ROWS:,} rows.",
+            Reason(
+                f"A public table that is combined with the data must have between 1 and {_MAX_ROWS:,} rows.",
+                code="public-option",
+            ),
             todo="Leave out its --public, and have it handed over as a source.",
         )
     numbers = counter(one_row([]), len(table))

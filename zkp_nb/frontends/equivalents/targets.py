@@ -12,8 +12,9 @@ from zkp_nb.frontends.equivalents.tools import columns, divide, np, numbers, sta
 from zkp_nb.frontends.pandas import cols as c
 from zkp_nb.frontends.pandas.reshaping import spread_labels
 from zkp_nb.frontends.symbolic import CONTEXT
+from zkp_nb.util.reasons import Reason
 
-_LIST_THEM: Final = "The data decide which classes there are. List them with `labels`."
+_LIST_THEM: Final = Reason("The data decide which classes there are.", "List them with `labels`.")
 
 
 def finite(values: Data) -> Data:

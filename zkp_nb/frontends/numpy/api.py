@@ -25,6 +25,7 @@ from zkp_nb.frontends.pandas.scalars import Row, Scalar
 from zkp_nb.frontends.pandas.table import Table
 from zkp_nb.frontends.pandas.values import elementwise
 from zkp_nb.frontends.symbolic import Symbolic, is_version_3
+from zkp_nb.util.reasons import unsupported_name
 
 
 def or_real(real: Any, function: Callable[..., Any]) -> Callable[..., Any]:
@@ -304,7 +305,7 @@ _REDUCTIONS: Final = ("sum", "mean", "median", "min", "max", "std", "var", "prod
 
 
 def _unproven(name: str, *operands: Any) -> Any:
-    return elementwise(lambda *_: c.opaque(f"`{name}` is not supported.", "float"), *operands)
+    return elementwise(lambda *_: c.opaque(unsupported_name(name), "float"), *operands)
 
 
 _FUNCTIONS: Final[dict[str, Callable[..., Any]]] = {

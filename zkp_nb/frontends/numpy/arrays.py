@@ -19,6 +19,7 @@ from zkp_nb.frontends.pandas.table import Table
 from zkp_nb.frontends.pandas.values import labels_index, method
 from zkp_nb.frontends.relations.rows import Rows
 from zkp_nb.frontends.symbolic import CONTEXT, Symbolic, refusal
+from zkp_nb.util.reasons import Reason
 
 
 class _Positional(Table):
@@ -38,7 +39,9 @@ class _Positional(Table):
         for col in before if not isinstance(value, int) else ():
             c.note_type_use(col, is_exact=True)
         if any(old.kind == "int" and new.kind != "int" for old, new in zip(before, self.cols, strict=True)):
-            self.forget("An array of integers would cut this value. Convert it with `astype(float)` first.")
+            self.forget(
+                Reason("An array of integers would cut this value.", "Convert it with `astype(float)` first.")
+            )
 
     def reshape(self, *shape: Any) -> Any:
         shape = tuple(shape[0]) if isinstance(shape[0], tuple | list) else shape

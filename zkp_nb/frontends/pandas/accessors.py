@@ -25,8 +25,9 @@ from zkp_nb.frontends.pandas.scalars import Parts, Scalar
 from zkp_nb.frontends.pandas.series import Series
 from zkp_nb.frontends.pandas.values import labels_index
 from zkp_nb.frontends.symbolic import CONTEXT, Symbolic
+from zkp_nb.util.reasons import Reason
 
-_ONLY_FIRST_MATCH: Final = "`findall` is supported only with `.str[0]`. Use `extract` or `count`."
+_ONLY_FIRST_MATCH: Final = Reason("`findall` is supported only with `.str[0]`.", "Use `extract` or `count`.")
 
 
 class _Accessor(Symbolic):
@@ -195,7 +196,7 @@ def categories_of(col: Col) -> list[Any]:
     values = col.values()
     if c.is_general() and not (values and col.exact):
         raise Unsupported(
-            "The data decide the categories. List them with `pd.Categorical(values, categories)`."
+            Reason("The data decide the categories.", "List them with `pd.Categorical(values, categories)`.")
         )
     if values is None:
         raise Unsupported("The values of the column are too many, or are not known.")
@@ -238,7 +239,9 @@ class Categories(_Accessor):
         col, added = self._series.col, [new_categories] if isinstance(new_categories, str) else new_categories
         if col.domain:
             if col.kind not in c.TEXT:
-                raise Unsupported("Categories can be added only to strings. List all with `pd.Categorical`.")
+                raise Unsupported(
+                    Reason("Categories can be added only to strings.", "List all with `pd.Categorical`.")
+                )
             col = replace(col, domain=(*col.domain[:2], (*col.domain[2], *added)))
         return self._series.holding(replace(col, categories=col.categories and (*c.categories(col), *added)))
 

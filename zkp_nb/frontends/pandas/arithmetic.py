@@ -18,6 +18,7 @@ from zkp_nb.frontends.pandas import infinities
 from zkp_nb.frontends.pandas.cols import NUMERIC, TEXT, Col, computed, constant, number
 from zkp_nb.frontends.pandas.overflow import without_overflow
 from zkp_nb.frontends.symbolic import CONTEXT
+from zkp_nb.util.reasons import Reason
 
 DIVISIONS: Final = {"truediv": "/", "floordiv": "floor_div", "mod": "floor_mod"}
 _PERIOD_STEPS: Final = {
@@ -51,8 +52,10 @@ def _shifted(time: Col, by: Col, sign: int) -> Col:
     is_calendar_step = by.kind == "months" or by.unit == c.CALENDAR
     if c.is_general() and is_calendar_step and time.unit not in ("", "UTC"):
         raise Unsupported(
-            "A calendar offset in a time zone is not supported, since days differ in length there. "
-            "Use `tz_localize(None)` first, or a `Timedelta`."
+            Reason(
+                "A calendar offset in a time zone is not supported, since days differ in length there.",
+                "Use `tz_localize(None)` first, or a `Timedelta`.",
+            )
         )
     if by.kind == "months" and by.unit:
         return _to_month_edge(time, by.unit == "MonthEnd", sign * int(getattr(by.expr, "value", "")))
@@ -288,7 +291,7 @@ def ratio(a: Col, b: Col) -> Col:
 def _reciprocal(col: Col) -> Col:
     c.note_type_use(col, is_exact=True)
     if c.is_general() and col.kind != "float":
-        raise Unsupported("`np.reciprocal` of integers gives integers. Write `1 / x`.")
+        raise Unsupported(Reason("`np.reciprocal` of integers gives integers.", "Write `1 / x`."))
     return ratio(constant(1), col)
 
 

@@ -25,6 +25,7 @@ from zkp_nb.frontends.pandas.scalars import Parts, Row, Scalar
 from zkp_nb.frontends.pandas.series import Series
 from zkp_nb.frontends.pandas.values import method
 from zkp_nb.frontends.symbolic import Symbolic, is_version_3
+from zkp_nb.util.reasons import Reason, unsupported_name
 
 
 class Match(Symbolic):
@@ -96,7 +97,7 @@ def _regular(name: str, pattern: Any, *args: Any, flags: int = 0) -> Any:
             Scalar, strings.replaced(col, pattern, "\x1f", flags=flags, regex=True), "\x1f", -1, reverse=False
         )
     if name not in ("search", "match", "fullmatch"):
-        raise Unsupported(f"`re.{name}` is not supported. Use `search`, `sub` or `split`.")
+        raise Unsupported(Reason(f"`re.{name}` is not supported.", "Use `search`, `sub` or `split`."))
     start, end = {"search": ("", ""), "match": ("^(?:", ")"), "fullmatch": ("^(?:", ")$")}[name]
     pattern = re.compile(pattern, flags)
     return Match(col, strings.pattern_of(f"{start}{pattern.pattern}{end}", flags=pattern.flags & ~re.UNICODE))
@@ -113,7 +114,7 @@ def _glob_pattern(glob: str) -> str:
 def _series_passed_to(self: Series, function: object, *_: object) -> Scalar:
     separator, name = getattr(function, "__self__", None), getattr(function, "__name__", "")
     if not (isinstance(separator, str) and name == "join") or self.container in (set, dict):
-        raise Unsupported(f"`{name}` is not supported for this table.")
+        raise Unsupported(unsupported_name(name, "for this table"))
     text = joined(self.over(), self.col, separator)
     return Scalar(c.require(self.notna().all().col, text, TypeError))
 
@@ -165,4 +166,4 @@ def passed_to(self: Scalar | Row, function: Any, *args: Any, **options: Any) -> 
         return self.astype(function)
     if function is zlib.crc32 and len(args) == 1 and isinstance(self, Scalar) and self.col.dtype == np.int64:
         return Scalar(c.computed("crc32", "int", self))
-    raise Unsupported(f"`{name}` is not supported here.")
+    raise Unsupported(unsupported_name(name, "here"))

@@ -26,6 +26,7 @@ from zkp_nb.frontends.pandas.table import Table, is_columns, listed
 from zkp_nb.frontends.pandas.tallies import Tallies
 from zkp_nb.frontends.pandas.values import Values, by_cases, elementwise, invoked, labels_index, method
 from zkp_nb.frontends.symbolic import Symbolic, Unknown, ignore, literal
+from zkp_nb.util.reasons import Reason, unsupported_name
 
 _ABSENT: Final[Any] = object()
 
@@ -100,7 +101,9 @@ def convert_dtypes(self: Values, *switches: bool, **options: Any) -> Any:
     if not c.is_general():
         return self.but()
     if not all((*switches, *options.values())):
-        raise Unsupported("`convert_dtypes` is supported only for all types at once. Use `astype`.")
+        raise Unsupported(
+            Reason("`convert_dtypes` is supported only for all types at once.", "Use `astype`.")
+        )
     return self.each(conversions.to_nullable)
 
 
@@ -351,7 +354,9 @@ def _mapped(col: Col, arg: Any, *args: Any, na_action: str | None = None, **opti
         if c.is_general() and isinstance(arg, Counter):
             default = 0
         elif c.is_general() and hasattr(type(arg), "__missing__") and not isinstance(arg, defaultdict):
-            raise Unsupported("A dictionary with `__missing__` is not supported. Use a `defaultdict`.")
+            raise Unsupported(
+                Reason("A dictionary with `__missing__` is not supported.", "Use a `defaultdict`.")
+            )
         return c.mapped(col, dict(arg.items()), constant(default))
     if isinstance(arg, Symbolic):
         return constant(arg)
@@ -472,7 +477,7 @@ def transform(self: Table, func: Any, *args: Any, **options: Any) -> Any:
 
 
 def _unproven(name: str) -> Callable[..., Any]:
-    return lambda self, *_, **__: self.each(lambda col: c.opaque(f"`{name}` is not supported.", col.kind))
+    return lambda self, *_, **__: self.each(lambda col: c.opaque(unsupported_name(name), col.kind))
 
 
 for _name in ("cumprod", "combine"):

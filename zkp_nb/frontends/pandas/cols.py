@@ -31,7 +31,8 @@ from zkp_nb.formats.plan.functions import FUNCTIONS, UNKNOWN
 from zkp_nb.frontends.categories import is_placeholder
 from zkp_nb.frontends.relations.deferred import Computed, definitions_in, underlying_names
 from zkp_nb.frontends.relations.rows import FALSE, Rows, as_condition, shared
-from zkp_nb.frontends.symbolic import CONTEXT, Symbolic, Unknown, literal
+from zkp_nb.frontends.symbolic import CONTEXT, Symbolic, Unknown, literal, opaque_expr
+from zkp_nb.util.reasons import Reason, as_reason, unsupported_call
 
 Kind: TypeAlias = typing.Literal[
     "int", "float", "bool", "string", "time", "duration", "null", "object", "seconds", "months", "period", "bins",
@@ -230,7 +231,7 @@ def in_one_row(cols: Sequence[Col]) -> list[Col]:
 
 def opaque(reason: str, kind: Kind = "object") -> Col:
     """Values that cannot be proven."""
-    return Col(Opaque(reason=reason), kind)
+    return Col(opaque_expr(reason), kind)
 
 
 def is_known(col: Col) -> bool:
@@ -251,12 +252,10 @@ def guarded(function: Callable[..., Col], *args: Any, **options: Any) -> Col:
     try:
         return function(*args, **options)
     except Unsupported as error:
-        return opaque(f"{error.what} {error.todo}".rstrip() if is_general() else error.what)
+        return opaque(as_reason(error.what).with_rewrite(error.todo) if is_general() else error.what)
     except (TypeError, ValueError, KeyError, AttributeError, IndexError):
         name = getattr(function, "__name__", "<").strip("_")
-        return opaque(
-            f"{'An operation' if '<' in name else f'`{name}`'} is not supported with these arguments."
-        )
+        return opaque(unsupported_call("An operation" if "<" in name else f"`{name}`"))
 
 
 def kind_of(dtype: Any) -> Kind:
@@ -638,7 +637,9 @@ def comparable(col: Col, value: Any) -> bool:
         return True
     if col.kind == "period" and isinstance(value, str) and is_general():
         raise Unsupported(
-            "Looking up periods is not supported. Convert them with `astype(str)`, and list strings."
+            Reason(
+                "Looking up periods is not supported.", "Convert them with `astype(str)`, and list strings."
+            )
         )
     kind = "string" if col.kind == "object" and isinstance(col.first(), str) else col.kind
     if kind in TEXT:
@@ -698,7 +699,7 @@ def tabulated(col: Col, function: Callable[[Any], Any], what: str) -> Col:
     values = col.values()
     if values is None and is_general():
         raise Unsupported(
-            f"{what or 'The function'} is not supported in a method. Use `map` with a dictionary."
+            Reason(f"{what or 'The function'} is not supported in a method.", "Use `map` with a dictionary.")
         )
     if values is None or len(values) > MAX_TABULATED:
         raise Unsupported(f"{what} is supported only for a column with at most {MAX_TABULATED} values.")

@@ -9,17 +9,19 @@ from collections.abc import Iterable
 from dataclasses import replace
 from typing import Final
 
-from zkp_nb.formats.plan.expressions import Call, Opaque, call
+from zkp_nb.formats.plan.expressions import Call, call
 from zkp_nb.frontends.pandas.cols import Col, once
 from zkp_nb.frontends.relations.rows import COMPOUND
+from zkp_nb.frontends.symbolic import opaque_expr
+from zkp_nb.util.reasons import Reason
 
-_REASON: Final = "A cell would hold several values. Give each a column or a row."
+_REASON: Final = Reason("A cell would hold several values.", "Give each a column or a row.")
 
 
 def compound(parts: Iterable[Col], form: str = "tuple") -> Col:
     """A `tuple` or a `row` of values, or a `split` of a string at a separator."""
     cols = tuple(map(once, parts))
-    expr = call(COMPOUND, Opaque(reason=_REASON), *(col.expr for col in cols))
+    expr = call(COMPOUND, opaque_expr(_REASON), *(col.expr for col in cols))
     return Col(expr, "object", unit=form, parts=cols)
 
 

@@ -32,6 +32,7 @@ from zkp_nb.frontends.pandas.zones import zone_of
 from zkp_nb.frontends.relations.rows import Rows
 from zkp_nb.frontends.signatures.binding import Binding, bound_attribute
 from zkp_nb.frontends.symbolic import CONTEXT, Doubt, Result, Source, Symbolic, Unknown, is_version_3
+from zkp_nb.util.reasons import Reason
 
 _UNKNOWN_FIRST_COLUMN: Final = Doubt(
     "An empty frame gets its rows from this column, which cannot be compiled.",
@@ -92,7 +93,10 @@ def for_any_data(col: Col, rows: Rows) -> Col:
     if col.categories is not None:
         if len({isinstance(label, str) for label in col.categories}) > 1:
             return c.opaque(
-                "The column has labels for only some of its codes. Read it with `convert_categoricals=False`."
+                Reason(
+                    "The column has labels for only some of its codes.",
+                    "Read it with `convert_categoricals=False`.",
+                )
             )
         if [*col.categories] == sorted(col.categories):
             return replace(col, categories=None, dtype=pd.CategoricalDtype(), domain=(rows, col.expr, ()))

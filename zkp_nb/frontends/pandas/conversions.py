@@ -23,6 +23,7 @@ from zkp_nb.frontends.pandas.cols import Col, computed, constant
 from zkp_nb.frontends.pandas.overflow import with_type
 from zkp_nb.frontends.pandas.reductions import Over, reduced
 from zkp_nb.frontends.symbolic import CONTEXT, Symbolic
+from zkp_nb.util.reasons import Reason
 
 _MAX_QUANTILES: Final = 20
 """Above this, `qcut` is cheaper by ranks than by its edges."""
@@ -51,7 +52,10 @@ def cast(col: Col, dtype: Any, errors: str = "raise") -> Col:
             col = c.mapped(col, {it: re.sub(r"\d+", r"\g<0>.0", it) for it in c.categories(col)})
         if col.has_inferred_type:
             raise Unsupported(
-                "The values decide whether this column has integers or floats. Use `astype` before you print them."
+                Reason(
+                    "The values decide whether this column has integers or floats.",
+                    "Use `astype` before you print them.",
+                )
             )
         col = c.require_integers(col)
         col = c.text(col) if masked or c.COPY_ON_WRITE else c.filled(c.text(col), constant("nan"))

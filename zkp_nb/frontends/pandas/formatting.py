@@ -13,6 +13,7 @@ from zkp_nb.frontends.pandas import conversions, strings, times
 from zkp_nb.frontends.pandas.cols import Col, computed, constant
 from zkp_nb.frontends.pandas.infinities import is_never_negative
 from zkp_nb.frontends.symbolic import CONTEXT
+from zkp_nb.util.reasons import Reason
 
 _SPEC: Final = re.compile(
     r"(?:(?P<fill>.)?(?P<align>[<>^]))?(?P<sign>[-+ ])?(?P<zeros>0)?(?P<width>\d{1,3})?(?P<thousands>[,_])?"
@@ -29,7 +30,7 @@ def formatted(col: Col, spec: str = "") -> Col:
             return c.filled(times.strftime(col, "%Y-%m-%d"), constant("NaT"))
         return times.strftime(col, spec) if spec else c.filled(times.isoformat(col, " "), constant("NaT"))
     if not (found := _SPEC.fullmatch(spec)):
-        raise Unsupported("This format is not supported.")
+        raise Unsupported(Reason("This format is not supported.", code="unsupported-format"))
     width, is_number = int(found["width"] or 0), bool(spec) and col.kind in c.NUMERIC and found["type"] != "s"
     if is_number:
         text = _number(c.once(c.number(col)), found)
@@ -46,7 +47,7 @@ def formatted(col: Col, spec: str = "") -> Col:
 def _number(col: Col, spec: re.Match[str]) -> Col:
     is_fixed, thousands = spec["type"] in ("f", "%"), spec["thousands"] or ""
     if not is_fixed and spec["places"]:
-        raise Unsupported("Significant digits are not supported. Give the places, as in `.2f`.")
+        raise Unsupported(Reason("Significant digits are not supported.", "Give the places, as in `.2f`."))
     places = int(spec["places"] or 6) if is_fixed else 0
     is_grouped_float = thousands and not is_fixed and (col.kind == "float" or col.int_if)
 

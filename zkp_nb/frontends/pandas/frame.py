@@ -15,6 +15,7 @@ from zkp_nb.frontends.pandas.series import Series
 from zkp_nb.frontends.pandas.table import Table, stored
 from zkp_nb.frontends.pandas.values import Values, invoked, labels_index
 from zkp_nb.frontends.symbolic import CONTEXT, Symbolic, is_version_3, refusal
+from zkp_nb.util.reasons import Reason
 
 
 class DataFrame(Table):
@@ -104,7 +105,7 @@ class DataFrame(Table):
             is_mask = key.dimensions == 0.5 and not key.by_position
             return self.picked(self.ruler().loc[:, pd.Series(fixed, key.columns) if is_mask else fixed])
         if c.is_general():
-            raise Unsupported("The data decide which columns are kept. List the columns by name.")
+            raise Unsupported(Reason("The data decide which columns are kept.", "List the columns by name."))
         shown = CONTEXT.get().result_labels
         is_result = len(shown) > 0 and all(each in self.columns for each in shown)
         return self.column([each for each in self.columns if each in shown]) if is_result else self.but()
@@ -195,5 +196,6 @@ def refuse_first_rows(value: object) -> None:
         has_rows = pd.api.types.is_list_like(value) and not (isinstance(value, list) and not value)
     if has_rows and c.is_general() and not is_version_3():
         raise refusal(
-            value, "An empty frame gets its rows from this column. Write `pd.DataFrame({name: column})`."
+            value,
+            Reason("An empty frame gets its rows from this column.", "Write `pd.DataFrame({name: column})`."),
         )

@@ -37,6 +37,7 @@ from zkp_nb.frontends.relations import deferred
 from zkp_nb.frontends.relations.rows import Rows, shared
 from zkp_nb.frontends.signatures.binding import bound_method
 from zkp_nb.frontends.symbolic import CONTEXT, Doubt, Symbolic, Unknown, ignore, is_version_3
+from zkp_nb.util.reasons import Reason
 
 _TRANSFORMS: Final = (*SEQUENTIAL, "fillna", "cumprod")
 _RANKS: Final = ("row_number", "rank", "dense_rank", "lag")
@@ -315,7 +316,9 @@ class GroupBy(Symbolic):
             options.pop("q", None)
             if not self.as_index:
                 if not c.COPY_ON_WRITE:
-                    raise Unsupported("Several quantiles with `as_index=False` need pandas 3. Leave it out.")
+                    raise Unsupported(
+                        Reason("Several quantiles with `as_index=False` need pandas 3.", "Leave it out.")
+                    )
                 indexed = replace(self, as_index=True)._reduced(
                     name, fractions, *args[1:], numeric_only=numeric_only, **options
                 )

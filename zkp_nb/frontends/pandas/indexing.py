@@ -25,6 +25,7 @@ from zkp_nb.frontends.pandas.values import labels_index, method
 from zkp_nb.frontends.regression.term_rows import terms_between
 from zkp_nb.frontends.relations.drawing import Draw
 from zkp_nb.frontends.symbolic import CONTEXT, Symbolic, Unknown
+from zkp_nb.util.reasons import Reason
 
 
 def is_mask(key: Any) -> bool:
@@ -294,7 +295,7 @@ def _select_several(table: Table, key: Any, by_place: bool) -> Any:
     if isinstance(key, slice | Symbolic) or is_mask(key):
         return selection
     if c.is_general() and len({*key}) < len(key):
-        raise Unsupported("A row is selected twice. Use `reindex` or `concat`.")
+        raise Unsupported(Reason("A row is selected twice.", "Use `reindex` or `concat`."))
     order = sort_keys([_rank_in_key(table, key, by_place)])
     return selection.with_rows(selection.rows.sort(order))
 

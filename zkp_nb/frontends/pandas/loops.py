@@ -22,6 +22,7 @@ from zkp_nb.frontends.pandas.values import labels_index, merged, method, tests_o
 from zkp_nb.frontends.python import branches
 from zkp_nb.frontends.relations.combining import one_row
 from zkp_nb.frontends.symbolic import Symbolic
+from zkp_nb.util.reasons import Reason
 
 
 class Turns(Symbolic):
@@ -152,7 +153,7 @@ class _Record(Row):
         return iter(self.columns)
 
     def __setitem__(self, label: Any, value: Any) -> None:
-        raise Unsupported("A record of `to_dict` cannot be changed. Change its `copy()`.")
+        raise Unsupported(Reason("A record of `to_dict` cannot be changed.", "Change its `copy()`."))
 
 
 @method(DataFrame, names="to_dict")
@@ -160,7 +161,7 @@ def frame_to_dict(self: DataFrame, orient: str = "dict") -> dict[Any, Any] | Tur
     if orient == "records":
         return Turns(self, _Record(self.columns, (replace(col, is_python=True) for col in self.cols)))
     if orient not in ("dict", "list", "series"):
-        raise Unsupported("`to_dict` is supported only by columns or as records. Use `iterrows`.")
+        raise Unsupported(Reason("`to_dict` is supported only by columns or as records.", "Use `iterrows`."))
     convert = {"dict": "to_dict", "list": "tolist", "series": "copy"}[orient]
     return {label: getattr(series, convert)() for label, series in self.items()}
 

@@ -14,6 +14,7 @@ from zkp_nb.frontends.pandas import cols as c
 from zkp_nb.frontends.pandas.cols import Col, constant, number
 from zkp_nb.frontends.pandas.overflow import checked_sum
 from zkp_nb.frontends.symbolic import ignore
+from zkp_nb.util.reasons import Reason, unsupported_name
 
 MAX_JOINED: Final = 12
 """Strings that are joined into one. Each takes a measure."""
@@ -63,7 +64,10 @@ def joined(over: Over, col: Col, separator: str = "") -> Col:
     """The strings in the order of their rows, without nulls. That there are few is a condition."""
     if not c.is_general() or over.running_count is None or col.kind != "string":
         raise Unsupported(
-            "The sum of strings is not supported here. Select the numbers, or pass `numeric_only=True`."
+            Reason(
+                "The sum of strings is not supported here.",
+                "Select the numbers, or pass `numeric_only=True`.",
+            )
         )
     place, parts = Col(over.running_count(col.expr), "int", False), list[Col]()
     for wanted in range(1, MAX_JOINED + 1):
@@ -110,7 +114,9 @@ def _quantile(over: Over, col: Col, q: float = 0.5, interpolation: str = "linear
 
 def _quantile_by_rank(over: Over, col: Col, q: Col, interpolation: str) -> Col:
     if over.rank is None or interpolation not in ("linear", "lower", "higher", "nearest", "midpoint"):
-        raise Unsupported("This quantile is not supported. Use linear interpolation and a constant fraction.")
+        raise Unsupported(
+            Reason("This quantile is not supported.", "Use linear interpolation and a constant fraction.")
+        )
     if not isinstance(q.expr, Literal):
         is_fraction = c.logic("and", [a.compare(">=", q, constant(0)), a.compare("<=", q, constant(1))])
         q = c.require(is_fraction, q, ValueError)
@@ -229,7 +235,7 @@ UNPROVEN: Final = ("prod", "product")
 def reduced(name: str, over: Over, col: Col, *args: Any, skipna: bool = True, **options: Any) -> Col:
     """A reduction by its name in pandas."""
     if name not in REDUCTIONS:
-        raise Unsupported(f"`{name}` is not supported.")
+        raise Unsupported(unsupported_name(name))
     if name in ("any", "all") and not (skipna or col.masked):
         col = _truth_with_nan(col)
     found = REDUCTIONS[name](over, col, *args, **options)

@@ -31,6 +31,7 @@ from zkp_nb.frontends.pandas.values import labels_index, method
 from zkp_nb.frontends.relations.deferred import Base, is_deferred
 from zkp_nb.frontends.relations.rows import Rows, ascending
 from zkp_nb.frontends.symbolic import CONTEXT, is_version_3
+from zkp_nb.util.reasons import Reason
 
 _SPREADS: Final = ("std", "var", "sem")
 _ZERO_IF_EMPTY: Final = ("size", "count", "sum", "nunique", len, sum)
@@ -47,7 +48,12 @@ def spread_labels(rows: Rows, col: Col, drop_first: bool = False) -> list[Any] |
     """The labels that a column gives in a translation that must hold for any data; None in any other."""
     spreads = CONTEXT.get().spreads
     if spreads and col.kind in ("period", "bins"):
-        raise Unsupported("Periods and bins can become columns here only as strings or with `labels`.")
+        raise Unsupported(
+            Reason(
+                "Periods and bins can become columns here only as strings or with `labels`.",
+                code="unlabelled-bins",
+            )
+        )
     return (
         spreads.labels(
             rows,
@@ -236,7 +242,7 @@ def pivot_table(
         not dropna or (has_empty_groups and aggfunc not in _NULL_IF_EMPTY) or aggfunc in _SPREADS
     ):
         if margins or not sort or (not dropna and (index[1:] or columns[1:])):
-            raise Unsupported("This pivot table is not supported. Use `groupby` and `unstack`.")
+            raise Unsupported(Reason("This pivot table is not supported.", "Use `groupby` and `unstack`."))
         groups = groupby(data, [*index, *columns], observed=observed, dropna=dropna)
         is_single = columns and values is not None and not isinstance(values, list | tuple)
         cells = groups[values if is_single else sorted(listed(values) or keys.table.columns)].agg(aggfunc)

@@ -18,6 +18,7 @@ from zkp_nb.frontends.pandas import cols as c
 from zkp_nb.frontends.pandas.characters import for_any_case, for_pattern, require_none_of
 from zkp_nb.frontends.pandas.cols import Col, computed, constant
 from zkp_nb.frontends.symbolic import CONTEXT
+from zkp_nb.util.reasons import Reason
 
 _WHITESPACE: Final = " \t\n\r\x0b\x0c\xa0"
 _DEFAULT: Final = object()
@@ -120,7 +121,7 @@ def replaced(
 def _translate(col: Col, table: dict[int, int | str | None]) -> Col:
     """One replacement after another, which is right if none writes what a later one replaces."""
     if type(table) is not dict:
-        raise Unsupported("`translate` needs a plain dictionary. Make it with `str.maketrans`.")
+        raise Unsupported(Reason("`translate` needs a plain dictionary.", "Make it with `str.maketrans`."))
     olds_by_new = {"": ""}
     for old, target in table.items():
         new = chr(target) if isinstance(target, int) else target or ""
@@ -183,7 +184,7 @@ def padded(col: Col, width: int, side: str = "left", fillchar: str = " ") -> Col
 
 def _pad(col: Col, width: int, side: str = "left", fillchar: str = " ") -> Col:
     if side == "both":
-        raise Unsupported("Padding on both sides is not supported. Use a format such as `^10`.")
+        raise Unsupported(Reason("Padding on both sides is not supported.", "Use a format such as `^10`."))
     return padded(col, width, side, fillchar)
 
 
@@ -229,7 +230,10 @@ def part(col: Col, separator: str | None, at: int, limit: int = -1, *, reverse: 
     is_by_blanks = separator is None and c.is_general()
     if is_by_blanks and limit > 0 and at not in (range(-limit, 0) if reverse else range(limit)):
         raise Unsupported(
-            "The rest of a string after a limited split at blanks is not supported. Name the separator."
+            Reason(
+                "The rest of a string after a limited split at blanks is not supported.",
+                "Name the separator.",
+            )
         )
     col, separator = with_separator(col, separator)
     if is_by_blanks:  # A blank string has no parts.

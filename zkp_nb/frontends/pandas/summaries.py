@@ -26,6 +26,7 @@ from zkp_nb.frontends.pandas.values import invoked, labels_index, method
 from zkp_nb.frontends.relations import combining
 from zkp_nb.frontends.relations.deferred import Computed, define
 from zkp_nb.frontends.symbolic import CONTEXT, literal
+from zkp_nb.util.reasons import Reason
 
 MAX_PAIRED: Final = 16
 """Columns of a correlation matrix whose cells are scalars, of which only those that the result needs are proven."""
@@ -277,7 +278,9 @@ def _described_column(series: Series, percentiles: object) -> dict[str, Col]:
 
 def _beside_counts(cell: Col) -> Col:
     if cell.kind in ("duration", "seconds", "period", "bins") or (cell.kind == "time" and cell.unit):
-        raise Unsupported("`describe` is not supported for this type. Convert the column to numbers first.")
+        raise Unsupported(
+            Reason("`describe` is not supported for this type.", "Convert the column to numbers first.")
+        )
     if cell.kind == "time" and cell.is_date:
         return times.isoformat(cell)
     if cell.kind == "time":

@@ -21,6 +21,7 @@ from zkp_nb.frontends.relations import combining
 from zkp_nb.frontends.relations.rows import Rows, shared
 from zkp_nb.frontends.symbolic import CONTEXT, Result, Symbolic, literal
 from zkp_nb.table.index import level_names, name_text
+from zkp_nb.util.reasons import Reason
 
 MAX_LISTED: Final = 256
 """Values of a list that is used as a column."""
@@ -402,7 +403,9 @@ class Table(Values):
         if col.kind == "bins" and col.bin_names:
             return c.named_bins(col)
         if col.kind == "bins" and c.is_general():
-            raise Unsupported("The names of these bins depend on the data. Name them with `labels`.")
+            raise Unsupported(
+                Reason("The names of these bins depend on the data.", "Name them with `labels`.")
+            )
         real = CONTEXT.get().real_of(self)
         if isinstance(real, pd.Series | pd.DataFrame):
             frame, level = pd.DataFrame(real), at - len(self.cols)

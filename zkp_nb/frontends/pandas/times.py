@@ -21,6 +21,7 @@ from zkp_nb.frontends.pandas.cols import Col, computed, constant
 from zkp_nb.frontends.pandas.time_parsers import Parser, may_be_misread, read_time
 from zkp_nb.frontends.pandas.zones import same_instant, stops_summer_time, with_final_offset, zone_of
 from zkp_nb.frontends.symbolic import CONTEXT, is_version_3
+from zkp_nb.util.reasons import Reason
 
 _DAY: Final = 86_400
 _MONTHS: Final = {"month": 1, "quarter": 3, "year": 12}
@@ -229,7 +230,7 @@ def isoformat(col: Col, sep: str = "T") -> Col:
     if col.is_date or type(col.first()) is date:
         return strftime(col, "%F")
     if c.is_general() and col.unit:
-        raise Unsupported("Printing the offset of a time zone is not supported. Use `strftime`.")
+        raise Unsupported(Reason("Printing the offset of a time zone is not supported.", "Use `strftime`."))
     plain = replace(col, masked=False)
     has_fraction = a.compare(">", plain, _start("second", plain))
     return c.require(c.negated(has_fraction), strftime(col, f"%F{sep}%T"))
@@ -241,7 +242,9 @@ def column_text(col: Col) -> Col:
     has_clock = isinstance(first, datetime) and first.time() != time()
     if c.is_general():
         if has_clock:
-            raise Unsupported("How `astype(str)` prints times depends on the data. Use `dt.strftime`.")
+            raise Unsupported(
+                Reason("How `astype(str)` prints times depends on the data.", "Use `dt.strftime`.")
+            )
         return c.require(c.negated(a.compare(">", col, _start("day", col))), strftime(col, "%F"))
     return strftime(col, "%F %T" if has_clock or not CONTEXT.get().guess("all at midnight") else "%F")
 
@@ -317,7 +320,7 @@ def parse_times(
         sample = col.first() or next(iter(col.values() or []), None)
         format = guess_datetime_format(sample, dayfirst=dayfirst) if isinstance(sample, str) else "%Y-%m-%d"
     if format is None:
-        raise Unsupported("The format of the dates is not known. Give it with `format`.")
+        raise Unsupported(Reason("The format of the dates is not known.", "Give it with `format`."))
     strings = c.text(replace(col, kind="int") if col.kind == "float" else col)
     parsed = computed("strptime", "time", strings, format, nullable=errors != "raise")
     if not is_inferred:
@@ -327,13 +330,16 @@ def parse_times(
         return parsed if errors == "coerce" else c.require_parsed(strings, parsed)
     if c.is_general() and re.match("%m.%d|%Y.?%[md]" if dayfirst else "%d.%m|%Y.?%d", format):
         raise Unsupported(
-            "pandas takes the order of day and month from the first date. Give it with `format`."
+            Reason("pandas takes the order of day and month from the first date.", "Give it with `format`.")
         )
     if errors != "coerce":
         return c.require_parsed(strings, parsed, None)
     if c.is_general() and re.search("%[bB]", format):
         raise Unsupported(
-            "pandas takes the spelling of months from the first date, and May fits both. Give it with `format`."
+            Reason(
+                "pandas takes the spelling of months from the first date, and May fits both.",
+                "Give it with `format`.",
+            )
         )
     # pandas might infer another format from any string with a digit.
     has_digit = c.definite(replace(computed("regexp_matches", "bool", strings, "[0-9]"), masked=False))

@@ -16,6 +16,7 @@ from zkp_nb.frontends.pandas.cols import Col
 from zkp_nb.frontends.python import branches
 from zkp_nb.frontends.signatures.binding import bound_method
 from zkp_nb.frontends.symbolic import Symbolic
+from zkp_nb.util.reasons import Reason
 
 _NEED_STRINGS: Final = ("add", "lt", "le", "gt", "ge")
 """The operators that raise if a single string is missing, since Python then gets NaN."""
@@ -91,7 +92,7 @@ class Values(Symbolic):
 
     def as_scalar(self) -> Col:
         """Its one value."""
-        raise Unsupported("A single value is needed here.")
+        raise Unsupported(Reason("A single value is needed here.", code="several-values"))
 
     @property
     def col(self) -> Col:
@@ -186,7 +187,9 @@ def by_cases(function: Callable[[], Any], cells: Callable[[Any], Sequence[Col]])
     """Follows a function along all of its branches: the cells of its result, and the result of one branch."""
     paths = branches.paths(function)
     if c.is_general() and len({_shape_of(result) for _, result in paths} - {None}) > 1:
-        raise Unsupported("The branches of the function give different rows or labels. Give them the same.")
+        raise Unsupported(
+            Reason("The branches of the function give different rows or labels.", "Give them the same.")
+        )
     tests, columns = tests_of(paths), zip(*(cells(result) for _, result in paths), strict=True)
     return [merged(tests, each) for each in columns], paths[0][1]
 
@@ -226,7 +229,10 @@ def _add_operators(name: str, function: Callable[[Col, Col], Col]) -> None:
     def operated(self: Values, *operands: Any) -> Any:
         if name == "add" and c.is_general() and all(map(_is_single_flag, operands)):
             raise Unsupported(
-                "`True + True` is 2 in Python and True in numpy. Put `int(...)` around the first truth value."
+                Reason(
+                    "`True + True` is 2 in Python and True in numpy.",
+                    "Put `int(...)` around the first truth value.",
+                )
             )
         has_container = any(isinstance(each, Values) and each.container for each in operands)
         found = self.container_operator(name, *operands) if has_container else None

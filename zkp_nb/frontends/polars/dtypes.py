@@ -15,6 +15,7 @@ from zkp_nb.frontends.pandas.cols import Col, computed
 from zkp_nb.frontends.pandas.overflow import with_type
 from zkp_nb.frontends.symbolic import CONTEXT
 from zkp_nb.util.lazy_polars import pl
+from zkp_nb.util.reasons import Reason
 
 
 def _default_types() -> dict[str, Any]:
@@ -104,7 +105,9 @@ def cast(col: Col, dtype: Any, *, strict: bool = True) -> Col:
     elif kind == "time" and was in ("time", "string"):
         col = times.parse_times(col, "raise" if strict else "coerce", parser="polars")
         if dtype == pl.Date and times.has_local_clock(col):
-            raise Unsupported("A cast of times in a zone to dates is not supported. Use `dt.date()`.")
+            raise Unsupported(
+                Reason("A cast of times in a zone to dates is not supported.", "Use `dt.date()`.")
+            )
         if c.is_general() and dtype == pl.Datetime:
             if (dtype.time_zone or "UTC") != (col.unit or "UTC"):
                 raise Unsupported(

@@ -18,6 +18,7 @@ from zkp_nb.frontends.polars import dtypes, elementwise, namespaces, nans, seque
 from zkp_nb.frontends.polars.values import Scope, Series, Value, combined, masked, sort_keys
 from zkp_nb.frontends.symbolic import Symbolic, Unknown, ignore
 from zkp_nb.util.lazy_polars import pl
+from zkp_nb.util.reasons import unsupported_call, unsupported_name
 
 
 class Expr(Symbolic):
@@ -49,11 +50,7 @@ class Expr(Symbolic):
                 try:
                     found.append(function(scope, *values))
                 except (Unsupported, TypeError, ValueError, LookupError, AttributeError) as error:
-                    reason = (
-                        error.what
-                        if isinstance(error, Unsupported)
-                        else f"`{name}` is not supported with these arguments."
-                    )
+                    reason = error.what if isinstance(error, Unsupported) else unsupported_call(f"`{name}`")
                     found.append(Value.of(values[0].name, c.opaque(reason)))
             return found
 
@@ -254,7 +251,7 @@ def _separated(
 
     def call(subject: Any, *cols: Col) -> Any:
         if function is None:
-            raise Unsupported(f"`{name}` is not supported.")
+            raise Unsupported(unsupported_name(name))
         if unknown := next((each.reason for each in given.values() if isinstance(each, Unknown)), None):
             raise Unsupported(unknown)
         filled = given | dict(zip(places, cols, strict=True))

@@ -14,6 +14,7 @@ from zkp_nb.frontends.equivalents.registry import equivalent_of, has_equivalents
 from zkp_nb.frontends.python.scopes import Instance
 from zkp_nb.frontends.signatures.binding import bound_attribute, bound_member
 from zkp_nb.frontends.symbolic import Source, Symbolic, Unknown, is_version_3
+from zkp_nb.util.reasons import unsupported_name
 
 FRONT_ENDS: Final = {
     "pandas": "pandas.api",
@@ -93,7 +94,7 @@ class Library:
             return Library("numpy.random")
         if self.name == "sklearn":
             return self if name.islower() else api.other_class(name)
-        return Unknown(f"`{self.name}.{name}` is not supported.")
+        return Unknown(unsupported_name(f"{self.name}.{name}"))
 
 
 def front_end(library: str) -> Any:
@@ -124,5 +125,5 @@ def attribute(value: Any, name: str) -> Any:
     is_merge_indicator = name == "_merge" and isinstance(value, Symbolic) and not is_version_3()
     is_private = name.startswith("_") and not is_merge_indicator
     if is_private or not (is_pure or isinstance(value, Symbolic) or module.startswith("zkp_nb.frontends.")):
-        raise Unsupported(f"`{name}` is not supported.")
+        raise Unsupported(unsupported_name(name))
     return bound_attribute(value, name) if isinstance(value, Symbolic) else getattr(value, name)

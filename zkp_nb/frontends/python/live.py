@@ -13,6 +13,7 @@ import numpy as np
 from zkp_nb.formats.plan.expressions import Unsupported
 from zkp_nb.frontends.python.libraries import Library, front_end
 from zkp_nb.frontends.symbolic import CONTEXT, Symbolic, Unknown, literal
+from zkp_nb.util.reasons import unsupported_name
 
 MAX_ITEMS: Final = 1_000
 MAX_ARRAY: Final = 32
@@ -30,7 +31,7 @@ class Settings(Symbolic):
     def __getattr__(self, name: str) -> Any:
         found = read(inspect.getattr_static(self._real, name, ...), depth=1)
         if isinstance(found, Unknown):
-            raise Unsupported(f"`{name}` is not supported.")
+            raise Unsupported(unsupported_name(name))
         return found
 
 

@@ -6,7 +6,7 @@ from collections.abc import Sequence
 from typing import Final
 
 from zkp_nb.formats.plan import operators as op
-from zkp_nb.formats.plan.expressions import Column, Opaque, Unsupported
+from zkp_nb.formats.plan.expressions import Column, Unsupported
 from zkp_nb.frontends.pandas.cols import Col
 from zkp_nb.frontends.pandas.frame import DataFrame
 from zkp_nb.frontends.pandas.series import Series
@@ -17,11 +17,12 @@ from zkp_nb.frontends.regression.formulas import TOO_MANY_TERMS
 from zkp_nb.frontends.regression.term_rows import TermRows
 from zkp_nb.frontends.relations import deferred
 from zkp_nb.frontends.relations.rows import Rows, ascending
-from zkp_nb.frontends.symbolic import CONTEXT
+from zkp_nb.frontends.symbolic import CONTEXT, opaque_expr
+from zkp_nb.util.reasons import Reason
 
-ABSORBED_TERMS: Final = (
-    "The fit absorbs a factor whose levels cannot be listed, and so has no estimates for them or for the intercept. "
-    "Select the other terms by name first, as in `fit.params[['x']]` or `table.loc[['x']]`."
+ABSORBED_TERMS: Final = Reason(
+    "The fit absorbs a factor whose levels cannot be listed, and so has no estimates for them or for the intercept.",
+    "Select the other terms by name first, as in `fit.params[['x']]` or `table.loc[['x']]`.",
 )
 
 
@@ -91,7 +92,7 @@ def _rows_of_any(fits: Sequence[Fit]) -> tuple[Rows, Col, dict[op.Quantity, Col]
     subsets = [(plan_of(fit), fit.design.labels) for fit in fits]
     whole, _ = subsets[-1]
     if fits[-1].design.omits_terms:
-        whole = op.Filter(input=whole, predicate=Opaque(reason=ABSORBED_TERMS))
+        whole = op.Filter(input=whole, predicate=opaque_expr(ABSORBED_TERMS))
     number, label, *columns = (Column(name=name) for name in names)
     step = TermRows(whole, names, (label,), subsets=subsets, runs=fits[0].design.runs)
     rows = Rows(deferred.RowSet(step), ascending([number]))

@@ -17,6 +17,7 @@ from zkp_nb.frontends.pandas.reshaping import spread_labels
 from zkp_nb.frontends.pandas.table import Table
 from zkp_nb.frontends.relations.rows import Rows
 from zkp_nb.frontends.symbolic import CONTEXT
+from zkp_nb.util.reasons import Reason
 
 
 def list_levels(col: Col, data: Table) -> list[object]:
@@ -34,7 +35,10 @@ def list_levels(col: Col, data: Table) -> list[object]:
     CONTEXT.get().computed = True
     if (values := col.categories or _distinct_values(col, data)) is None:
         raise Unsupported(
-            "The levels of a factor are not known. Make it a column, or list them in `C(x, levels=...)`."
+            Reason(
+                "The levels of a factor are not known.",
+                "Make it a column, or list them in `C(x, levels=...)`.",
+            )
         )
     return [*values] if col.categories else [*pd.Series([*values], dtype=object).dropna().sort_values()]
 

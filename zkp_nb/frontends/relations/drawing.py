@@ -17,6 +17,7 @@ from zkp_nb.formats.plan.operators import Project, Scan, SortKey, tables_of
 from zkp_nb.formats.plan.shuffles import Shuffle, check_limits
 from zkp_nb.frontends.relations.rows import Rows, ascending
 from zkp_nb.frontends.symbolic import CONTEXT, SPLIT_OF, Symbolic, literal, refusal
+from zkp_nb.util.reasons import Reason
 
 _FOLLOWED: Final = "draws are followed"
 _UNSEEDED: Final = (
@@ -176,8 +177,10 @@ class Stream(Symbolic):
 def _refuse_in_methods() -> None:
     if CONTEXT.get().spreads is not None:
         raise Unsupported(
-            "A sample or a split depends on the row count, which a method or a published output does not hold. "
-            "Select the rows by a column instead, as in `df[df.id % 5 == 0]`. A seed does not help."
+            Reason(
+                "A sample or a split depends on the row count, which a method or a published output does not hold.",
+                "Select the rows by a column instead, as in `df[df.id % 5 == 0]`. A seed does not help.",
+            )
         )
 
 

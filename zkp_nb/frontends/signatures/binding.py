@@ -19,6 +19,7 @@ from zkp_nb.frontends.signatures.counterparts import MODULES, PACKAGE, real_owne
 from zkp_nb.frontends.signatures.exemptions import BY_POSITION, is_harmless
 from zkp_nb.frontends.signatures.parameters import Function, Parameters, is_stand_in, parameters_of
 from zkp_nb.frontends.symbolic import CONTEXT, Symbolic
+from zkp_nb.util.reasons import Reason
 
 _Arguments: TypeAlias = tuple[Sequence[object], Mapping[str, object]]
 
@@ -132,7 +133,11 @@ class Binding:
                 options[name] = value
             else:
                 raise Unsupported(
-                    f"The argument `{name}` of `{self.name}` is not supported.",
+                    Reason(
+                        f"The argument `{name}` of `{self.name}` is not supported.",
+                        code="unsupported-argument",
+                        subject=self.name,
+                    ),
                     todo="Leave it out, or do what it does in a step of its own.",
                 )
         return args, options

@@ -22,6 +22,7 @@ from zkp_nb.frontends.polars.table import Table as PolarsTable
 from zkp_nb.frontends.sklearn.parameters import Parameters
 from zkp_nb.frontends.symbolic import CONTEXT, NO_FITTING, Source, Symbolic, ignore, refusal
 from zkp_nb.frontends.trees.table import ModelTable
+from zkp_nb.util.reasons import unsupported_name
 
 _NOT_LEARNED: Final = "What the estimator learned is not known. Keep the fitted estimator in a variable."
 
@@ -91,7 +92,7 @@ class Estimator(Symbolic):
     def __getattr__(self, name: str) -> Any:
         if name.startswith("_"):
             raise AttributeError(name)
-        reason = f"`{name}` is not supported."
+        reason = unsupported_name(name)
         raise Unsupported(why_not_fitted(reason) if self.harmless is None else reason)
 
     def cloned(self) -> Self:

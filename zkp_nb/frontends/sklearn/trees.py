@@ -17,6 +17,7 @@ from zkp_nb.frontends.sklearn.fitted import ModelUnclear
 from zkp_nb.frontends.symbolic import CONTEXT
 from zkp_nb.frontends.trees.ensemble import Link
 from zkp_nb.frontends.trees.table import model_table
+from zkp_nb.util.reasons import as_reason
 
 _LABEL_KINDS: Final[dict[str, c.Kind]] = {"int": "int", "bool": "bool", "string": "string"}
 
@@ -27,7 +28,7 @@ def tree_output(model: Estimator, method: str, frame: DataFrame) -> list[Col] | 
         try:
             found = model_table(model.real())
         except ModelUnclear as error:
-            return [c.opaque(f"{error.what} {error.todo}".strip(), "float")]
+            return [c.opaque(as_reason(error.what).with_rewrite(error.todo), "float")]
         if found is None or not found.is_whole:
             return None
         model.trees = found, CONTEXT.get().add_source(found.frame, model.table_name())

@@ -10,6 +10,7 @@ from zkp_nb.formats.plan.expressions import Column, Expr, Unsupported, call
 from zkp_nb.formats.plan.operators import Measure, Named, Plan, Project, Schemas, names_of
 from zkp_nb.frontends.sql.kinds import kind_of
 from zkp_nb.frontends.sql.syntax import Syntax, folded, unsupported
+from zkp_nb.util.reasons import Reason
 
 Use: TypeAlias = Literal["result", "table", "exists", "scalar"]
 """What a query is translated for. `exists` includes IN."""
@@ -143,7 +144,9 @@ class Scope:
         if twice := {f.table for f in self.qualified if f.table} & {
             f.table for f in other.qualified if f.table
         }:
-            raise Unsupported(f"The query has two tables called {min(twice)!r}. Give one an alias.")
+            raise Unsupported(
+                Reason(f"The query has two tables called {min(twice)!r}.", "Give one an alias.")
+            )
         return Scope([*self.visible, *other.visible], [*self.qualified, *other.qualified], self.aliases)
 
 

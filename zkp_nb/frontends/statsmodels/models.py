@@ -18,6 +18,7 @@ from zkp_nb.frontends.statsmodels.results import (
     Results,
 )
 from zkp_nb.frontends.symbolic import Symbolic, ignore
+from zkp_nb.util.reasons import Reason
 
 _ITERATIONS: Final = 35
 _TOLERANCE: Final = 1e-8
@@ -46,7 +47,9 @@ class Model(Symbolic):
         if c.is_general() and (maxiter < _ITERATIONS or tol > _TOLERANCE):
             raise Unsupported("The fit may stop before the optimum.", todo="Leave out `maxiter` and `tol`.")
         if method not in ("newton", "pinv", "qr"):
-            raise Unsupported("This `method` stops too far from the optimum for a proof. Use the default.")
+            raise Unsupported(
+                Reason("This `method` stops too far from the optimum for a proof.", "Use the default.")
+            )
         design = self._designs[0]
         results = LinearResults if design.family == "linear" else DiscreteResults
         inference = read_covariance(design, cov_type, cov_kwds or {}, use_t=use_t)

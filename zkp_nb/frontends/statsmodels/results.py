@@ -22,6 +22,7 @@ from zkp_nb.frontends.statsmodels.contrasts import Contrasts, read_contrasts
 from zkp_nb.frontends.statsmodels.covariances import read_covariance
 from zkp_nb.frontends.statsmodels.predictions import DiscretePrediction, LinearPrediction, mean_of
 from zkp_nb.frontends.symbolic import Symbolic
+from zkp_nb.util.reasons import Reason
 
 
 def total_offset(data: Table, family: op.Family, offset: object, exposure: object) -> Col | None:
@@ -210,7 +211,7 @@ class DiscreteResults(Results):
     def get_prediction(self, exog: object = None) -> DiscretePrediction:
         if self._fit.design.offset:
             raise Unsupported(
-                "`get_prediction` is not supported with an offset or an exposure. Use `predict`."
+                Reason("`get_prediction` is not supported with an offset or an exposure.", "Use `predict`.")
             )
         return DiscretePrediction(self._fit, exog)
 

@@ -11,13 +11,16 @@ from typing import Final
 from zkp_nb.circuits.naming import fence
 from zkp_nb.circuits.wording import count_of, listed
 from zkp_nb.compiler.source.script import Location
+from zkp_nb.util.reasons import Reason, as_reason
 
 DUMMY: Final = "the dummy data"
+_REAL: Final = "the data"
+_CHANGE: Final = "Change {}, or handle this case in the script"
 
 
 def condition_cause(condition: str) -> str:
     """The cause of a `Difference` for a condition that the dummy data do not meet."""
-    return f"a condition fails. {condition} Change the dummy data, or handle this case in the script"
+    return Reason(f"a condition fails. {condition}", _CHANGE.format(DUMMY), code="failed-condition")
 
 
 class Outcome(Enum):
@@ -46,6 +49,13 @@ class Difference:
     table: str
     cause: str
     example: tuple[str, ...] = ()
+
+    def _for_author(self) -> Difference:
+        """The difference in the words for an author, whose files hold the real data."""
+        cause = as_reason(self.cause)
+        if cause.code == "failed-condition":
+            cause = cause.with_rewrite(_CHANGE.format(_REAL))
+        return Difference(self.output, _REAL if self.table == DUMMY else self.table, cause, self.example)
 
     def lines(self) -> Iterator[str]:
         """Yields it as text."""

@@ -86,7 +86,10 @@ class ShownMaker:
 
     def without(self, method: Method, report: CheckReport, reason: str) -> Method:
         """The method without the results that fail a check, whose public reason is given. Raises as `make`."""
-        causes = {difference.output: next(difference.lines()) for difference in report.differences}
+        differences = report.differences
+        if self.script.is_copy:
+            differences = tuple(difference._for_author() for difference in differences)
+        causes = {difference.output: next(difference.lines()) for difference in differences}
         if "" in causes or (causes and not self.selection.outputs):
             raise ScriptRefused(
                 f"{self.script.path} has no method.",

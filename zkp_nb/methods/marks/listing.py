@@ -10,13 +10,11 @@ from typing import Final
 
 from zkp_nb.circuits.naming import fence
 from zkp_nb.circuits.wording import listed
-from zkp_nb.compiler.advice import WAY_OUT
 from zkp_nb.compiler.compilation import CompiledResult, PreparedFile, Problem
 from zkp_nb.compiler.conventions.statement_marks import MARKS
 from zkp_nb.compiler.shown.effects import parse_statements
 from zkp_nb.compiler.source.script import without_magics
 from zkp_nb.formats.published import output_name
-from zkp_nb.frontends.symbolic import NO_FITTING
 from zkp_nb.methods.marks.analysis import Analysis
 from zkp_nb.methods.marks.checks import PREPARED_ROWS
 from zkp_nb.methods.marks.draft import Draft
@@ -29,10 +27,6 @@ _ZKP_CALL: Final = re.compile(r"%zkp|\bzkp\.\w")
 """The output of such a cell may be our own card or message."""
 
 _ROWS: Final = "It shows rows of the data, which stay private."
-_AS_COLUMN: Final = (
-    "If the figure summarises a value for each row, such as a prediction, put those values in a column, "
-    "and aggregate it with pandas or polars."
-)
 _KEPT_ROWS: Final = "Warning: it may show rows of the data, or single people."
 _OTHER_OUTPUT: Final = (
     "This cell's output is not published, because it comes from a widget, a magic or a library that the compiler "
@@ -108,10 +102,8 @@ def _with_kept_outputs(draft: Draft, marks: Sequence[Mark]) -> list[Mark]:
         elif is_gap and mark.cell in content.refusals:
             mark = mark._replace(detail=f"{mark.detail} {content.refusals[mark.cell]}")
         elif is_gap and mark.state == "unconfirmed" and draft.preparation:
-            # Unlike an analyst, an author need not write such a column to a file.
-            detail = mark.detail.replace(NO_FITTING, _AS_COLUMN).replace(WAY_OUT, _AS_COLUMN)
             offer = _offer(draft.preparation.tables_behind.get(mark.cell, ()))
-            mark = mark._replace(detail=f"{detail} {offer}")
+            mark = mark._replace(detail=f"{mark.detail} {offer}")
         changed.append(mark)
     return changed
 
@@ -184,7 +176,7 @@ def _mark_result(draft: Draft, compiled: CompiledResult) -> Mark:
         return mark._replace(state="constant", detail="It is published as your own words.")
     if problem := draft.selection.problems.get(result.name):
         return _with_problem(mark, problem)
-    return mark._replace(detail=_for_author(draft.selection.details.get(result.name, result.reason)))
+    return mark._replace(detail=draft.selection.details.get(result.name, result.reason))
 
 
 def _prepared_detail(steps: Sequence[PreparedFile]) -> str:
@@ -207,14 +199,5 @@ def _with_problem(mark: Mark, problem: Problem) -> Mark:
     if problem.code == "missing-file":
         problem = replace(problem, rewrite="Give its path from the notebook's folder.")
     if not cell:
-        return mark._replace(detail=_for_author(str(problem)))
-    return mark._replace(detail=_for_author(f"{problem.cause} {problem.rewrite}"), cause=(cell, line))
-
-
-def _for_author(advice: str) -> str:
-    """The compiler addresses a reader, who has dummy data and a command line."""
-    if "--public" in advice:
-        advice += (
-            " In a notebook, the option goes on a line `%zkp_marks --public FILE`, after `%load_ext zkp_nb`."
-        )
-    return advice.replace("the dummy data", "the data").strip()
+        return mark._replace(detail=str(problem))
+    return mark._replace(detail=f"{problem.cause} {problem.rewrite}".strip(), cause=(cell, line))

@@ -36,6 +36,7 @@ from zkp_nb.parties.custody.label_uses import label_uses
 from zkp_nb.parties.custody.relevance import harmless_findings
 from zkp_nb.proving.project.source_files import ReadTable, read_checked_source, read_tables
 from zkp_nb.table import DataFile, Table
+from zkp_nb.util.reasons import as_reason
 
 
 class SourceCells(NamedTuple):
@@ -149,7 +150,7 @@ class Inspection:
                 reading_notes(self.sources),
             ) from None
         except ZkpError as error:
-            if "infinite" in error.why:
+            if as_reason(error.why).code == "infinite-value":
                 parts = (part for source in self.sources.values() for part in source.locate().parts)
                 findings += [
                     replace(finding, advice=error.why)

@@ -28,6 +28,7 @@ from zkp_nb.proving.bound_table import BoundTable, uncommitted
 from zkp_nb.proving.evaluation.plans import ConditionFailed, Tables, bind_frames, evaluate_plan
 from zkp_nb.srs import check_grid, check_mixed_sizes, chosen, current_srs, override, table_depth, usable_rows
 from zkp_nb.table.padding import bucket_of, pad
+from zkp_nb.util.reasons import Reason, as_reason
 from zkp_nb.util.shared_work import shared_by, sharing_work
 from zkp_nb.verification.standard.recognition import recognise
 
@@ -155,11 +156,12 @@ def _refusal(method: Method, name: str, error: ZkpError, frames: Mapping[str, ob
     if not isinstance(error, StatementError):
         return error
     # The inspection lists all infinite numbers itself.
-    if "infinite" not in error.why and (violations := unprovable_rows(template, frames, error)):
+    code = as_reason(error.why).code
+    if code != "infinite-value" and (violations := unprovable_rows(template, frames, error)):
         return UnmetConditions(violations, _condition_advice(method, name))
     return MethodError(
         f"{fence(name)} cannot be proven on these data, so nothing is signed.",
-        why=f"{error.what} {error.why}".strip(),
+        why=Reason(f"{error.what} {error.why}".strip(), code=code or as_reason(error.what).code),
         todo=error.todo or "Agree on another method.",
     )
 

@@ -31,6 +31,7 @@ from zkp_nb.circuits.plans.terms import LIMIT, ONE, ZERO, Term, all_bits, any_bi
 from zkp_nb.circuits.plans.values import Addend, Approximation, Origin, Value, as_number
 from zkp_nb.formats.plan.expressions import Unsupported
 from zkp_nb.util.arrays import np
+from zkp_nb.util.reasons import Reason
 
 ROOM: Final = 200
 """Bits of the largest number. More would leave no room for a sum over all rows."""
@@ -302,7 +303,7 @@ def require_finite(rows: Rows, value: Value, use: str) -> Value:
     """The same real, proven to have no infinity."""
     if rows.circuit.proving and rows.values(value.infinite).any():
         raise Unsupported(
-            f"{use} is not supported for infinite values.",
+            Reason(f"{use} is not supported for infinite values.", code="infinite-value"),
             todo="Replace them by null, or filter them out first.",
         )
     rows.require_zero(value.infinite)
