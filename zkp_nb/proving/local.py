@@ -15,7 +15,7 @@ import numpy as np
 from zkp_nb import _core
 from zkp_nb.circuits.programs.program import Extent, Program
 from zkp_nb.errors import OutOfMemory, SetupError, StatementFalse, interrupted
-from zkp_nb.formats.cells.columns import CodedPart
+from zkp_nb.formats.cells.columns import CodedPart, IntegerPart, held_cells
 from zkp_nb.formats.cells.encoding import Cells
 from zkp_nb.progress import Progress, stage
 from zkp_nb.proving.protocol import CommittedTable, Task
@@ -157,10 +157,11 @@ class LocalProver:
 
     def _column(self, table: Table, number: int, label: str) -> _core.Column:
         part = next(part for part in table.columns[number].parts if part.label == label)
-        cells, codes = (part.values, part.codes) if isinstance(part, CodedPart) else (part.cells, None)
+        cells, codes = (part.values, part.codes) if isinstance(part, CodedPart) else (held_cells(part), None)
         key = id(cells)
         if key not in self._native:
-            self._native[key] = _core.Column(cells, codes)
+            given = cells.astype(np.int64, copy=False) if isinstance(part, IntegerPart) else cells
+            self._native[key] = _core.Column(given, codes)
             weakref.finalize(cells, self._native.pop, key, None)
         return self._native[key]
 

@@ -311,14 +311,14 @@ class Circuit:
         wire = Wire("", rows, len(types))
         types.append(type_)
         if self.proving:
-            self._cells[wire] = integers.downcast(cells())
+            self._cells[wire] = integers.compacted(integers.downcast(cells()))
         return wire
 
     def cells(self, wire: Wire) -> Integers:
         """The cells of a wire, for the prover."""
         if wire not in self._cells:
             self._cells[wire] = cells_of(wire, self._tables.get(wire.dataset))
-        return self._cells[wire]
+        return integers.widened(self._cells[wire])
 
     def stored_cells(self, wire: Wire) -> Integers:
         """Like `cells`, but a committed column may be left in its encoding, which saves converting all of it."""
@@ -341,10 +341,13 @@ class Circuit:
 
     def witness_columns(self) -> dict[int, tuple[Column, ...]]:
         """The prover's witness columns by number of rows. Their types depend on the plan alone, so reveal nothing."""
-        from zkp_nb.formats.cells.columns import Column  # A verifier needs no cells.
+        from zkp_nb.formats.cells.columns import Column, IntegerPart  # A verifier needs no cells.
 
         def column(rows: int, number: int, type_: ColumnType) -> Column:
             numbers = self._cells[Wire("", rows, number)]
+            if rows > MANY_ROWS and type_.kind != "bool" and numbers.dtype != object:
+                part = IntegerPart("value", np.ascontiguousarray(numbers), is_wide=type_.wide)
+                return Column(f"w{number}", type_, False, (part,))
             dtype = np.bool_ if type_.kind == "bool" else np.int64
             cells = integers.to_field(numbers) if type_.wide else numbers.astype(dtype, copy=False)
             return Column.of(f"w{number}", type_, [np.ascontiguousarray(cells)], None)

@@ -232,8 +232,10 @@ def cells_of(
     if wire.part in ("index", "first"):
         index = np.arange(wire.rows)
         return index if wire.part == "index" else (index < wire.column).astype(np.int64)
+    from zkp_nb.formats.cells.columns import held_cells  # A verifier needs no cells.
+
     assert table is not None
-    cells = next(it.cells for it in table.columns[wire.column].parts if it.label == wire.part)
+    cells = next(held_cells(it) for it in table.columns[wire.column].parts if it.label == wire.part)
     return read(cells if wire.step == 1 else cells // wire.step)
 
 

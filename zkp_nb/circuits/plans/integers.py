@@ -68,6 +68,22 @@ def downcast(numbers: Integers) -> Integers:
     return numbers.astype(np.int64, copy=False) if fits else numbers
 
 
+def compacted(numbers: Integers) -> Integers:
+    """A long vector in the narrowest type that holds it, for storage. Arithmetic needs it `widened`."""
+    if numbers.dtype != np.int64 or len(numbers) <= _MANY:
+        return numbers
+    bits = max_abs(numbers).bit_length()
+    for width in (8, 16, 32):
+        if bits < width:
+            return numbers.astype(f"int{width}")
+    return numbers
+
+
+def widened(numbers: Integers) -> Integers:
+    """The inverse of `compacted`."""
+    return numbers.astype(np.int64) if numbers.itemsize < 8 else numbers
+
+
 def full(rows: int, value: int) -> Integers:
     """The same integer in each row."""
     return np.full(rows, value, np.int64 if abs(value) < _LIMIT else object)
@@ -98,7 +114,9 @@ def wrapping_sum(products: Sequence[Product], rows: int) -> Words:
         scalar = np.uint64(coefficient % 2**64)
         columns = [*map(to_uint64, factors)] if scalar else []
         for block in row_blocks(rows):
-            total[block] += prod((column[block] for column in columns), start=scalar)
+            pieces = [column[block] for column in columns]
+            start = pieces.pop() if scalar == 1 and pieces else scalar
+            total[block] += prod(pieces, start=start)
     return total
 
 
@@ -155,6 +173,15 @@ def ranks(parts: Sequence[Integers], rows: int) -> Places:
         own = _ranks(part)
         combined = _ranks(combined * rows + own) if combined.any() else own
     return combined
+
+
+def distinct_rows(parts: Sequence[Integers], rows: int) -> tuple[Places, Places]:
+    """Where each distinct row first occurs, in ascending order, and for each row its index among those places."""
+    numbers = ranks(parts, rows)
+    first_of_number = np.full(numbers.max(initial=-1) + 1, rows)
+    np.minimum.at(first_of_number, numbers, np.arange(rows))
+    firsts = np.sort(first_of_number)
+    return firsts, np.searchsorted(firsts, first_of_number)[numbers]
 
 
 def _ranks(numbers: Integers) -> Places:

@@ -244,4 +244,6 @@ def data_of(column: SourceColumn) -> Column:
 
 def part_cells(column: SourceColumn, label: str) -> Cells:
     """The cells of one committed part of the column; needs the data."""
-    return next(part.cells for part in data_of(column).parts if part.label == label)
+    from zkp_nb.formats.cells.columns import held_cells  # A verifier needs no cells.
+
+    return next(held_cells(part) for part in data_of(column).parts if part.label == label)

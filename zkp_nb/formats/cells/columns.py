@@ -9,6 +9,7 @@ from itertools import chain
 from typing import Any, Final, cast
 
 from zkp_nb.errors import TableError
+from zkp_nb.formats.cells import vectors
 from zkp_nb.formats.cells.encoding import Cells, hash_scalar, row_blocks
 from zkp_nb.formats.cells.types import ColumnType, Label
 from zkp_nb.util.arrays import np, npt
@@ -84,6 +85,41 @@ class CodedPart(Part):
 
     def at(self, rows: slice | npt.NDArray[np.integer[Any]]) -> Cells:
         return self.values.take(self.codes[rows], axis=0)
+
+
+class IntegerPart(Part):
+    """A part of a witness column that holds small integers. Proving uses `numbers`, and never stores its `cells`.
+
+    Attributes:
+        numbers: signed integers of at most 64 bits.
+        is_wide: the cells are field elements, and not int64.
+    """
+
+    def __init__(self, label: Label, numbers: Cells, *, is_wide: bool) -> None:
+        object.__setattr__(self, "label", label)
+        self.numbers = numbers
+        self.is_wide = is_wide
+
+    @property
+    def cells(self) -> Cells:
+        return self.at(slice(None))
+
+    @property
+    def nbytes(self) -> int:
+        return self.numbers.nbytes
+
+    @property
+    def rows(self) -> int:
+        return len(self.numbers)
+
+    def at(self, rows: slice | npt.NDArray[np.integer[Any]]) -> Cells:
+        numbers = np.ascontiguousarray(self.numbers[rows], np.int64)
+        return vectors.scale_to_field(numbers, 1) if self.is_wide else numbers
+
+
+def held_cells(part: Part) -> Cells:
+    """The values of a part without a conversion, for a caller that also takes signed integers of any width."""
+    return part.numbers if isinstance(part, IntegerPart) else part.cells
 
 
 @dataclass(frozen=True, eq=False)

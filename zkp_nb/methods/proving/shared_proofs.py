@@ -26,6 +26,7 @@ from zkp_nb.proving.statements.plans import settings
 from zkp_nb.proving.statements.plans.shared import share_circuits
 from zkp_nb.proving.statements.plans.statement import Evaluation
 from zkp_nb.receipt import Dataset, Receipt
+from zkp_nb.util.garbage import free_dead_arrays
 
 Item = TypeVar("Item")
 
@@ -94,6 +95,8 @@ class Batches:
             return self._state_alone(name)
 
     def _prove_shared(self, evaluations: Mapping[str, Evaluation]) -> Receipt:
+        tables = (table for name in evaluations for table in self._waiting[name].claim.tables.values())
+        free_dead_arrays(table.record.n_rows for table in tables)
         statements = {}
         for name, evaluation in evaluations.items():
             plan, tables, output = self._waiting[name].claim

@@ -9,6 +9,7 @@ from typing import TypeVar
 from zkp_nb.circuits.plans.circuit import Circuit
 from zkp_nb.circuits.statement import Statement
 from zkp_nb.errors import StatementError
+from zkp_nb.formats.cells.columns import IntegerPart, held_cells
 from zkp_nb.proving.bound_table import BoundTable, records_of, uncommitted
 from zkp_nb.table import Table
 
@@ -23,7 +24,10 @@ class _WitnessTable(Table):
         state = sha256(b"zkp_nb/witness/v1\x00%d\x00" % self.n_rows)
         for column in self.columns:
             state.update(column.type.kind.encode())
-            state.update(column.data[0].data)
+            part = column.parts[0]
+            if isinstance(part, IntegerPart):
+                state.update(part.numbers.dtype.name.encode())
+            state.update(held_cells(part).data)
         return state.digest()
 
     @cached_property

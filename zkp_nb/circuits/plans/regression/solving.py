@@ -7,7 +7,7 @@ from decimal import Decimal, localcontext
 from fractions import Fraction
 from typing import Final, NamedTuple
 
-from zkp_nb.circuits.plans.integers import Integers
+from zkp_nb.circuits.plans.integers import Integers, distinct_rows
 from zkp_nb.circuits.plans.regression.cross_products import cross_products
 from zkp_nb.circuits.plans.rows import Rows
 from zkp_nb.circuits.plans.terms import ONE, Term
@@ -45,10 +45,13 @@ def solve(
     basis = inverse_cholesky_factor(moments[:, :-1])
     if family == "linear":
         return Solution(basis @ (basis.T @ moments[:, -1]) * target.unit, (basis * basis).sum(axis=1))
-    design, outcomes = np.array(columns[:-1], object).T[rows.mask], columns[-1][rows.mask]
+    *live_features, outcomes = (column[rows.mask] for column in columns)
+    # The product below takes Python's integers, and categorical features have few distinct rows.
+    firsts, places = distinct_rows(live_features, len(outcomes))
+    design = np.array([feature[firsts] for feature in live_features], object).T
     scale = 1 << 256
     whole = np.array([[round(cell * scale) for cell in row] for row in basis], object)
-    orthonormal = (design @ whole / scale).astype(float)
+    orthonormal = (design @ whole / scale).astype(float)[places]
     offsets = (
         rows.values(offset.number).astype(float) * float(offset.unit) if offset else np.zeros(rows.count)
     )

@@ -13,7 +13,7 @@ from functools import cache, partial
 from typing import Final
 
 from zkp_nb.circuits.plans.circuit import Circuit
-from zkp_nb.circuits.plans.integers import Integers, Places
+from zkp_nb.circuits.plans.integers import Integers, Places, distinct_rows
 from zkp_nb.circuits.plans.leaks import size_leak
 from zkp_nb.circuits.plans.rows import Rows
 from zkp_nb.circuits.plans.strings.lookups import (
@@ -40,10 +40,10 @@ _SIZES: Final = [quarters << shift for shift in range(1, 23) for quarters in (4,
 
 def texts_of(rows: Rows, value: Value) -> tuple[list[bytes], Places]:
     """The distinct strings of the live rows, and the place of each row's among them; for the prover."""
-    numbers: dict[tuple[int, ...], int] = {}
-    cells = zip(*(rows.space.values(each)[rows.mask].tolist() for each in value.words), strict=True)
-    places = np.array([numbers.setdefault(each, len(numbers)) for each in cells], np.int64)
-    return [*map(packed.unpack_scalar, numbers)], places
+    words = [rows.space.values(word)[rows.mask] for word in value.words]
+    firsts, places = distinct_rows(words, len(words[0]) if words else 0)
+    distinct = zip(*(word[firsts].tolist() for word in words), strict=True)
+    return [*map(packed.unpack_scalar, distinct)], places
 
 
 def choose_width(

@@ -33,12 +33,13 @@ from zkp_nb.proving.statements.plans import settings
 from zkp_nb.proving.statements.plans.evaluator import suits_merging
 from zkp_nb.proving.statements.plans.published_order import count_ordering_keys
 from zkp_nb.proving.statements.plans.statement import Evaluation, needs_tight_windows
+from zkp_nb.util.garbage import free_dead_arrays
 from zkp_nb.util.shared_work import shared_store
 from zkp_nb.verification.disclosure.choices import residual_leaks
 
 Outcome = TypeVar("Outcome")
 
-MAX_CELLS: Final = 24_000_000
+MAX_CELLS: Final = 48_000_000
 """The witness cells of a shared circuit, which bound the prover's memory."""
 
 _TOO_LARGE: Final = (TooManyConstraints, EntryTooLarge, OutOfMemory, ReceiptError, SetupError)
@@ -196,6 +197,7 @@ def _lower(results: Sequence[PlanResult]) -> tuple[Circuit, list[Proven], list[C
             Claim(plan, output.source, count_ordering_keys(plan, output.table) if shows_order else 0)
             for plan, _, output in results
         ]
+        free_dead_arrays([most_rows])
         circuit = _BoundedCircuit(width, tables=data, version=LATEST)
         circuit.is_strict = True
         circuit.hides_magnitudes = settings.hides_magnitudes()
