@@ -4,6 +4,9 @@ from __future__ import annotations
 
 from typing import Final
 
+import pandas as pd
+
+from zkp_nb.formats.cells.columns import Column as TableColumn
 from zkp_nb.formats.methods.document import type_family
 from zkp_nb.formats.plan import operators as op
 from zkp_nb.formats.plan.conditions import without_checks
@@ -12,7 +15,6 @@ from zkp_nb.formats.plan.ranges import find_ranges
 from zkp_nb.proving.bound_table import BoundTable
 from zkp_nb.proving.evaluation.plans import Tables, evaluate_plan, key_on
 from zkp_nb.proving.planner.rewriting import pruned
-from zkp_nb.table.cell_texts import cell_texts
 from zkp_nb.util.shared_work import shared_by
 
 _MIN_GROUPS: Final = 4
@@ -82,7 +84,15 @@ def _count(plan: op.Project, tables: Tables) -> int:
 def _name_columns(bound: BoundTable) -> frozenset[str]:
     table = bound.table
     strings = (column for column in table.columns if type_family(column.type.kind) == "string")
-    return frozenset(column.name for column in strings if _are_many(len({*cell_texts(column)}), table.n_rows))
+    return frozenset(column.name for column in strings if _are_many(_count_strings(column), table.n_rows))
+
+
+def _count_strings(column: TableColumn) -> int:
+    """The distinct strings of a column, with null as one, counted by their heads."""
+    heads = column.parts[0].cells
+    if column.null is None or not column.null.any():
+        return len(pd.unique(heads))
+    return len(pd.unique(heads[~column.null])) + 1
 
 
 def _unfiltered(plan: op.Plan) -> op.Plan:

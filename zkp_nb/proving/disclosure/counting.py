@@ -37,7 +37,11 @@ def holding(column: Column, value: object) -> Mask:
             found = float_values(column.floats) == float(read)
         cell = column.type.encode_scalar(read)
         parts = zip(column.data, cell if isinstance(cell, tuple) else (cell,), strict=True)
-        found = found | np.logical_and.reduce([equal_to(vector, each) for vector, each in parts])
+        first, *others = parts
+        rows = np.flatnonzero(equal_to(*first))
+        for vector, own_cell in others:
+            rows = rows[equal_to(vector[rows], own_cell)]
+        found[rows] = True
     return found if column.null is None else found & ~column.null
 
 

@@ -114,7 +114,8 @@ class Recorder:
         originals = tracer.sets.originals
         if originals is not None and figure.weights is None:
             # Two readings of one file have the same rows.
-            self._figures.append(figure._replace(rows=np.unique(originals[figure.rows]), amounts=NO_AMOUNTS))
+            rows = tracer.sets.distinct(originals[figure.rows])
+            self._figures.append(figure._replace(rows=rows, amounts=NO_AMOUNTS))
         self._figures.append(figure)
 
     def _column_bits(self, tracer: Tracer) -> Iterator[tuple[str, int]]:

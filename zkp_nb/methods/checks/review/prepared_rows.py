@@ -12,6 +12,7 @@ from dataclasses import replace
 from typing import Final, NamedTuple
 
 import numpy as np
+import pandas as pd
 
 from zkp_nb.circuits.plans.integers import Places
 from zkp_nb.errors import StatementError, ZkpError
@@ -144,8 +145,8 @@ def _repeats_rows(figures: Figures, sets: RowSets, tables: Places, is_prepared: 
 
 def _has_repeats(numbers: Places) -> bool:
     """Whether a number other than -1 occurs twice."""
-    present = numbers[numbers >= 0]
-    return len(np.unique(present)) < len(present)
+    present = np.sort(numbers[numbers >= 0])
+    return bool((present[1:] == present[:-1]).any())
 
 
 def _inherited_numbers(
@@ -161,7 +162,8 @@ def _inherited_numbers(
 
 def _restricted(people: Mapping[str, People], names: Collection[str]) -> dict[str, People]:
     """The people of some tables, with numbers below the count of their rows, as a `Tracer` needs them."""
-    distinct = np.unique(np.concatenate([[-1], *(people[name].numbers for name in names)]))
+    numbers = np.concatenate([[-1], *(people[name].numbers for name in names)])
+    distinct = np.sort(pd.unique(numbers))
     return {
         name: replace(people[name], numbers=np.searchsorted(distinct, people[name].numbers) - 1)
         for name in names

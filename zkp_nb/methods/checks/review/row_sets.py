@@ -53,7 +53,7 @@ class RowSets:
 
     def count_people_in(self, rows: Places) -> int:
         """The number of people who have some of these rows."""
-        return len(rows) if self._are_rows_people else len(self._distinct(self._person_of_row[rows]))
+        return len(rows) if self._are_rows_people else len(self.distinct(self._person_of_row[rows]))
 
     def rows_in(self, number: int) -> Places:
         """The rows of a set."""
@@ -116,11 +116,11 @@ class RowSets:
 
     def unite(self, sets: Places) -> int:
         """The union of at least one set, none of which is empty."""
-        sets = self._distinct(sets)
+        sets = self.distinct(sets)
         if len(sets) == 1:
             return int(sets[0])
         stored = map(self.rows_in, sets[sets >= self._row_count].tolist())
-        return self._store(self._distinct(np.concatenate([sets[sets < self._row_count], *stored])))
+        return self._store(self.distinct(np.concatenate([sets[sets < self._row_count], *stored])))
 
     def unite_pairs(self, first: Places, second: Places) -> Places:
         """The union of each pair."""
@@ -165,7 +165,8 @@ class RowSets:
             rows = self.originals[rows]
         return np.asarray(self._weights[rows] / 2.0**64, np.float64)
 
-    def _distinct(self, numbers: Places) -> Places:
+    def distinct(self, numbers: Places) -> Places:
+        """The distinct numbers of some rows, sets or people, in ascending order."""
         if (numbers[1:] > numbers[:-1]).all():
             return numbers
         is_dense = 16 * len(numbers) > self._row_count
@@ -176,7 +177,7 @@ class RowSets:
         if checksum not in self._numbers:
             self._numbers[checksum] = self._row_count + len(self._members)
             self._members.append(rows)
-            people = rows if self._are_rows_people else self._distinct(self._person_of_row[rows])
+            people = rows if self._are_rows_people else self.distinct(self._person_of_row[rows])
             self._people.append(len(people))
         return self._numbers[checksum]
 
