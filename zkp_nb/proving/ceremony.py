@@ -157,7 +157,13 @@ def install(path: str | PathLike[str], progress: Progress | None = None) -> str:
 
 
 def write_new_bases(
-    target: Path, name: str, rows: int, progress: Progress | None = None, *, is_narrow: bool = False
+    target: Path,
+    name: str,
+    rows: int,
+    progress: Progress | None = None,
+    *,
+    is_narrow: bool = False,
+    _installs: bool = False,
 ) -> None:
     """Writes the bases of a new setup, whose only contribution is this user's."""
     from zkp_nb import _core
@@ -170,6 +176,9 @@ def write_new_bases(
         (contribution,) = setup_trust(bases.verification_key).contributions
         trust_contribution(contribution.id, YOU)
         bases.write(target)
+        if _installs:  # `install` would have to decompress the points of the file.
+            srs_id = bases.install(setups_folder(), progress).srs_id.hex()
+            remember_installed(file_digest(target), srs_id)
 
 
 def write_installed_bases(

@@ -7,7 +7,7 @@ The script's values are rounded too: `0.57 * 100` is 56.99999999999999, and so l
 
 from __future__ import annotations
 
-from collections.abc import Iterator, Mapping
+from collections.abc import Hashable, Iterator, Mapping
 from typing import Final, NamedTuple, TypeAlias
 
 import numpy as np
@@ -26,7 +26,8 @@ from zkp_nb.formats.plan.conditions import without_checks
 from zkp_nb.formats.plan.expressions import Call, Expr, Literal
 from zkp_nb.methods.evaluation.doubtful import DoubtfulOutput
 from zkp_nb.methods.evaluation.float_ties import has_rounding_errors
-from zkp_nb.proving.evaluation.plans import LoweredPlan, Tables, read_plans
+from zkp_nb.proving.evaluation.plans import LoweredPlan, Tables, key_on, read_plans
+from zkp_nb.util.shared_work import shared_by
 
 _Floats: TypeAlias = npt.NDArray[np.float64]
 
@@ -51,10 +52,13 @@ class _Binning(NamedTuple):
     edges: tuple[float, ...] = ()
 
 
+_Binnings: TypeAlias = dict[tuple[str, _Binning], op.Project]
+
+
 def bin_errors(method: Method, plans: Mapping[str, op.Project], tables: Tables) -> dict[str, DoubtfulOutput]:
     """An error for each of these outputs that is a histogram, and may not have its library's counts."""
     doubts: dict[str, str] = {}
-    binnings: dict[tuple[str, _Binning], op.Project] = {}
+    binnings: _Binnings = {}
     for name, chart in _histograms(method, plans):
         found = [*_binnings(plans[name], chart)]
         binnings |= {(name, binning): binning.rows for binning in found}
@@ -62,12 +66,25 @@ def bin_errors(method: Method, plans: Mapping[str, op.Project], tables: Tables) 
             doubts[name] = _NOT_COMPARED
     readings = (source.reading for source in method.sources.values() if source.reading)
     is_polars = any(reading.reader.startswith("polars") for reading in readings)
+    if binnings:
+        doubts |= _compare_bins(binnings, tables, is_polars)
+    return {name: DoubtfulOutput(doubt) for name, doubt in doubts.items()}
+
+
+def _comparison_key(binnings: _Binnings, tables: Tables, is_polars: bool) -> Hashable:
+    return tuple((binning, key_on(plan, tables)) for binning, plan in binnings.items()), is_polars
+
+
+@shared_by(_comparison_key)
+def _compare_bins(binnings: _Binnings, tables: Tables, is_polars: bool) -> dict[str, str]:
+    """The doubt about each output that has one."""
+    doubts = {}
     for (name, binning), rows in read_plans(binnings, tables, _float_rows).items():
         if isinstance(rows, ZkpError):
             doubts[name] = _NOT_COMPARED
         elif doubt := _doubt_about(binning, rows, tables, is_polars):
             doubts[name] = doubt
-    return {name: DoubtfulOutput(doubt) for name, doubt in doubts.items()}
+    return doubts
 
 
 def _histograms(method: Method, plans: Mapping[str, op.Project]) -> Iterator[tuple[str, Chart | None]]:

@@ -103,7 +103,7 @@ def new_setup(choice: SetupChoice, rows: int, scratch: Path, progress: Progress 
     """Installs the public setup, or makes one for drafts in the scratch folder."""
     if choice == "draft":
         file = scratch / BASES
-        ceremony.write_new_bases(file, _CONTRIBUTOR, rows, stage(progress, "contribute"))
+        ceremony.write_new_bases(file, _CONTRIBUTOR, rows, stage(progress, "contribute"), _installs=True)
         return UsableSetup(srs.srs_id_of(key_of_bases(file)), file=file)
     try:
         return UsableSetup(usable_public(rows, progress))
