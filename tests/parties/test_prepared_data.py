@@ -14,6 +14,7 @@ from zkp_nb.formats.methods.document import Method
 from zkp_nb.parties.publication.preparing import prepare
 from zkp_nb.parties.publication.proposing import propose
 from zkp_nb.parties.publication.publishing import publish
+from zkp_nb.verification.auditing.conclusions import trace_as_trusted
 from zkp_nb.views.markup import to_html
 from zkp_nb.views.shown_notebook import NotebookView
 
@@ -62,6 +63,10 @@ def test_prepared_results_have_their_own_mark_and_count(checked):
     assert page.count("zkp-shown-prepared") == page.count("zkp-shown-typed") == 2
     assert page.count("zkp-shown-vouched") == 3
     assert "zlib.adler32" in page
+
+
+def test_the_id_of_a_draft_does_not_make_its_setup_a_trusted_one(checked):
+    assert {receipt.verdict.origin for receipt in trace_as_trusted(checked).receipts} == {"strangers"}
 
 
 def test_the_json_keeps_them_apart(checked):

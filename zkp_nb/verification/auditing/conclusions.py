@@ -152,6 +152,8 @@ def _has_senders_method(audit: Audit) -> bool:
 
 def trace_as_trusted(audit: Audit) -> Trace:
     """The trace for display. A ceremony that an agreement id or a policy confirms is not labelled as untrusted."""
+    if is_authors_draft(audit.method):  # Its id comes from the maker of its setup.
+        return audit.trace
     if any(finding.rule == "setup" and (finding.waived or not finding.ok) for finding in audit.findings):
         return audit.trace
     receipts = (
