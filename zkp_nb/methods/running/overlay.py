@@ -24,8 +24,9 @@ from functools import wraps
 from importlib.machinery import SOURCE_SUFFIXES, FileFinder, SourceFileLoader
 from itertools import islice, takewhile
 from pathlib import Path
-from typing import Final, NamedTuple, Self, TypeAlias
+from typing import Final, NamedTuple, TypeAlias
 
+from zkp_nb.methods.running.folder_entries import FolderEntries, FolderEntry
 from zkp_nb.util.effects import WRITING_FLAGS, is_file_name, sqlite_file
 from zkp_nb.util.stamps import Stamps
 
@@ -432,7 +433,7 @@ class Overlay:
     def _list_folder(self, path: AnyPath | None = None) -> list[str]:
         return [entry.name for entry in self._scan_folder(path)]
 
-    def _scan_folder(self, path: AnyPath | None = None) -> _Entries:
+    def _scan_folder(self, path: AnyPath | None = None) -> FolderEntries:
         folder = "." if path is None else os.fsdecode(path)
         mirror = self.mirror(folder)
         self._see_folder(self.original(mirror), is_recursive=False)
@@ -446,7 +447,7 @@ class Overlay:
                 is_users = entry.name in entries and (entry.is_symlink() or entry.is_dir())
                 if not is_users and entry.name != _SHORT_NAME:
                     entries[entry.name] = entry
-        return _Entries(_Entry(entry, folder) for entry in entries.values())
+        return FolderEntries(FolderEntry(entry, folder) for entry in entries.values())
 
     def _remove_folder(self, path: AnyPath) -> None:
         if self._list_folder(path):
@@ -480,40 +481,3 @@ class Overlay:
         if os.path.isabs(entry) and self._root not in Path(entry).parents:
             raise ImportError(entry)
         return FileFinder(self.original(entry), (SourceFileLoader, SOURCE_SUFFIXES))
-
-
-class _Entry:
-    """An `os.DirEntry` whose path starts with the folder as the script named it."""
-
-    def __init__(self, entry: os.DirEntry[str], folder: str) -> None:
-        self._entry = entry
-        self.name = entry.name
-        self.path = os.path.join(folder, entry.name)
-
-    def __fspath__(self) -> str:
-        return self.path
-
-    def __getattr__(self, name: str) -> object:
-        return getattr(self._entry, name)
-
-
-class _Entries:
-    """What `os.scandir` returns."""
-
-    def __init__(self, entries: Iterator[_Entry]) -> None:
-        self._entries = entries
-
-    def __iter__(self) -> Self:
-        return self
-
-    def __next__(self) -> _Entry:
-        return next(self._entries)
-
-    def __enter__(self) -> Self:
-        return self
-
-    def __exit__(self, *_: object) -> None:
-        self.close()
-
-    def close(self) -> None:
-        self._entries = iter(())
