@@ -53,7 +53,7 @@ class HandoverOptions:
 
     Attributes:
         show_review: comes before the questions on the findings. Without it, nothing is asked.
-        examined: of the same bytes and outputs, which are then neither inspected nor evaluated again.
+        examined: an author's review of the same files and outputs. If given, they are not inspected or evaluated again.
         kept: for each source that is not to be committed anew, the author's dataset with its values.
     """
 
