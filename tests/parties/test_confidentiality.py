@@ -8,6 +8,7 @@ import signal
 import subprocess
 import sys
 import tempfile
+import threading
 from pathlib import Path
 from zipfile import ZIP_DEFLATED, ZipFile
 
@@ -23,7 +24,7 @@ from zkp_nb.cli import run
 from zkp_nb.parties.custody.recipients import earlier_recipients, remember_recipients
 from zkp_nb.parties.encryption import open_handover
 from zkp_nb.parties.sizes import unpacked_size
-from zkp_nb.util.scratch import confidential_folder
+from zkp_nb.util.scratch import LastingFolder, confidential_folder
 
 HOLDS_DATA = """
 import sys
@@ -205,3 +206,15 @@ def test_each_compression_is_measured(tmp_path):
     assert unpacked_size(path, 10**6) == len(content)
     pd.DataFrame({"pay": np.zeros(100_000)}).to_parquet(path)
     assert unpacked_size(path, 10**6) >= len(content)
+
+
+def test_a_lasting_folder_can_be_collected_in_another_thread(monkeypatch):
+    errors = []
+    monkeypatch.setattr(sys, "unraisablehook", lambda raised: errors.append(raised.exc_value))
+    holder = [LastingFolder()]
+    path = holder[0].path
+    thread = threading.Thread(target=holder.clear)
+    thread.start()
+    thread.join()
+    assert errors == []
+    assert not path.parent.exists()

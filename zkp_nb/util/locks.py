@@ -19,8 +19,8 @@ def file_lock(path: Path) -> Iterator[None]:
     path.parent.mkdir(parents=True, exist_ok=True)
     with ExitStack() as stack:
         try:
-            # Short waits, since SQLite does not notice Ctrl-C.
-            connection = sqlite3.connect(_lock_path(path), timeout=0.2)
+            # Short waits, since SQLite does not notice Ctrl-C. A finalizer may release the lock in any thread.
+            connection = sqlite3.connect(_lock_path(path), timeout=0.2, check_same_thread=False)
             stack.enter_context(closing(connection))
             while not _acquire(connection):
                 pass
