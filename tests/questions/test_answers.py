@@ -13,9 +13,12 @@ from tests.questions.conftest import CELLS, DAYS, asked, reviewed
 from tests.questions.tables import staff_table
 from tests.register.conftest import TOKEN, running_node
 from zkp_nb import cli
-from zkp_nb.errors import MethodError, TableError, ZkpError
+from zkp_nb.errors import LedgerError, MethodError, TableError, ZkpError
 from zkp_nb.formats.bundles import ARTICLE, METHOD, open_bundle, write_bundle
 from zkp_nb.formats.methods.document import Method
+from zkp_nb.formats.methods.notebook import Notebook, NotebookCell
+from zkp_nb.formats.register import Story
+from zkp_nb.parties.publication import publishing
 from zkp_nb.parties.publication.author import ensure_key
 from zkp_nb.parties.publication.committing import commit_sources, with_dataset_ids
 from zkp_nb.parties.publication.editions import EditionRequest
@@ -23,10 +26,16 @@ from zkp_nb.parties.publication.preparing import prepare
 from zkp_nb.parties.publication.publishing import publish
 from zkp_nb.parties.publication.setups import using_setup
 from zkp_nb.parties.publication.sources import SourceValues, digest_of
+from zkp_nb.parties.publication.withdrawing import withdraw_publication
 from zkp_nb.parties.questions.answering import publish_answer
 from zkp_nb.parties.questions.articles import Article
 from zkp_nb.table import from_frame
-from zkp_nb.verification.shown_text import figure_texts
+from zkp_nb.verification.editions.following import fetch_linked
+from zkp_nb.verification.register.fetching import fetch_file
+from zkp_nb.verification.register.links import parse_link
+from zkp_nb.verification.shown_text import figure_texts, notebook_lines
+from zkp_nb.views.markup import to_html
+from zkp_nb.views.verdicts import audit_view
 
 STAFF = staff_table()
 
@@ -63,6 +72,13 @@ def test_an_answer_is_checked_with_the_articles_id(story):
     assert audit.to_json()["answers"]["question"] == story.question.method.id
     assert story.review.warnings == []
     assert [*story.answer.lines()][-1].endswith(story.id)
+
+
+def test_other_readers_are_told_what_an_answer_lacks(story):
+    audit = check(story.answer.result, story.id)
+    assert "the asker, who may be the author" in audit.summary
+    assert "Rests on an uncounted part of the 120 rows" in " ".join(notebook_lines(audit._shown, "Draft"))
+    assert "No row counts were published" in to_html(audit_view(audit))
 
 
 def test_a_question_confirms_no_setup_and_no_key(story):
@@ -122,6 +138,17 @@ def test_an_answer_by_another_key_is_refused(story, tmp_path):
     assert "It encloses another article than the one that it is about." in failures(check(forged, story.id))
     genuine = repacked(forged, tmp_path / "genuine.result", {ARTICLE: received.article.to_bytes()})
     assert failures(check(genuine, story.id)) == ["It is signed with another key than the article."]
+
+
+@pytest.mark.slow("methods")
+def test_a_second_article_does_not_pass_as_an_answer(story, tmp_path):
+    received = story.review.question
+    cells = (NotebookCell(kind="markdown", source="# The critic now agrees"), *received.method.notebook.cells)
+    method = received.method._with_fields(notebook=Notebook(cells=cells))
+    forged = forge(
+        story, replace(received, method=method, project=tmp_path / "project"), tmp_path / "forged.result"
+    )
+    assert failures(check(forged, story.id)) == ["It holds more than a question."]
 
 
 def test_an_answer_needs_its_article(story, tmp_path):
@@ -274,8 +301,20 @@ def test_the_answer_to_a_padded_article_is_padded(tmp_path, monkeypatch):
     assert check(answer.result, published.method.agreement_id).trace.sources[0].record.is_padded
 
 
+def assert_the_answer_cannot_stand_in(article, answer):
+    """An operator serves the answer at the article's link, whose id confirms both."""
+    index = Story(newest=answer.method.reference).canonical()
+    for suffix, content in ("/story", index), (".result", answer.result.read_bytes()):
+
+        def download(address, path, suffix=suffix, content=content):
+            return (200, content) if path.endswith(suffix) else fetch_file(address, path)
+
+        with pytest.raises(LedgerError, match="another publication than the link names"):
+            fetch_linked(parse_link(article.link), article.method.agreement_id, download)
+
+
 @pytest.mark.slow("server")
-def test_a_filed_answer_is_current_only_while_its_article_is(tmp_path, monkeypatch):
+def test_a_filed_answer_is_current_only_while_its_article_is(tmp_path, monkeypatch, capsys):
     monkeypatch.chdir(tmp_path)
     STAFF.to_csv("staff.csv", index=False)
     with running_node(tmp_path / "node") as server, party("author"):
@@ -287,17 +326,38 @@ def test_a_filed_answer_is_current_only_while_its_article_is(tmp_path, monkeypat
         answer = publish_answer(reviewed(question.path))
         assert check(answer.result, first.method.agreement_id, online=True).status == "confirmed"
         assert "Day shifts only" in server.anyone.get(first.method.page).text
+        assert_the_answer_cannot_stand_in(first, answer)
+        offline = check(answer.result, first.method.agreement_id, online=False)
+        assert "Its article may have been replaced" in offline.summary
 
         staff_table(121).to_csv("staff.csv", index=False)
         publication = prepare(run_notebook(tmp_path, CELLS))
         assert any("tells about one person" in warning for warning in publication.warnings)
         assert all(finding._is_advisory for finding in publication.review.findings)
-        publish(publication, edition=EditionRequest("One more person"))
+        second = publish(publication, edition=EditionRequest("One more person"))
         for online in (True, False):
             audit = check(answer.result, first.method.agreement_id, online=online)
             assert (audit.status, audit.standing.state) == ("unconfirmed", "superseded")
         with pytest.raises(MethodError, match="not current"):
             reviewed(question.path)
+        assert check(answer.result, second.method.agreement_id).status == "failed"
+        for page in answer.method.page, answer.link.replace("#", "?"):
+            shown = server.anyone.get(page).text
+            assert "about an article that is not current" in shown
+
+        question = asked(Article.read(second.result), "again.py", DAYS)
+        later = publish_answer(reviewed(question.path))
+        assert "answer's link" in failures(check(later.result, first.method.agreement_id))[0]
+        code, shown = run(capsys, "check", later.link, "--method", first.method.agreement_id)
+        assert (code, "same dataset as edition 2 of the article" in shown) == (0, True)
+
+        def file_after_a_withdrawal(path, file_result=publishing.file_result):
+            withdraw_publication(first.link, "Wrong", tmp_path)
+            file_result(path)
+
+        monkeypatch.setattr(publishing, "file_result", file_after_a_withdrawal)
+        with pytest.raises(LedgerError, match="published and not withdrawn"):
+            publish_answer(reviewed(question.path), Path("late"))
 
 
 def test_a_question_is_never_run_or_agreed(story):

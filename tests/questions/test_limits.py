@@ -7,12 +7,14 @@ import pytest
 
 from tests.questions.tables import method_of, published_desk
 from zkp_nb.errors import MethodError
-from zkp_nb.formats.methods.notebook import Notebook, NotebookCell, ShownResult
+from zkp_nb.formats.methods.charts import Chart, Scale
+from zkp_nb.formats.methods.notebook import Notebook, NotebookCell, ShownResult, TablePart
 from zkp_nb.formats.methods.template import Template
 from zkp_nb.formats.plan import operators as op
 from zkp_nb.formats.plan.expressions import Column, Literal, call
 from zkp_nb.parties.questions import limits
 from zkp_nb.parties.questions.limits import check_growth, check_question, read_question
+from zkp_nb.parties.questions.wording import question_lines
 
 PAY = Column(name="pay")
 SCAN = op.Scan(table="staff")
@@ -100,6 +102,18 @@ def test_too_many_groups_are_refused(monkeypatch):
 def test_a_question_holds_nothing_else(changed):
     with pytest.raises(MethodError, match="holds more than"):
         check_question(changed())
+
+
+def test_the_words_on_a_chart_are_shown_and_limited():
+    def with_axis(**words):
+        chart = Chart(mark="bar", roles=("position",), position=Scale(**words))
+        parts = (TablePart(output="line_0", chart=chart),)
+        result = ShownResult(name="line_9", kind="chart", status="confirmed", parts=parts)
+        return with_cell(NotebookCell(kind="code", results=(result,)))
+
+    assert "`We retract`" in list(question_lines(with_axis(title="We retract"), {}))[-1]
+    with pytest.raises(MethodError, match="characters of text"):
+        check_question(with_axis(names=("x" * 500,) * 5))
 
 
 def test_a_damaged_file_is_refused(tmp_path):

@@ -9,7 +9,8 @@ from zkp_nb.errors import LedgerInconsistent, MethodError
 from zkp_nb.formats.history import History
 from zkp_nb.formats.methods.editions import EarlierEdition
 from zkp_nb.formats.methods.headline import headline_of
-from zkp_nb.formats.methods.notebook import Notebook, NotebookCell
+from zkp_nb.formats.methods.notebook import Notebook, NotebookCell, ShownResult, ValuePart
+from zkp_nb.formats.methods.prepared import PreparedStep
 from zkp_nb.formats.methods.reading import SourceReading
 from zkp_nb.formats.register import RegisterError, ResultEvent, WithdrawalEvent
 from zkp_nb.server.problems import Problem
@@ -129,6 +130,54 @@ def test_swapped_or_differently_read_sources_are_changed_steps(server):
     )
 
 
+def printing(method, *lines):
+    """The method with a printed line for each triple of a label, an output and a column."""
+    results = tuple(
+        ShownResult(
+            name=f"cell_{number}",
+            kind="text",
+            status="confirmed",
+            values=output,
+            parts=(label, ValuePart(column=column)),
+        )
+        for number, (label, output, column) in enumerate(lines)
+    )
+    notebook = Notebook(cells=(NotebookCell(kind="code", results=results),))
+    return method._with_fields(notebook=notebook, author_vouches=True, approvals=())
+
+
+def test_a_label_or_a_name_cannot_change_unnoticed(server):
+    method = new_agreement(server.node.ledger.key, sources=("men", "women"))
+    men, women = ("Men", "all men", "pay"), ("Women", "all women", "pay")
+    first = printing(method, men, women)
+
+    def gist(later):
+        datasets = {"men": "1", "women": "2"}
+        return compare_editions(Edition(first, datasets), Edition(later, datasets)).gist
+
+    assert gist(first) == "same steps, same data"
+    swapped = printing(method, ("Men", "all women", "pay"), ("Women", "all men", "pay"))
+    assert gist(swapped) == "changed steps, same data"
+    assert gist(printing(method, men, ("Women", "all women", "bonus"))) == "changed steps, same data"
+    for reworded in (
+        printing(method, women, men),
+        printing(method, men, ("Managers", "all women", "pay")),
+        first._with_fields(organisation="The Ministry"),
+    ):
+        assert gist(reworded) == "same steps, same data, changed text or layout"
+
+
+def test_a_prepared_step_is_never_called_the_same(server):
+    method = printing(article(server), ("Pay", "all staff", "pay"))
+    step = PreparedStep(cell=1, line=1, code="staff = drop_outliers(raw, limit=...)")
+    method = method._with_fields(
+        sources={"staff": method.sources["staff"].model_copy(update={"prepared": step})}
+    )
+    changes = compare_editions(Edition(method, {"staff": "1"}), Edition(method, {"staff": "2"}))
+    assert changes.gist == "same proven steps, new data"
+    assert "Nothing shows whether that unproven step is the same" in next(changes.sentences())
+
+
 def test_of_two_editions_in_progress_only_one_gets_a_result(server):
     first = published(server)
     winner, loser = (article(server, replaces=after(first)) for _ in range(2))
@@ -195,6 +244,23 @@ def test_an_answer_is_the_authors_and_on_the_articles_data(server):
     ]
 
 
+def answer_to(server, story, **fields):
+    dataset = server.register.state(story.reference).handovers["staff"].dataset
+    sources = {"staff": story.sources["staff"].model_copy(update={"dataset": dataset})}
+    return published(server, about=story.reference, sources=sources, **fields)
+
+
+def test_the_first_id_covers_the_answers_about_later_editions_only(server):
+    first = published(server)
+    second = published(server, replaces=after(first))
+    about_first, about_second, foreign = (
+        answer_to(server, story) for story in (first, second, published(server))
+    )
+    assert id_of_edition(about_second, first.agreement_id, server.url, fetch_file) == second.agreement_id
+    for answer in about_first, foreign:
+        assert id_of_edition(answer, second.agreement_id, server.url, fetch_file) == second.agreement_id
+
+
 @pytest.mark.parametrize(
     ("text", "headline"),
     [
@@ -207,3 +273,14 @@ def test_an_answer_is_the_authors_and_on_the_articles_data(server):
 def test_the_headline_is_the_first_heading_as_plain_text(server, text, headline):
     notebook = Notebook(cells=(NotebookCell(kind="markdown", source=text),))
     assert headline_of(article(server, notebook=notebook)) == headline
+
+
+def test_an_askers_title_is_no_headline_of_the_author(server):
+    answer = answer_to(server, published(server), name="✓ We <b>retract</b>")
+    signed = server.register.state(answer.reference).handovers["staff"]
+    post_events(server.client, answer, WithdrawalEvent.sign(AUTHOR, signed, "<i>No</i>")).raise_for_status()
+    for path in answer.reference, f"check?result={answer.reference}/latest.result":
+        page = server.anyone.get(f"/register/{path}").text
+        assert "Question: (tick) We &lt;b&gt;retract" in page
+        assert "<b>retract" not in page
+        assert "<i>No" not in page

@@ -13,10 +13,14 @@ from tests.methods.marks.authoring import READ, run_notebook, staff_table
 from tests.page.reader import PATIENCE, verdicts
 from tests.parties.conftest import party
 from tests.register.conftest import member_of
+from tests.register.events import post_events
 from tests.register.test_rules import whole_log
 from zkp_nb import cli
 from zkp_nb.errors import LedgerError, MethodError
+from zkp_nb.formats.handovers import HandoverStatement
 from zkp_nb.formats.history import History
+from zkp_nb.formats.register import HandoverEvent
+from zkp_nb.ledger.keys import own_signer
 from zkp_nb.parties.publication import publishing
 from zkp_nb.parties.publication.asking import publish_after_asking
 from zkp_nb.parties.publication.editions import EditionRequest
@@ -95,7 +99,7 @@ def test_the_first_link_leads_to_the_newest_edition(story, server, capsys):
     assert "later edition" in zkp.check_result(latest, story.first.method.agreement_id).failures[0].detail
     assert cli.run(["check", story.first.link]) == 0
     said = capsys.readouterr().out
-    assert "edition 3: same steps, new data" in said
+    assert "edition 3: same steps, new data (since edition 1: changed steps, new data)" in said
     assert "80 rows in place of 60" in said
 
 
@@ -149,8 +153,18 @@ def test_a_register_cannot_falsify_what_changed(story, server):
         shortened = history.model_copy(update={"included": history.included[:-1]})
         return status, shortened.signed_by(server.node.store.signer()).canonical()
 
-    assert compare(without_the_ending).status == "failed"
+    with party("new reader"):
+        assert "lists another successor" in compare(without_the_ending).failures[-1].detail
+    assert "lacks entries that it signed earlier" in compare(without_the_ending).failures[-1].detail
     assert compare(lambda *_: (404, b"")).changes.gist == "not compared"
+
+
+def test_a_reader_of_the_link_cannot_be_led_back_to_an_earlier_edition(story):
+    with party("reader of the link"):
+        assert cli.run(["check", story.first.link]) == 0
+        for earlier in story.first, story.second:
+            checked = zkp.check_result(earlier.result, earlier.method.agreement_id, online=False)
+            assert checked.standing.state == "superseded"
 
 
 def test_the_register_lists_the_story_once(story, server):
@@ -202,6 +216,8 @@ def test_withdrawing_is_one_action_and_the_link_says_when_and_why(story, server,
     assert cli.run(["check", story.first.link]) == 1
     assert f"withdrew this publication on {today}" in capsys.readouterr().err
     assert zkp.check_result("first.result", story.first.method.agreement_id).standing.state == "withdrawn"
+    third = server.register.method(server.register.newest_edition(story.first.method.reference))
+    assert zkp.check_result("pay.result", third.agreement_id, online=False).standing.state == "withdrawn"
 
     with member_of(server, "author"):
         assert cli.run(["prove", "pay.ipynb", "--setup", "draft", "--yes", "--edition", "Checked again"]) == 0
@@ -209,3 +225,28 @@ def test_withdrawing_is_one_action_and_the_link_says_when_and_why(story, server,
     said = capsys.readouterr().out
     assert "edition 4: same steps, same data" in said
     assert "The figures were not compared" in said
+    assert f"The author withdrew edition 3 on {today}" in said
+
+
+def test_a_late_handover_does_not_make_new_data_the_same(story, server, monkeypatch, capsys):
+    """The author files the new table for the previous edition too, and takes that edition's result down."""
+    state = server.register.newest_edition(story.first.method.reference)
+    previous = server.register.method(state)
+    file_result = publishing.file_result
+
+    def file_after_a_handover(path):
+        audit = zkp.check_result(path, online=False)
+        record = audit.trace.records[audit.method_tables["staff"]]
+        terms = previous.organisation, previous.period, previous.id
+        statement = HandoverStatement.sign(own_signer(), record, *terms, state.latest["staff"].id, "A typo")
+        post_events(server.client, previous, HandoverEvent(statement=statement)).raise_for_status()
+        zkp.unpublish_results(previous)
+        file_result(path)
+
+    monkeypatch.setattr(publishing, "file_result", file_after_a_handover)
+    with member_of(server, "author"):
+        publish(prepare(written(CORRECTED, rows=40)), edition=EditionRequest("A typo"))
+    assert cli.run(["check", story.first.link, "--json"]) == 0
+    changes = json.loads(capsys.readouterr().out)["edition"]["changes"]
+    assert "off the register's public pages" in changes["gap"]
+    assert not changes["same_data"]

@@ -13,7 +13,7 @@ from zkp_nb.circuits.naming import fence
 from zkp_nb.errors import MethodError, ZkpError
 from zkp_nb.formats.bundles import ARTICLE, AnyBundle, BundleError, open_bundle
 from zkp_nb.formats.methods.document import MAX_BYTES, AnyMethod, Method
-from zkp_nb.formats.methods.questions import foreign_source, is_question, question_of
+from zkp_nb.formats.methods.questions import foreign_source, has_free_content, is_question, question_of
 from zkp_nb.verification.auditing.findings import Audit, Finding, Unconfirmed
 
 _NO_ARTICLE: Final = Finding(
@@ -104,7 +104,7 @@ def _difference(answer: Method, article: Method) -> str:
     if terms != (article.organisation, article.period, True):
         return "It names another organisation or period than the article."
     # These would change the figures, or add text, without being part of the question.
-    if answer.rule or answer.public_files or answer.row_counts:
+    if answer.rule or answer.public_files or answer.row_counts or has_free_content(answer):
         return "It holds more than a question."
     return ""
 

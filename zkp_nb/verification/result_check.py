@@ -145,12 +145,18 @@ def check_result(
 def _with_edition_hint(checked: Audit, given_id: str) -> Audit:
     """An id stands for one method, so a later edition fails under it. Only a link leads on."""
     assert checked.method
-    if reference_of(given_id) not in (earlier.reference for earlier in checked.method.replaces):
+    article = checked._article or checked.method
+    if reference_of(given_id) not in (earlier.reference for earlier in article.replaces):
         return checked
     hint = (
         "It says that it is a later edition of the publication with your id. "
         "To check the newest edition, give `zkp check` that publication's link in place of a file."
     )
+    if checked._article:
+        hint = (
+            "It says that it is about a later edition of the publication with your id. "
+            "Give `zkp check` the answer's link in place of a file, with the same id."
+        )
     return replace(checked, findings=(Finding("method", False, hint), *checked.findings))
 
 

@@ -17,13 +17,19 @@ _LINK: Final = re.compile(r"!?\[([^\[\]]*)\]\([^()]*\)")
 _MARKUP: Final = re.compile(r"</?[A-Za-z][^<>]*>|[*`]|\b_+|_+\b| #+$")
 
 
+def plain_title(name: str, *, is_question: bool) -> str:
+    """The name of a method, so that it passes neither for a verdict nor, if an asker chose it, for the author's."""
+    return f"Question: {without_ticks(name)}" if is_question else without_ticks(name)
+
+
 def headline_of(method: Method) -> str:
     """The first heading of its Markdown as plain text, or else its name. Either is the author's word."""
+    name = plain_title(method.name, is_question=bool(method.about))
     for cell in method.notebook.cells if method.notebook else ():
         if cell.kind != "markdown":
             continue
         text = cell.source[:_SEARCHED_LENGTH].partition("```")[0]  # A comment in code is no heading.
         if heading := _HEADING.search(text):
             words = _MARKUP.sub("", _LINK.sub(r"\1", heading[1] or heading[2]))
-            return shorten(printable(without_ticks(words)), _MAX_LENGTH, placeholder=" …") or method.name
-    return method.name
+            return shorten(printable(without_ticks(words)), _MAX_LENGTH, placeholder=" …") or name
+    return name

@@ -29,6 +29,21 @@ def question_of(method: Method) -> Method:
     )
 
 
+def has_free_content(method: Method) -> bool:
+    """Whether it has Markdown, code, pictures, notes or unproven results, which no question or answer may have."""
+    notebook = method.notebook
+    return (
+        notebook is None
+        or notebook._has_unproven_content
+        or any(cell.source for cell in notebook.cells)
+        or any(
+            result.status not in ("confirmed", "constant") or result.reason for result in notebook.results()
+        )
+        or any(file.format != "csv" for file in method.files)
+        or any(template.notes for template in method.outputs.values())
+    )
+
+
 def asked_source(
     article: Method, name: str, columns: Mapping[str, str], asked: Collection[str]
 ) -> MethodSource:

@@ -3,14 +3,15 @@
 from __future__ import annotations
 
 import os
-from collections.abc import Mapping, Sequence
+from collections.abc import Iterator, Mapping, Sequence
 from functools import partial
 from math import prod
 from typing import Final
 
 from zkp_nb.errors import MethodError, StatementError, ZkpError
 from zkp_nb.formats.methods.document import Method
-from zkp_nb.formats.methods.questions import is_question, question_of
+from zkp_nb.formats.methods.notebook import TablePart
+from zkp_nb.formats.methods.questions import has_free_content, is_question, question_of
 from zkp_nb.formats.plan import operators as op
 from zkp_nb.formats.plan.expressions import Literal, distinct_nodes
 from zkp_nb.formats.plan.sharing import tree_size
@@ -88,25 +89,27 @@ def check_limit(count: int, limit: int, noun: str) -> None:
         )
 
 
+def chart_words(question: Method) -> Iterator[str]:
+    """Yields the asker's titles and labels on the charts of a question, also the empty ones."""
+    results = question.notebook.results() if question.notebook else ()
+    tables = (part for result in results for part in result.parts if isinstance(part, TablePart))
+    for chart in filter(None, (table.chart for table in tables)):
+        yield from (chart.figure_title, chart.title)
+        for scale in chart.position, chart.value, chart.series, chart.panel:
+            yield from (scale.title, *scale.listed, *scale.names)
+        if chart.look:
+            yield from (line.label for line in chart.look.lines)
+
+
 def _check_content(question: Method) -> None:
     """The author signs the answer, so it must hold no more of the asker's than the author is shown."""
-    notebook = question.notebook
-    cells = notebook.cells if notebook else ()
-    results = [result for cell in cells for result in cell.results]
-    has_extras = (
-        question.to_bytes() != question_of(question).to_bytes()
-        or notebook is None
-        or notebook._has_unproven_content
-        or any(cell.source for cell in cells)
-        or any(result.status not in ("confirmed", "constant") or result.reason for result in results)
-        or any(file.format != "csv" for file in question.files)
-        or any(template.notes for template in question.outputs.values())
-    )
-    if has_extras:
+    if question.to_bytes() != question_of(question).to_bytes() or has_free_content(question):
         raise MethodError("The file holds more than a title, steps and printed results.", todo=_ASK_AGAIN)
+    assert question.notebook
+    results = list(question.notebook.results())
     check_limit(len(results), 2 * MAX_OUTPUTS, "printed results")
     texts = (part for result in results for part in result.parts if isinstance(part, str))
-    check_limit(sum(map(len, texts)), MAX_TEXT, "characters of text")
+    check_limit(sum(map(len, (*texts, *chart_words(question)))), MAX_TEXT, "characters of text")
 
 
 def _estimated_rows(

@@ -11,6 +11,7 @@ from zkp_nb.formats.methods.explanation.glossary import Sentence
 from zkp_nb.formats.methods.explanation.lookalikes import spell_out
 from zkp_nb.formats.methods.explanation.outline import Section
 from zkp_nb.formats.plan.expression_text import identifier
+from zkp_nb.parties.questions.limits import chart_words
 from zkp_nb.util.text import printable
 from zkp_nb.verification.row_flow import RowFlow
 
@@ -29,7 +30,9 @@ def step_sections(question: Method, records: Mapping[str, DatasetRecord]) -> Ite
 
 
 def question_lines(question: Method, records: Mapping[str, DatasetRecord]) -> Iterator[str]:
-    """Yields its title and its steps."""
+    """Yields its title, its steps, and the words on its charts, which a terminal does not draw."""
     yield f"The question {fence(question.name)} asks for this:"
     for section in step_sections(question, records):
         yield from (f"  {printable(spell_out(line))}" for line in section.lines())
+    if words := dict.fromkeys(filter(None, chart_words(question))):
+        yield f"Its charts have these words: {', '.join(map(fence, words))}."

@@ -17,7 +17,7 @@ from zkp_nb.server.register.layout import badge
 from zkp_nb.server.register.list_page import agreements_table
 from zkp_nb.server.register.rendering import rendered_once
 from zkp_nb.server.register.service import Register, audit_result
-from zkp_nb.server.register.story_page import story_sections
+from zkp_nb.server.register.story_page import answer_notice, story_sections
 from zkp_nb.server.register.tables import Progress, listed, progress_of
 from zkp_nb.verification.auditing import Audit
 from zkp_nb.verification.handovers import GAP_SENTENCES
@@ -61,7 +61,7 @@ class AgreementPage:
             byline = element(
                 "p", element("b", agreed.organisation), f" · {agreed.period}", class_="zkp-subject"
             )
-            parts = [headline, to_html(byline, self._standing(is_authors=True))]
+            parts = [headline, to_html(answer_notice(agreed), byline, self._standing(is_authors=True))]
         else:
             subject = element("p", element("b", agreed.period), f" · {agreed.title}", class_="zkp-subject")
             parts = [to_html(element("h1", agreed.organisation), subject, self._standing(), self._rivals())]
@@ -134,6 +134,8 @@ class AgreementPage:
         else:
             sentence = _WITHOUT_RESULT[progress]
         content: list[Content] = [element("p", badge(progress), " ", prose(sentence))]
+        if current and (ending := self._register.ending(self._state)):
+            content.append(warnings([ending]))
         for source, event in self._state.latest.items():
             if isinstance(event, WithdrawalEvent):
                 if not is_authors:

@@ -11,6 +11,8 @@ from typing import Final
 
 from fastapi.responses import HTMLResponse
 
+from zkp_nb.formats.methods.headline import plain_title
+from zkp_nb.formats.register import AgreementEvent
 from zkp_nb.server.register.tables import Progress
 from zkp_nb.views.markup import Element, element, minified, to_html
 from zkp_nb.views.report import report_style
@@ -30,6 +32,11 @@ def badge(progress: Progress) -> Element:
     """How far an agreement has come, in words and a colour."""
     label, style = _BADGES[progress]
     return element("span", label, class_=f"zkp-badge {style}")
+
+
+def register_title(agreed: AgreementEvent) -> str:
+    """The title of an agreement, for the tab of a browser."""
+    return plain_title(agreed.title, is_question=bool(agreed.about))
 
 
 def page_response(title: str, body: str, status: int = 200, *, home: str = "./") -> HTMLResponse:

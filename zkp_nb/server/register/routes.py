@@ -22,7 +22,7 @@ from zkp_nb.server.http import node_of
 from zkp_nb.server.problems import Problem, of_error
 from zkp_nb.server.register.access import ReadableRegister, count_anonymous, readable_register, token_needed
 from zkp_nb.server.register.agreement_page import AgreementPage
-from zkp_nb.server.register.layout import page_response
+from zkp_nb.server.register.layout import page_response, register_title
 from zkp_nb.server.register.list_page import Search, list_html
 from zkp_nb.server.register.verifier_page import (
     linked_first_view,
@@ -140,7 +140,7 @@ async def show_agreement(request: Request, register: ReadableRegister, reference
     page = AgreementPage(register, node.cache, state, typed_id if reference_of(typed_id) == reference else "")
     agreed = state.agreement
     return page_response(
-        f"{agreed.organisation}, {agreed.period}: {agreed.title}", await node.work(page.html)
+        f"{agreed.organisation}, {agreed.period}: {register_title(agreed)}", await node.work(page.html)
     )
 
 

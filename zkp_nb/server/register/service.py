@@ -126,9 +126,11 @@ class Register:
         ]
 
     def ending(self, state: AgreementState) -> str:
-        """The sentence on a result that was withdrawn or replaced; otherwise ""."""
+        """The sentence on a result that was withdrawn or replaced, or whose article was; otherwise ""."""
         if not (state.withdrawal or state.replacement):
-            return ""
+            about = state.agreement.about
+            ending = self.ending(self.state(about)) if about else ""
+            return f"This answer is about an article that is not current. {ending}" if ending else ""
         clause = ending_clause(state, is_authors=self.method(state).author_vouches)
         return f"{clause[0].upper()}{clause[1:]}."
 
@@ -257,6 +259,8 @@ class Register:
             return method.reference
         with _refusing():
             audit = audit_result(content, method)
+        if method.about:  # Its article may have been withdrawn while it was being proven.
+            self._check_answer(method)
         handovers = statement_ids(audit.handovers.values())
         event = ResultEvent(handovers=handovers, values=values_digest(audit), file=digest)
         events: dict[str, Sequence[Event]] = {method.reference: [event]}

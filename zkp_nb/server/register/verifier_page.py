@@ -21,6 +21,7 @@ from zkp_nb.formats.documents import sha256_hex
 from zkp_nb.formats.register import REFERENCE, ResultEvent
 from zkp_nb.server.cache import Cache
 from zkp_nb.server.problems import Problem
+from zkp_nb.server.register.layout import register_title
 from zkp_nb.server.register.rendering import rendered_once
 from zkp_nb.server.register.service import Register
 from zkp_nb.verification.result_check import check_result
@@ -90,10 +91,10 @@ def linked_first_view(register: Register, cache: Cache, path: str) -> FirstView 
     is_latest = named["position"] == "latest"
     state = (register.newest_edition if is_latest else register.state)(named["reference"])
     current = state.result
-    if current is None or not (is_latest or int(named["position"]) == current.position):
+    ending = register.ending(state)
+    if ending or current is None or not (is_latest or int(named["position"]) == current.position):
         # Figures that no longer stand appear only under the verdict that says so.
-        ending = register.ending(state)
-        return FirstView(state.agreement.title, to_html(warnings([ending]))) if ending else None
+        return FirstView(register_title(state.agreement), to_html(warnings([ending]))) if ending else None
     if register.is_anonymous and register.restriction(state, current, is_for_page=True):
         return None
     assert isinstance(current.event, ResultEvent)

@@ -174,12 +174,14 @@ def _answer_sentence(audit: Audit) -> str:
     if audit.method is None or audit._article is None:
         return ""
     question = f"the question {fence(audit.method.name)} with the id {question_of(audit.method).id}"
+    asker = "Its title and its text are the words of the asker, who may be the author."
     if audit._is_own_question:
         question = f"your question {fence(audit.method.name)}"
-    return (
-        f"It answers {question}, on the same dataset as the article {fence(headline_of(audit._article))}. "
-        "Its title and its text are the asker's words."
-    )
+        asker = "Its title and its text are the asker's words."
+    article = f"the article {fence(headline_of(audit._article))}"
+    if edition := edition_label(audit._article, None):
+        article = f"{edition} of {article}"
+    return f"It answers {question}, on the same dataset as {article}. {asker}"
 
 
 def _verdict_of(audit: Audit) -> Verdict:

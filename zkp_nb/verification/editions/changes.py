@@ -1,4 +1,4 @@
-"""What changed between two editions, as records and in words. Nothing in them is the author's word."""
+"""What changed between two editions, as records and in words."""
 
 from __future__ import annotations
 
@@ -19,11 +19,13 @@ class SourceChange(NamedTuple):
     Attributes:
         state: "same" if it has the same dataset id. Another id does not show that the values differ.
         rows: its row counts before and after, if both are public.
+        is_prepared: an unproven step made it.
     """
 
     name: str
     state: Literal["same", "new", "added", "removed"]
     rows: tuple[int, int] | None = None
+    is_prepared: bool = False
 
 
 class Move(NamedTuple):
@@ -50,17 +52,21 @@ class ResultChange(NamedTuple):
 
 @dataclass(frozen=True)
 class Changes:
-    """The differences from the previous edition.
+    """The differences from an earlier edition.
 
     Attributes:
-        has_same_text: the author's text, pictures, labels and formats are the same.
+        has_same_text: the author's name, text, pictures, labels and formats are the same.
         gap: why the figures were not compared, or "". Without `sources`, nothing was compared.
+        withdrawal: a sentence if the earlier edition was withdrawn, or "".
+        since_first: the differences from the first edition, without figures, if that is not the earlier one.
     """
 
     sources: tuple[SourceChange, ...] = ()
     results: tuple[ResultChange, ...] = ()
     has_same_text: bool = False
     gap: str = ""
+    withdrawal: str = ""
+    since_first: Changes | None = None
 
     @property
     def has_same_data(self) -> bool:
@@ -77,11 +83,18 @@ class Changes:
         """Such as "same steps, new data"."""
         if not self.sources:
             return "not compared"
-        steps = "same steps" if self.has_same_steps else "changed steps"
-        return f"{steps}, {'same data' if self.has_same_data else 'new data'}"
+        data = "same data" if self.has_same_data else "new data"
+        if not self.has_same_steps:
+            return f"changed steps, {data}"
+        # The code of a prepared step lacks its literals and the functions that it calls.
+        is_prepared_again = any(source.is_prepared for source in self.sources if source.state == "new")
+        steps = "same proven steps" if is_prepared_again else "same steps"
+        return f"{steps}, {data}" if self.has_same_text else f"{steps}, {data}, changed text or layout"
 
     def sentences(self) -> Iterator[str]:
         """Yields all differences. Results without any are only counted."""
+        if self.withdrawal:
+            yield self.withdrawal
         yield from map(_source_sentence, self.sources)
         unchanged = Counter(result.moves is None for result in self.results if _is_unchanged(result))
         yield from (_result_sentence(result) for result in self.results if not _is_unchanged(result))
@@ -89,9 +102,11 @@ class Changes:
             figures = "" if is_uncompared else " and figures"
             yield f"{count_of(count, 'result')} kept {'its' if count == 1 else 'their'} steps{figures}."
         if self.sources and not self.has_same_text:
-            yield "The author's text or layout changed."
+            yield "The author's name, text or layout changed."
         if self.gap:
             yield f"The {'figures' if self.sources else 'editions'} were not compared. {self.gap}"
+        if self.since_first:
+            yield f"Since edition 1: {self.since_first.gist}. {self.since_first.withdrawal}".rstrip()
 
     def to_json(self) -> dict[str, object]:
         """Returns it as JSON values."""
@@ -107,9 +122,14 @@ class Changes:
             "same_data": self.has_same_data,
             "same_steps": self.has_same_steps,
             "same_text": self.has_same_text,
-            "sources": [{"name": source.name, "state": source.state} for source in self.sources],
+            "sources": [
+                {"name": source.name, "state": source.state, "prepared": source.is_prepared}
+                for source in self.sources
+            ],
             "results": results,
             "gap": self.gap,
+            "withdrawal": self.withdrawal,
+            "since_first": self.since_first.to_json() if self.since_first else None,
         }
 
 
@@ -123,6 +143,8 @@ def _source_sentence(source: SourceChange) -> str:
         return f"{name} is the same dataset."
     if source.state != "new":
         return f"The dataset {name} was {source.state}."
+    if source.is_prepared:
+        return f"{name} was prepared again. Nothing shows whether that unproven step is the same."
     if source.rows and source.rows[0] != source.rows[1]:
         return (
             f"{name} is a new dataset, with {count_of(source.rows[1], 'row')} in place of {source.rows[0]:,}."

@@ -1,7 +1,8 @@
 """Compares two editions: their data by dataset ids, their steps by plans, and their figures as they are shown.
 
 Names prove nothing, since a new cell renames every result below it, and a new file renames its source. So sources are
-paired by their ids first, and results by their plans. A wrong pairing of the rest can only report a change too many.
+paired by their ids first, and results by their plans and labels. A label that has moved to another plan is a change of
+steps, since a reader knows a figure by its label.
 """
 
 from __future__ import annotations
@@ -14,7 +15,7 @@ from typing import Final, Self, TypeAlias
 
 from zkp_nb.formats.methods.document import Method, MethodSource
 from zkp_nb.formats.methods.left_out import narrowed
-from zkp_nb.formats.methods.notebook import ShownResult, TablePart
+from zkp_nb.formats.methods.notebook import ShownResult, TablePart, ValuePart
 from zkp_nb.formats.plan.operators import with_renamed_tables
 from zkp_nb.verification.auditing import Audit
 from zkp_nb.verification.editions.changes import Changes, Move, ResultChange, SourceChange
@@ -34,7 +35,7 @@ class Edition:
     """One side of a comparison.
 
     Attributes:
-        datasets: the id of each source.
+        datasets: the id of each source, or "" if it is unknown.
         audit: of its result. Without it, the figures and the row counts are unknown.
     """
 
@@ -48,6 +49,11 @@ class Edition:
         assert audit.method
         method = narrowed(audit.method, audit.left_out)
         return cls(method, {name: audit.method_tables[name] for name in method.sources}, audit)
+
+    @classmethod
+    def without_result(cls, method: Method) -> Self:
+        """The edition as its method fixes it. A handover will not do, since an author can file one at any time."""
+        return cls(method, {name: source.dataset for name, source in method.sources.items()})
 
     @cached_property
     def results(self) -> dict[str, ShownResult]:
@@ -102,8 +108,12 @@ def compare_editions(earlier: Edition, later: Edition, gap: str = "") -> Changes
     partners = _pair(
         earlier.results,
         later.results,
-        (earlier_steps, later_steps),
+        (
+            lambda name: (earlier_steps(name), _appearance(earlier, name)),
+            lambda name: (later_steps(name), _appearance(later, name)),
+        ),
         (partial(_appearance, earlier), partial(_appearance, later)),
+        (earlier_steps, later_steps),
         (str, str),
     )
     results = []
@@ -150,13 +160,18 @@ def _neutral_names(edition: Edition, paired: Iterable[str], side: str) -> dict[s
 
 
 def _steps(edition: Edition, names: Mapping[str, str], result: str) -> Hashable:
-    """The plans of a result without their notes, and how the tables that they read were made."""
+    """The plans of a result without their notes, the values that it shows, and how its sources were made."""
     templates = [edition.method.outputs[output] for output in edition.results[result].outputs]
     plans = tuple(
         with_renamed_tables(template.model_copy(update={"notes": ()}), names) for template in templates
     )
     read = {source for template in templates for source in template.sources}
-    return plans, frozenset((names[source], _making(edition.method.sources[source])) for source in read)
+    values = tuple(part.column for part in edition.results[result].parts if isinstance(part, ValuePart))
+    return (
+        plans,
+        values,
+        frozenset((names[source], _making(edition.method.sources[source])) for source in read),
+    )
 
 
 def _making(source: MethodSource) -> Hashable:
@@ -179,13 +194,18 @@ def _wording(method: Method) -> object:
     """All that a reader sees besides the figures, without the names that depend on the numbers of cells."""
     notebook = method.notebook
     if notebook is None:
-        return method.name
+        return method.name, method.organisation
+    tables = (table for file in method.files for table in file.tables)
+    headings = {table.output: (table.index, table.column_levels) for table in tables}
     shown: list[object] = []
     for cell in notebook.cells:
         shown += filter(None, [cell.source, cell.kept])
         for part in (part for result in cell.results for part in result.parts):
-            shown.append(part.model_copy(update={"output": ""}) if isinstance(part, TablePart) else part)
-    return method.name, notebook.pictures, shown
+            if isinstance(part, TablePart):
+                shown.append((part.model_copy(update={"output": ""}), headings.get(part.output)))
+            else:
+                shown.append(part)
+    return method.name, method.organisation, notebook.pictures, shown
 
 
 def _source_changes(earlier: Edition, later: Edition, partners: Mapping[str, str]) -> Iterator[SourceChange]:
@@ -197,7 +217,8 @@ def _source_changes(earlier: Edition, later: Edition, partners: Mapping[str, str
             yield SourceChange(name, "same")
         else:
             before, after = earlier.row_count(partner), later.row_count(name)
-            yield SourceChange(name, "new", None if before is None or after is None else (before, after))
+            rows = None if before is None or after is None else (before, after)
+            yield SourceChange(name, "new", rows, later.method.sources[name].prepared is not None)
     yield from (SourceChange(name, "removed") for name in earlier.datasets if name not in partners.values())
 
 

@@ -2,6 +2,8 @@
 
 The register is not believed. The new method names the earlier one by a hash, and the earlier figures count only with
 their proofs. A register can still withhold them, and the reader is then told.
+
+The first edition is compared too, by its method alone. Otherwise a trivial edition would hide the one before it.
 """
 
 from __future__ import annotations
@@ -12,17 +14,28 @@ from typing import TypeAlias
 
 from zkp_nb.errors import LedgerError, ZkpError
 from zkp_nb.formats.methods.document import Method
-from zkp_nb.formats.register import HandoverEvent, RegisterError, ResultEvent
+from zkp_nb.formats.register import EditionEvent, RegisterError, ResultEvent
 from zkp_nb.verification.auditing import Audit, Finding
 from zkp_nb.verification.editions.changes import Changes
-from zkp_nb.verification.register.rules import AgreementState, check_next_edition, verified_state
-from zkp_nb.verification.register.standing import Fetch, ask_ledger, values_digest, without_standing
+from zkp_nb.verification.register.rules import AgreementState, check_later_edition, check_next_edition
+from zkp_nb.verification.register.standing import (
+    Fetch,
+    accept_history,
+    ask_ledger,
+    values_digest,
+    without_standing,
+)
+from zkp_nb.verification.register.wording import withdrawal_sentence
 
 Download: TypeAlias = Callable[[str, str], tuple[int, bytes]]
 """A function like `fetching.fetch_file`."""
 
 CheckOffline: TypeAlias = Callable[[bytes, str], Audit]
 """Checks a result against an id, and asks no ledger."""
+
+
+class _Withheld(LedgerError):
+    """The register does not give an earlier edition. Unlike a contradiction, that proves nothing."""
 
 
 def with_changes(audit: Audit, check: CheckOffline, download: Download | None = None) -> Audit:
@@ -38,30 +51,79 @@ def with_changes(audit: Audit, check: CheckOffline, download: Download | None = 
 
         download = fetch_file
     try:
-        previous = fetch_method(method.ledger.address, method.replaces[-1].reference, download)
-        # Anyone can write the address in the earlier method, so only the confirmed one is asked.
-        history = ask_ledger(previous, history_fetch(download, method.ledger.address))
+        changes = _since_previous(audit, check, download)
+        if len(method.replaces) > 1:
+            changes = replace(changes, since_first=_since_first(audit, download))
     except LedgerError as error:
-        return replace(audit, changes=Changes(gap=f"The previous edition cannot be fetched. {error.what}"))
-    try:
-        check_next_edition(method, previous)
-        state = verified_state(history, previous)
-        if state.successor != method.reference:
-            raise RegisterError("Its ledger does not list it as the successor of the edition that it names.")
-    except ZkpError as error:
         failure = Finding("ledger", False, f"This is no valid edition. {error.what}")
         return replace(audit, findings=(*audit.findings, failure))
+    return replace(audit, changes=changes)
 
+
+def _since_previous(audit: Audit, check: CheckOffline, download: Download) -> Changes:
     from zkp_nb.verification.editions.comparing import Edition, compare_editions  # Few results need it.
 
+    method = audit.method
+    assert method
+    assert method.ledger
     try:
+        previous, state = _fetch_replaced(method, len(method.replaces) - 1, download)
+    except _Withheld as error:
+        return Changes(gap=f"The previous edition cannot be fetched. {error.what}")
+    try:
+        if len(state.earlier_results) > 1:
+            raise LedgerError("The previous edition has had several results.")
         content = fetch_result(method.ledger.address, state, download)
         earlier = Edition.of(_audit_filed(content, previous, state, check))
         gap = ""
     except ZkpError as error:
-        earlier = Edition(previous, _signed_datasets(state))
+        earlier = Edition.without_result(previous)
         gap = error.what
-    return replace(audit, changes=compare_editions(earlier, Edition.of(audit), gap))
+    changes = compare_editions(earlier, Edition.of(audit), gap)
+    return replace(changes, withdrawal=withdrawal_sentence(state, len(method.replaces)))
+
+
+def _since_first(audit: Audit, download: Download) -> Changes:
+    from zkp_nb.verification.editions.comparing import Edition, compare_editions
+
+    assert audit.method
+    try:
+        first, state = _fetch_replaced(audit.method, 0, download)
+    except _Withheld as error:
+        return Changes(gap=error.what)
+    changes = compare_editions(Edition.without_result(first), Edition.of(audit))
+    return replace(changes, withdrawal=withdrawal_sentence(state, 1))
+
+
+def _fetch_replaced(method: Method, place: int, download: Download) -> tuple[Method, AgreementState]:
+    """The edition at a place of `method.replaces`. Raises `RegisterError` unless it ended as that list says."""
+    assert method.ledger
+    listed = method.replaces[place]
+    try:
+        earlier = fetch_method(method.ledger.address, listed.reference, download)
+    except LedgerError as error:
+        raise _Withheld(error.what) from None
+    is_previous = place == len(method.replaces) - 1
+    (check_next_edition if is_previous else check_later_edition)(method, earlier)
+    try:
+        # Anyone can write the address in the earlier method, so only the confirmed one is asked.
+        history = ask_ledger(earlier, history_fetch(download, method.ledger.address))
+    except LedgerError as error:
+        raise _Withheld(error.what) from None
+    try:
+        state = accept_history(history, earlier)
+    except ZkpError as error:
+        raise RegisterError(error.what) from None
+    successor = method.reference if is_previous else method.replaces[place + 1].reference
+    ending = state.replacement.event if state.replacement else None
+    if not isinstance(ending, EditionEvent) or (ending.successor, ending.reason) != (
+        successor,
+        listed.reason,
+    ):
+        raise RegisterError(
+            f"Its ledger lists another successor of edition {place + 1}, another reason, or none."
+        )
+    return earlier, state
 
 
 def fetch_method(address: str, reference: str, download: Download) -> Method:
@@ -80,7 +142,7 @@ def fetch_method(address: str, reference: str, download: Download) -> Method:
 
 def fetch_state(address: str, method: Method, download: Download) -> AgreementState:
     """What the register at an address says about a method now, if that has the signature of the method's ledger."""
-    return verified_state(ask_ledger(method, history_fetch(download, address)), method)
+    return accept_history(ask_ledger(method, history_fetch(download, address)), method)
 
 
 def fetch_result(
@@ -109,13 +171,3 @@ def _audit_filed(content: bytes, method: Method, state: AgreementState, check: C
     if not (audit.ok and isinstance(filed, ResultEvent) and filed.values == values_digest(audit)):
         raise LedgerError("The previous edition's result does not pass its check.")
     return audit
-
-
-def _signed_datasets(state: AgreementState) -> dict[str, str]:
-    """The last dataset of each source, even if it is withdrawn."""
-    return {
-        source: event.statement.dataset
-        for source, chain in state.chains.items()
-        for event in chain
-        if isinstance(event, HandoverEvent)
-    }

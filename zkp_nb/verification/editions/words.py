@@ -16,7 +16,12 @@ def edition_label(method: Method, changes: Changes | None) -> str:
     """Such as "edition 2: same steps, new data"; "" for a first edition."""
     if not method.replaces:
         return ""
-    return f"edition {len(method.replaces) + 1}" + (f": {changes.gist}" if changes else "")
+    label = f"edition {len(method.replaces) + 1}"
+    if changes is None:
+        return label
+    if changes.since_first and changes.since_first.gist != changes.gist:
+        return f"{label}: {changes.gist} (since edition 1: {changes.since_first.gist})"
+    return f"{label}: {changes.gist}"
 
 
 def reason_sentences(method: Method) -> Iterator[str]:

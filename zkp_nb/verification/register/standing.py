@@ -85,18 +85,22 @@ def _with_article_standing(audit: Audit, article: Method, own: Standing, fetch: 
     history = remembered_history(article)
     try:
         if own.is_online:
-            known, history = history, ask_ledger(article, fetch)
-            verified_state(history, article)
-            if not history.is_dated_now() or (known and not history.extends(known)):
-                raise RegisterError("Its history is out of date, or lacks earlier entries.")
-            remember_history(article, history)
+            history = ask_ledger(article, fetch)
+            accept_history(history, article)
+            if not history.is_dated_now():
+                raise RegisterError("Its history is out of date.")
     except ZkpError as error:
         verdict = f"Not confirmed: the ledger does not show that the article is current. {error.what}"
         return _not_confirmed(
             audit, replace(own, state="unknown", verdict=verdict), "Check the article itself."
         )
     if history is None or (state := AgreementState(history.entries)).result:
-        return audit
+        if own.is_online:
+            return audit
+        # The date of the answer's own history says nothing about the article.
+        doubt = "Its article may have been replaced or withdrawn even before that time."
+        standing = replace(own, verdict=f"{own.verdict} {doubt}", why_offline=f"{own.why_offline} {doubt}")
+        return replace(audit, standing=standing)
     ending = ending_clause(state, is_authors=True) or "the ledger does not list it"
     standing = replace(
         own,
@@ -190,6 +194,19 @@ def ask_ledger(method: Method, fetch: Fetch | None) -> History:
     if (answer.agreement, answer.challenge) != (method.reference, challenge):
         raise LedgerError("The server repeats its answer to another question.")
     return answer
+
+
+def accept_history(answer: History, method: Method) -> AgreementState:
+    """Replays and remembers a ledger's answer. Raises `ZkpError` if it is invalid or contradicts an earlier one."""
+    state = verified_state(answer, method)
+    known = remembered_history(method)
+    if known and not answer.extends(known):
+        raise RegisterError(
+            f"The ledger's answer lacks entries that it signed earlier, as {remembered_path(method)} proves."
+        )
+    if answer.is_dated_now():
+        remember_history(method, answer)
+    return state
 
 
 def _judge_answer(audit: Audit, method: Method, answer: History, known: History | None) -> Audit:

@@ -44,6 +44,15 @@ def ending_clause(state: AgreementState, *, is_authors: bool) -> str:
     return f"the {'author' if is_authors else 'custodian'} {', and '.join(actions)}" if actions else ""
 
 
+def withdrawal_sentence(state: AgreementState, edition: int) -> str:
+    """When and why the edition with this number was withdrawn; "" if it never was."""
+    for entry in reversed(state.entries):
+        if isinstance(entry.event, WithdrawalEvent):
+            reason = fence(entry.event.reason)
+            return f"The author withdrew edition {edition} on {entry.time[:10]}, with the reason {reason}."
+    return ""
+
+
 def verdict_link(method: Method) -> str:
     """The address at which a browser checks the latest result of an agreement; "" if it names no ledger."""
     if method.ledger is None:
