@@ -110,6 +110,7 @@ def test_an_old_file_is_superseded_and_says_what_it_changed(story):
     assert checked.changes.gist == "changed steps, same data"
     added, kept, corrected = checked.changes.results
     assert (added.steps, kept.steps, kept.moves, corrected.steps) == ("added", "same", (), "changed")
+    assert corrected.number == 3
     ages = STAFF.age.head(60)
     assert corrected.moves == (Move("Older", str(sum(ages > 40)), str(sum(ages >= 50))),)
     assert not zkp.check_result("second.result", story.second.method.agreement_id, online=False).ok

@@ -84,12 +84,12 @@ class Edition:
     @cached_property
     def numbers(self) -> dict[str, int]:
         """The number under which the article shows each result."""
-        passages = self.audit._shown.passages() if self.audit and self.audit._shown else ()
+        passages = self.audit._shown.passages() if self.audit is not None and self.audit._shown else ()
         return {name: passage.number for passage in passages for name in passage.names}
 
     def row_count(self, source: str) -> int | None:
         """None if it is not public."""
-        record = self.audit.trace.records.get(self.datasets[source]) if self.audit else None
+        record = self.audit.trace.records.get(self.datasets[source]) if self.audit is not None else None
         return None if record is None or record.is_padded else record.n_rows
 
 
