@@ -37,6 +37,8 @@ POLARS = "import polars as pl; df = pl.read_csv('staff.csv'); top = df.sort('pay
         "out = df.pivot_table('pay', 'team', 'sex', lambda pay: len(pay) + 1, fill_value=0)['F'].sum()",
         "out = pd.crosstab(df.team, df.sex, df.hours, aggfunc='sum', normalize='index')['M'].mean()",
         "out = df.pay.iloc[-13::3].sum()",
+        "out = df.team.value_counts(dropna=False).filter(like='b').sum()",
+        "out = df.groupby('team').pay.sum().filter(regex='^[ac]').sum()",
         "out = df.pay.loc[df.index[1:] - 1].sum()",
         DAYS + "out = df.groupby('day').pay.sum().drop('2024-01-05').sum()",
         DAYS + "out = len(df.set_index('day').tz_localize('Europe/London').between_time('22:00', '06:00'))",
@@ -63,6 +65,10 @@ def test_assigning_to_a_slice_of_labels_requires_that_they_ascend(job):
 def test_an_outer_join_in_the_order_of_the_other_side_is_refused(job):
     with pytest.raises(MethodError, match="sort the result"):
         job.make(POLARS + "out = df.join(top, on='pay', how='left', maintain_order='right')['pay'].sum()")
+
+
+def test_a_filter_that_matches_the_text_of_a_missing_label_requires_labels(job):
+    job.assert_condition("out = df.team.value_counts(dropna=False).filter(like='a').sum()", UNTIDY)
 
 
 def test_merge_asof_requires_keys_without_nulls(job):

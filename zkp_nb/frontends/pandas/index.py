@@ -2,6 +2,7 @@
 
 from __future__ import annotations
 
+import re
 from collections.abc import Callable, Mapping
 from dataclasses import replace
 from typing import Any, Final
@@ -17,6 +18,7 @@ from zkp_nb.frontends.pandas.series import Series
 from zkp_nb.frontends.pandas.table import Level, Table, is_columns, listed
 from zkp_nb.frontends.pandas.values import labels_index, method
 from zkp_nb.frontends.symbolic import CONTEXT, Doubt, Symbolic, is_version_3
+from zkp_nb.util.reasons import unsupported_name
 
 _ABSENT: Final[Any] = object()
 _TIME_CLASSES: Final[dict[str, type]] = {
@@ -296,6 +298,21 @@ def _on_labels(name: str) -> Callable[..., Any]:
 
 for _name in ("add_prefix", "add_suffix", "filter"):
     method(DataFrame, names=_name)(_on_labels(_name))
+
+
+@method(Series)
+def filter_(self: Series, like: str | None = None, regex: str | None = None) -> Any:
+    if is_version_3():
+        raise Unsupported(unsupported_name("filter"))
+    (_, labels), *further_levels = self.levels
+    pattern = like or regex
+    if further_levels or labels.kind != "string" or not isinstance(pattern, str) or (like and regex):
+        raise Unsupported("`filter` needs one level of text labels, and a constant `like` or `regex`.")
+    # pandas searches the text of a missing label too, which depends on its type.
+    searched = re.compile(re.escape(like) if like else pattern)
+    if labels.nullable and any(map(searched.search, ("nan", "None", "<NA>"))):
+        self = self.kept(c.require(c.not_null(labels), c.constant(True)))
+    return self.kept(self.holding(labels).str.contains(pattern, regex=not like, na=False).col)
 
 
 @method(Series)
