@@ -20,6 +20,7 @@ from pydantic import ValidationError
 from zkp_nb.circuits.naming import fence
 from zkp_nb.circuits.wording import listed
 from zkp_nb.compiler.advice import with_advice
+from zkp_nb.compiler.allowance import WORK_OF_OPERATOR, Allowance, TooSlow, slow_output
 from zkp_nb.compiler.compilation import Compilation, CompiledOutput, CompiledResult, Problem
 from zkp_nb.compiler.control_flow.guards import TooManyPaths
 from zkp_nb.compiler.execution import executed
@@ -47,6 +48,7 @@ from zkp_nb.frontends.pandas.frame import DataFrame
 from zkp_nb.frontends.symbolic import Emptied, TypeUses
 from zkp_nb.proving.planner.templates import canonical_plan, general_template, listing_template
 from zkp_nb.util.files import path_from
+from zkp_nb.util.interruption import uninterruptible
 from zkp_nb.util.shared_work import shared_by
 
 _MAX_PROBING: Final = 2 * MAX_OPERATIONS
@@ -79,7 +81,9 @@ def compile_script(
 
 def compile_on(script: Script, files: SourceFiles, preparation: Preparation | None = None) -> Compilation:
     """As `compile_script`. The sources keep the names that they have in `files`."""
-    return _Passes(script, files, preparation).compilation()
+    allowance = Allowance(is_limited=preparation is not None)
+    with allowance.watching():
+        return _Passes(script, files, preparation, allowance).compilation()
 
 
 @dataclass(frozen=True)
@@ -90,6 +94,7 @@ class _Run:
     variables: tuple[str, ...]
     shown: Sequence[CompiledResult] = ()
     spread_cells: Sequence[int] = ()
+    last_asserting_cell: int = 0
 
     @property
     def problems(self) -> list[Problem]:
@@ -137,13 +142,25 @@ class _Run:
         partial_texts = {path for compiled in self.shown if compiled.omitted for path in compiled.outputs}
         return {*filter(self.plan_of, self.drafts)} - partial_texts
 
+    def last_cell_behind(self, path: Path) -> int | None:
+        """The last cell that can affect a result of an author's notebook. None for any other output."""
+        cells = [(own.changed_at or own.site.statement).cell for own in self.shown if path in own.outputs]
+        if not (self.session.script.shown.is_own_data and cells):
+            return None
+        return max(
+            *cells, self.last_asserting_cell
+        )  # An `assert` is a condition of the results above it too.
+
     def plan_of(self, path: Path) -> op.Project | None:
         is_valid = self.shown or not self.session.problems
         return self.drafts[path].plan if path in self.drafts and is_valid else None
 
 
 class _Passes:
-    def __init__(self, script: Script, files: SourceFiles, preparation: Preparation | None) -> None:
+    def __init__(
+        self, script: Script, files: SourceFiles, preparation: Preparation | None, allowance: Allowance
+    ) -> None:
+        self._allowance = allowance
         self._script, self._files = script, files
         self._preparation = preparation
         self._is_survey = False
@@ -287,6 +304,7 @@ class _Passes:
                 guarded[path] = replace(draft, plan=with_guards(draft.plan, self._guards[path]))
         return guarded
 
+    @uninterruptible  # Its statements and outputs have allowances of their own.
     def _run(
         self,
         restrictions: frozenset[Site],
@@ -295,15 +313,19 @@ class _Passes:
         *,
         emptied: Emptied | None = None,
     ) -> _Run:
+        is_probe = only is not None
         session = Session(
             self._script,
             self._files,
+            self._allowance,
             environment=EnvironmentState(answers=self._answers),
             has_placeholders=is_written is not None,
             cutter=Cutter(self._preparation, is_survey=self._is_survey) if self._preparation else None,
             restrictions=Restrictions(applied=restrictions),
             libraries=Libraries(compiled=self._libraries),
-            skipping=Skipping(statements=self._skipped),
+            skipping=Skipping(
+                statements=self._skipped, last_cell=self._last_probed_cell if is_probe else None
+            ),
             doubts=Doubts(assumed=self._assumed),
             types=TypeUses(emptied=emptied or Emptied()),
         )
@@ -324,10 +346,16 @@ class _Passes:
         spreads = Spreads(values_of, is_written, only)
         try:
             with executed(session, spreads):
-                shown, drafts = draft_shown() if self._script.shown.is_on else ([], draft_outputs())
+                if self._is_survey:  # It only lists the cut points.
+                    return _Run(session, spreads.all, {}, ())
+                wanted = self._listing_outputs if is_probe else None
+                shown, drafts = draft_shown(wanted) if self._script.shown.is_on else ([], draft_outputs())
                 variables = tuple(computed_variables())
                 cells = list(spread_cells.values())
-                return _Run(session, spreads.all, self._with_guards(drafts), variables, shown, cells)
+                asserting = LOG.get().last_asserting_cell if shown else 0
+                return _Run(
+                    session, spreads.all, self._with_guards(drafts), variables, shown, cells, asserting
+                )
         except TooManyPaths as error:
             cause = "The tests of the data up to here have too many combinations."
             rewrite = "List the columns or values by name, or filter a table instead of a list."
@@ -345,7 +373,11 @@ class _Passes:
     def _output(self, path: Path) -> CompiledOutput:
         session, draft = self._first.session, self._first.drafts[path]
         layout = session.disk.layouts[path]
-        output = replace(self._compiled(path), report=layout.file if layout.is_optional else None)
+        try:
+            output = self._allowance.run(partial(self._compiled, path))
+        except TooSlow:
+            output = CompiledOutput(path, draft.location, None, (slow_output(draft.location),))
+        output = replace(output, report=layout.file if layout.is_optional else None)
         if not (output.template and draft.plan):
             return output
         if layout.is_renumbered:
@@ -381,7 +413,7 @@ class _Passes:
         if draft.plan is None:
             return CompiledOutput(path, draft.location, None, draft.problems)
         try:
-            op.names_of(draft.plan, self._files.schemas)
+            self._check_plan(draft.plan)
             run, plan, template = self._template(path, draft.plan)
             template.check()
         except ZkpError as error:
@@ -399,10 +431,8 @@ class _Passes:
 
     def _template(self, path: Path, plan: op.Project) -> tuple[_Run, op.Project, Template]:
         schemas, listing = self._files.schemas, Template(plan=self._canonical(plan))
-        if self._first.spreads and (general := self._general.plan_of(path)):
-            template = general_template(general, self._general.spreads, listing, schemas)
-            if template and not self._must_list_order(path, general):
-                return self._general, general, template
+        if general := self._generalized.get(path):
+            return self._general, *general
         numbers = relevant_pivots(len(self._first.spreads), partial(self._ignored_by, path, listing.plan))
         spreads = [self._first.spreads[number] for number in numbers]
         if not all(spread.is_ordered for spread in spreads):
@@ -421,6 +451,42 @@ class _Passes:
         if is_shown and not self._script.is_copy and any(map(self._has_rare_category, spreads)):
             self._with_rare_categories.add(path)
         return self._first, plan, listing_template(plan, spreads, schemas)
+
+    @cached_property
+    @uninterruptible
+    def _generalized(self) -> dict[Path, tuple[op.Project, Template]]:
+        """For each output that treats all categories alike, its plan in the general run and its template."""
+        templates = {}
+        for path, draft in self._first.drafts.items():
+            if not (draft.plan and self._first.spreads and (general := self._general.plan_of(path))):
+                continue
+            with suppress(
+                ZkpError, ValidationError, TooSlow
+            ):  # `_output` reports a plan that has no template.
+                template = self._allowance.run(partial(self._general_template, draft.plan, general))
+                if template and not self._must_list_order(path, general):
+                    templates[path] = general, template
+        return templates
+
+    def _general_template(self, plan: op.Project, general: op.Project) -> Template | None:
+        self._check_plan(plan)
+        listing = Template(plan=self._canonical(plan))
+        return general_template(general, self._general.spreads, listing, self._files.schemas)
+
+    def _check_plan(self, plan: op.Project) -> None:
+        """Raises `ZkpError` if it is not valid, and `TooSlow` if it is too large."""
+        operators = op.names_by_operator(plan, self._files.schemas)
+        self._allowance.spend(WORK_OF_OPERATOR * len(operators))
+
+    @cached_property
+    def _listing_outputs(self) -> set[Path]:
+        """The outputs that must list their categories. Only they need probes."""
+        return {path for path, draft in self._first.drafts.items() if draft.plan} - self._generalized.keys()
+
+    @cached_property
+    def _last_probed_cell(self) -> int | None:
+        cells = [self._first.last_cell_behind(path) for path in self._listing_outputs]
+        return None if None in cells else max(filter(None, cells), default=None)
 
     def _must_list_order(self, path: Path, general: op.Project) -> bool:
         """Whether an output has columns in the script's own order. A template for any categories sorts them."""
@@ -441,28 +507,31 @@ class _Passes:
 
     def _ignored_by(self, path: Path, plan: op.Project, numbers: frozenset[int]) -> set[int]:
         """As `_ignored_among`. An author's result needs no run for the pivots below it, or after an edit there."""
-        first = self._first
-        cells = [(own.changed_at or own.site.statement).cell for own in first.shown if path in own.outputs]
-        # An `assert` is a condition of the results above it too.
-        has_asserts = any(failure.is_explicit for failure in first.session.control.failures)
-        if not (self._script.shown.is_own_data and cells) or has_asserts:
+        cell = self._first.last_cell_behind(path)
+        if cell is None:
             return self._ignored_among(path, plan, numbers)
-        below = {number for number in numbers if first.spread_cells[number] > max(cells)}
+        below = self._pivots_below(cell, numbers)
         if below == numbers:
             return below
-        return below | self._ignored_above(max(cells), path, plan, numbers - below)
+        return below | self._ignored_above(cell, path, plan, numbers)
 
-    def _key_above(self, cell: int, *arguments: Hashable) -> Hashable:
+    def _pivots_below(self, cell: int | None, numbers: frozenset[int]) -> set[int]:
+        return {number for number in numbers if cell is not None and self._first.spread_cells[number] > cell}
+
+    def _key_above(self, cell: int, path: Path, plan: op.Project, numbers: frozenset[int]) -> Hashable:
         """All that decides what a run does up to the end of a cell."""
         first = self._first
         code = tuple(text.cells[:cell] or text.code for text in first.session.code.texts.values())
         spreads = zip(first.spreads, first.spread_cells, strict=False)
         values = tuple(tuple(spread.values) for spread, own in spreads if own <= cell)
-        return code, values, self._restrictions, self._assumed, self._libraries, arguments
+        above = numbers - self._pivots_below(cell, numbers)
+        return code, values, self._restrictions, self._assumed, self._libraries, path, plan, above
 
     @shared_by(_key_above)
     def _ignored_above(self, cell: int, path: Path, plan: op.Project, numbers: frozenset[int]) -> set[int]:
-        return self._ignored_among(path, plan, numbers)
+        # The results of all cells share one probe.
+        probed = numbers - self._pivots_below(self._last_probed_cell, numbers)
+        return self._ignored_among(path, plan, probed) - self._pivots_below(cell, numbers)
 
     def _ignored_among(self, path: Path, plan: op.Project, numbers: frozenset[int]) -> set[int]:
         """The spreads among these that an output ignores, as far as one run with placeholders for them shows."""

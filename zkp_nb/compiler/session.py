@@ -6,21 +6,25 @@ import sys
 from collections.abc import Iterable, Iterator
 from contextvars import ContextVar
 from dataclasses import dataclass, field, replace
+from functools import cached_property, partial
 from itertools import count
 from types import FrameType
 from typing import TYPE_CHECKING, Final, NoReturn
 
 from zkp_nb.compiler import state
+from zkp_nb.compiler.allowance import WORK_OF_OPERATOR, Allowance
 from zkp_nb.compiler.compilation import Problem, ProblemCode
 from zkp_nb.compiler.control_flow.guards import Guard, Test, negate
 from zkp_nb.compiler.objects.values import HOOKS, Foreign, Value
 from zkp_nb.compiler.schema.headers import HeaderWatch
 from zkp_nb.compiler.source.script import Location, Script
+from zkp_nb.formats.plan import operators as op
 from zkp_nb.formats.plan.expressions import TRUE, Call, Expr
 from zkp_nb.frontends.pandas import cols as c
 from zkp_nb.frontends.pandas.cols import Col
 from zkp_nb.frontends.relations.rows import FALSE
 from zkp_nb.frontends.symbolic import TypeUses, Unknown
+from zkp_nb.proving.planner.rewriting import Pruning
 
 if TYPE_CHECKING:
     from zkp_nb.compiler.file_access.sources import SourceFiles
@@ -28,9 +32,6 @@ if TYPE_CHECKING:
 
 
 MAX_OPERATIONS: Final = 30_000
-
-MAX_WORK: Final = 15_000_000
-"""For one statement of an author's notebook: several seconds. A clock would give other marks on a slower machine."""
 
 
 class Stop(BaseException):
@@ -44,13 +45,13 @@ class Session:
     Attributes:
         has_placeholders: they stand for the labels of pivots; see `passes`.
         cutter: set if the method may have prepared data.
-        work: rough units of time that the running top-level statement has taken.
         shown: what the running statement has shown, if that is an output. Branches and loops apply to it.
         causes: the problems behind each `reason` of an unknown value.
     """
 
     script: Script
     files: SourceFiles
+    allowance: Allowance
     has_placeholders: bool = False
     cutter: Cutter | None = None
 
@@ -64,13 +65,13 @@ class Session:
     skipping: state.Skipping = field(default_factory=state.Skipping)
     doubts: state.Doubts = field(default_factory=state.Doubts)
     restrictions: state.Restrictions = field(default_factory=state.Restrictions)
+    conditions: state.Conditions = field(default_factory=state.Conditions)
     notes: state.Observations = field(default_factory=state.Observations)
     types: TypeUses = field(default_factory=TypeUses)
     headers: HeaderWatch = field(default_factory=HeaderWatch)
 
     shown: list[object] = field(default_factory=list)
     operations: int = 0
-    work: int = 0
     problems: list[Problem] = field(default_factory=list)
     causes: dict[str, tuple[Problem, ...]] = field(default_factory=dict)
     _tests: dict[Expr, Test] = field(default_factory=dict)
@@ -170,16 +171,16 @@ class Session:
                 "Move a bootstrap or a permutation test to another script, or replace the loop by a group-by.",
             )
 
-    def count_work(self, units: int) -> None:
-        """Gives up a statement that takes far longer here than in Python, if a plain run can stand in for it."""
-        self.work += units
-        if self.cutter and self.work > MAX_WORK:
-            self.work = 0
-            self.skipping.is_too_slow = True
-            self.stop(
-                "This statement takes too long to compile.",
-                "Let it build a frame, and compute the results from that in another statement.",
-            )
+    def prune(self, plan: op.Project) -> op.Project:
+        """The plan without what its columns do not need. The plans of one run share most of their operators."""
+        self._pruning.schemas = self.files.schemas
+        needed = self._pruning.prune(plan, [column.name for column in plan.columns])
+        assert isinstance(needed, op.Project)
+        return needed
+
+    @cached_property
+    def _pruning(self) -> Pruning:
+        return Pruning({}, partial(self.allowance.spend, WORK_OF_OPERATOR))
 
     def guard_of(self, condition: Col) -> Guard:
         """The guard of a truth value. Null counts as false."""

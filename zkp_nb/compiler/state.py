@@ -14,6 +14,7 @@ from zkp_nb.compiler.notes import Origins
 from zkp_nb.compiler.objects.values import Value
 from zkp_nb.compiler.source.script import Location, SourceText
 from zkp_nb.formats.plan.expressions import Expr
+from zkp_nb.formats.plan.operators import Project
 
 if TYPE_CHECKING:
     from zkp_nb.compiler.control_flow.flow import Join
@@ -21,6 +22,7 @@ if TYPE_CHECKING:
     from zkp_nb.compiler.file_access.layouts import Layout
     from zkp_nb.compiler.objects.held_tables import Holding, StoredSeries
     from zkp_nb.compiler.objects.twins import Watch
+    from zkp_nb.compiler.prepared.unknown_parts import Reach
 
 SiteKind: TypeAlias = Literal["columns", "labels", "loop", "branch", "while"]
 
@@ -184,6 +186,19 @@ class Links:
 
 
 @dataclass(eq=False)
+class Conditions:
+    """Work on the script's failures, which is done once although each is a condition of many outputs.
+
+    Attributes:
+        plans: The plan that checks each sequence of guards.
+        reaches: What each guard depends on.
+    """
+
+    plans: dict[tuple[Guard, ...], Project] = field(default_factory=dict)
+    reaches: dict[Guard, Reach] = field(default_factory=dict)
+
+
+@dataclass(eq=False)
 class Skipping:
     """See `shown.skipping`.
 
@@ -193,6 +208,7 @@ class Skipping:
         shell_command: the problem of one that has run, after which no file is known.
         unfinished_line: that of the running top-level statement, if shown results are outputs.
         is_too_slow: the run has stopped because that statement took too long.
+        last_cell: The run leaves out the cells below this one.
     """
 
     statements: Mapping[int, Problem] = field(default_factory=dict)
@@ -200,6 +216,7 @@ class Skipping:
     shell_command: Problem | None = None
     unfinished_line: int = 0
     is_too_slow: bool = False
+    last_cell: int | None = None
 
 
 @dataclass(eq=False)

@@ -315,7 +315,7 @@ def test_run_and_cd_are_followed(mark, tmp_path):
 
 
 def test_a_statement_that_takes_long_to_compile_is_prepared(mark, monkeypatch):
-    monkeypatch.setattr("zkp_nb.compiler.session.MAX_WORK", 50_000)
+    monkeypatch.setattr("zkp_nb.compiler.allowance.MAX_WORK", 50_000)
     loop = "for turn in range(300):\n    staff['turn'] = staff.age + abs(turn)"
     marked = mark(loop, "staff.turn.sum()", "staff.pay.sum()")
     assert states(marked) == {3: "prepared", 4: "confirmable"}

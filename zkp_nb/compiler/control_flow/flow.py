@@ -94,7 +94,7 @@ def snapshot(*roots: Value) -> Snapshot:
         objects += join.roots
         objects += join.parked[-1].state.targets if join.parked else ()
     state = Snapshot(objects)
-    session.count_work(state.work)
+    session.allowance.spend(state.work)
     return state
 
 

@@ -40,6 +40,7 @@ from zkp_nb.table.recorded.libraries import Frame, read_shared_source
 from zkp_nb.table.recorded.names import distinct_tail, format_suffix, source_names
 from zkp_nb.table.recorded.options import option_texts
 from zkp_nb.table.sources.patterns import is_pattern, matching_files
+from zkp_nb.util.interruption import uninterruptible
 from zkp_nb.util.shared_work import shared_by
 
 _FOLDS: Final = 4
@@ -99,12 +100,14 @@ class SourceFiles:
             return Rows.scan(table.source)
         raise Unsupported("The values come from no table.", todo="Read a source first.")
 
+    @uninterruptible
     def distinct_values(self, plan: op.Project) -> list[Literal]:
         """The values of a plan's only column on the data in the files."""
         if plan not in self._values:
             self._values[plan] = _distinct_values(plan, self._tables_for(plan))
         return self._values[plan]
 
+    @uninterruptible
     def has_rare_value(self, plan: op.Project) -> bool:
         """Whether one of the `distinct_values` is lost when a quarter of the rows is left out.
 
@@ -139,6 +142,7 @@ class SourceFiles:
             self._bound[names, fold] = bind(frames)
         return self._bound[names, fold]
 
+    @uninterruptible
     def rows_of(self, plan: op.Project) -> list[tuple[Cell, ...]]:
         """The result of a plan on the data in the files."""
         if (plan := canonical_plan(plan, self.schemas)) not in self._rows:
@@ -226,6 +230,7 @@ class SourceFiles:
                 )
         return None
 
+    @uninterruptible
     def _source(self, path: Path, reading: SourceReading) -> Source:
         for table in self._tables.values():
             if (table.file.path, table.reading) == (path, reading):

@@ -30,6 +30,7 @@ from zkp_nb.frontends.pandas.cols import Col
 from zkp_nb.frontends.python.libraries import stand_in
 from zkp_nb.frontends.relations.rows import Rows
 from zkp_nb.frontends.symbolic import Unknown
+from zkp_nb.util.interruption import uninterruptible
 
 MIN_ROWS: Final = 10
 """Fewer values, such as the scores of five folds, are figures and no data."""
@@ -143,6 +144,9 @@ class Cutter:
             self._origins.by_variable[name] = origins
         for name in changed:
             self._cut_variable(CutPoint(line, variable=name))
+            if isinstance(table := variables[name], AnyTable):
+                # A huge plan then costs this statement, which can be cut, and not each result that reads it.
+                reach_of(table.rows, cols_of(table))
             own = self._origins.of([name])
             paths = frozenset(current().files.path_of(source) for source in own - {MISSING})
             self.last_changes[name] = LastChange(line, paths, MISSING in own)
@@ -198,6 +202,7 @@ class Cutter:
         sources = reach_of(replacement.rows, cols_of(replacement)).sources
         self._origins.by_variable[name] = sources if is_given else sources | self._origins.of([name])
 
+    @uninterruptible
     def _replacement(self, point: CutPoint, value: Value) -> AnyTable | None:
         """The stand-in for the saved value at a point. The survey only notes the point."""
         statement = self._statement

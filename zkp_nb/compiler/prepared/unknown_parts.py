@@ -8,12 +8,11 @@ from typing import NamedTuple, TypeAlias
 from zkp_nb.compiler.session import current
 from zkp_nb.errors import ZkpError
 from zkp_nb.formats.plan import operators as op
-from zkp_nb.formats.plan.expressions import TRUE, Expr, Opaque, walk
+from zkp_nb.formats.plan.expressions import TRUE, Expr, Opaque
 from zkp_nb.frontends.pandas.cols import Col
 from zkp_nb.frontends.pandas.table import Table as PandasTable
 from zkp_nb.frontends.polars.table import Table as PolarsTable
 from zkp_nb.frontends.relations.rows import Rows
-from zkp_nb.proving.planner.rewriting import pruned
 from zkp_nb.proving.planner.templates import whole_plan
 
 AnyTable: TypeAlias = PandasTable | PolarsTable
@@ -24,6 +23,7 @@ class Reach(NamedTuple):
 
     sources: frozenset[str]
     is_known: bool
+    operator_count: int = 0
 
 
 def cols_of(table: AnyTable) -> list[Col]:
@@ -44,11 +44,12 @@ def reach_of(rows: Rows, cols: Sequence[Col] = ()) -> Reach:
 def reach_of_exprs(rows: Rows, exprs: Sequence[Expr]) -> Reach:
     """As `reach_of`, for expressions."""
     named = {f"column {number}": expr for number, expr in enumerate([TRUE, *exprs])}
-    schemas = current().files.schemas
+    session = current()
     try:
-        plan = pruned(whole_plan(rows.result(named.items()), schemas), list(named), schemas)
+        plan = session.prune(whole_plan(rows.result(named.items()), session.files.schemas))
     except ZkpError:
         return Reach(frozenset(), is_known=False)
-    used = (expr for operator in op.operators_of(plan) for expr in op.expressions_of(operator))
-    is_known = not any(isinstance(part, Opaque) for expr in used for part in walk(expr))
-    return Reach(frozenset(op.tables_of(plan)), is_known)
+    operators = list(op.operators_of(plan))
+    parts = (part for operator in operators for part in op.parts_of(operator))
+    is_known = not any(type(part) is Opaque for part in parts)
+    return Reach(frozenset(op.tables_of(plan)), is_known, len(operators))

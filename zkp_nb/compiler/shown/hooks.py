@@ -9,6 +9,7 @@ from types import SimpleNamespace
 from typing import Final, NamedTuple
 
 from zkp_nb.compiler import hooks
+from zkp_nb.compiler.allowance import TooSlow, slow_statement
 from zkp_nb.compiler.charts.observing import (
     observe_assignment,
     observe_attribute,
@@ -102,7 +103,7 @@ def _commit(*variables: str) -> None:
 def _within(manager: object, body: Callable[[object], None]) -> None:
     log = LOG.get()
     if isinstance(manager, _Statement):
-        _run_statement(manager.line, body)
+        _run_within_allowance(manager.line, body)
         return
     was_hidden = log.is_hidden
     log.is_hidden |= type(manager).__name__ == "redirect_stdout"
@@ -112,6 +113,23 @@ def _within(manager: object, body: Callable[[object], None]) -> None:
         log.is_hidden = was_hidden
         if isinstance(earlier := log.meaning_of(manager), _EarlierSettings):
             log.settings = earlier.settings
+
+
+def _run_within_allowance(line: int, body: Callable[[object], None]) -> None:
+    session = current()
+    cell = session.location(line).cell
+    if session.skipping.last_cell is not None and cell > session.skipping.last_cell:
+        return
+    earlier_failures = len(session.control.failures)
+    try:
+        session.allowance.run(partial(_run_statement, line, body))
+    except TooSlow:
+        session.skipping.is_too_slow = True
+        session.skipping.unfinished_line = line
+        session.stop(session.reason_for(slow_statement(session.location(line))))
+    finally:
+        if any(failure.is_explicit for failure in session.control.failures[earlier_failures:]):
+            LOG.get().last_asserting_cell = cell
 
 
 def _run_statement(line: int, body: Callable[[object], None]) -> None:
@@ -135,7 +153,7 @@ def _run_statement(line: int, body: Callable[[object], None]) -> None:
 
 
 def _call(function: object, /, *args: object, **options: object) -> object:
-    current().count_work(_WORK_OF_CALL)
+    current().allowance.spend(_WORK_OF_CALL)
     # The call may use up a generator.
     given = [[*arg] if isinstance(arg, Items) and _is_method(function) else arg for arg in args]
     result = hooks.call(function, *args, **options)

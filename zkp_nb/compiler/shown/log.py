@@ -80,7 +80,8 @@ class Log:
 
     Attributes:
         statement: the first line of the running top-level statement.
-        is_hidden: that statement is in a cell with `%%capture`.
+        last_asserting_cell: The last cell with an `assert` or a `raise` that depends on the data.
+        is_hidden: the running statement is in a cell with `%%capture`.
         uncounted: its calls that run an unknown number of times.
         settings: the display options of pandas that the script has set.
         meanings: by its id, a value with what showing it would mean, such as the pieces of an f-string.
@@ -89,6 +90,7 @@ class Log:
     """
 
     statement: Location = field(default_factory=lambda: Location("", 0))
+    last_asserting_cell: int = 0
     is_hidden: bool = False
     uncounted: dict[ShownSite, Shown] = field(default_factory=dict)
     cleared_cells: set[int] = field(default_factory=set)

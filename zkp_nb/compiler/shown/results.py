@@ -2,7 +2,7 @@
 
 from __future__ import annotations
 
-from collections.abc import Iterator, Sequence
+from collections.abc import Container, Iterator, Sequence
 from dataclasses import replace
 from pathlib import Path
 
@@ -16,10 +16,13 @@ from zkp_nb.compiler.source.script import Location
 from zkp_nb.formats.methods.notebook import ShownResult
 
 
-def draft_shown() -> tuple[list[CompiledResult], dict[Path, Draft]]:
+def draft_shown(wanted: Container[Path] | None = None) -> tuple[list[CompiledResult], dict[Path, Draft]]:
     """The results, and the drafts of their outputs and of the written tables.
 
     If the run has stopped, what it had shown until then still counts. A file might have been written again.
+
+    Args:
+        wanted: The shown outputs that get a draft, if not all do.
     """
     session = current()
     log = LOG.get()
@@ -42,6 +45,8 @@ def draft_shown() -> tuple[list[CompiledResult], dict[Path, Draft]]:
         path: draft for path, draft in drafts.items() if session.disk.layouts[path].file not in text_files
     }
     for path in (path for compiled in results for path in compiled.outputs):
+        if wanted is not None and path not in wanted:
+            continue
         frame, location, count = log.frames[path]
         later = (
             failure

@@ -61,7 +61,6 @@ def run_or_skip(text: SourceText, line: int, body: Callable[[object], None]) -> 
     if is_skipped_already:
         return
     session.skipping.unfinished_line = line
-    session.work = 0
     if problem:
         _skip(text, statements, problem)
         session.skipping.last_line = statements[-1].lineno

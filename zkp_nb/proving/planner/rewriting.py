@@ -34,26 +34,34 @@ from zkp_nb.formats.plan.recursion import cache_recursion
 
 def pruned(plan: Plan, needed: Collection[str], schemas: Schemas) -> Plan:
     """The plan without what the needed columns do not depend on, so that a receipt does not show it."""
-    return _Pruning(schemas).prune(plan, needed)
+    return Pruning(schemas).prune(plan, needed)
 
 
-class _Pruning:
-    """Visits a shared operator once for each set of its own columns that a reader needs."""
+class Pruning:
+    """Visits a shared operator once for each set of its own columns that a reader needs.
 
-    def __init__(self, schemas: Schemas) -> None:
-        self._schemas = schemas
+    Args:
+        schemas: It may gain tables between two plans.
+        on_visit: Called for each visit, so that a caller can limit the work.
+    """
+
+    def __init__(self, schemas: Schemas, on_visit: Callable[[], None] = lambda: None) -> None:
+        self.schemas = schemas
+        self._on_visit = on_visit
         self._names: dict[Plan, tuple[str, ...]] = {}
         self._results: dict[tuple[Plan, frozenset[str]], Plan] = {}
 
     def prune(self, plan: Plan, needed: Collection[str]) -> Plan:
+        """As `pruned`, with the work on earlier plans."""
         key = plan, frozenset(needed).intersection(self._names_of(plan))
         if key not in self._results:
+            self._on_visit()
             self._results[key] = self._prune_operator(*key)
         return self._results[key]
 
     def _names_of(self, plan: Plan) -> tuple[str, ...]:
         if plan not in self._names:
-            self._names[plan] = op.output_names(plan, [*map(self._names_of, inputs_of(plan))], self._schemas)
+            self._names[plan] = op.output_names(plan, [*map(self._names_of, inputs_of(plan))], self.schemas)
         return self._names[plan]
 
     def _prune_operator(self, plan: Plan, needed: frozenset[str]) -> Plan:

@@ -36,6 +36,7 @@ from zkp_nb.frontends.categories import PLACEHOLDER, Spread, placeholder
 from zkp_nb.frontends.symbolic import Result, literal
 from zkp_nb.proving.planner.rewriting import column_names, pruned
 from zkp_nb.proving.planner.search import result_of
+from zkp_nb.util.shared_work import shared_by
 
 _Marks: TypeAlias = frozenset[str]
 """The placeholders that a value depends on."""
@@ -84,7 +85,10 @@ def general_template(
     """The template of a translation with placeholders; None unless, for these data, it computes what `listing` does."""
     try:
         # Pivots that the result does not use, such as printed ones, must not change the names of its rules.
-        marks = _marks_in_plan(canonical_plan(plan, schemas))
+        canonical = canonical_plan(plan, schemas)
+        if canonical == listing.plan:  # It has no placeholder to generalize.
+            return _with_label_guards(Template(plan=listing.plan), spreads, schemas)
+        marks = _marks_in_plan(canonical)
         numbers = [number for number in range(len(spreads)) if placeholder(number, "<") in marks]
         used = [spreads[number] for number in numbers]
         rules = dict(zip(numbers, _rules(used, schemas), strict=True))
@@ -102,6 +106,10 @@ def general_template(
         return None
     if not is_same or _marks_in_plan(template):
         return None
+    return _with_label_guards(template, spreads, schemas)
+
+
+def _with_label_guards(template: Template, spreads: Sequence[Spread], schemas: op.Schemas) -> Template:
     guards = _label_guards(template.plan, spreads, schemas)
     return template.model_copy(update={"plan": with_guards(template.plan, guards)})
 
@@ -137,6 +145,7 @@ def _marks_in_plan(plan: Node) -> _Marks:
     return _NO_MARKS.union(*map(_marks_in, texts))
 
 
+@shared_by()
 def canonical_plan(plan: op.Project, schemas: op.Schemas) -> op.Project:
     """The plan without what differs between translations of the same code: unused parts, and numbered names.
 
