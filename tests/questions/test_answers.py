@@ -29,13 +29,14 @@ from zkp_nb.parties.publication.sources import SourceValues, digest_of
 from zkp_nb.parties.publication.withdrawing import withdraw_publication
 from zkp_nb.parties.questions.answering import publish_answer
 from zkp_nb.parties.questions.articles import Article
+from zkp_nb.parties.questions.asking import ask
 from zkp_nb.table import from_frame
 from zkp_nb.verification.editions.following import fetch_linked
 from zkp_nb.verification.register.fetching import fetch_file
 from zkp_nb.verification.register.links import parse_link
 from zkp_nb.verification.shown_text import figure_texts, notebook_lines
 from zkp_nb.views.markup import to_html
-from zkp_nb.views.verdicts import audit_view
+from zkp_nb.views.verdicts import audit_view, story_view
 
 STAFF = staff_table()
 
@@ -79,6 +80,19 @@ def test_other_readers_are_told_what_an_answer_lacks(story):
     assert "the asker, who may be the author" in audit.summary
     assert "Rests on an uncounted part of the 120 rows" in " ".join(notebook_lines(audit._shown, "Draft"))
     assert "No row counts were published" in to_html(audit_view(audit))
+
+
+def test_an_answers_page_says_whose_words_it_shows(story):
+    page = to_html(story_view(check(story.answer.result, story.id)))
+    assert "<h1>Question: Day shifts only</h1>" in page
+    assert "The title and the text are the asker" in page
+    assert "the asker" not in to_html(story_view(check(story.article.path, story.id)))
+
+
+def test_a_query_in_another_encoding_is_named(story):
+    Path("latin.sql").write_text("SELECT count(*) AS année FROM staff", encoding="latin-1")
+    with pytest.raises(ZkpError, match=r"The query latin\.sql is not UTF-8"):
+        ask("latin.sql", story.article)
 
 
 def test_a_question_confirms_no_setup_and_no_key(story):

@@ -6,6 +6,7 @@ from collections.abc import Sequence
 
 from zkp_nb.circuits.naming import fence
 from zkp_nb.circuits.wording import listed, rows_text, value_text
+from zkp_nb.formats.methods.headline import headline_of
 from zkp_nb.verification.auditing import Audit
 from zkp_nb.verification.auditing.findings import Unconfirmed
 from zkp_nb.verification.auditing.verdicts import SHAPES, Medium, Words, unconfirmed_sentence, with_senders_id
@@ -58,7 +59,13 @@ def audit_view(audit: Audit, medium: Medium = "page", answers: Content = None) -
 def story_view(audit: Audit) -> Element:
     """Returns whom a result is about, and its notebook or its tables."""
     values = published_values(audit) if audit.trace.published else None
-    return element("div", subject_line(audit), values, class_="zkp-story")
+    heading: Content = None
+    if audit.method and audit.method.about:
+        heading = [
+            element("div", element("h1", headline_of(audit.method)), class_="zkp-author"),
+            element("p", "The title and the text are the asker's words.", class_="zkp-quiet"),
+        ]
+    return element("div", subject_line(audit), heading, values, class_="zkp-story")
 
 
 def slip_view(slip: Slip, missing: Sequence[Unconfirmed], medium: Medium) -> Content:

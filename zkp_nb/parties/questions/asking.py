@@ -88,7 +88,7 @@ def ask(
         (folder / copy.path).write_bytes(code)
         title = name or output_name(script)
         if copy.is_query:
-            compiled = _compile_query(copy, article, title, check, progress)
+            compiled = _compile_query(copy, Path(script), article, title, check, progress)
         else:
             compiled = _compile_python(copy, article, tables, title, check, progress)
     question = _as_question(compiled, article)
@@ -149,7 +149,7 @@ def _with_article_names(
 
 
 def _compile_query(
-    script: Script, article: Article, title: str, check: bool, progress: Progress | None
+    script: Script, original: Path, article: Article, title: str, check: bool, progress: Progress | None
 ) -> Method:
     # The SQL parser is slow to import.
     from zkp_nb.compiler.sql.queries import tables_of_query
@@ -157,7 +157,8 @@ def _compile_query(
 
     known = {folded(table): table for table in article.records}
     renames = {}
-    for name in tables_of_query(script):
+    # An error in reading must name the user's file, and not its copy.
+    for name in tables_of_query(Script(original.name, original.parent)):
         if folded(name) not in known:
             raise MethodError(f"The article has no table {fence(name)}.", todo=_reading_advice(article))
         renames[name] = known[folded(name)]
