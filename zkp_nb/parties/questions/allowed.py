@@ -14,7 +14,7 @@ Above the first aggregates, nearly anything is allowed, because `probes` has tho
 
 from __future__ import annotations
 
-from collections.abc import Iterator
+from collections.abc import Iterable, Iterator
 from typing import Final
 
 from zkp_nb.circuits.naming import fence
@@ -28,6 +28,7 @@ from zkp_nb.formats.plan.expressions import TRUE, Call, Column, Expr, Literal, c
 from zkp_nb.formats.plan.sharing import tree_size
 from zkp_nb.parties.questions.conditions import FALSE, ONE, ZERO, required_parts, split_measured
 from zkp_nb.parties.questions.joins import Joins
+from zkp_nb.parties.questions.ranges import splits_into_ranges, tests_of_summands
 from zkp_nb.parties.questions.terms import (
     MAX_PRINTED,
     POSITION,
@@ -116,7 +117,7 @@ class _Rules:
             case op.Join() | op.Union():
                 yield from self._of_combination(operator)
             case op.Sort(limit=None, offset=0):
-                pass
+                yield from self._of_order(operator, operator.keys)
             case op.Sort():
                 yield self._step_item("takes the first or last rows", operator)
             case _:
@@ -146,6 +147,16 @@ class _Rules:
             yield from self._of_test(self._terms.term(operator, key.expr))
         for measure in operator.measures:
             yield from self._of_measure(operator, measure)
+            for test in tests_of_summands(operator, measure, self._terms):
+                if not splits_into_ranges(test, self._vocabulary):
+                    value = self._terms.term(operator, split_measured(measure)[1])
+                    yield f"It picks the values of {_shown(value)} that it adds up: {_shown(test)}."
+
+    def _of_order(self, operator: op.Plan, keys: Iterable[op.SortKey]) -> Iterator[str]:
+        """An order that changes no figure can still fail on one person's row."""
+        for key in keys:
+            if (term := self._terms.term(operator, key.expr)) != POSITION:
+                yield from self._of_test(term)
 
     def _of_window(self, operator: op.Window) -> Iterator[str]:
         terms = self._terms.relation(operator).terms
@@ -172,6 +183,7 @@ class _Rules:
     def _of_measure(self, operator: op.Aggregate, measure: op.Measure) -> Iterator[str]:
         term = self._terms.term(operator, measure.arg or ONE)
         if measure.function == "min" and term in (POSITION, call("-", POSITION, ONE)):
+            yield from self._of_order(operator, measure.order)
             return
         is_quartile = measure.function == "quantile" and measure.fraction in _QUARTILES
         is_repeated = measure.distinct and measure.function != "count"
@@ -192,8 +204,17 @@ class _Rules:
     def _of_checks(self, operator: op.Plan) -> Iterator[str]:
         """Whether there is an answer at all tells whether its conditions hold."""
         for condition, value in self._terms.checks(operator):
-            if (condition, value) not in self._vocabulary.checks and condition not in _division_checks(value):
-                yield f"It proves that this holds for each row: {_shown(condition)}."
+            if (condition, value) in self._vocabulary.checks:
+                continue
+            if condition in _division_checks(value):
+                yield from self._of_value(value)
+            else:
+                yield _condition_item(condition)
+        # In a branch of a CASE, the article's own condition can be about one person.
+        divisions = {own for _, value in self._terms.checks(operator) for own in _division_checks(value)}
+        for condition, predicate in self._terms.branch_checks(operator):
+            if condition not in divisions and (condition, predicate) not in self._vocabulary.branch_checks:
+                yield _condition_item(predicate)
 
     def _of_value(self, term: Expr) -> Iterator[str]:
         yield from self._of_columns(term)
@@ -255,6 +276,10 @@ class _Rules:
     def _step_item(self, action: str, operator: op.Plan) -> str:
         terms = [self._terms.term(operator, expr) for expr in op.expressions_of(operator) if expr != TRUE]
         return f"It {action}, with {listed(map(_shown, dict.fromkeys(terms)))}." if terms else f"It {action}."
+
+
+def _condition_item(condition: Expr) -> str:
+    return f"It proves that this holds for each row: {_shown(condition)}."
 
 
 def _division_checks(value: Expr) -> list[Expr]:

@@ -14,11 +14,13 @@ from typing import Final, NamedTuple
 
 from zkp_nb.formats.plan import operators as op
 from zkp_nb.formats.plan.conditions import without_checks
-from zkp_nb.formats.plan.expressions import Call, Column, Expr, Literal, all_of, columns_of
-from zkp_nb.parties.questions.conditions import required_parts, split_measured
+from zkp_nb.formats.plan.expressions import Call, Column, Expr, Literal, all_of, call, columns_of
+from zkp_nb.parties.questions.conditions import ONE, required_parts, split_measured
+from zkp_nb.parties.questions.ranges import tests_of_summands
 from zkp_nb.parties.questions.terms import Terms, has_position, table_and_column
 
 _COUNT: Final = op.Measure(name="rows of a probe", function="count")
+_TWO: Final = Literal(type="number", value="2")
 _PARTNERS: Final = {"sum": "avg", "avg": "sum"}
 
 
@@ -28,11 +30,13 @@ class Probe(NamedTuple):
     Attributes:
         is_step: it is a first aggregate as the question has it.
         tested: the column that is tested on the rows that it counts; "" for any other probe.
+        finds_exceptions: it has a row only if a sum has the same value from all rows but one or two.
     """
 
     plan: op.Project
     is_step: bool = False
     tested: str = ""
+    finds_exceptions: bool = False
 
 
 def probes_of(plan: op.Plan, terms: Terms) -> list[Probe]:
@@ -54,9 +58,16 @@ def probes_of(plan: op.Plan, terms: Terms) -> list[Probe]:
                 for own in measures
                 if own.function in _PARTNERS
             ]
+            # A sum and its mean tell how many values there are.
+            partners += [
+                op.Measure(name=f"count for {own.name}", function="count", arg=own.arg) for own in partners
+            ]
             if partners:
                 probes.append(Probe(_table(operator.input, operator.keys, partners)))
             probes += _tested_rows(operator, measures, terms)
+            for measure in measures:
+                if any(map(_tested_columns, tests_of_summands(operator, measure, terms))):
+                    probes.append(Probe(_exceptions(operator, measure), finds_exceptions=True))
     return list(dict.fromkeys(probes))
 
 
@@ -76,6 +87,28 @@ def _table(rows: op.Plan, keys: Sequence[op.Named], measures: Sequence[op.Measur
     return op.Project(input=aggregate, columns=tuple(columns))
 
 
+def _exceptions(aggregate: op.Aggregate, measure: op.Measure) -> op.Project:
+    """Has a row if, in some group, only one or two summands differ from the most common one."""
+    conditions, value = split_measured(measure)
+    rows = op.Filter(
+        input=aggregate.input, predicate=all_of([*conditions, call("not", call("is_null", value))])
+    )
+    keys = [op.Named(name=f"key {number}", expr=key.expr) for number, key in enumerate(aggregate.keys)]
+    by_value = op.Aggregate(input=rows, keys=(*keys, op.Named(name="value", expr=value)), measures=(_COUNT,))
+    count = Column(name=_COUNT.name)
+    groups = op.Aggregate(
+        input=by_value,
+        keys=tuple(op.Named(name=key.name, expr=Column(name=key.name)) for key in keys),
+        measures=(
+            op.Measure(name="all", function="sum", arg=count),
+            op.Measure(name="alike", function="max", arg=count),
+        ),
+    )
+    others = call("-", Column(name="all"), Column(name="alike"))
+    telling = op.Filter(input=groups, predicate=call("in", others, ONE, _TWO))
+    return op.Project(input=telling, columns=(op.Named(name="others", expr=others),))
+
+
 def _tested_rows(aggregate: op.Aggregate, measures: Sequence[op.Measure], terms: Terms) -> Iterator[Probe]:
     choices = [split_measured(measure)[0] for measure in measures] or [[]]
     for conditions in dict.fromkeys(map(tuple, choices)):
@@ -92,7 +125,7 @@ def _tested_rows(aggregate: op.Aggregate, measures: Sequence[op.Measure], terms:
 def _tested_columns(test: Expr) -> set[str]:
     """That a value is present tells little, and pandas tests it of every key."""
     match test:
-        case Call(function="not", args=(Call(function="is_null"),)) | Literal():
+        case Call(function="not", args=(Call(function="is_null", args=(Column(),)),)) | Literal():
             return set()
     return {name for name in columns_of(test) if table_and_column(name)[0]}
 

@@ -15,6 +15,7 @@ from zkp_nb.methods.checks.cumulative.comparing import cumulative_findings
 from zkp_nb.methods.checks.cumulative.footprint import Footprint
 from zkp_nb.methods.checks.cumulative.recording import TESTS, Recorder
 from zkp_nb.methods.checks.review import Review, ReviewFinding
+from zkp_nb.methods.checks.review.figures import Figures
 from zkp_nb.methods.checks.review.findings import unreviewed_finding
 from zkp_nb.methods.checks.review.people import People
 from zkp_nb.methods.checks.review.reviewing import Reviewer, traced_evaluation
@@ -115,17 +116,27 @@ def _review_probes(
         figures = reviewer.figures_of(name) if probe.is_step else reviewer.trace(evaluated[name])
         if figures is None:
             yield unreviewed_finding(result, (), is_suspect=False)
+        elif probe.finds_exceptions:
+            if figures.result.cells and _is_about_people(probe, people):
+                sentence = f"{fence(result)} adds up a range in which all but one or two values are equal."
+                yield ReviewFinding("small-group", result, sentence)
         elif probe.tested:
             recorder.add_sources(reviewer.tracer, TESTS + probe.tested)
             recorder.add_output(result, figures, reviewer.tracer, family=TESTS + probe.tested)
         else:
             # A small group has its own finding. Recorded as known, it would hide a later one.
             recorder.add_output(result, figures, reviewer.tracer, figures.people >= FEW_ROWS)
-            if probe.is_step and not figures.row_people.any() and _is_about_people(probe, people):
+            if probe.is_step and _has_figure_of_nobody(figures) and _is_about_people(probe, people):
                 sentence = (
                     f"{fence(result)} has a figure about nobody, which tells something about everyone else."
                 )
                 yield ReviewFinding("small-group", result, sentence)
+
+
+def _has_figure_of_nobody(figures: Figures) -> bool:
+    """Whether a first aggregate has no rows, or a measure to which nobody of any group contributes."""
+    is_empty = (figures.is_blank | figures.is_of_nobody).all(axis=0)
+    return bool(is_empty.any() or not figures.row_people.any())
 
 
 def _is_about_people(probe: Probe, people: Mapping[str, People]) -> bool:

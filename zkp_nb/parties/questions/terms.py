@@ -14,9 +14,10 @@ from zkp_nb.formats.documents import sha256_hex
 from zkp_nb.formats.methods.document import Method
 from zkp_nb.formats.methods.template import Template
 from zkp_nb.formats.plan import operators as op
-from zkp_nb.formats.plan.conditions import is_check, is_guard, without_checks
+from zkp_nb.formats.plan.conditions import conditions_of, is_check, is_guard, without_checks
 from zkp_nb.formats.plan.expression_text import Sql, identifier, to_sql
 from zkp_nb.formats.plan.expressions import (
+    TRUE,
     Call,
     Column,
     Expr,
@@ -86,6 +87,12 @@ class Terms:
         """Yields the terms of the condition and the value of each check of an operator."""
         for check in filter(is_check, op.parts_of(operator)):
             yield self.term(operator, check.args[0]), self.term(operator, check.args[1])
+
+    def branch_checks(self, operator: op.Plan) -> Iterator[tuple[Expr, Expr]]:
+        """Yields the condition of each check that only some rows reach, and what it requires of all rows."""
+        for condition in conditions_of(operator):
+            if condition.operator == operator and condition.where != TRUE:
+                yield self.term(operator, condition.holds), self.term(operator, condition.predicate)
 
     def step_of(self, operator: op.Plan) -> Expr:
         """A term that two joins, or two unions, share if they combine the same tables in the same way."""
@@ -178,6 +185,7 @@ class Vocabulary:
         self._known: set[Expr] = set()
         self._used: dict[Expr, None] = {}
         self.checks: set[tuple[Expr, Expr]] = set()
+        self.branch_checks: set[tuple[Expr, Expr]] = set()
         self.steps: set[Expr] = set()
         plans = (plan for template in article.outputs.values() for plan in grouping_plans(template))
         for operator in dict.fromkeys(operator for plan in plans for operator in op.operators_of(plan)):
@@ -205,6 +213,7 @@ class Vocabulary:
 
     def _add_operator(self, operator: op.Plan) -> None:
         self.checks.update(self._terms.checks(operator))
+        self.branch_checks.update(self._terms.branch_checks(operator))
         if isinstance(operator, op.Join | op.Union):
             self.steps.add(self._terms.step_of(operator))
         # A column that is only passed on, or only tells duplicates apart, is not used for its values.
