@@ -5,6 +5,7 @@ from __future__ import annotations
 import os
 import subprocess
 import sys
+from hashlib import sha512
 from pathlib import Path
 
 import pytest
@@ -113,6 +114,11 @@ def test_signatures_are_checked_alike() -> None:
             *map(bytes, flipped),
         ]
         tried += [(public, each, text) for each in signatures] + [(public, good, text + b"!")]
+        tried += [(public, good + bytes(1), text), (public, good[:32] + bytes(32), text)]
+        tried += [(bytes([number]) * 32, good, text) for number in range(1, 5)]
+    with_torsion = list(_signatures_with_torsion())
+    assert {_holds(*case) for case in with_torsion} == {True, False}
+    tried += with_torsion
     lines = "\n".join(" ".join(each.hex() or "-" for each in case) for case in tried)
     done = subprocess.run(
         [sys.executable, "-c", SIGNATURES, *libraries],
@@ -123,6 +129,17 @@ def test_signatures_are_checked_alike() -> None:
     )
     assert done.returncode == 0, done.stderr
     assert done.stdout.split() == ["holds" if _holds(*case) else "fails" for case in tried]
+
+
+def _signatures_with_torsion():
+    """Signatures under the base point plus the point of order 2. They hold if the reduced challenge is even."""
+    prime = 2**255 - 19
+    base_y = 4 * pow(5, -1, prime) % prime
+    base = base_y.to_bytes(32, "little")
+    public = (prime - base_y + 2**255).to_bytes(32, "little")
+    for text in map(bytes, range(12)):
+        challenge = int.from_bytes(sha512(base + public + text).digest(), "little")
+        yield public, base + ((1 + challenge) % ORDER).to_bytes(32, "little"), text
 
 
 def _holds(public: bytes, signature: bytes, text: bytes) -> bool:

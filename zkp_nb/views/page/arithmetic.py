@@ -3,6 +3,7 @@
 from __future__ import annotations
 
 from collections.abc import Sequence
+from functools import lru_cache
 from typing import Protocol
 
 from zkp_nb.verification.verifiers.reference.group import Affine, AffineG2
@@ -22,9 +23,11 @@ class CompiledArithmetic:
 
     def __init__(self, operations: Operations) -> None:
         self._operations = operations
+        # Each proof decodes its commitments, and many proofs share them.
+        self._square_root = lru_cache(maxsize=2**14)(operations.square_root)
 
     def square_root(self, square: int) -> int:
-        return int(self._operations.square_root(f"{square:x}") or "0", 16)
+        return int(self._square_root(f"{square:x}") or "0", 16)
 
     def is_in_subgroup(self, point: AffineG2) -> bool:
         return self._operations.is_in_subgroup(_g2_text(point)) is True

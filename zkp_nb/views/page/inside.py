@@ -11,13 +11,14 @@ import json
 import os
 import sys
 from collections.abc import Callable, Iterable
-from functools import lru_cache, partial
+from functools import partial
 from tempfile import mkdtemp
 from types import ModuleType
 from typing import TYPE_CHECKING, Any, Protocol
 
 from zkp_nb.errors import LedgerError
 from zkp_nb.util.shared_work import sharing_work
+from zkp_nb.views.page.signatures import is_signed
 
 if TYPE_CHECKING:
     from zkp_nb.verification.provenance import Trace
@@ -33,17 +34,13 @@ class Buffer(Protocol):
 
 
 def preload() -> None:
-    """Imports what every check needs, while the page starts."""
+    """Sets up the interpreter, before the libraries are imported."""
     gc.set_threshold(1_000_000)  # Nearly all objects of a check stay alive until its end.
+    os.environ["PYDANTIC_DISABLE_PLUGINS"] = "__all__"  # Looking for them reads each library's metadata.
 
 
 def signatures_by(ecdsa: Any) -> None:
     """Has the library `ecdsa` check Ed25519 signatures under the names that `zkp_nb.ledger` knows."""
-
-    # The receipts of a result repeat the same few signatures. A failure raises, and so is not cached.
-    @lru_cache(maxsize=256)
-    def verify(key: bytes, signature: bytes, data: bytes) -> None:
-        ecdsa.VerifyingKey.from_string(key, curve=ecdsa.Ed25519).verify(signature, data)
 
     class Ed25519PublicKey:
         def __init__(self, key: bytes) -> None:
@@ -54,7 +51,8 @@ def signatures_by(ecdsa: Any) -> None:
             return cls(data)
 
         def verify(self, signature: bytes, data: bytes) -> None:
-            verify(self._key, signature, data)
+            if not is_signed(ecdsa, self._key, signature, data):
+                raise ecdsa.BadSignatureError
 
     base = "cryptography"
     _module(base)

@@ -44,6 +44,7 @@ INCLUDED: Final = (
     "receipt.py", "progress.py", "ledger/",
     *(f"views/{path.name}" for path in HERE.parent.iterdir() if path != HERE),
     "views/page/__init__.py", "views/page/inside.py", "views/page/checking.py", "views/page/arithmetic.",
+    "views/page/signatures.py",
 )  # fmt: skip
 """The packages and modules of `zkp_nb` in the page. The verifier's wheel has them too."""
 

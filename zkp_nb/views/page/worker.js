@@ -17,11 +17,10 @@ const tasks = {
       createPyodideModule: (await module(text("pyodide.asm.mjs"))).default,
       lockFileContents: { ...JSON.parse(text("pyodide-lock.json")), packages: {} },
     });
-    for (const [name, data] of Object.entries(files)) {
-      if (!name.startsWith("page/")) continue;
-      python.FS.mkdirTree(`/${name.slice(0, name.lastIndexOf("/"))}`);
-      python.FS.writeFile(`/${name}`, data, { canOwn: true });
-    }
+    const names = Object.keys(files).filter((name) => name.startsWith("page/"));
+    const folders = new Set(names.map((name) => name.slice(0, name.lastIndexOf("/"))));
+    for (const folder of folders) python.FS.mkdirTree(`/${folder}`);
+    for (const name of names) python.FS.writeFile(`/${name}`, files[name], { canOwn: true });
     python.runPython("import sys; sys.path.insert(0, '/page'); sys.dont_write_bytecode = True");
     inside = python.pyimport("zkp_nb.views.page.inside");
     inside.preload();
@@ -58,11 +57,12 @@ const contents = (files) => Promise.all(files.map(async ([path, file]) => [path,
 
 // The files of a .tar.gz in the ustar format, by their paths.
 async function unpacked(archive) {
-  const stream = new Blob([archive]).stream().pipeThrough(new DecompressionStream("gzip"));
+  const stream = new Response(archive).body.pipeThrough(new DecompressionStream("gzip"));
   const tar = new Uint8Array(await new Response(stream).arrayBuffer());
   const files = {};
+  const decoder = new TextDecoder();
   for (let at = 0; tar[at]; ) {
-    const field = (from, size) => new TextDecoder().decode(tar.subarray(at + from, at + from + size)).replace(/\0.*/s, "");
+    const field = (from, size) => decoder.decode(tar.subarray(at + from, at + from + size)).replace(/\0.*/s, "");
     const size = parseInt(field(124, 12), 8);
     files[[field(345, 155), field(0, 100)].filter(Boolean).join("/")] = tar.subarray(at + 512, at + 512 + size);
     at += 512 * (1 + Math.ceil(size / 512));
