@@ -23,6 +23,7 @@ from zkp_nb.formats.note import Checkpoint
 from zkp_nb.formats.receipt import MAX_RECEIPT_BYTES, NewerReceipt, ReceiptFile, Written
 from zkp_nb.formats.records import AssertedEntry, DatasetEntry, DatasetRecord, ProofEntry
 from zkp_nb.util.files import beginning
+from zkp_nb.util.shared_work import Identity, shared_by
 from zkp_nb.util.text import printable
 from zkp_nb.verification.edges import asserted_sentence
 from zkp_nb.verification.entries import check_ranges, verify_entry, verify_steps
@@ -324,6 +325,7 @@ def name_clashes(verdicts: Iterable[Verdict]) -> Mapping[str, Sequence[Verdict]]
     }
 
 
+@shared_by(lambda entry: Identity(entry))
 def output_ids(entry: AnyEntry) -> tuple[str, ...]:
     """Ids of the tables that an entry derives; nothing is checked."""
     if isinstance(entry, DatasetEntry):

@@ -391,7 +391,8 @@ class Compiler:
         powers = self._builder.powers(challenge, len(terms))
         total = self._sum_forms([(power, term.linear) for power, term in zip(powers, terms, strict=True)])
         for power, term in zip(powers, terms, strict=True):
-            total = total + power * self._plus_products(self._builder.constant(0), term)
+            if term.products:
+                total = total + power * self._plus_products(self._builder.constant(0), term)
         return total
 
     def _sum_forms(self, forms: Sequence[tuple[Expr, Form]]) -> Expr:
@@ -399,7 +400,8 @@ class Compiler:
         builder = self._builder
         total, committed = builder.constant(0), dict[Wire, Expr]()
         for scalar, (wires, constant) in forms:
-            total = total + scalar * constant
+            if constant:
+                total = total + scalar * constant
             for wire, factor in wires:
                 if wire.part == "index":
                     total = total + scalar * factor * builder.index(self._source(wire.rows))

@@ -17,6 +17,7 @@ LIMIT: Final = 2**250
 MAX_FACTORS: Final = 5
 """Linear forms in one term. With a weight and a result, a constraint on it still fits one proof."""
 
+_WIRE: Final = itemgetter(0)
 _COEFFICIENT: Final = itemgetter(1)
 
 
@@ -148,8 +149,11 @@ class Term:
 
     def wires(self) -> Iterator[Wire]:
         """The columns that it reads."""
-        for form in (self.linear, *(form for _, factors in self.products for form in factors)):
-            yield from (wire for wire, _ in form[0])
+        wires = self.linear[0]
+        for _, factors in self.products:
+            for form in factors:
+                wires += form[0]
+        return map(_WIRE, wires)
 
 
 def _fold_constant(term: Term) -> Term:

@@ -62,7 +62,9 @@ class Properties:
 
     def add(self, dataset: str, column: str, properties: Property) -> None:
         if properties:
-            self._found[dataset, column] = self.of(dataset, column) | properties
+            known = self._found.setdefault((dataset, column), properties)
+            if known is not properties:  # Joining flags is slow, and a circuit has thousands of columns.
+                self._found[dataset, column] = known | properties
 
     def of(self, dataset: str, column: str) -> Property:
         return self._found.get((dataset, column), Property.NONE)

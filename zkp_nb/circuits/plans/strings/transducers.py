@@ -241,7 +241,9 @@ class Transducer:
         self, move: Move, group: int, state: int, spare: int, following: int
     ) -> Iterator[Transition]:
         """A row writes one symbol at most, so a move that writes more goes through states of its own."""
-        writes = [*((0, each) for each in move.written), *([] if move.shift is None else [(1, move.shift)])]
+        writes = [(0, symbol) for symbol in move.written]
+        if move.shift is not None:
+            writes.append((1, move.shift))
         for own, (_, symbol) in enumerate(writes[:-1], spare):
             yield Transition(state, 0, own, 0, 1, 0, symbol, 0, (0,) * self.registers)
             state = own

@@ -144,7 +144,7 @@ class Bn254:
         """A commitment often occurs in several terms, whose scalars are added first."""
         scalars: defaultdict[Affine, int] = defaultdict(int)
         for scalar, point in terms:
-            if not is_inf(point):
+            if point[2].n:  # It is not the identity.
                 scalars[_affine(point)] += scalar
         affine = [(scalar % ORDER, point) for point, scalar in scalars.items() if scalar % ORDER]
         total = self.arithmetic.sum_of_multiples(affine) if affine else None

@@ -6,10 +6,11 @@ import json
 import re
 from collections.abc import Mapping, Sequence
 from dataclasses import dataclass, replace
+from operator import mul
 from typing import Any, Final, NoReturn
 
 from zkp_nb.errors import ProofRejected
-from zkp_nb.verification.verifiers.reference.field import ORDER, inverse, inverses
+from zkp_nb.verification.verifiers.reference.field import ORDER, inverse, powers
 
 MAX_PROOF: Final = {1: 1024, 2: 16_384}
 """Bytes, by the version of the program."""
@@ -21,6 +22,7 @@ MAX_DEPTH: Final = 16_384
 _MAX_NESTING: Final = 16
 _MAX_LIST: Final = 1 << 16
 _MAX_JSON: Final = 1 << 24
+_LISTS: Final = (list, tuple)
 _INTEGER: Final = re.compile(r"0|-?[1-9][0-9]{0,99}")
 _SURROGATE: Final = re.compile(r"[\ud800-\udfff]")
 _STRING: Final = re.compile(rb'"(?:[^"\\]|\\.)*"', re.DOTALL)
@@ -35,7 +37,8 @@ class PublicColumn:
     rows: int
 
 
-@dataclass(frozen=True)
+# Nodes are never changed. `frozen` would triple the time that it takes to make one.
+@dataclass(slots=True, unsafe_hash=True)
 class Node:
     """One expression: `a` and `b` are nodes, a column's number, a challenge's number or a constant.
 
@@ -161,18 +164,18 @@ class Program:
 
 
 def _sum_fractions(node: Node, gamma: int, alpha: int, delta: int) -> int:
-    below = [(gamma + _evaluate_polynomial(value, alpha)) % ORDER for _, value in node.entries]
-    if 0 in below:
+    """The fractions are added over a common denominator, which is 0 only if one of theirs is."""
+    deltas = powers(delta, max(len(numerators) for numerators, _ in node.entries))
+    alphas = powers(alpha, max(len(value) for _, value in node.entries))
+    numerator, denominator = 0, 1
+    for numerators, value in node.entries:
+        above = sum(map(mul, numerators, deltas))
+        below = sum(map(mul, value, alphas), gamma)
+        numerator = (numerator * below + above * denominator) % ORDER
+        denominator = denominator * below % ORDER
+    if denominator == 0:
         raise ProofRejected("The program divides by zero.")
-    above = (_evaluate_polynomial(numerators, delta) for numerators, _ in node.entries)
-    return sum(n * inverted % ORDER for n, inverted in zip(above, inverses(below), strict=True))
-
-
-def _evaluate_polynomial(coefficients: Sequence[int], at: int) -> int:
-    total = 0
-    for coefficient in reversed(coefficients):
-        total = (total * at + coefficient) % ORDER
-    return total
+    return numerator * inverse(denominator)
 
 
 def _columns_by_node(program: Program) -> list[frozenset[int]]:
@@ -265,6 +268,7 @@ class _Reader:
         self._lanes = lanes
         self._depth = MAX_DEPTH
         self._used = MIN_LANES
+        self._constants: dict[str, int] = {}
 
     def read_program(self, document: object) -> Program:
         names = "version depth commitments public challenges nodes operands aux helpers constraints sums"
@@ -365,10 +369,14 @@ class _Reader:
         if kind in counts:
             number = self._as_int(parts[1], "a node", counts[kind])
             return Node(kind, number, 0, int(kind != "ch"), kind == "ch")
-        nodes = parts[1:4] if kind == "fractions" else parts[1:]
-        numbers = [self._as_int(part, "a node", len(before)) for part in nodes]
-        below = [before[number] for number in numbers]
-        scalar = all(node.scalar for node in below)
+        if arity == 2:
+            a = self._as_int(parts[1], "a node", len(before))
+            b = self._as_int(parts[2], "a node", len(before))
+            left, right = before[a], before[b]
+            degree = min(left.degree + right.degree, 2**32) if kind == "*" else max(left.degree, right.degree)
+            return Node(kind, a, b, degree, left.scalar and right.scalar)
+        numbers = [self._as_int(part, "a node", len(before)) for part in parts[1:4]]
+        scalar = all(before[number].scalar for number in numbers)
         match kind:
             case "inv":
                 return Node(kind, numbers[0], 0, 0, True) if scalar else _refuse("inv is for scalars.")
@@ -377,10 +385,6 @@ class _Reader:
                     _refuse("fractions are made of scalars.")
                 entries = tuple(self._read_fraction(each) for each in self._nonempty_list(parts[4]))
                 return Node(kind, numbers[0], numbers[1], 0, True, numbers[2], entries)
-            case "*":
-                return Node(kind, numbers[0], numbers[1], min(sum(n.degree for n in below), 2**32), scalar)
-            case "+" | "-":
-                return Node(kind, numbers[0], numbers[1], max(node.degree for node in below), scalar)
             case _:
                 _refuse("The kind of a node is unknown.")
 
@@ -395,9 +399,12 @@ class _Reader:
         return some if some else _refuse("A list of public fractions is empty.")
 
     def _read_constant(self, value: object) -> int:
+        # Public fractions repeat a few numbers thousands of times.
+        if isinstance(value, str) and value in self._constants:
+            return self._constants[value]
         if not isinstance(value, str) or not _INTEGER.fullmatch(value):
             _refuse("A constant is not a decimal integer.")
-        return int(value) % ORDER
+        return self._constants.setdefault(value, int(value) % ORDER)
 
     def _check_commitment(self, item: object) -> None:
         fields = self._as_object(item, "dataset column part depth rows", "a commitment")
@@ -443,7 +450,7 @@ class _Reader:
         return label if label.isascii() else _refuse("A challenge is not ASCII.")
 
     def _as_list(self, value: object, name: str) -> Sequence[Any]:
-        if not isinstance(value, list | tuple):
+        if not isinstance(value, _LISTS):
             _refuse(f"{name} is not a list.")
         return value if len(value) <= _MAX_LIST else _refuse(f"{name} has more than {_MAX_LIST} elements.")
 
