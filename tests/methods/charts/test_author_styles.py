@@ -74,6 +74,7 @@ CHANGES = [
     ("`weights`", "sns.barplot(df, x='desk', y='pay', weights='age', errorbar=None)"),
     ("`style`", "sns.lineplot(df, x='decade', y='pay', style='sex', errorbar=None)"),
     ("further variable", "sns.scatterplot(long, x='age', y='pay', style='sex')"),
+    ("A band between", "plt.fill_between(counts.index, counts - 1, counts + 1)"),
     ("may change", BARS + "ax.fill_betweenx(counts, counts)"),
     ("changes its numbers", PLOTLY + "fig.update_layout(barnorm='percent')"),
     ("stacks its series", PLOTLY + "fig.update_layout(barmode='overlay')"),

@@ -16,6 +16,7 @@ from zkp_nb.compiler.charts.arguments import (
     Arguments,
     constant_list,
     ignore_or_refuse,
+    is_own_data,
     refuse_option,
 )
 from zkp_nb.compiler.charts.canvas import Axes, Plot
@@ -37,6 +38,7 @@ from zkp_nb.compiler.charts.words import fixed_text, tick_labels
 from zkp_nb.compiler.objects.values import is_constant, is_open
 from zkp_nb.compiler.shown.log import LOG
 from zkp_nb.formats.methods.charts import Mark, Scale
+from zkp_nb.formats.plan.expressions import Unsupported
 from zkp_nb.frontends.pandas import cols as c
 from zkp_nb.frontends.pandas.scalars import Scalar
 from zkp_nb.frontends.pandas.table import Level, Table
@@ -242,6 +244,9 @@ def _scatter(arguments: Arguments, _: Axes) -> Plot:
 
 
 def _fill_between(arguments: Arguments, _: Axes) -> Plot:
+    other_edge = arguments.args[2:] or arguments.options.get("y2")
+    if is_own_data() and not is_constant(other_edge):
+        raise Unsupported("A band between two curves is not drawn.", todo="Draw its edges as lines.")
     return _points(arguments).plot("area", is_continuous=True, stacking="layered", position=Scale())
 
 
