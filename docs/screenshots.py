@@ -1,6 +1,6 @@
 """Makes the pictures in docs/images: JupyterLab, a graph, a card, a report and the register, light and dark.
 
-    .venv/bin/python docs/screenshots.py [notebook] [panel] [confirmed] [register] [cards]
+    .venv/bin/python docs/screenshots.py [notebook] [marks] [panel] [confirmed] [register] [cards]
 
 Needs Chromium. The frames are made and proven for it; nothing is drawn by hand.
 """

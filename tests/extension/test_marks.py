@@ -165,7 +165,7 @@ def test_the_kernel_runs_cells_while_it_publishes_and_it_can_be_cancelled(page, 
     shot("published-docked-dark")
 
 
-def test_the_magic_opens_the_dialog_which_writes_a_proposal(page, jupyter, at_work, shot):  # noqa: F811
+def test_the_magic_opens_the_dialog_which_writes_a_proposal(page, jupyter, at_work, shot, dark):  # noqa: F811
     shutil.copy(TUTORIAL.with_name("staff.csv"), at_work)
     cells = (
         "%load_ext zkp_nb\nimport pandas as pd\nstaff = pd.read_csv('staff.csv')\nlen(staff)",
@@ -177,6 +177,8 @@ def test_the_magic_opens_the_dialog_which_writes_a_proposal(page, jupyter, at_wo
     dialog = page.locator("dialog.zkp-publish")
     expect(dialog).to_contain_text("2 can be confirmed", timeout=PATIENCE)
     shot("publish-light")
+    dark()
+    shot("publish-dark")
     dialog.get_by_role("button", name="Leave out results with warnings").click()
     expect(dialog).to_contain_text("1 can be confirmed", timeout=PATIENCE)
     dialog.get_by_label("Publish cell_2").press("Space")

@@ -24,6 +24,7 @@ from zkp_nb.parties.publication.preview import preview_content
 from zkp_nb.parties.publication.publishing import publish
 from zkp_nb.util.connection import Connection
 from zkp_nb.verification.row_flow import RowFlow
+from zkp_nb.views.frontpage import data_and_method
 from zkp_nb.views.markup import to_html
 from zkp_nb.views.shown_notebook import NotebookView
 
@@ -78,6 +79,18 @@ def test_author_and_reader_are_told_the_same(publication, checked):
         assert "→ Result 1" in shown
         assert "row_counts" not in shown
         assert "keeps only the groups" not in shown
+
+
+def test_a_table_that_is_looked_up_stands_before_its_join(checked):
+    html = to_html(NotebookView(checked.method, "Draft").whole(checked._shown))
+    assert re.findall(r"zkp-flow-step [^>]*><small>(\d)", html) == ["1", "2", "3", "4"]
+    assert html.count("zkp-flow-input") == 1
+
+
+def test_the_authors_key_is_spelled_out_once(checked):
+    words = words_of(data_and_method(checked))
+    assert words.count("own key") == 2
+    assert words.count(" Key ") == 1
 
 
 def test_the_json_keeps_the_counts_apart(checked):

@@ -271,7 +271,9 @@ class RowFlow:
         for rows, number in numbers.items():
             if isinstance(rows, t.Source):
                 prepared = self.method.sources[rows.name].prepared
-                names = prepared.inputs if prepared else ()
+                names = list(prepared.inputs) if prepared else []
+                # The largest input is the parent, since the others are mostly looked up.
+                names.sort(key=lambda name: self.sizes.size_of([name]), reverse=True)
                 # Only an earlier step can be an input, whatever the author says.
                 own = numbers_of(sources[name] for name in names if name in sources)
                 inputs = tuple(earlier for earlier in own if earlier < number)

@@ -41,5 +41,5 @@ def _answer_item(article: Method, answer: ListedAnswer) -> Content:
     date = f" · {answer.time[:10]}"
     if answer.about != article.reference:
         return element("li", element("a", title, href=answer.reference), f"{date}, about another edition")
-    link = f"check#result={answer.reference}/latest.result&id={article.agreement_id}"
+    link = f"check?result={answer.reference}/latest.result#id={article.agreement_id}"
     return element("li", element("a", title, href=link), date)

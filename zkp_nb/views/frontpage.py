@@ -274,16 +274,20 @@ def published_values(audit: Audit, *, is_readers_check: bool = True) -> Content:
 def data_and_method(audit: Audit) -> Element:
     """Returns the sources with their signers, and the method with its approvals."""
     trace = audit.trace
-    sources = [
-        source_lines(
+    sources = []
+    last_signers = None
+    for source in trace.sources[:_MAX_SOURCES]:
+        signers = source_signers(audit, source)
+        lines = source_lines(
             name_of(trace.names, source.id),
             source.record,
-            source_signers(audit, source),
+            signers,
             is_pinned=source.id in audit.policy.pinned_ids,
             dataset=dataset_sentence(audit, source.id),
+            repeats_signers=signers == last_signers,
         )
-        for source in trace.sources[:_MAX_SOURCES]
-    ]
+        sources.append(lines)
+        last_signers = signers
     if (more := len(trace.sources) - _MAX_SOURCES) > 0:
         sources.append(quiet([f"And {more:,} more, under Who and when."]))
     return table(

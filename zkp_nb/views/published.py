@@ -94,20 +94,25 @@ def source_lines(
     *,
     is_pinned: bool = False,
     dataset: str = "",
+    repeats_signers: bool = False,
 ) -> Content:
     """Returns a source, given by its fenced name, with its signers and what each signature is worth.
 
     Args:
         dataset: sentences on its id.
+        repeats_signers: the source above it has the same signers.
     """
     about = prose(f"{name}, {rows_text(record)}{', with the id that the policy gives' * is_pinned}. ")
     custodians = [signer for signer in signers if signer.is_custodian]
     shown = custodians or [signer for signer in signers if not signer.is_author] or signers
     more = len(shown) - _MAX_SIGNERS
+    signatures = list(map(_signature, shown[:_MAX_SIGNERS]))
+    if repeats_signers and len(shown) == 1 and shown[0].is_author:
+        signatures = ["Also signed with the author's own key."]
     return element(
         "p",
         about,
-        map(_signature, shown[:_MAX_SIGNERS]) if shown else "No custodian's signature comes with it.",
+        signatures or "No custodian's signature comes with it.",
         f"And by {count_of(more, 'more key')}." if more > 0 else None,
         element("span", f" {dataset}", class_="zkp-public-key") if dataset else None,
     )

@@ -1,7 +1,8 @@
 """Draws the flow of rows: the graph of a publication, and the short definition of one result.
 
 The graph is a tree of lists and no picture. So it fits a phone, its words wrap, and it needs no layout engine, which
-the verifier page lacks. The second input of a join is a tree of its own, which the join names.
+the verifier page lacks. A table that is only looked up stands beside its first join. Any other second input is a tree
+of its own, which the join names.
 """
 
 from __future__ import annotations
@@ -49,12 +50,17 @@ def flow_view(shown: ShownNotebook, verdict: str) -> Content:
     children: dict[int | None, list[FlowStep]] = {}
     for step in graph.steps:
         children.setdefault(step.parent, []).append(step)
+    roots = {root.number: root for root in children.get(None, ())}
+    lookups: dict[int, list[FlowStep]] = {}
+    for step in graph.steps:
+        alone = [number for number in step.inputs if number in roots and number not in children]
+        lookups[step.number] = [roots.pop(number) for number in alone if step.parent]
     mark = element("span", verdict, class_="zkp-verdict")
     return element(
         "div",
         element("p", "These steps and numbers have the mark of the results: ", mark, ".", class_="zkp-quiet"),
         element("p", _NO_COUNTS, class_="zkp-warning") if flow.lacks_counts else None,
-        [_chain(root, children, results, 0) for root in children.get(None, ())],
+        [_chain(root, children, lookups, results, 0) for root in roots.values()],
         element("p", _LIMITS, class_="zkp-quiet") if flow.method.row_counts else None,
         class_="zkp-flow zkp-flow-confirmed" if verdict == CONFIRMED else "zkp-flow",
     )
@@ -84,6 +90,7 @@ def _words(text: str) -> Content:
 def _chain(
     first: FlowStep,
     children: Mapping[int | None, Sequence[FlowStep]],
+    lookups: Mapping[int, Sequence[FlowStep]],
     results: Mapping[int, Mapping[int, None]],
     depth: int,
 ) -> Element:
@@ -96,7 +103,10 @@ def _chain(
         # At the greatest depth, each step says where it comes from.
         branches = following[:-1] if depth < _MAX_DEPTH else ()
         pending += reversed(following[len(branches) :])
-        nested = [_chain(branch, children, results, depth + 1) for branch in branches]
+        nested = [_chain(branch, children, lookups, results, depth + 1) for branch in branches]
+        for lookup in lookups[step.number]:
+            node = _node(lookup, list(results.get(lookup.number, ())), 0)
+            items.append(element("li", node, class_="zkp-flow-input"))
         items.append(element("li", _node(step, list(results.get(step.number, ())), depth), nested))
     return element("ul", items, class_="zkp-flow-chain")
 

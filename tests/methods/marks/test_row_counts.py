@@ -215,3 +215,13 @@ def test_no_count_undoes_a_blank_of_many_people(flow_of):
     _, flow = flow_of(staff, "staff[staff.age >= 60].pay.mean()", blanked)
     assert last_bounds(flow, "cell_2") == Bounds(0, 99)
     assert last_bounds(flow, "cell_3") == Bounds(500, 599)
+
+
+@pytest.mark.slow("methods")
+def test_prepared_rows_continue_their_largest_input(flow_of):
+    shuffle = "from sklearn.utils import resample\nrows = resample(staff.merge(desks), random_state=0)"
+    _, flow = flow_of(staff_table(), "staff.merge(desks).floor.mean()", shuffle, "rows.pay.mean()")
+    steps = flow.graph().steps
+    (prepared,) = (step for step in steps if step.state == "asserted")
+    assert len(prepared.inputs) == 2
+    assert steps[prepared.parent - 1].bounds == (ROWS, ROWS)
