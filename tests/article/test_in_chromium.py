@@ -12,6 +12,8 @@ from tests.extension.conftest import TOKEN
 from tests.extension.conftest import jupyter as jupyter
 from tests.page.reader import PATIENCE, verdicts
 from zkp_nb.verification.register.wording import verdict_link
+from zkp_nb.views.author_text import markdown_view
+from zkp_nb.views.markup import to_html
 from zkp_nb.views.page.result_page import write_result_page
 
 pytestmark = pytest.mark.slow("page")
@@ -102,6 +104,19 @@ def test_the_report_also_on_a_phone_and_in_print(published, notebook_file, tab):
     assert tab.evaluate("document.documentElement.scrollWidth") == 375
     tab.emulate_media(media="print")
     assert all(map(tab.is_visible, ["img.zkp-chart", ".zkp-banner", ".zkp-is-vouched", "mfrac"]))
+
+
+@pytest.mark.parametrize(("columns", "hint_height"), [(3, "0px"), (12, "22px")])
+def test_an_authors_table_fits_a_phone_or_says_that_it_scrolls(tab, columns, hint_height):
+    rows = ["|name" * columns, "|-" * columns, "|" + "long_" * 12 + "|1234" * (columns - 1)]
+    table = to_html(markdown_view("\n".join(rows)))
+    tab.set_viewport_size({"width": 375, "height": 667})
+    tab.set_content(f'<div class="zkp-card zkp-report">{table}</div>')
+    for name in ("card.css", "report.css"):
+        tab.add_style_tag(path=Path(zkp.__file__).parent / "views" / name)
+    tab.screenshot()  # The hint appears with the next frame.
+    assert tab.evaluate("getComputedStyle(document.querySelector('table'), '::before').height") == hint_height
+    assert tab.locator(".zkp-author").evaluate("(text) => text.scrollWidth === text.clientWidth")
 
 
 def test_the_register(published, notebook_file, tab):

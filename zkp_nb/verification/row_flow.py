@@ -271,9 +271,7 @@ class RowFlow:
         for rows, number in numbers.items():
             if isinstance(rows, t.Source):
                 prepared = self.method.sources[rows.name].prepared
-                names = list(prepared.inputs) if prepared else []
-                # The largest input is the parent, since the others are mostly looked up.
-                names.sort(key=lambda name: self.sizes.size_of([name]), reverse=True)
+                names = self._main_input_first(rows.name, prepared.inputs) if prepared else []
                 # Only an earlier step can be an input, whatever the author says.
                 own = numbers_of(sources[name] for name in names if name in sources)
                 inputs = tuple(earlier for earlier in own if earlier < number)
@@ -297,6 +295,11 @@ class RowFlow:
             return Steps(steps, bases)
         figures = [figure for path in paths.values() for figure in path.figures]
         return Steps(steps, bases, words.computation(figures))
+
+    def _main_input_first(self, prepared: str, inputs: Sequence[str]) -> list[str]:
+        """Prepared rows most likely continue an input of their own size, or else the largest one."""
+        sizes = {name: self.sizes.size_of([name]) for name in (prepared, *inputs)}
+        return sorted(inputs, key=lambda name: (sizes[name] != sizes[prepared], -sizes[name]))
 
     def _is_trivial(self, rows: t.Rows) -> bool:
         """Whether a step only looks for missing values, and is known to find none."""
