@@ -185,7 +185,7 @@ def take_confirmed(browser: Browser) -> None:
     from zkp_nb.cli.demo import run_demo
 
     assert run_demo(Path("demo")) == 0
-    with open_in_lab(browser, Path("demo/confirmed.ipynb"), width=1100, height=1130) as view:
+    with open_in_lab(browser, Path("demo/confirmed.ipynb"), width=1100, height=1720) as view:
         view.locator(".zkp-figure").first.wait_for()
         save_both_themes(view, IMAGES / "confirmed")
 
