@@ -19,6 +19,11 @@ RELATIVE_TOLERANCE: Final = Decimal("1e-9")
 SCIENTIFIC_FROM: Final = 10**6
 """pandas may round a number of this size to seven digits, as in 2.275661e+06."""
 
+PROVEN_DECIMALS: Final = 9
+"""A reader gets this many decimals of an approximate figure without a format, such as a square root."""
+
+NEAR_ZERO: Final = re.compile(r"«0 ± (\de-\d+)»")
+
 UNCOMPARED_KINDS: Final = ("chart", "file")
 """The plain notebook does not have the numbers of these results as text."""
 
@@ -35,13 +40,20 @@ def confirmed_outputs(cell: NotebookNode) -> list[NotebookNode]:
 def wrong_numbers(confirmed: NotebookNode, plain: NotebookNode) -> list[str]:
     """The confirmed numbers that occur nowhere in the plain cell. Their order is not compared."""
     expected = {number for output in plain.outputs for number in numbers_in(visible_text(output))}
+    rounded = {Decimal(f"{number:.{PROVEN_DECIMALS}f}") for number in expected}
     return [
         str(number)
         for output in confirmed_outputs(confirmed)
         if output.metadata.zkp.kind not in UNCOMPARED_KINDS
-        for number in numbers_in(published_text(output))
-        if number not in expected and not any(is_shown_as(number, shown) for shown in expected)
+        for number in numbers_in(without_met_bounds(published_text(output), expected))
+        if number not in rounded and not any(is_shown_as(number, shown) for shown in expected)
     ]
+
+
+def without_met_bounds(text: str, expected: set[Decimal]) -> str:
+    """The text without each figure such as 0 ± 1e-9 whose range has an expected number."""
+    least = min(map(abs, expected), default=Decimal("inf"))
+    return NEAR_ZERO.sub(lambda bound: "" if least <= Decimal(bound[1]) else bound[0], text)
 
 
 def published_text(output: NotebookNode) -> str:
