@@ -11,6 +11,7 @@ from typing import Final, TypeAlias
 from zkp_nb.errors import ReceiptError
 from zkp_nb.formats.methods.left_out import narrowed
 from zkp_nb.util.files import save
+from zkp_nb.util.shared_work import sharing_work
 from zkp_nb.verification.auditing import Audit
 from zkp_nb.verification.auditing.conclusions import author_vouches
 from zkp_nb.verification.shown_cells import Passage, ShownNotebook, fill_notebook
@@ -48,6 +49,7 @@ _CHECK_IT_YOURSELF: Final = (
 )
 
 
+@sharing_work()
 def write_confirmed_notebook(audit: Audit, path: str | os.PathLike[str] = "confirmed.ipynb") -> Path:
     """Writes the agreed notebook with the confirmed figures as its outputs, and returns its path.
 
