@@ -146,6 +146,14 @@ def test_a_link_shows_the_story_and_ends_in_a_verdict(published, notebook_file, 
     assert tab.locator("mfrac").first.evaluate("(node) => node instanceof MathMLElement")
 
 
+def test_a_link_that_names_its_result_to_the_server_is_readable_without_javascript(published, browser):
+    link = verdict_link(published.method).replace("#result=", "?result=").replace("&id=", "#id=")
+    with browser.new_page(java_script_enabled=False) as tab:
+        tab.goto(link)
+        assert tab.get_by_role("heading", name="Pay by sex").is_visible()
+        assert "nothing on this page is confirmed" in tab.inner_text("#waiting")
+
+
 def test_a_page_checks_the_result_that_it_holds(published, notebook_file, tab):
     tab.goto(write_result_page(Path("page.html"), published.path, published.id).resolve().as_uri())
     assert verdicts(tab) == ["confirmed"]

@@ -1,7 +1,8 @@
 """Checks Ed25519 signatures where there is no OpenSSL, on the curve points of the library `ecdsa`.
 
 It follows RFC 8032, section 5.1.7, without the cofactor, as OpenSSL does. A result has dozens of signatures by two or
-three keys, so each key gets a table of its multiples. The library's own check takes three times as long.
+three keys, so each key gets a table of its multiples. The library's own check takes three times as long, and
+disagrees with OpenSSL on keys that have a torsion component.
 """
 
 from __future__ import annotations
