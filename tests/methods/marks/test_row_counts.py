@@ -89,8 +89,9 @@ def test_each_count_is_that_of_pandas(flow_of, seed):
     marked, flow = flow_of(staff, *cells)
     assert flow.shows_all_counts
     exact = 0
+    outputs = {result.name: result.outputs for result in marked.method.notebook.results()}
     for number, expected in enumerate(sizes, 2):
-        output = f"cell_{number}"
+        (output,) = outputs[f"cell_{number}"]  # Equal cells share one.
         steps = [
             step
             for step in flow.definition([output]).steps
