@@ -95,8 +95,8 @@ class Batches:
             return self._state_alone(name)
 
     def _prove_shared(self, evaluations: Mapping[str, Evaluation]) -> Receipt:
-        tables = (table for name in evaluations for table in self._waiting[name].claim.tables.values())
-        free_dead_arrays(table.record.n_rows for table in tables)
+        sources = (table for name in evaluations for table in self._waiting[name].claim.tables.values())
+        free_dead_arrays(table.record.n_rows for table in sources)
         statements = {}
         for name, evaluation in evaluations.items():
             plan, tables, output = self._waiting[name].claim
