@@ -15,7 +15,7 @@ from zkp_nb.util.memory import available_memory
 # Rough figures for the machine of docs/benchmarks.md. The work on cells uses all cores, and that on columns one.
 _SECONDS_PER_CELL: Final = 3e-6
 _SECONDS_PER_COLUMN: Final = 6e-3
-_BYTES_PER_CELL: Final = 55
+_BYTES_PER_CELL: Final = 110
 _BASE_BYTES: Final = 400_000_000
 
 _NOTICEABLE_SECONDS: Final = 5

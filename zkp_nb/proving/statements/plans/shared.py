@@ -39,8 +39,8 @@ from zkp_nb.verification.disclosure.choices import residual_leaks
 
 Outcome = TypeVar("Outcome")
 
-MAX_CELLS: Final = 48_000_000
-"""The witness cells of a shared circuit, which bound the prover's memory."""
+MAX_CELLS: Final = 24_000_000
+"""The witness cells of a shared circuit, which bound the prover's memory. A server gets 32 bytes for most of them."""
 
 _TOO_LARGE: Final = (TooManyConstraints, EntryTooLarge, OutOfMemory, ReceiptError, SetupError)
 
