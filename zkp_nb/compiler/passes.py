@@ -147,9 +147,8 @@ class _Run:
         cells = [(own.changed_at or own.site.statement).cell for own in self.shown if path in own.outputs]
         if not (self.session.script.shown.is_own_data and cells):
             return None
-        return max(
-            *cells, self.last_asserting_cell
-        )  # An `assert` is a condition of the results above it too.
+        # An `assert` is a condition of the results above it too.
+        return max(*cells, self.last_asserting_cell)
 
     def plan_of(self, path: Path) -> op.Project | None:
         is_valid = self.shown or not self.session.problems
@@ -460,9 +459,8 @@ class _Passes:
         for path, draft in self._first.drafts.items():
             if not (draft.plan and self._first.spreads and (general := self._general.plan_of(path))):
                 continue
-            with suppress(
-                ZkpError, ValidationError, TooSlow
-            ):  # `_output` reports a plan that has no template.
+            # `_output` reports a plan that has no template.
+            with suppress(ZkpError, ValidationError, TooSlow):
                 template = self._allowance.run(partial(self._general_template, draft.plan, general))
                 if template and not self._must_list_order(path, general):
                     templates[path] = general, template
