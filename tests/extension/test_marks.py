@@ -15,6 +15,7 @@ TUTORIAL = Path(__file__).parents[2] / "notebooks" / "00-confirm-your-notebook.i
 PATIENCE = 120_000
 CAN = "✓ Can be confirmed"
 CANNOT = "✗ Cannot be confirmed"
+PREPARED = "◐ From prepared data"
 WITHHELD = "– Withheld"
 
 
@@ -118,18 +119,18 @@ def test_marks_follow_moves_deletions_and_restarts(page, jupyter, at_work, shot)
     )
     opened(page, jupyter, written(at_work / "job.ipynb", cells))
     run_all(page)
-    expect_marks(page, CAN)
+    expect_marks(page, PREPARED)
     command(page, "notebook:move-cell-up", 3)
     expect_marks(page, "≠ Different")
     expect(page.locator(".jp-Cell").nth(2).locator(".zkp-marks")).to_contain_text("gives <img src=x> 60")
     shot("different-light")
     command(page, "notebook:move-cell-down", 2)
-    expect_marks(page, CAN)
+    expect_marks(page, PREPARED)
     command(page, "notebook:delete-cell", 2)
     expect_marks(page, "≠ Different")
     page.evaluate("jupyterapp.shell.currentWidget.sessionContext.restartKernel()")
     run_all(page)
-    expect_marks(page, CAN)
+    expect_marks(page, PREPARED)
     page.get_by_text("Marks", exact=True).first.click()
     expect(page.locator(".zkp-marks")).to_have_count(0)
 
