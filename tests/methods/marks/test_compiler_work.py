@@ -1,6 +1,5 @@
 """The compiler's work on an author's notebook is bounded, and each output gets a mark wherever that work goes."""
 
-from contextlib import closing
 from itertools import count
 from unittest.mock import patch
 
@@ -13,7 +12,6 @@ from zkp_nb.formats.plan import operators as op
 from zkp_nb.formats.plan.conditions import conditions_of
 from zkp_nb.frontends.pandas.frame import DataFrame
 from zkp_nb.methods.marks.marking import Editing, mark_notebook
-from zkp_nb.methods.running.runs import Worker
 from zkp_nb.proving.planner import templates
 from zkp_nb.proving.planner.rewriting import Pruning
 
@@ -23,12 +21,6 @@ STACKED = """wide = staff[['sex']].assign(**{f'pay {step}': staff.pay + step for
 stacked = wide
 for _ in range(5):
     stacked = pd.concat([stacked, wide])"""
-
-
-@pytest.fixture(scope="module")
-def worker(tmp_path_factory):
-    with closing(Worker(tmp_path_factory.mktemp("worker"))) as shared:
-        yield shared
 
 
 @pytest.fixture

@@ -12,15 +12,8 @@ import pytest
 from tests.methods.marks.authoring import READ, edit_cells, run_notebook, staff_table
 from zkp_nb.compiler.source.script import ShownOptions
 from zkp_nb.methods.marks.marking import Editing, mark_notebook
-from zkp_nb.methods.running.runs import Worker
 
 CHECKSUM = "import zlib\ndef checksum(value):\n    return zlib.adler32(str(value).encode())"
-
-
-@pytest.fixture(scope="module")
-def worker(tmp_path_factory):
-    with closing(Worker(tmp_path_factory.mktemp("worker"))) as shared:
-        yield shared
 
 
 @pytest.fixture

@@ -1,0 +1,11 @@
+from contextlib import closing
+
+import pytest
+
+from zkp_nb.methods.running.runs import Worker
+
+
+@pytest.fixture(scope="module")
+def worker(tmp_path_factory):
+    with closing(Worker(tmp_path_factory.mktemp("worker"))) as shared:
+        yield shared
