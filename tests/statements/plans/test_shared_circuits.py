@@ -44,7 +44,12 @@ from zkp_nb.proving.evaluation.plans import (
 )
 from zkp_nb.proving.statements.conjunctions import conjunction
 from zkp_nb.proving.statements.plans.settings import sharing_proofs
-from zkp_nb.proving.statements.plans.shared import PlanResult, evaluate_shared, share_circuits
+from zkp_nb.proving.statements.plans.shared import (
+    PlanResult,
+    check_size_for_any_prover,
+    evaluate_shared,
+    share_circuits,
+)
 from zkp_nb.proving.statements.plans.statement import state_plan
 from zkp_nb.table import from_frame
 
@@ -214,6 +219,25 @@ def test_a_plan_with_open_ties_gets_no_shared_circuit():
         zip("abcd", results_of([*STACKED, BY_KEY[0], select(ordered(T, K, limit=1), X)]), strict=True)
     )
     assert [*share_circuits(results, list)] == [["a", "b"]]
+
+
+def test_only_a_local_prover_with_enough_memory_gets_a_circuit_beyond_the_limit(monkeypatch):
+    results = dict(zip("ab", results_of(STACKED), strict=True))
+    tables = evaluate_shared(list(results.values()))[0].witnesses
+    cells = sum(table.n_rows * len(table.columns) for table in tables)
+    module = "zkp_nb.proving.statements.plans.shared"
+
+    def send(evaluations):
+        check_size_for_any_prover(evaluations.values())
+        return list(evaluations)
+
+    monkeypatch.setattr(f"{module}.MAX_CELLS", cells)
+    assert list(share_circuits(results, send)) == [["a", "b"]]
+    monkeypatch.setattr(f"{module}.MAX_CELLS", cells - 1)
+    assert list(share_circuits(results, send)) == []
+    assert list(share_circuits(results, list)) == [["a", "b"]]
+    monkeypatch.setattr(f"{module}.available_memory", lambda: 0)
+    assert list(share_circuits(results, list)) == []
 
 
 @pytest.fixture(scope="module")

@@ -9,13 +9,12 @@ from typing import Final, NamedTuple
 
 from zkp_nb.circuits.wording import count_of
 from zkp_nb.proving.evaluation.plans import Result
-from zkp_nb.proving.statements.plans.shared import MAX_CELLS
+from zkp_nb.proving.statements.plans.shared import BYTES_PER_CELL, local_cell_limit
 from zkp_nb.util.memory import available_memory
 
 # Rough figures for the machine of docs/benchmarks.md. The work on cells uses all cores, and that on columns one.
 _SECONDS_PER_CELL: Final = 3e-6
 _SECONDS_PER_COLUMN: Final = 6e-3
-_BYTES_PER_CELL: Final = 110
 _BASE_BYTES: Final = 400_000_000
 
 _NOTICEABLE_SECONDS: Final = 5
@@ -41,8 +40,8 @@ class Effort(NamedTuple):
 
 def memory_warnings(cells: Collection[int]) -> Iterator[str]:
     """Yields a warning if circuits of so many cells, which may share a proof, need more memory than is free."""
-    held = max([min(sum(cells), MAX_CELLS), *cells])
-    memory = _BASE_BYTES + _BYTES_PER_CELL * held
+    held = max([min(sum(cells), local_cell_limit()), *cells])
+    memory = _BASE_BYTES + BYTES_PER_CELL * held
     if shortage := _shortage(memory):
         yield f"The proofs need roughly {memory / 1e9:.1f} GB of memory, but {shortage}"
 
@@ -60,5 +59,5 @@ def effort_of(results: Sequence[Result], source_rows: int) -> Effort:
     columns = sum(len(types) for witness in witnesses for types in witness.values())
     seconds = _SECONDS_PER_CELL * sum(cells) / (os.cpu_count() or 1) + _SECONDS_PER_COLUMN * columns
     # A larger circuit is split, unless it is that of one result.
-    held = max(min(max(cells), MAX_CELLS), max(cells) // len(results))
-    return Effort(len(results), seconds, _BASE_BYTES + _BYTES_PER_CELL * held)
+    held = max(min(max(cells), local_cell_limit()), max(cells) // len(results))
+    return Effort(len(results), seconds, _BASE_BYTES + BYTES_PER_CELL * held)

@@ -19,11 +19,12 @@ from zkp_nb.formats.published import PublishedValues, Rows
 from zkp_nb.formats.records import canonical_json
 from zkp_nb.methods.proving.committed_outputs import CommittedOutput
 from zkp_nb.progress import Progress
+from zkp_nb.proving.local import LocalProver
 from zkp_nb.proving.planner.fitting import Planned
 from zkp_nb.proving.project import Project
 from zkp_nb.proving.statements.conjunctions import conjunction
 from zkp_nb.proving.statements.plans import settings
-from zkp_nb.proving.statements.plans.shared import share_circuits
+from zkp_nb.proving.statements.plans.shared import check_size_for_any_prover, share_circuits
 from zkp_nb.proving.statements.plans.statement import Evaluation
 from zkp_nb.receipt import Dataset, Receipt
 from zkp_nb.util.garbage import free_dead_arrays
@@ -95,6 +96,8 @@ class Batches:
             return self._state_alone(name)
 
     def _prove_shared(self, evaluations: Mapping[str, Evaluation]) -> Receipt:
+        if not isinstance(self._project._prover, LocalProver):
+            check_size_for_any_prover(evaluations.values())
         sources = (table for name in evaluations for table in self._waiting[name].claim.tables.values())
         free_dead_arrays(table.record.n_rows for table in sources)
         statements = {}

@@ -2,8 +2,9 @@
 
 from __future__ import annotations
 
-from collections.abc import Callable, Hashable, Iterator, Mapping, Sequence
+from collections.abc import Callable, Hashable, Iterable, Iterator, Mapping, Sequence
 from contextlib import suppress
+from functools import cached_property
 from typing import Final, NamedTuple, TypeVar
 
 from zkp_nb.circuits.conjunctions import MAX_CLAIMS
@@ -34,14 +35,19 @@ from zkp_nb.proving.statements.plans.evaluator import suits_merging
 from zkp_nb.proving.statements.plans.published_order import count_ordering_keys
 from zkp_nb.proving.statements.plans.statement import Evaluation, needs_tight_windows
 from zkp_nb.util.garbage import free_dead_arrays
+from zkp_nb.util.memory import available_memory
 from zkp_nb.util.shared_work import shared_store
 from zkp_nb.verification.disclosure.choices import residual_leaks
 
 Outcome = TypeVar("Outcome")
 
 MAX_CELLS: Final = 24_000_000
-"""The witness cells of a shared circuit, which bound the prover's memory. A server gets 32 bytes for most of them."""
+"""The witness cells of a shared circuit that any prover takes. A server gets 32 bytes for most of them."""
 
+BYTES_PER_CELL: Final = 110
+"""A generous estimate of a local prover's memory for each witness cell."""
+
+_TOO_MANY_CELLS: Final = "The plans are too large for one circuit."
 _TOO_LARGE: Final = (TooManyConstraints, EntryTooLarge, OutOfMemory, ReceiptError, SetupError)
 
 
@@ -53,13 +59,30 @@ class PlanResult(NamedTuple):
     output: BoundTable
 
 
+def local_cell_limit() -> int:
+    """The witness cells of a shared circuit in this process. The halves of a split circuit repeat its common steps."""
+    doubled = 2 * MAX_CELLS
+    return doubled if available_memory() > BYTES_PER_CELL * doubled else MAX_CELLS
+
+
+def check_size_for_any_prover(evaluations: Iterable[Evaluation]) -> None:
+    """Raises `TooManyConstraints` for a shared circuit that a server or a worker could refuse."""
+    tables = (table for evaluation in evaluations for table in evaluation.witnesses)
+    if sum(table.n_rows * len(table.columns) for table in tables) > MAX_CELLS:
+        raise TooManyConstraints(_TOO_MANY_CELLS)
+
+
 class _BoundedCircuit(Circuit):
     _cell_count = 0
 
+    @cached_property
+    def _cell_limit(self) -> int:
+        return local_cell_limit()
+
     def allocate(self, rows: int, type_: ColumnType, cells: Callable[[], Integers]) -> Wire:
         self._cell_count += rows
-        if self._cell_count > MAX_CELLS:
-            raise TooManyConstraints("The plans are too large for one circuit.")
+        if self._cell_count > self._cell_limit:
+            raise TooManyConstraints(_TOO_MANY_CELLS)
         return super().allocate(rows, type_, cells)
 
 
