@@ -64,6 +64,8 @@ def drawn_charts(method, published):
     """The labels and points of each chart, by result. Its picture may change."""
     charts = {}
     for showing in showings_of([*method.notebook.results()], method.files, published):
+        if showing.result.kind != "chart":
+            continue
         chart = showing.blocks[-1].chart
         charts[showing.result.name] = {
             **{field: [*getattr(chart, field)] for field in ("categories", "series", "panels")},
@@ -73,6 +75,28 @@ def drawn_charts(method, published):
             ],
         }
     return charts
+
+
+def shaded_cells(method, published):
+    """The row, the column and the colour of each shaded cell, by result."""
+    return {
+        showing.result.name: [[*place, colour] for place, colour in sorted(block.colours.items())]
+        for showing in showings_of(list(method.notebook.results()), method.files, published)
+        for block in showing.blocks
+        if getattr(block, "colours", None)
+    }
+
+
+def reading_of(audit):
+    """What a reader's program derives from a publication, without the wording."""
+    document = audit.to_json()
+    steps = (document.get("flow") or {}).get("steps", ())
+    return {
+        "method": pin_of(audit.method),
+        "figures": list(figure_texts(audit._shown)),
+        "prepared": sorted(audit.prepared),
+        "rows": [step["rows"] for step in steps],
+    }
 
 
 def table_read_by(method, path):

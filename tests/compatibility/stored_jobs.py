@@ -1,6 +1,8 @@
 """Fixtures that continue the jobs in a test module's `FILES`."""
 
+import socket
 from datetime import UTC, datetime, timedelta
+from urllib.parse import urlsplit
 
 import pytest
 
@@ -9,7 +11,7 @@ from tests.parties.conftest import party
 from tests.register.conftest import running_node
 from zkp_nb.verification.register import fetching
 
-AFTER_WRITING = datetime(2027, 1, 2, tzinfo=UTC)
+AFTER_WRITING = datetime(2027, 1, 3, 5, tzinfo=UTC)
 
 
 @pytest.fixture(autouse=True)
@@ -41,4 +43,20 @@ def server(files, monkeypatch):
     with running_node(files / "server") as node:
         monkeypatch.setattr("zkp_nb.ledger.register.safe_url", lambda _: node.url)
         monkeypatch.setattr(fetching, "fetch_history", lambda _, *query: fetch_history(node.url, *query))
+        yield node
+
+
+@pytest.fixture
+def linked_server(request, files, monkeypatch):
+    """A node on the stored folder that stored links reach: their port resolves to the node's new one."""
+    address = request.module.EXPECTED["address"]
+    getaddrinfo = socket.getaddrinfo
+    with running_node(files / "server") as node:
+        ports = {urlsplit(address).port: urlsplit(node.url).port}
+
+        def resolve(host, port, *arguments, **options):
+            return getaddrinfo(host, ports.get(port, port), *arguments, **options)
+
+        monkeypatch.setattr(socket, "getaddrinfo", resolve)
+        node.url = address
         yield node
