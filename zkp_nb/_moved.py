@@ -122,6 +122,7 @@ MOVED: Final = {
     "methods.compilation": "compiler.compilation",
     "methods.compiler": "compiler",
     "methods.publishing": "methods.proving.publishing",
+    "methods.review": "methods.checks.review",
     "methods.script": "compiler.source.script",
 }
 """Old name to new name, both below `zkp_nb`, in the order in which they apply. A package takes its modules along."""
