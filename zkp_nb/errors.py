@@ -61,6 +61,8 @@ class StatementError(ZkpError):
 class ColumnMissing(StatementError):
     """A claim names a column that its table does not have."""
 
+    _table: str | None = None
+
 
 class ParentMissing(StatementError):
     """A claim compares a frame with one that it came from, and none is known."""

@@ -14,6 +14,7 @@ from typing import TYPE_CHECKING, Final
 from zkp_nb.circuits.naming import fence
 from zkp_nb.circuits.wording import count_of, first_few, listed, rows_text
 from zkp_nb.util.commands import shell_word
+from zkp_nb.util.reasons import as_reason
 from zkp_nb.verification.auditing.conclusions import is_authors_draft, is_publication, outcomes, risks
 from zkp_nb.verification.auditing.datasets import dataset_sentence
 from zkp_nb.verification.auditing.findings import _bullet_lines
@@ -34,11 +35,9 @@ if TYPE_CHECKING:
     from zkp_nb.verification.disclosure.report import Disclosure
     from zkp_nb.verification.published import PublishedTable
 
-_COMPARISON: Final = re.compile(r"`.*` agrees with the script on the dummy data and on (\d+) generated")
 _FORMULA: Final = re.compile(r"\s*(=.|[-+@].*[(|!])", re.DOTALL)
 """A sign alone, as in a negative number, calls nothing."""
 
-_STEP_HEADINGS: Final = ("Output ", "Shown results.")
 _MAX_STEP_LINES: Final = 80
 _TABLE_VERDICTS: Final = {
     "confirmed": "✓ {} is confirmed:",
@@ -76,7 +75,6 @@ def agreed_method_lines(
         shortens: steps that would fill several screens are only counted.
     """
     from zkp_nb.formats.methods.explanation import outline, shown_results  # A check needs none of it.
-    from zkp_nb.formats.methods.precision import INEXACT_PREFIX
 
     standard = recognise(method)
     yield from outline.header_lines(method)
@@ -85,13 +83,15 @@ def agreed_method_lines(
         yield f"The data must be signed by {' or '.join(keys)}"
         yield from ("", *standard.summary(), "", *standard.lines())
         return
-    omitted = set() if details else {"How to read this:", "Numbers:"}
+    omitted = set() if details else {outline.CONVENTIONS_HEADING, outline.NUMBERS_HEADING}
     if not names_left_out:
         omitted |= shown_results.LEFT_OUT_HEADINGS
     has_labels = False
     sections = [*outline.sections_of(method)]
     steps = [
-        section for section in sections if section.is_shared or section.heading.startswith(_STEP_HEADINGS)
+        section
+        for section in sections
+        if section.is_shared or section.is_output or section.heading == shown_results.SHOWN_HEADING
     ]
     step_lines = sum(1 for section in steps for _ in section.lines())
     if is_shortened := shortens and step_lines > _MAX_STEP_LINES:
@@ -100,9 +100,9 @@ def agreed_method_lines(
         if section.heading not in omitted:
             has_labels |= any(sentence.text.startswith("[") for sentence in section.sentences)
             yield from ("", *section.lines())
-        elif section.heading == "Numbers:":
+        elif section.heading == outline.NUMBERS_HEADING:
             # Unlike the general rules, these depend on the method.
-            yield from (text for text, _ in section.sentences if text.startswith(INEXACT_PREFIX))
+            yield from (text for text, _ in section.sentences if as_reason(text).code == "inexact")
     yield ""
     if is_shortened:
         yield (
@@ -116,14 +116,14 @@ def agreed_method_lines(
 
 def _merge_comparisons(notes: Sequence[str]) -> list[str]:
     """The notes, with one line for all the outputs that agree with the script."""
-    counts = [int(match[1]) for match in map(_COMPARISON.match, notes) if match]
+    counts = [int(note.subject) for note in map(as_reason, notes) if note.code == "compared-output"]
     if len(counts) < 2:
         return [*notes]
     summary = (
         f"Each of {len(counts)} outputs agrees with the script on the dummy data and on at least "
         f"{count_of(min(counts), 'generated table')}."
     )
-    return [summary, *(note for note in notes if not _COMPARISON.match(note))]
+    return [summary, *(note for note in notes if as_reason(note).code != "compared-output")]
 
 
 def filed_lines(method: Method) -> Iterator[str]:
@@ -248,7 +248,7 @@ def _edition_lines(audit: Audit) -> Iterator[str]:
 def _limits_of_trust(audit: Audit) -> Iterator[str]:
     for finding in audit.findings:
         if finding.rule == "setup" and finding.ok and not finding.waived:
-            yield finding.detail.rpartition(" Its id is ")[0] or finding.detail
+            yield as_reason(finding.detail).summary
     # The findings cover the setup, the method and the files. Who sent a result does not affect its figures.
     for risk in risks(audit) if audit.status == "confirmed" else audit.custody_risks:
         if risk.is_open and risk.topic not in ("Setup", "Method", "Files", "Sender"):

@@ -44,6 +44,8 @@ class Problem:
     rewrite: str = ""
     code: ProblemCode = ""
     subject: str = ""
+    _public_cause: str = field(default="", repr=False, compare=False)
+    """Replaces a cause that quotes an error of the script, which may hold a path or a literal, in a method."""
 
     def __str__(self) -> str:
         return f"{self.location}: {self.cause} {self.rewrite}".rstrip()

@@ -44,6 +44,7 @@ from zkp_nb.proving.project.parent_resolution import Tracked
 from zkp_nb.table import Table, from_frame
 from zkp_nb.table.frames import as_frame, is_labelled_series
 from zkp_nb.util.graphs import reachable
+from zkp_nb.util.reasons import Reason
 from zkp_nb.util.text import printable
 from zkp_nb.views.graph import HOW_TO_REQUEST
 
@@ -262,7 +263,7 @@ class Tracker:
         if digest is None:
             return trouble
         return self._versions.get(
-            digest, "not tracked. Nobody saw how it was made, or it is a Series that could not be proven."
+            digest, _not_tracked("Nobody saw how it was made, or it is a Series that could not be proven.")
         )
 
     def seen(self, dataset_id: str) -> Tracked:
@@ -599,7 +600,7 @@ class Tracker:
             self._tables[digest] = table
             return digest, ""
         except ZkpError as error:
-            return None, f"not tracked. {error.what} {error.todo}".strip()
+            return None, _not_tracked(f"{error.what} {error.todo}".strip())
         except Exception as error:  # noqa: BLE001 - one odd frame must not hide the others
             return None, f"not tracked ({type(error).__name__})."
 
@@ -658,3 +659,7 @@ def tracker(shell: Any) -> Tracker:
 def current() -> Tracker | None:
     """The tracker of this session; None if tracking was never used."""
     return session.tracking
+
+
+def _not_tracked(why: str) -> Reason:
+    return Reason(f"not tracked. {why}", code="not-tracked", subject=why)

@@ -27,6 +27,7 @@ from zkp_nb.parties.register import file_agreement
 from zkp_nb.parties.setups import write_setup
 from zkp_nb.progress import Progress, with_progress_bar
 from zkp_nb.proving.evaluation.plans import Tables
+from zkp_nb.util.reasons import warning_note
 from zkp_nb.util.shared_work import sharing_work
 from zkp_nb.verification.auditing.policy import PUBLIC
 
@@ -223,7 +224,7 @@ def _missing_terms_warning(method: Method) -> Iterator[str]:
     missing = [term for term, value in terms.items() if not value.strip()]
     if missing:
         options = " ".join(f"--{term} TEXT" for term in missing)
-        yield (
-            f"Warning: the agreement names no {' and no '.join(missing)}, so it accepts data for any "
+        yield warning_note(
+            f"the agreement names no {' and no '.join(missing)}, so it accepts data for any "
             f"{' and '.join(missing)}. To prevent that, agree again with {options} --force."
         )

@@ -4,19 +4,20 @@ from __future__ import annotations
 
 import re
 from collections.abc import Callable, Mapping
-from functools import wraps
+from functools import partial, wraps
 from inspect import Parameter, signature
 from typing import Final, ParamSpec, TypeVar
 
 from zkp_nb.errors import ZkpError
 from zkp_nb.util.modules import imported
+from zkp_nb.util.reasons import as_reason, edit_parts
 
 _Parameters = ParamSpec("_Parameters")
 _Result = TypeVar("_Result")
 
 _FILE: Final = r"'[^']*'|\S+\.\w+"
 _ADVICE: Final = re.compile(
-    r"`zkp agree[^`]*`[^.]*|`[^`]*`"  # A sentence about a command, and a quoted name, stay as they are.
+    r"`[^`]*`"  # A quoted name or command stays as it is.
     rf"|(?P<files>--public (?:{_FILE})(?: --public (?:{_FILE}))*)"
     r"|(?<!\S)--(?P<option>[a-z]+(?:-[a-z]+)*)(?: (?P<value>[A-Z]+|[0-9]+|public)\b)?"
 )
@@ -24,11 +25,13 @@ _ADVICE: Final = re.compile(
 
 def with_keywords(text: str, function: Callable[..., object]) -> str:
     """The text with that function's keywords in place of options, unless a command is running."""
+    if as_reason(text).code == "about-command":
+        return text
     click = imported("click")
     if click and click.get_current_context(silent=True):
         return text
     parameters = signature(function).parameters
-    return _ADVICE.sub(lambda match: _keyword_for(match, parameters), text)
+    return edit_parts(text, partial(_ADVICE.sub, lambda match: _keyword_for(match, parameters)))
 
 
 def advising_keywords(function: Callable[_Parameters, _Result]) -> Callable[_Parameters, _Result]:

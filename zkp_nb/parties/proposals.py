@@ -11,6 +11,7 @@ from zkp_nb.formats.methods.document import Method
 from zkp_nb.formats.methods.heading_rules import match_key
 from zkp_nb.formats.methods.ledger import MethodLedger
 from zkp_nb.ledger.keys import required_signer
+from zkp_nb.util.reasons import warning_note
 from zkp_nb.verification.handovers import signer_name
 
 
@@ -57,7 +58,9 @@ def unconfirmed_keys_warning(proposal: Method) -> list[str]:
                 todo="Ask the custodian for their key, and give it with --custodian.",
             )
     return [
-        "Warning: you have not confirmed the custodians' keys. Whoever holds one of these can supply the data:",
+        warning_note(
+            "you have not confirmed the custodians' keys. Whoever holds one of these can supply the data:"
+        ),
         *(f"  {key} for {listed(sources)}" for key, sources in sources_by_key.items()),
         "Anyone can make a key under any name. Before you give out the agreement id, "
         "ask each custodian for their key and compare it.",

@@ -17,6 +17,7 @@ from zkp_nb.ledger.keys import own_signer, required_signer
 from zkp_nb.parties.custody.corrections import parse_reason
 from zkp_nb.parties.custody.questions import may_ask, wants_to_unpublish
 from zkp_nb.util.files import save
+from zkp_nb.util.reasons import Reason
 from zkp_nb.verification.register.rules import edition_event
 
 if TYPE_CHECKING:
@@ -66,7 +67,10 @@ def file_agreement(method: Method, path: Path | None) -> list[str]:
         raise LedgerError(
             f"{path} is written, but it is not filed.",
             why=str(error),
-            todo=f"To file it, run `zkp agree {path}` with the same --by, --custodian and --ledger.",
+            todo=Reason(
+                f"To file it, run `zkp agree {path}` with the same --by, --custodian and --ledger.",
+                code="about-command",
+            ),
         ) from None
     if filer != own_key:
         notes.append(

@@ -104,7 +104,7 @@ def first_that_holds(
         raise subject.without_parent()
     if len(complaints) == 1:
         ((parent, complaint),) = complaints
-        if isinstance(complaint, ColumnMissing) and complaint.what.startswith(f"`{parent.name}`"):
+        if isinstance(complaint, ColumnMissing) and complaint._table == parent.name:
             complaint.why = f"It was compared with `{subject.name}`, to see whether that came from it."
         raise complaint
     # A frame without the columns of the claim is not meant, however much else it has.

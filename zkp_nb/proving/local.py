@@ -18,6 +18,7 @@ from zkp_nb.errors import OutOfMemory, SetupError, StatementFalse, interrupted
 from zkp_nb.formats.cells.columns import CodedPart, IntegerPart, held_cells
 from zkp_nb.formats.cells.encoding import Cells
 from zkp_nb.progress import Progress, stage
+from zkp_nb.proving.engine_errors import EngineFault, fault_of
 from zkp_nb.proving.protocol import CommittedTable, Task
 from zkp_nb.srs import MIN_DEPTH, check_mixed_sizes, current_srs, table_depth
 from zkp_nb.table import Table
@@ -182,7 +183,7 @@ def translated() -> Iterator[None]:
     except (_core.Interrupted, KeyboardInterrupt) as error:
         raise interrupted() from error
     except _core.CoreError as error:
-        if "false" in str(error):
+        if fault_of(error) is EngineFault.FALSE_STATEMENT:
             raise StatementFalse("The statement does not hold for these cells.", why=str(error)) from error
         raise SetupError("The native engine refused the work.", why=str(error)) from error
     except MemoryError as error:

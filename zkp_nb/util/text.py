@@ -4,7 +4,10 @@ from __future__ import annotations
 
 import re
 import unicodedata
+from functools import partial
 from typing import Final
+
+from zkp_nb.util.reasons import edit_parts
 
 UNPRINTABLE: Final = re.compile(
     r"[\x00-\x1f\x7f-\xa0\xad\u0600-\u0605\u061c\u06dd\u070f\u0890\u0891\u08e2\u1680\u180e\u2000-\u200f\u2028-\u202f"
@@ -48,5 +51,5 @@ def printable(text: str) -> str:
     a\x1b[31m\n
     """
     if not UNPRINTABLE.search(text):
-        return text  # A `Reason` keeps its parts.
-    return UNPRINTABLE.sub(lambda found: ascii(found[0])[1:-1], text)
+        return text
+    return edit_parts(text, partial(UNPRINTABLE.sub, lambda found: ascii(found[0])[1:-1]))

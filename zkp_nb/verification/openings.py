@@ -31,6 +31,7 @@ from zkp_nb.formats.records import (
 )
 from zkp_nb.util.arrays import np
 from zkp_nb.util.files import beginning, save
+from zkp_nb.util.reasons import join_sentences
 from zkp_nb.verification.verifiers import OpenedTable, Verifier, check_table
 
 if TYPE_CHECKING:
@@ -197,7 +198,7 @@ class Opening(Document):
             raise ProofRejected(
                 f"Your table is not {_table_name(record)}.", why=f"It has no column {min(unseen)!r}."
             )
-        return " ".join(dict.fromkeys(omitted))
+        return join_sentences(dict.fromkeys(omitted))
 
     def _check_partition(
         self, frame: object, whole: DatasetRecord, at: int, verification_key: bytes, verifier: Verifier
@@ -224,7 +225,7 @@ class Opening(Document):
         if (stored := StoredReading.parse(self.reading)) and stored.applies_to(data_file(path)):
             frame, notes = stored.read(data_file(path))
             self._check_frame(frame, record, verification_key, verifier)
-            return " ".join([stored.sentence(), *notes]).strip()
+            return join_sentences([stored.sentence(), *notes])
         readings = _candidate_readings(path, record)
         failures: list[ProofRejected | TableError] = []
         for reading in readings:
@@ -233,7 +234,7 @@ class Opening(Document):
             except (ProofRejected, TableError) as error:
                 failures.append(error)
             else:
-                return " ".join(reading.omitted)
+                return join_sentences(reading.omitted)
         texts = [each.name for each in record.columns if each.type.get("kind") == "text"]
         if self.version == 1 and (earlier := read_as_first_release(Path(path), texts)) is not None:
             with suppress(ProofRejected):

@@ -32,6 +32,7 @@ from zkp_nb.formats.methods.ids import AGREED, is_mistyped, reference_of, with_c
 from zkp_nb.formats.methods.left_out import narrowed, unread_sources
 from zkp_nb.formats.receipt import SUFFIX
 from zkp_nb.util.files import is_apple_double
+from zkp_nb.util.reasons import edit_parts
 from zkp_nb.util.shared_work import sharing_work
 from zkp_nb.verification.answers import confirmations_for, read_enclosed, with_article
 from zkp_nb.verification.auditing import Audit, AuditPolicy, Finding, audit
@@ -315,7 +316,9 @@ def _with_relative_paths(checked: Audit, folder: Path) -> Audit:
     edges = read_edges([(receipt.name, receipt.file) for receipt in receipts if receipt.file], trace.names)
     return replace(
         checked,
-        findings=tuple(replace(finding, detail=relative(finding.detail)) for finding in checked.findings),
+        findings=tuple(
+            replace(finding, detail=edit_parts(finding.detail, relative)) for finding in checked.findings
+        ),
         trace=replace(trace, receipts=receipts, order=order_edges(edges, trace.records, trace.names)),
         endorsements={relative(name): endorsements for name, endorsements in checked.endorsements.items()},
     )

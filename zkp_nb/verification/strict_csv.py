@@ -22,9 +22,7 @@ from zkp_nb.formats.published import MAX_BYTES, Rows
 from zkp_nb.formats.records import DatasetRecord
 from zkp_nb.util.encoding import decode_text
 from zkp_nb.util.files import beginning
-
-ROW_NUMBERS: Final = "the row numbers in its first column"
-"""How a note names an unproven index column, if that is not 0, 1, 2, ..."""
+from zkp_nb.util.reasons import Reason, ReasonCode
 
 _MAX_FILE_BYTES: Final = 4 * MAX_BYTES
 _MAX_HEADER_ROWS: Final = 8
@@ -69,9 +67,11 @@ def read_rows(file: Path, record: DatasetRecord) -> tuple[Rows, str]:
                 raise TableError(f"Row {number:,} has another value of {quoted(column.name)}.") from None
         rows.append(tuple(row))
     uncovered = [f"the heading {quoted(name)}" for name in layout.level_names if name]
+    code: ReasonCode = ""
     if layout.numbers and any(line[0] != str(at) for at, line in enumerate(body)):
-        uncovered.append(ROW_NUMBERS)
-    return tuple(rows), f"No proof covers {listed(uncovered)}." if uncovered else ""
+        uncovered.append("the row numbers in its first column")
+        code = "row-numbers"
+    return tuple(rows), Reason(f"No proof covers {listed(uncovered)}.", code=code) if uncovered else ""
 
 
 def _canonical_text(text: str, type_: ColumnType, nullable: bool) -> str | None:

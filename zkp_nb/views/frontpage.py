@@ -10,6 +10,7 @@ from typing import Final
 from zkp_nb.circuits.naming import fence
 from zkp_nb.circuits.wording import count_of, first_few, listed, name_of
 from zkp_nb.formats.methods.explanation.shown_results import without_ticks
+from zkp_nb.util.reasons import as_reason
 from zkp_nb.util.text import printable
 from zkp_nb.verification.auditing import Audit, Endorsement, Finding
 from zkp_nb.verification.auditing.conclusions import (
@@ -133,21 +134,21 @@ def _reasons(findings: Sequence[Finding]) -> Element:
     # A departure from the method must not be cut off. Outputs often share it, so only the first is drawn.
     departure = next(filter(agreed_and_actual, findings), None)
     sentences = [
-        f"{'Allowed by the policy: ' * finding.waived}{_short(finding.detail.partition(' Its id is ')[0])}"
+        f"{'Allowed by the policy: ' * finding.waived}{_short(as_reason(finding.detail).summary)}"
         for finding in findings
         if finding is not departure
     ]
-    others = [sentence.removesuffix(" The first step that differs:") for sentence in sentences]
     first = element("li", prose(departure.detail), agreed_and_actual(departure)) if departure else None
-    return element("ul", first, bullets(_cut(others, _MAX_REASONS, "Checks")).children)
+    return element("ul", first, bullets(_cut(sentences, _MAX_REASONS, "Checks")).children)
 
 
 def agreed_and_actual(finding: Finding) -> Element | None:
     """Returns the step of a method beside the step that was taken, if the finding has them."""
-    steps = [step.partition(": ") for step in finding.steps]
-    if finding.rule != "method" or [label for label, _, _ in steps] != ["agreed", "actual"]:
+    steps = [step.subject for step in map(as_reason, finding.steps) if step.code == "differing-step"]
+    if not steps:
         return None
-    sides = (element("p", element("strong", f"{label.title()} "), text) for label, _, text in steps)
+    labelled = zip(("Agreed ", "Actual "), steps, strict=True)
+    sides = (element("p", element("strong", label), text) for label, text in labelled)
     return element("div", sides, class_="zkp-difference")
 
 

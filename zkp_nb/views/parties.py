@@ -12,6 +12,7 @@ from zkp_nb.circuits.naming import fence
 from zkp_nb.circuits.wording import count_of, listed
 from zkp_nb.formats.methods.document import Method
 from zkp_nb.formats.methods.explanation.shown_results import LEFT_OUT_HEADINGS
+from zkp_nb.util.reasons import as_reason
 from zkp_nb.util.text import printable
 from zkp_nb.verification.auditing.verdicts import unconfirmed_sentence
 from zkp_nb.verification.disclosure.plain_list import full_sections
@@ -85,7 +86,7 @@ def method_bundle(method: Method) -> Bundle:
 
 def agreement_bundle(agreement: Agreement) -> Bundle:
     """The card of an agreement, for the party that made it."""
-    cautions = [note for note in agreement.notes if note.startswith("Warning:")]
+    cautions = [note for note in agreement.notes if as_reason(note).code == "warning"]
     return _bundle(
         "agreement",
         f"Send {fence(agreement.path.name)} to each custodian. It is for tables of up to {agreement.rows:,} rows.",

@@ -9,6 +9,7 @@ from collections.abc import Mapping, Sequence
 from dataclasses import replace
 from datetime import UTC, datetime
 from importlib.resources import files
+from operator import methodcaller
 from os import PathLike
 from pathlib import Path, PurePath
 from typing import Final
@@ -19,6 +20,7 @@ from zkp_nb.circuits.wording import count_of, listed, name_of, quoted, value_tex
 from zkp_nb.formats.embedded import with_checksum
 from zkp_nb.formats.receipt import SUFFIX
 from zkp_nb.util.files import save
+from zkp_nb.util.reasons import Reason, as_reason, edit_parts
 from zkp_nb.util.version import package_version
 from zkp_nb.verification.auditing import Audit, Endorsement, Finding
 from zkp_nb.verification.auditing.conclusions import is_publication, trace_as_trusted
@@ -93,7 +95,7 @@ def write_report(
     title = str(title or report_title(audit))
     picture, is_small = _picture(trace)
     front = {
-        f"Results{_CAVEATS[audit.status]}": to_html(proven_results(trace)),
+        _with_caveat("Results", audit): to_html(proven_results(trace)),
         "Which data, which method": to_html(data_and_method(audit)) if has_basis(audit) else "",
         "What is not proven": to_html(not_proven(audit)),
         "What this relies on": to_html(who_could_cheat(audit)),
@@ -152,7 +154,7 @@ def for_others(audit: Audit) -> Audit:
     for finding in audit.findings:
         detail = finding.for_others or finding.detail
         for folder in sorted(folders):
-            detail = detail.replace(folder, "")
+            detail = edit_parts(detail, methodcaller("replace", folder, ""))
         findings.append(replace(finding, detail=detail))
     return replace(audit, findings=tuple(findings), trace=trace_as_trusted(audit))
 
@@ -161,7 +163,7 @@ def _answer(audit: Audit) -> str:
     """The published values and the verdict. A doubt comes first, so that nobody reads the values without it."""
     banner = to_html(verdict_banner(audit, "report"))
     tables = to_html(published_values(audit)) if audit.trace.published else ""
-    values = _sections({f"Published values{_CAVEATS[audit.status]}": tables})
+    values = _sections({_with_caveat("Published values", audit): tables})
     return values + banner if audit.status == "confirmed" and not audit._shown else banner + values
 
 
@@ -204,8 +206,12 @@ def _sections(sections: Mapping[str, str]) -> str:
     )
 
 
+def _with_caveat(heading: str, audit: Audit) -> Reason:
+    return Reason(heading + _CAVEATS[audit.status], subject=heading)
+
+
 def _anchor(heading: str) -> str:
-    words = heading.partition(", not ")[0]
+    words = as_reason(heading).subject or heading
     return words.lower().replace(",", "").replace(" ", "-")
 
 

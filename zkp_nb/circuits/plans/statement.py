@@ -59,6 +59,7 @@ from zkp_nb.formats.plan.sharing import (
 from zkp_nb.formats.plan.shuffles import is_free_numbering, is_plain_split
 from zkp_nb.formats.plan.text import describe
 from zkp_nb.formats.plan.ties import number_tie_sites, ties_in_order
+from zkp_nb.util.reasons import Reason
 from zkp_nb.util.shared_work import shared_by
 
 _MAX_PLAIN: Final = 128
@@ -315,23 +316,36 @@ class PlanStatement(Lowered):
 
     def notes(self) -> list[str]:
         """The clauses that qualify its query."""
-        notes, sort = [], top_sort(self.plan)
+        notes: list[str] = []
+        sort = top_sort(self.plan)
         if sort and self.ordered_by < len(sort.keys):
             only = f"only for the first {count_of(self.ordered_by, 'sort key')}"
-            notes.append(f"its order is proven {only}" if self.ordered_by else "its order is not proven")
+            order = f"its order is proven {only}" if self.ordered_by else "its order is not proven"
+            notes.append(Reason(order, code="about-order"))
         if not sort and any(isinstance(each, Sort) for each in operators_of(self.plan)):
-            notes.append("its order is not proven")
+            notes.append(Reason("its order is not proven", code="about-order"))
         if self.published_order:
             notes.append("this relies on a check of its published values")
         if self.unproven:
-            notes.insert(0, f"nothing is proven about {listed(map(quoted, self.unproven))}")
+            notes.insert(
+                0,
+                Reason(f"nothing is proven about {listed(map(quoted, self.unproven))}", code="about-columns"),
+            )
         if self.renamed:
-            notes.append(f"its columns are called {listed(map(quoted, self.renamed))}, in this order")
+            notes.append(
+                Reason(
+                    f"its columns are called {listed(map(quoted, self.renamed))}, in this order",
+                    code="about-columns",
+                )
+            )
         return [*notes, *shuffle_notes(self.plan), *self._rounding_notes(), *self._float_notes()]
 
     def _rounding_notes(self) -> Iterator[str]:
         for name, scale in self.rounded:
-            yield f"{quoted(name)} to within {reach_text(ROUNDING_REACH[self.version], scale)}"
+            yield Reason(
+                f"{quoted(name)} to within {reach_text(ROUNDING_REACH[self.version], scale)}",
+                code="tolerance",
+            )
 
     def _float_notes(self) -> list[str]:
         return [*(self.floats.notes() if self.floats else []), *cast_notes(self.plan)]

@@ -178,10 +178,12 @@ class Source:
         """
         column = self._by_name.get(name)
         if column is None:
-            raise ColumnMissing(
+            error = ColumnMissing(
                 f"`{self.record.name}` has no column {name!r}.",
                 todo=column_advice(name, self.names),
             )
+            error._table = self.record.name
+            raise error
         return column
 
     @property

@@ -258,9 +258,12 @@ def _fail(error: BaseException) -> None:
     session = current()
     guard, location = without_failures(current_guard()), session.location_of(error)
     if guard is True and not any(join.is_barrier for join in session.control.stack):
-        cause = f"The script fails here on any data, with {type(error).__name__}: {error}."
+        name = type(error).__name__
+        failure = f"The script fails here on any data, with {name}"
         rewrite = "Check that it runs in plain Python."
-        session.problems.append(Problem(location, cause, rewrite, "script-fails", type(error).__name__))
+        session.problems.append(
+            Problem(location, f"{failure}: {error}.", rewrite, "script-fails", name, f"{failure}.")
+        )
         raise Stop from error
     # Unknown code is taken to leave no variable unbound and no list empty, as it is taken not to raise.
     is_accident = not vars(error).get("is_explicit") and any(test.is_unknown for test in tests_in(guard))

@@ -41,9 +41,9 @@ def with_library_cause(problem: Problem, in_trial: Sequence[Problem]) -> Problem
     inner = min(in_trial, key=lambda other: other.location != problem.location, default=None)
     if inner is None:
         return problem
-    return replace(
-        problem, cause=f"{problem.cause} Compiling `{library}` fails: {as_reason(inner.cause).cause}"
-    )
+    failure = f"{problem.cause} Compiling `{library}` fails:"
+    public_cause = inner._public_cause and f"{failure} {inner._public_cause}"
+    return replace(problem, cause=f"{failure} {as_reason(inner.cause).cause}", _public_cause=public_cause)
 
 
 def _library_behind(problem: Problem) -> str:

@@ -216,6 +216,7 @@ def _possibly_changed(function: Foreign) -> Foreign:
         session.location(),
         Reason(cause, subject=as_reason(origin.cause).subject),
         "If it only reads it, give it a `.copy()`. What it returns or draws itself still cannot be confirmed.",
+        _public_cause=origin._public_cause,
     )
     if origin.code == "unsupported-member":
         problem = replace(problem, code=origin.code, subject=origin.subject)

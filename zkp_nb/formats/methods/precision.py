@@ -3,13 +3,11 @@
 from __future__ import annotations
 
 from collections.abc import Iterator, Mapping
-from typing import Final
 
 from zkp_nb.formats.plan.expression_text import identifier
 from zkp_nb.formats.plan.operators import Plan, Schemas
 from zkp_nb.formats.plan.precision import TOLERANCE, Precision, Precisions
-
-INEXACT_PREFIX: Final = "Not exact in"
+from zkp_nb.util.reasons import Reason
 
 
 def precision_sentences(outputs: Mapping[str, Plan], schemas: Schemas) -> Iterator[str]:
@@ -27,7 +25,8 @@ def precision_sentences(outputs: Mapping[str, Plan], schemas: Schemas) -> Iterat
         )
         if highest.is_bounded:
             bounded = ", ".join(columns) or "intermediate values"
-            yield (
-                f"{INEXACT_PREFIX} {identifier(name)}: {bounded}. Such numbers are proven within a small tolerance, "
-                f"and one within 1e{highest.tie_margin} of a tie may count as tied."
+            yield Reason(
+                f"Not exact in {identifier(name)}: {bounded}. Such numbers are proven within a small tolerance, "
+                f"and one within 1e{highest.tie_margin} of a tie may count as tied.",
+                code="inexact",
             )

@@ -28,6 +28,7 @@ from zkp_nb.frontends.python.libraries import (
 )
 from zkp_nb.frontends.python.scopes import Function, Scope
 from zkp_nb.frontends.symbolic import CONTEXT, Source, Symbolic, Unknown
+from zkp_nb.util.reasons import Reason, as_reason
 
 MAX_STEPS: Final = 50_000
 """Expressions that one statement of a cell may evaluate, and items of one loop."""
@@ -88,9 +89,9 @@ class Evaluator:
     def unknown(self, node: ast.AST, error: BaseException) -> Unknown:
         """What stands for code that raised. The first reason, which names the innermost expression, is kept."""
         cause = error.what if isinstance(error, Unsupported) else "This form is not supported."
-        return Unknown(
-            cause if cause.startswith("In `") else f"In `{_masked_code(node, self._columns)}`: {cause}"
-        )
+        if as_reason(cause).code == "located":
+            return Unknown(cause)
+        return Unknown(Reason(f"In `{_masked_code(node, self._columns)}`: {cause}", code="located"))
 
     def variable(self, name: str, scope: Scope) -> Any:
         """A variable. For a global one that could not be followed, its plain value in the session."""

@@ -4,7 +4,6 @@ from __future__ import annotations
 
 import codecs
 import json
-import re
 from collections import Counter
 from collections.abc import Iterator, Mapping, Sequence
 from contextlib import suppress
@@ -36,8 +35,6 @@ from zkp_nb.util.shared_work import shared_by
 
 _MAX_OUTPUTS: Final = 500
 _MAX_REASON: Final = 600
-_ERROR_MESSAGE: Final = re.compile(r"(?s)(?<=Error): .*")
-"""It may quote a path or a literal of the code, and a reason is published."""
 _RARE_CATEGORY: Final = "It needs a fixed list of categories, and one is rare or missing in the dummy data."
 
 _instantiate = shared_by(key_on)(instantiate)
@@ -153,7 +150,7 @@ class ShownSelection:
         if name in self._script.shown.without or is_removed:
             self.leave_out(name, "unconfirmed", "It was left out when the method was made.")
         elif problems:
-            cause = _ERROR_MESSAGE.sub(".", problems[0].cause)
+            cause = problems[0]._public_cause or problems[0].cause
             self.leave_out(name, "unconfirmed", f"{problems[0].location}: {cause}")
             self.details[name] = str(problems[0])
             self.problems[name] = problems[0]

@@ -98,10 +98,12 @@ class CheckReport:
             skipped = [
                 f"on {counts[why]} {why.value}" for why in Outcome if counts[why] and why is not Outcome.SAME
             ]
-            yield (
+            yield Reason(
                 f"{fence(output)} agrees with the script on the dummy data and on "
                 f"{count_of(counts[Outcome.SAME], 'generated table')}."
-                + (f" Others were not compared: {listed(skipped)}." if skipped else "")
+                + (f" Others were not compared: {listed(skipped)}." if skipped else ""),
+                code="compared-output",
+                subject=str(counts[Outcome.SAME]),
             )
         if self.unreached:
             yield f"Note: No table reached {listed(map(str, self.unreached))}. Add such a case to the dummy data."

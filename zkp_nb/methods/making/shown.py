@@ -25,6 +25,7 @@ from zkp_nb.methods.checks.sizing.setup import oversized_outputs
 from zkp_nb.methods.evaluation.outputs import Evaluation
 from zkp_nb.methods.making.stable_sources import StableSources
 from zkp_nb.progress import Progress
+from zkp_nb.util.reasons import warning_note
 
 FAILS_SELF_CHECK: Final = "Its compiled steps did not match the script on test data."
 
@@ -120,7 +121,7 @@ class ShownMaker:
             f"and {counts['unconfirmed']} not confirmed. All Markdown and all fixed text that is shown become public."
         )
         if not self.selection.outputs:
-            yield f"Warning: {NOTHING_CONFIRMED}"
+            yield warning_note(NOTHING_CONFIRMED)
         elif compared := [outcomes[Outcome.SAME] for outcomes in report.outcomes.values()]:
             yield (
                 "Each output agrees with the script on the dummy data and on at least "

@@ -80,6 +80,7 @@ class Failure:
         stack: the script's own lines that were running, the innermost last.
         is_error: false for an exit with the code 0, and for a refused action after which the script went on.
         is_explicit: the script stops on purpose, with `assert`, `raise` or an exit.
+        error_type: the name of the exception that the script raised, if any.
     """
 
     text: str
@@ -87,6 +88,7 @@ class Failure:
     stack: tuple[Location, ...] = ()
     is_error: bool = True
     is_explicit: bool = False
+    error_type: str = ""
 
     def __str__(self) -> str:
         return f"the script {self.text}{f' at {self.stack[-1]}' if self.stack else ''}"

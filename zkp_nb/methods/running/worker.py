@@ -243,6 +243,7 @@ def _failure(error: BaseException, script: Script) -> Failure:
         "script" if is_own else "accident",
         stack,
         is_explicit=_is_raised_by_script(error),
+        error_type=type(error).__name__,
     )
 
 

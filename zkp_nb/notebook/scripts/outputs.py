@@ -17,6 +17,7 @@ from zkp_nb.formats.records import AssertedEntry, ProofEntry
 from zkp_nb.notebook import session
 from zkp_nb.notebook.versions import State, Version
 from zkp_nb.receipt import Dataset, Receipt
+from zkp_nb.util.reasons import as_reason
 from zkp_nb.verification.openings import SUFFIX as OPENING
 from zkp_nb.verification.provenance import trace
 from zkp_nb.verification.table_files import check_file
@@ -72,8 +73,8 @@ def saved(file: Path, found: Version | Receipt | str, made: Mapping[str, Version
     if isinstance(found, Receipt):
         return saved_steps(file, output_ids(found.file.entry)[0], [found], place)
     if isinstance(found, str) or found.dataset is None or found.receipt is None:
-        why = found if isinstance(found, str) else found.trouble
-        return Output(file, "failed", reasons=(why.removeprefix("not tracked. "),))
+        why = as_reason(found if isinstance(found, str) else found.trouble)
+        return Output(file, "failed", reasons=(why.subject if why.code == "not-tracked" else str(why),))
     return saved_steps(file, found.dataset.id, _steps(found.dataset.id, found.receipt, made), place)
 
 

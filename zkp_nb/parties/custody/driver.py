@@ -32,6 +32,7 @@ from zkp_nb.srs import MAX_ROWS
 from zkp_nb.table import DataFile, Table, from_frame
 from zkp_nb.table.recorded.columns import typed_table
 from zkp_nb.table.recorded.stored import StoredReading
+from zkp_nb.util.reasons import Reason
 from zkp_nb.util.shared_work import sharing_work
 from zkp_nb.verification.agreed_setup import require_setup
 
@@ -199,9 +200,8 @@ def _decide(
         *(f"There is no finding {fence(name)} to accept." for name in decision.unused_acceptances()),
     ]
     if options.correction:
-        notes.insert(
-            0, f"{DIFFERENCING_RISK} Compare the figures yourself before the analyst gets this correction."
-        )
+        advice = "Compare the figures yourself before the analyst gets this correction."
+        notes.insert(0, Reason(DIFFERENCING_RISK, advice, code="differencing-risk"))
     preview = make_preview(trial.method, sources, trial.review, decision, notes)
     if options.show_review and not (options.dry_run or options.on_findings) and needs_answer(decision):
         clear_bar(progress)

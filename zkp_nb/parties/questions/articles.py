@@ -16,6 +16,7 @@ from zkp_nb.formats.methods.document import Method, file_stem, type_family
 from zkp_nb.formats.plan.expression_text import identifier
 from zkp_nb.parties.questions.terms import Vocabulary, term_text
 from zkp_nb.util.commands import shell_command
+from zkp_nb.util.reasons import Reason
 from zkp_nb.verification.result_check import check_result
 
 
@@ -94,7 +95,10 @@ def _require_answerable(method: Method, name: str) -> None:
         raise MethodError(
             what,
             why="Its data came from a custodian, who handed them over for one agreed method.",
-            todo="Propose a new agreement to the custodian, with `zkp agree` and without --about.",
+            todo=Reason(
+                "Propose a new agreement to the custodian, with `zkp agree` and without --about.",
+                code="about-command",
+            ),
         )
     if not all(source.dataset for source in method.sources.values()):
         raise MethodError(

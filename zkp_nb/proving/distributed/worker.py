@@ -21,6 +21,7 @@ from zkp_nb.formats.cells.columns import Part
 from zkp_nb.formats.cells.encoding import Cells
 from zkp_nb.formats.records import DatasetRecord, Layout
 from zkp_nb.proving.distributed.placement import Lanes, rows_in
+from zkp_nb.proving.engine_errors import EngineFault, fault_of
 from zkp_nb.srs import table_depth
 from zkp_nb.table import Column, Table
 from zkp_nb.verification.openings import blinding_label
@@ -234,7 +235,7 @@ def answer(job: Job, request: bytes) -> bytes:
     try:
         return shard.answer(request)
     except _core.CoreError as error:
-        if "each round once" in str(error):
+        if fault_of(error) is EngineFault.ROUND_OUT_OF_ORDER:
             raise StateLost from None
         raise
 

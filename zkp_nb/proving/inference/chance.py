@@ -24,10 +24,13 @@ from zkp_nb.formats.cells import vectors
 from zkp_nb.proving.bound_table import BoundTable
 from zkp_nb.proving.claim import Claim
 from zkp_nb.proving.inference.origin import strongest
+from zkp_nb.util.reasons import Reason
 
-NO_STATEMENT: Final = "No statement of the catalogue was found to hold between the frames."
+NO_STATEMENT: Final = Reason(
+    "No statement of the catalogue was found to hold between the frames.", code="no-statement"
+)
 _TOTALS_OF_ALL: Final = (
-    " If its one row holds totals, prove them as facts of the frame that they are of, as in "
+    "If its one row holds totals, prove them as facts of the frame that they are of, as in "
     'df.zkp.prove(zkp.sum("price")).'
 )
 
@@ -107,7 +110,7 @@ def _why_none(subject: BoundTable, hints: Sequence[Claim]) -> str:
         except (StatementError, TableError) as error:
             return f"{error.what} {error.todo}".strip()
     is_summary = subject.table.n_rows == 1 and any(parent.table.n_rows > 1 for parent in subject.parents)
-    return NO_STATEMENT + (_TOTALS_OF_ALL if is_summary else "")
+    return NO_STATEMENT.with_rewrite(_TOTALS_OF_ALL if is_summary else "")
 
 
 def _rows_of(parent: BoundTable) -> str:
@@ -127,7 +130,7 @@ def _made_of(parents: Sequence[BoundTable]) -> str:
 
 def _totals_of(parents: Sequence[BoundTable], child: BoundTable) -> str:
     if child.table.n_rows == 1:
-        return NO_STATEMENT + _TOTALS_OF_ALL
+        return NO_STATEMENT.with_rewrite(_TOTALS_OF_ALL)
     names = listed(f"`{parent.name}`" for parent in parents)
     return (
         f"It agrees with totals of {names}, but perhaps by chance: its values are few, or its columns are called "

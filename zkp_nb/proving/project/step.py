@@ -18,7 +18,6 @@ from zkp_nb.proving.claim import Claim
 from zkp_nb.proving.claims.predicting import predictions
 from zkp_nb.proving.disclosure.search import Found
 from zkp_nb.proving.disclosure.written import Written
-from zkp_nb.proving.inference.chance import NO_STATEMENT
 from zkp_nb.proving.inference.empty import check_provable
 from zkp_nb.proving.project.chains import unproven_origin_notes
 from zkp_nb.proving.project.committed_tables import Content, Known
@@ -30,6 +29,7 @@ from zkp_nb.proving.statements.sentences import stated
 from zkp_nb.receipt import Dataset, Receipt
 from zkp_nb.table.frames import at_hand
 from zkp_nb.util.interruption import interruptible
+from zkp_nb.util.reasons import as_reason
 
 if TYPE_CHECKING:
     from zkp_nb.proving.planner.search import Fit
@@ -165,7 +165,8 @@ class Step:
             return self._prove_proposal(outcome, evidence.subject)
         search = evidence.search()
         if outcome:
-            search.why = outcome if search.why.startswith(NO_STATEMENT) else f"{outcome} {search.why}".strip()
+            is_general = as_reason(search.why).code == "no-statement"
+            search.why = outcome if is_general else f"{outcome} {search.why}".strip()
         return search
 
     def _prove_proposal(self, proposal: Proposal, subject: BoundTable) -> Receipt:

@@ -28,6 +28,7 @@ from zkp_nb.table.sources.folders import committed_files, partition_values
 from zkp_nb.table.sources.listings import Listing, RowRange, StoredFile, identity_of
 from zkp_nb.table.sources.stores import READ_THREADS, Store
 from zkp_nb.util.addresses import base_name
+from zkp_nb.util.reasons import skipped_content
 
 _HIVE_NULL: Final = "__HIVE_DEFAULT_PARTITION__"
 
@@ -87,7 +88,7 @@ def list_parquet(reading: Reading, store: Store) -> Listing:
     stamps, n_skipped = committed_files(store, name)
     if n_skipped:
         reading.notes.append(
-            f"Left out: {n_skipped:,} of the folder's files, which Spark does not list as committed."
+            skipped_content(f"{n_skipped:,} of the folder's files, which Spark does not list as committed.")
         )
     paths = [*stamps]
     relatives = [path.removeprefix(store.root) for path in paths]
@@ -234,7 +235,9 @@ def _parquet_rows(reading: Reading, source: Any, footer: pq.FileMetaData, wanted
                 table = table.set_column(at, field.with_type(fine.type), fine)
             else:
                 reading.omitted.append(
-                    f"Left out: the nanoseconds of column {field.name!r}, whose dates are too far apart for them."
+                    skipped_content(
+                        f"the nanoseconds of column {field.name!r}, whose dates are too far apart for them."
+                    )
                 )
     return table
 

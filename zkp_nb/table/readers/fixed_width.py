@@ -14,6 +14,7 @@ from zkp_nb.table.readers.encoding import utf8_content
 from zkp_nb.table.readers.layout import HEAD_ROWS, Grid, Row, is_value, skip_to_header, to_table
 from zkp_nb.table.readers.options import DataFile, Reading, rows_words
 from zkp_nb.table.readers.positions import Span, aligned_spans, format_spans, parse_spans
+from zkp_nb.util.reasons import skipped_content
 
 
 def read_fixed_width(reading: Reading) -> pa.Table:
@@ -39,7 +40,7 @@ def read_fixed_width(reading: Reading) -> pa.Table:
     spans = parse_spans(file.fixed_width)
     if file.skip_footer:  # by line, since a footer may have no text within the fields
         lines = lines[: max(body, default=skipped) - skipped]
-        reading.omitted.append(f"Left out: the last {rows_words(file.skip_footer)}.")
+        reading.omitted.append(skipped_content(f"the last {rows_words(file.skip_footer)}."))
         reading = replace(reading, file=(file := replace(file, skip_footer=0)))
     elif lines and not lines[-1]:
         lines.pop()
@@ -137,7 +138,9 @@ def _check_positions(
         reading.notes.append(mismatch)
     if overflowing:
         reading.omitted.append(
-            f"Left out: text outside the fields in {rows_words(len(overflowing))}, first in line {overflowing[0]:,}."
+            skipped_content(
+                f"text outside the fields in {rows_words(len(overflowing))}, first in line {overflowing[0]:,}."
+            )
         )
 
 
@@ -145,7 +148,7 @@ def _count_header_rows(reading: Reading, names: Row, rows: Sequence[Row]) -> int
     """If the user names the fields, a file has no header unless they say so."""
     file = reading.file
     if file.header_rows:
-        reading.omitted.append(f"Left out: the header of {rows_words(file.header_rows)}.")
+        reading.omitted.append(skipped_content(f"the header of {rows_words(file.header_rows)}."))
     if file.header_rows is not None:
         return file.header_rows
     has_values_below = any(

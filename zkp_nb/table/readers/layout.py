@@ -18,6 +18,7 @@ from zkp_nb.errors import TableError
 from zkp_nb.table.index import level_names
 from zkp_nb.table.readers.fields import NULL_WORDS, Fields, marker_advice, typed_columns
 from zkp_nb.table.readers.options import Reading, rows_words
+from zkp_nb.util.reasons import skipped_content
 
 Row: TypeAlias = list[str]
 
@@ -90,7 +91,7 @@ def skip_to_header(reading: Reading, rows: Sequence[Row], before: Sequence[int])
         after = f" after the first {rows_words(file.skip_rows)}" if file.skip_rows else ""
         raise TableError(f"The file {file.name!r} is empty{after}.", todo="Check that it is the right file.")
     if file.skip_rows:
-        reading.omitted.append(f"Left out: the first {rows_words(file.skip_rows)}.")
+        reading.omitted.append(skipped_content(f"the first {rows_words(file.skip_rows)}."))
     if file.skip_rows is not None or file.header_rows == 0 or _is_expected(reading, rows[first]):
         return first
     header = find_header(rows)
@@ -103,7 +104,7 @@ def skip_to_header(reading: Reading, rows: Sequence[Row], before: Sequence[int])
                 f"{file.option('skip_rows', before[at])} for the second.",
             )
     if header != first:
-        reading.omitted.append(f"Left out: {rows_words(before[header])} above the header.")
+        reading.omitted.append(skipped_content(f"{rows_words(before[header])} above the header."))
     return header
 
 
@@ -196,11 +197,11 @@ def _data_rows(reading: Reading, blank: npt.NDArray[np.bool_], start: int) -> np
     file = reading.file
     rows = np.arange(min(start, len(blank)), len(blank))
     if start > 1:
-        reading.omitted.append(f"Left out: {rows_words(start - 1)} below the column names.")
+        reading.omitted.append(skipped_content(f"{rows_words(start - 1)} below the column names."))
     if file.skip_footer:
         filled = rows[~blank[rows]][: -file.skip_footer]
         rows = rows[rows <= filled.max(initial=-1)]
-        reading.omitted.append(f"Left out: the last {rows_words(file.skip_footer)}.")
+        reading.omitted.append(skipped_content(f"the last {rows_words(file.skip_footer)}."))
     count = int(blank[rows].sum())
     if file.blank_rows == "keep" or (file.blank_rows is None and len(rows) == reading.expected.n_rows):
         return rows

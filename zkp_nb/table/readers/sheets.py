@@ -37,6 +37,7 @@ from zkp_nb.table.readers.sheet_xml import (
 )
 from zkp_nb.table.readers.stacking import read_stacked
 from zkp_nb.table.sources.patterns import has_wildcards
+from zkp_nb.util.reasons import join_sentences, skipped_content
 
 _MAX_CELLS: Final = 200_000_000
 _TO_CHECK: Final = re.compile(rb"""t=["']e["']|<(?:\w+:)?f[ >/]|v>-""")
@@ -164,7 +165,8 @@ def _sheet(reading: Reading, book: CalamineWorkbook) -> CalamineSheet:
         chosen = tables[0]
         others = [sheet.name for sheet in filled if sheet is not chosen]
     if others:
-        reading.omitted.append(f"Read sheet {chosen.name!r}. Left out: {', '.join(map(repr, others))}.")
+        skipped = skipped_content(f"{', '.join(map(repr, others))}.")
+        reading.omitted.append(join_sentences([f"Read sheet {chosen.name!r}.", skipped]))
     return chosen
 
 

@@ -15,6 +15,7 @@ from zkp_nb.table.readers.columnar import check_row_count
 from zkp_nb.table.readers.fields import Fields, marker_advice, typed_columns
 from zkp_nb.table.readers.options import Reading, name_list
 from zkp_nb.table.readers.stored import Array, Value, to_text, without_markers
+from zkp_nb.util.reasons import join_sentences, skipped_content
 
 
 def read_sqlite(reading: Reading) -> pa.Table:
@@ -83,7 +84,8 @@ def _choose_table(reading: Reading, database: sqlite3.Connection) -> str:
     if chosen not in tables:
         raise TableError(f"The database {file.name!r} has no table {chosen!r}.", todo=f"Use {options}.")
     if others := [name for name in root_pages if name != chosen]:
-        reading.omitted.append(f"Read table {chosen!r}. Left out: {name_list(others)}.")
+        skipped = skipped_content(f"{name_list(others)}.")
+        reading.omitted.append(join_sentences([f"Read table {chosen!r}.", skipped]))
     return chosen
 
 

@@ -13,6 +13,7 @@ from zkp_nb.table.arrow import is_text
 from zkp_nb.table.readers.columnar import with_declared_types
 from zkp_nb.table.readers.merging import merged
 from zkp_nb.table.readers.options import DataFile, Reading, name_list
+from zkp_nb.util.reasons import join_sentences
 
 
 def read_stacked(
@@ -95,6 +96,8 @@ def _group_sentences(noun: str, sentences: Mapping[str, list[str]]) -> list[str]
         for sentence in dict.fromkeys(own):
             parts.setdefault(sentence, []).append(name)
     return [
-        f"In {f'each {noun}' if len(names) == len(sentences) else name_list(names)}: {sentence}"
+        join_sentences(
+            [f"In {f'each {noun}' if len(names) == len(sentences) else name_list(names)}:", sentence]
+        )
         for sentence, names in parts.items()
     ]

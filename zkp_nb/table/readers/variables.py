@@ -6,6 +6,7 @@ import re
 from collections import defaultdict
 from collections.abc import Iterable, Mapping, Sequence
 from dataclasses import dataclass
+from operator import methodcaller
 from typing import Any, Final
 
 import numpy as np
@@ -16,6 +17,7 @@ from zkp_nb.table.readers.columnar import with_declared_types
 from zkp_nb.table.readers.epochs import time_scale, to_times
 from zkp_nb.table.readers.options import Reading, name_list
 from zkp_nb.table.readers.stored import Array, Value, to_text, without_markers
+from zkp_nb.util.reasons import edit_parts, skipped_content
 
 _TYPES: Final[Mapping[str, pa.DataType]] = {
     "string": pa.large_string(),
@@ -64,7 +66,8 @@ def convert_variables(reading: Reading, program: str, variables: Iterable[Variab
     converter = _Converter(reading, program)
     table = pa.table({variable.name: converter.convert(variable) for variable in variables})
     for sentences, columns in ((reading.omitted, converter.omitted), (reading.notes, converter.notes)):
-        sentences.extend(sentence.replace("{}", name_list(names), 1) for sentence, names in columns.items())
+        for sentence, names in columns.items():
+            sentences.append(edit_parts(sentence, methodcaller("replace", "{}", name_list(names), 1)))
     return with_declared_types(reading, table)
 
 
@@ -86,9 +89,11 @@ class _Converter:
                 f"For the codes, add {file.option('labels', 'codes')}."
             ].append(name)
             if len({*texts.values()}) < len(texts):
-                self.omitted["Left out: the difference between codes with the same label in {}."].append(name)
+                self.omitted[
+                    skipped_content("the difference between codes with the same label in {}.")
+                ].append(name)
         elif not distinct.isdisjoint(variable.labels):
-            self.omitted["Left out: the value labels of {}, whose codes were read."].append(name)
+            self.omitted[skipped_content("the value labels of {}, whose codes were read.")].append(name)
         if not texts and any(map(variable.is_letter_code, distinct)):
             texts = {value: variable.code_text(value) for value in distinct}
             self.notes["Read as text, to keep missing codes that are letters: {}."].append(name)
@@ -114,7 +119,7 @@ class _Converter:
             return values
         if file.missing_codes == "keep":
             self.omitted[
-                "Left out: that some values of {} are missing codes. They were read as data."
+                skipped_content("that some values of {} are missing codes. They were read as data.")
             ].append(variable.name)
             return values
         self.omitted[

@@ -17,6 +17,7 @@ from zkp_nb.formats.plan.operators import Plan, Project, SortKey, fold, tables_o
 from zkp_nb.formats.plan.positions import top_sort
 from zkp_nb.formats.plan.shuffles import is_free_numbering
 from zkp_nb.formats.records import DatasetRecord
+from zkp_nb.util.reasons import as_reason
 from zkp_nb.verification.actions.columns import ColumnActions
 from zkp_nb.verification.actions.formulas import GAP, as_sentence, code_span, short_list
 from zkp_nb.verification.actions.rows import Reader, Relation
@@ -42,9 +43,9 @@ def statement_actions(step: PlanStatement, records: Records, names: Mapping[str,
     if step.has_ties(records, names):
         notes.append("the prover could choose among tied rows")
     outputs = [column.name for column in records[step.outputs[0]].columns]
-    covered = ["its columns are called", "nothing is proven", *([] if top_sort(plan) else ["its order is"])]
-    notes = [note for note in notes if not note.startswith(tuple(covered))]
-    labelled = (f"{'Precision' if ' to within ' in note else 'Note'}: {note}." for note in notes)
+    covered = {"about-columns"} if top_sort(plan) else {"about-columns", "about-order"}
+    others = (note for note in map(as_reason, notes) if note.code not in covered)
+    labelled = (f"{'Precision' if note.code == 'tolerance' else 'Note'}: {note}." for note in others)
     return [*plan_actions(plan, tables, shown, outputs), *labelled]
 
 

@@ -12,7 +12,7 @@ from zkp_nb.verification.auditing.endorsements import Endorsement
 
 if TYPE_CHECKING:
     from zkp_nb.formats.methods.document import Method
-    from zkp_nb.verification.auditing.findings import Audit
+    from zkp_nb.verification.auditing.findings import Audit, Finding
 
 
 def audit_json(audit: Audit) -> dict[str, Any]:
@@ -41,7 +41,7 @@ def audit_json(audit: Audit) -> dict[str, Any]:
         **({"prepared": prepared} if prepared else {}),
         **({"typed": typed} if typed else {}),
         **({"flow": flow.to_json()} if flow and flow.is_told else {}),
-        "findings": [asdict(finding) | {"steps": [*finding.steps]} for finding in audit.findings],
+        "findings": list(map(_finding_json, audit.findings)),
         "unaccounted": [{"topic": risk.topic, "detail": risk.sentence} for risk in audit.unaccounted],
         "handovers": [statement.model_dump() for statement in audit.handovers.values()],
         **({"answers": _answered(audit.method)} if audit.method and audit._article else {}),
@@ -123,3 +123,9 @@ def _endorsements_json(
 
 def _answered(answer: Method) -> dict[str, str]:
     return {"question": question_of(answer).id, "article": answer.about}
+
+
+def _finding_json(finding: Finding) -> dict[str, object]:
+    """Its texts are plain strings, since writers such as YAML's refuse a `Reason`."""
+    texts = {"detail": str(finding.detail), "for_others": str(finding.for_others)}
+    return {**asdict(finding), **texts, "steps": list(map(str, finding.steps))}

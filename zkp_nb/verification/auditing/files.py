@@ -17,12 +17,12 @@ from zkp_nb.errors import ProofRejected, ZkpError
 from zkp_nb.formats.published import PublishedValues, output_name
 from zkp_nb.formats.receipt import SUFFIX, ReceiptFile
 from zkp_nb.util.files import is_apple_double
+from zkp_nb.util.reasons import as_reason
 from zkp_nb.verification.auditing.findings import Finding, Unconfirmed
 from zkp_nb.verification.auditing.versions import split_version
 from zkp_nb.verification.openings import READ_AS_BEFORE, Opening
 from zkp_nb.verification.openings import SUFFIX as OPENING
 from zkp_nb.verification.provenance import Trace
-from zkp_nb.verification.strict_csv import ROW_NUMBERS
 from zkp_nb.verification.table_files import check_file, is_plain_csv
 from zkp_nb.verification.verdict import Verifier, output_ids
 from zkp_nb.verification.wording import rounding_note
@@ -39,8 +39,6 @@ _TABLE: Final = re.compile(
 _TYPED: Final = re.compile(r"\.(parquet|pq|arrows?|feather|ipc)$", re.IGNORECASE)
 _MAYBE_TABLE: Final = (".txt", ".json", ".dat")
 _OWN_SUFFIXES: Final = (SUFFIX, OPENING, ".method", ".toml")
-_SKIPPED_CONTENT: Final = re.compile(r"Left out: (?!the first column, which has no name)")
-"""Matches a file reader's note that it skipped a title, a comment or another sheet."""
 
 _STRICT_VERSION: Final = 6
 """From this receipt format on, a table file needs an opening or published values. Older ones passed without."""
@@ -225,7 +223,8 @@ class FileCheck:
             return Finding("file", False, f"{file} does not hold {called}. {why}")
         # A source may have been committed from a file with a title. No program writes an output that way.
         if versions and (
-            _SKIPPED_CONTENT.search(note) or (note == READ_AS_BEFORE and max(versions) >= _STRICT_VERSION)
+            as_reason(note).code == "skipped-content"
+            or (note == READ_AS_BEFORE and max(versions) >= _STRICT_VERSION)
         ):
             return Finding("file", False, f"{file} holds more than {called}. {note}")
         is_opaque = bool(versions) and self._agreed is not None and not is_plain_csv(file)
@@ -233,7 +232,7 @@ class FileCheck:
             note = f"Its values match.{rounding_note(record)} {note}"
             return self._not_plain_finding(file, table, note, table in outputs.strict)
         # Unnamed numbers could be read as results.
-        is_open = ROW_NUMBERS in note and isinstance(evidence, PublishedValues)
+        is_open = as_reason(note).code == "row-numbers" and isinstance(evidence, PublishedValues)
         return Finding(
             "unchecked" if is_open else "file",
             True,

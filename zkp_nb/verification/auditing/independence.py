@@ -12,6 +12,7 @@ from typing import Any, Final, NamedTuple
 
 from zkp_nb.circuits.expressions.formula import BinaryComparison, Reference, columns_of
 from zkp_nb.circuits.wording import listed, name_of, quoted
+from zkp_nb.util.reasons import Reason, as_reason
 from zkp_nb.verification.auditing.findings import Finding, Rule
 from zkp_nb.verification.auditing.flow.graph import Derivation, FlowGraph, copy_sources, operands
 from zkp_nb.verification.auditing.flow.model import Aspect, ColumnFlow, Node
@@ -30,7 +31,6 @@ _KEY_FIELDS: Final = {
 }
 """The field that names the key of each input."""
 
-_HINT: Final = " To accept that, set allow."
 
 _NUMERIC: Final = ("prediction-errors", "regression")
 """Metrics of a numeric label, which a fact about floats has to round."""
@@ -81,14 +81,14 @@ class Independence:
 
     def faults(self, fact: ProvenanceEdge) -> list[str]:
         """The sentences of the findings that fail, for a reader without a policy."""
-        return [finding.detail.rpartition(_HINT)[0] for finding in self.check(fact) if not finding.ok]
+        return [as_reason(finding.detail).cause for finding in self.check(fact) if not finding.ok]
 
     def _findings(self, rule: Rule, faults: Iterable[_Fault]) -> Iterator[Finding]:
         for sentence, exception, steps in faults:
             allowed = getattr(self._allow, exception)
-            hint = "" if allowed else f"{_HINT}{exception}."
+            hint = "" if allowed else f"To accept that, set allow.{exception}."
             quotes = tuple(dict.fromkeys(step.description for step in steps))
-            yield Finding(rule, allowed, sentence + hint, waived=allowed, steps=quotes)
+            yield Finding(rule, allowed, Reason(sentence, hint), waived=allowed, steps=quotes)
 
     def _label_faults(self, kind: str, label: Node, predictions: Sequence[Node]) -> Iterator[_Fault]:
         graph, called = self._graph, f"label {self._name_of(label)}"

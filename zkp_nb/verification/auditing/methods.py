@@ -22,6 +22,7 @@ from zkp_nb.formats.methods.template import Template, stated_categories
 from zkp_nb.formats.plan.operators import Plan, Project, tables_of, with_renamed_tables
 from zkp_nb.formats.plan.positions import top_sort
 from zkp_nb.formats.published import PublishedValues
+from zkp_nb.util.reasons import Reason
 from zkp_nb.verification.auditing.arrangement import Arrangement
 from zkp_nb.verification.auditing.endorsements import Endorsement, time_text
 from zkp_nb.verification.auditing.findings import Finding, Unconfirmed
@@ -159,11 +160,11 @@ class MethodCheck:
             yield Finding("method", False, detail)
 
     def _check_output(self, output: str, table: Table, sources: Mapping[str, Table]) -> Finding:
-        def failure(reason: str, *steps: str) -> Finding:
+        def failure(reason: str, *steps: str, aside: str = "") -> Finding:
             return Finding(
                 "method",
                 False,
-                f"{fence(table.name)} is not shown to follow the method. {reason}",
+                Reason(f"{fence(table.name)} is not shown to follow the method. {reason}", aside=aside),
                 steps=steps,
             )
 
@@ -190,7 +191,7 @@ class MethodCheck:
                 "Its categories are not proven to be those in the data.", *_diff_lines(template.plan, actual)
             )
         if actual != agreed and not self._is_refinement(statement, actual, agreed, sources):
-            return failure(f"{_OTHER_STEPS} The first step that differs:", *_diff_lines(agreed, actual))
+            return failure(_OTHER_STEPS, *_diff_lines(agreed, actual), aside="The first step that differs:")
         if self._method.version > 1 and not statement.strict:
             return failure(f"Its proof let the sender choose the precision of its numbers. {_RUN_AGAIN}")
         if strangers := [
@@ -292,8 +293,9 @@ class MethodCheck:
 
 def _diff_lines(agreed: Plan, actual: Plan) -> tuple[str, ...]:
     ours, theirs = first_difference(agreed, actual)
+    if not ours:
+        return ("They differ only in how the plans are written.",)
     return (
-        (f"agreed: {ours}", f"actual: {theirs}")
-        if ours
-        else ("They differ only in how the plans are written.",)
+        Reason(f"agreed: {ours}", code="differing-step", subject=ours),
+        Reason(f"actual: {theirs}", code="differing-step", subject=theirs),
     )

@@ -25,6 +25,7 @@ from zkp_nb.formats.methods.document import AnyMethod
 from zkp_nb.formats.methods.left_out import narrowed
 from zkp_nb.formats.receipt import ReceiptFile
 from zkp_nb.srs import known_key
+from zkp_nb.util.reasons import as_reason
 from zkp_nb.util.shared_work import sharing_work
 from zkp_nb.verification.auditing.claims import check_claim
 from zkp_nb.verification.auditing.conclusions import Risk, setup_advice, shuffle_seeds
@@ -52,7 +53,7 @@ from zkp_nb.verification.auditing.policy import (
 )
 from zkp_nb.verification.auditing.precision import check_precision, strings_in_fact, worst_bounds
 from zkp_nb.verification.auditing.reports import check_report
-from zkp_nb.verification.auditing.setups import DEVELOPMENT, check_setup
+from zkp_nb.verification.auditing.setups import check_setup
 from zkp_nb.verification.auditing.tables import check_query, check_unchanged, steps_of
 from zkp_nb.verification.auditing.versions import resolve_version, split_version, version_notes
 from zkp_nb.verification.edges import ProvenanceEdge
@@ -412,7 +413,8 @@ class _Auditor:
                 keys[setup] = keys.get(setup) or file.verification_key
         for setup, key in keys.items():
             finding = check_setup(setup, key, self._policy.trust, self._verifier, self._policy.method)
-            if finding.detail.startswith(DEVELOPMENT) and known_key(setup):  # The reader is the author.
+            is_development = as_reason(finding.detail).code == "development-setup"
+            if is_development and known_key(setup):  # The reader is the author.
                 self._advice = setup_advice(self._trace)
                 if finding.unconfirmed:
                     finding = replace(finding, unconfirmed=Unconfirmed("the setup", self._advice))

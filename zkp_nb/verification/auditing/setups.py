@@ -9,13 +9,16 @@ from zkp_nb.circuits.naming import fence
 from zkp_nb.circuits.wording import first_few, listed
 from zkp_nb.errors import ZkpError
 from zkp_nb.formats.methods.document import Method
+from zkp_nb.util.reasons import Reason, as_reason, join_sentences
 from zkp_nb.verification.agreed_setup import accepts_setup
 from zkp_nb.verification.auditing.findings import Finding, Unconfirmed
 from zkp_nb.verification.auditing.policy import PUBLIC, MethodRule, Trusted
 from zkp_nb.verification.trust import TRUSTED, Trust, setup_trust
 from zkp_nb.verification.verdict import Verifier
 
-DEVELOPMENT: Final = "This is a development setup: its maker could forge every proof."
+DEVELOPMENT: Final = Reason(
+    "This is a development setup: its maker could forge every proof.", code="development-setup"
+)
 _ASK_FOR_ANOTHER: Final = "Ask for receipts made after `zkp setup public`, or after a ceremony with you."
 
 
@@ -38,9 +41,14 @@ def check_setup(
     """A policy that names setups or contributions replaces the reader's own list, so all readers agree."""
 
     def finding(ok: bool, reason: str, missing: Unconfirmed | None = None, for_others: str = "") -> Finding:
-        ending = f" Its id is {setup}."
+        aside = f"Its id is {setup}."
+        detail = Reason(reason, aside=aside, code=as_reason(reason).code)
         return Finding(
-            "setup", ok, reason + ending, unconfirmed=missing, for_others=for_others and for_others + ending
+            "setup",
+            ok,
+            detail,
+            unconfirmed=missing,
+            for_others=for_others and Reason(for_others, aside=aside),
         )
 
     required = agreed.file.setup if agreed else None
@@ -62,7 +70,7 @@ def check_setup(
         return finding(True, "The setup includes a contribution that the policy trusts.")
     if (named.setups or named.contributions) and not (trust.origin == "ptau" and PUBLIC in named.setups):
         reason = "The policy trusts neither this setup nor any contribution to it."
-        return finding(False, f"{DEVELOPMENT} {reason}" if trust.origin == "dev" else reason)
+        return finding(False, join_sentences([DEVELOPMENT, reason]) if trust.origin == "dev" else reason)
     # If the method names a development setup, it is an author's, and its result is at best a draft.
     if trust.origin == "dev" and not required:
         return finding(False, DEVELOPMENT, unconfirmed_setup(trust))

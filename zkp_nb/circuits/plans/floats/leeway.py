@@ -17,6 +17,7 @@ from zkp_nb.circuits.wording import listed, quoted
 from zkp_nb.formats.plan import expressions
 from zkp_nb.formats.plan.operators import Plan, operators_of, parts_of
 from zkp_nb.util.arrays import np
+from zkp_nb.util.reasons import Reason
 
 Arithmetic: TypeAlias = Literal["numpy", "python", "float32"] | tuple[int, ...]
 """How the user's library may have computed.
@@ -58,7 +59,10 @@ class FloatTerms(DocumentModel):
         for name, bound in self.bounds().items():
             columns.setdefault(str(bound), []).append(quoted(name))
         return [
-            *(f"{listed(names)} to within {bound}" for bound, names in columns.items()),
+            *(
+                Reason(f"{listed(names)} to within {bound}", code="tolerance")
+                for bound, names in columns.items()
+            ),
             *(margin_text(*margin) for margin in self.margins),
             *(
                 [f"a calculated float within 1e{self.tie_margin} of a tie may count as tied"]

@@ -5,7 +5,7 @@ from __future__ import annotations
 from collections.abc import Iterable, Iterator, Sequence
 from contextlib import suppress
 from functools import lru_cache
-from typing import TYPE_CHECKING, NamedTuple
+from typing import TYPE_CHECKING, Final, NamedTuple
 
 from zkp_nb.formats.methods.explanation.conventions import convention_sentences
 from zkp_nb.formats.methods.explanation.glossary import Glossary, Sentence
@@ -18,9 +18,13 @@ from zkp_nb.formats.methods.precision import precision_sentences
 from zkp_nb.formats.methods.template import Template
 from zkp_nb.formats.plan.conditions import has_checks
 from zkp_nb.formats.plan.expression_text import identifier
+from zkp_nb.util.reasons import edit_parts
 
 if TYPE_CHECKING:
     from zkp_nb.formats.methods.document import Method
+
+CONVENTIONS_HEADING: Final = "How to read this:"
+NUMBERS_HEADING: Final = "Numbers:"
 
 
 class Section(NamedTuple):
@@ -31,6 +35,8 @@ class Section(NamedTuple):
     steps: Sequence[str] = ()
     is_shared: bool = False
     """Whether it defines what several outputs use."""
+    is_output: bool = False
+    """Whether it defines one output."""
 
     def lines(self) -> Iterator[str]:
         """Yields it as text."""
@@ -95,7 +101,8 @@ def sections_of(method: Method, *, as_steps: bool = False) -> Iterator[Section]:
         yield section._replace(
             heading=spell_out(section.heading),
             sentences=[
-                Sentence(spell_out(text), (*map(spell_out, items),)) for text, items in section.sentences
+                Sentence(edit_parts(text, spell_out), (*map(spell_out, items),))
+                for text, items in section.sentences
             ],
             steps=[*map(spell_out, section.steps)],
         )
@@ -141,15 +148,18 @@ def _raw_sections(method: Method, as_steps: bool) -> Iterator[Section]:
     for name, steps in method.steps.items():
         if name in explanations:
             yield Section(
-                f"Output {identifier(name)}:", explanations[name].sentences_without(shared.parts), steps
+                f"Output {identifier(name)}:",
+                explanations[name].sentences_without(shared.parts),
+                steps,
+                is_output=True,
             )
         else:
-            yield _section(f"Output {identifier(name)}, in exact steps:", steps)
+            yield _section(f"Output {identifier(name)}, in exact steps:", steps)._replace(is_output=True)
     if conventions := [*convention_sentences(explanations.values())]:
-        yield _section("How to read this:", conventions)
+        yield _section(CONVENTIONS_HEADING, conventions)
     if method.version > 1:
         plans = {name: template.plan for name, template in method.outputs.items()}
-        yield _section("Numbers:", precision_sentences(plans, method.schemas))
+        yield _section(NUMBERS_HEADING, precision_sentences(plans, method.schemas))
     shown = (
         {name for result in method.notebook.results() for name in result.outputs}
         if method.notebook

@@ -11,6 +11,7 @@ from zkp_nb.formats.methods.notebook import Notebook, Part, ShownResult, TablePa
 from zkp_nb.formats.plan.expression_text import identifier
 from zkp_nb.util.text import printable
 
+SHOWN_HEADING: Final = "Shown results. Text in quotes is the author's, and is not proven:"
 _WITHHELD_HEADING: Final = "Withheld results, which readers do not get:"
 _UNCONFIRMED_HEADING: Final = "Results that cannot be confirmed, which readers do not get:"
 LEFT_OUT_HEADINGS: Final = frozenset({_WITHHELD_HEADING, _UNCONFIRMED_HEADING})
@@ -36,9 +37,7 @@ def notebook_sections(notebook: Notebook, *, with_sources: bool) -> Iterator[tup
     results = [*notebook.results()]
     sections = {
         "The author's text, which every reader gets:": [*_source_lines(notebook, with_sources)],
-        "Shown results. Text in quotes is the author's, and is not proven:": [
-            result_line(result) for result in results if result.parts or result.outputs
-        ],
+        SHOWN_HEADING: [result_line(result) for result in results if result.parts or result.outputs],
         _WITHHELD_HEADING: [_reason_line(result) for result in results if result.status == "withheld"],
         _UNCONFIRMED_HEADING: [_reason_line(result) for result in results if result.status == "unconfirmed"],
     }

@@ -32,6 +32,7 @@ from zkp_nb.methods.checks.self_check.variants import Variant, frames_of
 from zkp_nb.methods.evaluation.outputs import Evaluation
 from zkp_nb.methods.running.runs import Worker
 from zkp_nb.progress import Progress
+from zkp_nb.util.reasons import as_reason
 from zkp_nb.util.shared_work import sharing_work
 
 TABLES_BY_SIZE: Final = ((0, 24), (1_500, 12), (8_000, 8), (20_000, 4))
@@ -231,7 +232,7 @@ class _Search:
                 return False
             verdict = self._trials.verdicts(evaluation, [output])[output]
             # A tiny table can make the script raise, which would hide the cell that differs.
-            is_alike = verdict.outcome is Outcome.DIFFERENT and verdict.cause.split()[:4] == cause.split()[:4]
+            is_alike = verdict.outcome is Outcome.DIFFERENT and _kind_of(verdict.cause) == _kind_of(cause)
             if is_alike:
                 causes.append(verdict.cause)
             return is_alike
@@ -244,3 +245,9 @@ class _Search:
         return Difference(
             output, str(case), causes[-1], tuple(example_lines(tables, self._generator.columns))
         )
+
+
+def _kind_of(cause: str) -> tuple[str, str]:
+    """What a smaller example of a difference must keep."""
+    reason = as_reason(cause)
+    return reason.code, reason.subject

@@ -31,6 +31,7 @@ from zkp_nb.table.index import index_columns
 from zkp_nb.table.recorded.libraries import Frame
 from zkp_nb.table.recorded.names import is_file_of
 from zkp_nb.util.lazy_polars import pl
+from zkp_nb.util.reasons import Reason, ReasonCode
 
 DUMMY_TIME_LIMIT: Final = 600
 MIN_TIME_LIMIT: Final = 20
@@ -253,9 +254,9 @@ class Trials:
                 failure = own_failure
             for frame in frames:
                 if mismatch := evaluation.mismatch_with(output, frame):
-                    return Verdict(
-                        Outcome.TIE if mismatch.is_tie else Outcome.DIFFERENT, f"they differ in {mismatch}"
-                    )
+                    code: ReasonCode = "other-shape" if mismatch.column is None else "other-cell"
+                    cause = Reason(f"they differ in {mismatch}", code=code)
+                    return Verdict(Outcome.TIE if mismatch.is_tie else Outcome.DIFFERENT, cause)
             if frames:
                 return Verdict(Outcome.SAME)
             result = evaluation.result_of(output)
@@ -277,7 +278,11 @@ class Trials:
             return Verdict(Outcome.ACCIDENT, str(failure or "the script ends without an output"))
         return Verdict(
             Outcome.DIFFERENT,
-            f"{failure or 'the script ends'} without writing it, but the method gives values",
+            Reason(
+                f"{failure or 'the script ends'} without writing it, but the method gives values",
+                code="no-output",
+                subject=failure.error_type if failure else "",
+            ),
         )
 
     def _is_unrelated(self, failure: Failure, output: str, evaluation: Evaluation) -> bool:

@@ -16,6 +16,7 @@ from zkp_nb.methods.checks.report import Difference
 from zkp_nb.methods.checks.sizing.estimate import OutputSize
 from zkp_nb.proving.evaluation.plans import Tables
 from zkp_nb.srs import MAX_ROWS, MAX_SMALL_ROWS
+from zkp_nb.util.reasons import warning_note
 from zkp_nb.util.shared_work import shared_by
 
 MAX_DEFAULT_SETUP: Final = 1 << 18
@@ -74,8 +75,10 @@ def setup_size(method: Method, dummies: Tables, rows: int | None) -> SetupSize:
     promised = rows or _dummy_rows(dummies)
     if oversized := [fence(difference.output) for difference in oversized_outputs(method, dummies, promised)]:
         notes.append(
-            f"Warning: no setup is large enough for {listed(oversized)} on {promised:,} rows, so expect the handover "
-            "to fail. Simplify the costly step, or leave that result out."
+            warning_note(
+                f"no setup is large enough for {listed(oversized)} on {promised:,} rows, so expect the handover "
+                "to fail. Simplify the costly step, or leave that result out."
+            )
         )
         others = (
             needed for needed in _needed_alone(method, dummies, promised).values() if needed <= MAX_ROWS
