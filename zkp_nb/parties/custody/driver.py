@@ -41,20 +41,12 @@ if TYPE_CHECKING:
     from zkp_nb.verification.register.rules import AgreementState
 
 
-class Examination(NamedTuple):
-    """The findings on the file of each source, and the review of the results."""
-
-    file_findings: Mapping[str, Sequence[Finding]]
-    review: Review
-
-
 @dataclass(frozen=True)
 class HandoverOptions:
     """The custodian's choices, as in `make_handover` and `handover`.
 
     Attributes:
         show_review: comes before the questions on the findings. Without it, nothing is asked.
-        examined: an author's review of the same files and outputs. If given, they are not inspected or evaluated again.
         kept: for each source that is not to be committed anew, the author's dataset with its values.
     """
 
@@ -67,7 +59,6 @@ class HandoverOptions:
     person: str | Iterable[str] = ()
     leave_out: str | Iterable[str] = ()
     show_review: ShowReview | None = None
-    examined: Examination | None = None
     on_findings: OnFindings | None = None
     kept: Mapping[str, KeptDataset] = field(default_factory=dict)
 
@@ -107,18 +98,13 @@ def hand_over(
         own_sources: the only sources that the files may hold.
         filed: what the agreement's ledger holds, if it names one.
     """
-    signer = StatementSigner(project.endorser, method, options.correction, filed.latest if filed else None)
-    terms = terms_for(method, options.organisation, options.period, options.any_method)
-    if method and method.setup:
-        require_setup(method, project._prover.verification_key())
+    signing = _start_signing(project, method, options, filed)
     options = replace(options, accept=as_names(options.accept), leave_out=as_names(options.leave_out))
     if method is None and (
         options.person or options.leave_out or any(map(is_review_finding, options.accept))
     ):
         raise MethodError("Without a method there are no results to review.", todo="Give the method.")
-    examined = options.examined
-    accepted = [name for name in options.accept if not is_review_finding(name)]
-    inspection = Inspection(method, accepted, examined.file_findings if examined else None)
+    inspection = Inspection(method, [name for name in options.accept if not is_review_finding(name)])
     names_by_file = [inspection.add(file, name) for file, name in files]
     sources = inspection.sources
     _check_size_and_owner(sources, own_sources)
@@ -127,15 +113,80 @@ def hand_over(
     notes: list[str] = []
     if method:
         with padding_for(method, project.workspace.gate):
-            trial = _trial_of(project, method, sources, terms, options)
-            if examined:
-                trial.review = examined.review
-            notes = inspection.conclude((lambda _: []) if examined else trial.run)
+            trial = _trial_of(project, method, sources, signing.terms, options)
+            notes = inspection.conclude(trial.run)
         notes += (finding.summary() for finding in inspection.condition_findings(trial.violations))
     for name, source in sources.items():
-        signer.check(name, source.table.cells, terms)
-        if not examined:  # An author's files are private copies, which are adopted next.
-            _read_back(source.file, source.table)
+        signing.signer.check(name, source.table.cells, signing.terms)
+        _read_back(source.file, source.table)
+    return _decide_and_sign(signing, _CheckedFiles(sources, names_by_file, trial, notes), options, progress)
+
+
+def sign_reviewed(
+    project: Project,
+    files: Mapping[str, DataFile],
+    method: Method,
+    progress: Progress | None,
+    *,
+    file_findings: Mapping[str, Sequence[Finding]],
+    review: Review,
+    kept: Mapping[str, KeptDataset],
+    filed: AgreementState | None,
+) -> HandoverOutcome:
+    """Signs an author's sources, and accepts all findings. The checks have run on the publication's `Evaluation`.
+
+    Args:
+        files: by source, private copies of the reviewed bytes.
+    """
+    options = HandoverOptions(accept=[finding.name for finding in review.findings], kept=kept)
+    signing = _start_signing(project, method, options, filed)
+    inspection = Inspection(method)
+    names_by_file = [inspection.read(file, name) for name, file in files.items()]
+    sources = inspection.sources
+    _check_size_and_owner(sources, None)
+    with padding_for(method, project.workspace.gate):
+        trial = _trial_of(project, method, sources, signing.terms, options)
+    trial.review = review
+    for name, source in sources.items():
+        source.findings = list(file_findings[name])
+        signing.signer.check(name, source.table.cells, signing.terms)
+    return _decide_and_sign(signing, _CheckedFiles(sources, names_by_file, trial, []), options, progress)
+
+
+class _Signing(NamedTuple):
+    """Who signs, for which method, and on which terms."""
+
+    project: Project
+    method: Method | None
+    signer: StatementSigner
+    terms: HandoverTerms
+    filed: AgreementState | None
+
+
+class _CheckedFiles(NamedTuple):
+    """The sources that have passed their checks. There is a trial if there is a method."""
+
+    sources: Mapping[str, InspectedSource]
+    names_by_file: Sequence[Sequence[str]]
+    trial: Trial | None
+    notes: list[str]
+
+
+def _start_signing(
+    project: Project, method: Method | None, options: HandoverOptions, filed: AgreementState | None
+) -> _Signing:
+    signer = StatementSigner(project.endorser, method, options.correction, filed.latest if filed else None)
+    terms = terms_for(method, options.organisation, options.period, options.any_method)
+    if method and method.setup:
+        require_setup(method, project._prover.verification_key())
+    return _Signing(project, method, signer, terms, filed)
+
+
+def _decide_and_sign(
+    signing: _Signing, checked: _CheckedFiles, options: HandoverOptions, progress: Progress | None
+) -> HandoverOutcome:
+    project, method, signer, terms, filed = signing
+    sources, names_by_file, trial, notes = checked
     preview = None
     lists = dict.fromkeys(sources, ResultLists())
     if trial:

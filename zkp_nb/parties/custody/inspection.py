@@ -96,16 +96,9 @@ class Inspection:
     Args:
         method: without one, our own reader reads the file, and refuses what is ambiguous.
         accept: the values of `--accept`.
-        known: by source, the findings of an earlier inspection of the same bytes.
     """
 
-    def __init__(
-        self,
-        method: Method | None,
-        accept: str | Iterable[str] = (),
-        known: Mapping[str, Sequence[Finding]] | None = None,
-    ) -> None:
-        self._known = known
+    def __init__(self, method: Method | None, accept: str | Iterable[str] = ()) -> None:
         self.method = method
         self.sources: dict[str, InspectedSource] = {}
         self._accepted = parse_accepted(accept)
@@ -115,22 +108,24 @@ class Inspection:
                 todo="Give the method, or the reading option that the refusal names.",
             )
 
-    def add(self, file: DataFile, name: str | None) -> list[str]:
-        """Reads and inspects a file, and returns the names of its sources. Raises if it cannot be read at all."""
+    def read(self, file: DataFile, name: str | None) -> list[str]:
+        """Reads a file without inspecting it, and returns the names of its sources."""
         tables = read_tables(file, name, self.method, self._read_source)
         for source, table in tables.items():
             self.sources.setdefault(source, InspectedSource(file, table, table.cells))
-        if self._known is not None:
-            for source in tables:
-                self.sources[source].findings = [*self._known[source]]
-        elif self.method:
-            located = {source: self.sources[source].locate() for source in tables}
+        return list(tables)
+
+    def add(self, file: DataFile, name: str | None) -> list[str]:
+        """Reads and inspects a file, and returns the names of its sources. Raises if it cannot be read at all."""
+        names = self.read(file, name)
+        if self.method:
+            located = {source: self.sources[source].locate() for source in names}
             sheets = {source: _sheet_of(table) for source, table in located.items()}
             agreed = [source.reading.part for source in self.method.sources.values() if source.reading]
             for source, cells in located.items():
                 self.sources[source].sheet = sheets[source]
                 self._inspect(self.method, source, cells, [*sheets.values(), *agreed])
-        return [*tables]
+        return names
 
     def conclude(self, check: Callable[[Mapping[str, Table]], list[str]]) -> list[str]:
         """Runs a check of the method's conditions on all sources, and returns its notes.

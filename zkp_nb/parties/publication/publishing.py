@@ -16,7 +16,7 @@ from zkp_nb.formats.methods.editions import EarlierEdition
 from zkp_nb.ledger.keys import required_signer
 from zkp_nb.methods.checks.cumulative.footprint import Footprint
 from zkp_nb.methods.checks.review import Review
-from zkp_nb.parties.custody.driver import Examination, HandoverOptions, hand_over
+from zkp_nb.parties.custody.driver import sign_reviewed
 from zkp_nb.parties.custody.files.findings import Finding
 from zkp_nb.parties.custody.handover import Handover
 from zkp_nb.parties.handover import analysts_review, open_signing_project
@@ -209,9 +209,7 @@ def prove_and_file(
             notes += file_agreement(method, None)
             stack.enter_context(_telling_what_is_filed(method, link))
         scratch = stack.enter_context(confidential_folder())
-        signed, review = _hand_over(
-            method, files.copies, _handover_options(files), scratch / "project", progress
-        )
+        signed, review = _hand_over(method, files, scratch / "project", progress)
         keeper = Keeper(files.project, method, files.values, signed, is_fresh=files.is_fresh)
         keeper.keep_datasets(setup)
         checked = prove_signed_files(method, files.copies.values(), review, target, progress, article)
@@ -277,8 +275,7 @@ def _agree(
 
 def _hand_over(
     method: Method,
-    files: Mapping[str, Path],
-    options: HandoverOptions,
+    files: ReviewedFiles,
     folder: Path,
     progress: Progress | None,
 ) -> tuple[dict[str, Handover], list[str] | None]:
@@ -286,16 +283,18 @@ def _hand_over(
 
     The project in `folder` is a temporary one, so that no receipt carries anything else of the author's own.
     """
-    sources = [(data_file(path), name) for name, path in files.items()]
+    sources = {name: data_file(path) for name, path in files.copies.items()}
     with closing(open_signing_project(folder, may_upload=not method.ledger)) as project:
-        outcome = hand_over(project, sources, method, options, progress, filed=filed_state(method))
+        outcome = sign_reviewed(
+            project,
+            sources,
+            method,
+            progress,
+            file_findings=files.file_findings,
+            review=files.review,
+            kept=files.datasets,
+            filed=filed_state(method),
+        )
     assert outcome.preview
-    signed = {name: handover for name, (handover,) in zip(files, outcome.signed, strict=True)}
+    signed = {name: handover for name, (handover,) in zip(sources, outcome.signed, strict=True)}
     return signed, analysts_review(outcome.preview)
-
-
-def _handover_options(files: ReviewedFiles) -> HandoverOptions:
-    accepted = [finding.name for findings in files.file_findings.values() for finding in findings]
-    accepted += (finding.name for finding in files.review.findings)
-    examined = Examination(files.file_findings, files.review)
-    return HandoverOptions(accept=accepted, examined=examined, kept=files.datasets)
