@@ -185,7 +185,7 @@ class CompiledResult:
         is_relabelled: the script may name the ticks or the legend of its chart, in a way that the compiler knows.
         styling: that of an author's chart.
         line: set if it is the reference line of an author's chart.
-        dropped_styles: the methods of its Styler whose effect readers do not get.
+        dropped_parts: what its tables have in the notebook, and readers do not get, such as "`style.bar`".
     """
 
     result: ShownResult
@@ -203,7 +203,7 @@ class CompiledResult:
     is_relabelled: bool = False
     styling: Styling | None = None
     line: LineCall | None = None
-    dropped_styles: tuple[str, ...] = ()
+    dropped_parts: tuple[str, ...] = ()
 
 
 @dataclass(frozen=True)

@@ -299,3 +299,14 @@ def test_every_layout_matches_until_the_data_change(tmp_path, editing):
     assert [
         str(mark) for mark in mark_notebook(path, editing=editing).marks if mark.state != "different"
     ] == []
+
+
+@pytest.mark.slow("methods")
+def test_the_author_is_told_what_a_summary_loses(tmp_path):
+    fit = "import statsmodels.formula.api as smf\nfit = smf.ols('pay ~ age', staff).fit()"
+    cells = [READ, "staff.info()", fit, "fit.summary()", "print(fit.summary())", "fit.summary().tables[1]"]
+    marked = mark_notebook(run_notebook(tmp_path, cells))
+    told = dict(line.split(": Its table is shown without ") for line in marked.cautions if "without" in line)
+    assert list(told) == ["Cell 2", "Cell 4", "Cell 5"]
+    assert "dtypes" in told["Cell 2"]
+    assert "header" in told["Cell 4"]

@@ -2,7 +2,14 @@
 
 from __future__ import annotations
 
-from typing import Any
+from typing import Any, Final
+
+DROPPED_PARTS: Final = {
+    "info": "the dtypes, the index and the memory usage of `info()`",
+    "print_summary": "the header and `-log2(p)` of `print_summary()`",
+    "summary": "the header and the diagnostics of the model's summary",
+}
+"""What each method shows beside the table that readers get."""
 
 
 def summary_table(owner: Any, method: str) -> object:

@@ -15,7 +15,7 @@ from zkp_nb.compiler.control_flow import flow
 from zkp_nb.compiler.control_flow.loops import visit
 from zkp_nb.compiler.conventions.containers import joined
 from zkp_nb.compiler.conventions.rich_text import without_markup
-from zkp_nb.compiler.conventions.summaries import summary_table
+from zkp_nb.compiler.conventions.summaries import DROPPED_PARTS, summary_table
 from zkp_nb.compiler.file_access.files import OpenFile, path_of
 from zkp_nb.compiler.objects.containers import entries_of
 from zkp_nb.compiler.objects.values import Choice, Foreign, is_open
@@ -154,7 +154,8 @@ def _write_method(call: Call) -> None:
 def _summarize(call: Call) -> None:
     def compute() -> list[Piece]:
         ignore({name: value for name, value in call.options.items() if value is not True}, "memory_usage")
-        return [tabulate(summary_table(call.owner, call.name), {**DEFAULTS, **WHOLE})]
+        table = tabulate(summary_table(call.owner, call.name), {**DEFAULTS, **WHOLE})
+        return [table._replace(dropped_parts=(DROPPED_PARTS[call.name],))]
 
     if isinstance(call.owner, Symbolic) and not (isinstance(call.owner, Foreign) and call.owner.is_display):
         LOG.get().show("value", attempt(compute))

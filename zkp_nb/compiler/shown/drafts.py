@@ -168,7 +168,7 @@ def _compile(call: _Placed, name: str, is_reached: Guard) -> CompiledResult:
             line=shown.layer.line,
         )
     tables = (piece for piece in shown.pieces if isinstance(piece, Tabulated))
-    compiled = replace(compiled, dropped_styles=tuple(name for it in tables for name in it.dropped_styles))
+    compiled = replace(compiled, dropped_parts=tuple(name for it in tables for name in it.dropped_parts))
     if shown.site.kind in ("text", "value") and not is_version_3():
         pieces, omitted = without_unknown_lines(shown.pieces, partial(_problems_of, call))
         shown = replace(shown, pieces=pieces)

@@ -29,7 +29,7 @@ from zkp_nb.compiler.session import current
 from zkp_nb.compiler.shown.calls import METHODS, Member, display_value, note_text, observe_call
 from zkp_nb.compiler.shown.drafts import finish_statement, update_charts
 from zkp_nb.compiler.shown.log import LOG
-from zkp_nb.compiler.shown.pieces import field_pieces, is_model, percent_pieces, pieces_of
+from zkp_nb.compiler.shown.pieces import estimates_of, field_pieces, is_model, percent_pieces, pieces_of
 from zkp_nb.compiler.shown.skipping import run_or_skip, skip_line
 from zkp_nb.compiler.shown.styles import Styled
 from zkp_nb.compiler.shown.tables import DEFAULTS
@@ -225,7 +225,7 @@ def _item(owner: object, key: object) -> object:
     observe_item(owner, key, value)
     tables = LOG.get().meaning_of(owner)
     if isinstance(tables, _SummaryTables) and isinstance(key, int) and key == 1:
-        note_text(value, partial(pieces_of, tables.summary))
+        note_text(value, partial(estimates_of, tables.summary))
     return value
 
 

@@ -32,13 +32,13 @@ class Tabulated(NamedTuple):
     """A table, rounded as it is shown. The `output` of its part has no name yet.
 
     Attributes:
-        dropped_styles: as in `CompiledResult`.
+        dropped_parts: as in `CompiledResult`.
     """
 
     frame: DataFrame
     part: TablePart
     has_index: bool
-    dropped_styles: tuple[str, ...] = ()
+    dropped_parts: tuple[str, ...] = ()
 
 
 Piece: TypeAlias = str | Formatted | Tabulated | Unknown

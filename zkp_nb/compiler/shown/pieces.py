@@ -12,6 +12,7 @@ import pandas as pd
 
 from zkp_nb.compiler.control_flow.merging import is_scalar
 from zkp_nb.compiler.conventions.containers import container_pieces
+from zkp_nb.compiler.conventions.summaries import DROPPED_PARTS
 from zkp_nb.compiler.conventions.variables import model_decimals, model_table
 from zkp_nb.compiler.libraries.library_calls import LibraryError, settle
 from zkp_nb.compiler.objects.values import Choice, Items, is_constant, is_open
@@ -86,7 +87,15 @@ def _model_summary(results: object) -> Tabulated:
     """Each column has a format, so that no zeros pad it beyond the digits of the summary."""
     table = tabulate(model_table(results), {**DEFAULTS, **WHOLE})
     formats = {name: NumberFormat(spec=f".{model_decimals(results, name)}f") for name in table.frame.columns}
-    return table._replace(part=table.part.model_copy(update={"formats": formats}))
+    return table._replace(
+        part=table.part.model_copy(update={"formats": formats}), dropped_parts=(DROPPED_PARTS["summary"],)
+    )
+
+
+def estimates_of(summary: object) -> list[Piece]:
+    """The pieces of `summary.tables[1]`, which has no header to lose."""
+    pieces = pieces_of(summary)
+    return [piece._replace(dropped_parts=()) if isinstance(piece, Tabulated) else piece for piece in pieces]
 
 
 def is_model(value: object) -> bool:

@@ -58,11 +58,11 @@ class Styled:
         for name, args, options in styles:
             own = shadings_of(self.frame, name, args, options)
             if own is None or len(shadings) + len(own) > MAX_SHADINGS:
-                dropped.append(name)
+                dropped.append(f"`style.{name}`")
             else:
                 shadings += own
         part = table.part.model_copy(update={"shadings": tuple(shadings)})
-        return table._replace(part=part, dropped_styles=tuple(dropped))
+        return table._replace(part=part, dropped_parts=tuple(dropped))
 
     def _formats(self, options: Mapping[str, object]) -> dict[object, object]:
         ignore(options, "formatter subset precision na_rep thousands")

@@ -14,7 +14,6 @@ from typing import Final, NamedTuple
 
 import pandas as pd
 
-from zkp_nb.circuits.naming import fence
 from zkp_nb.circuits.wording import listed
 from zkp_nb.compiler.compilation import CompiledResult, LineCall, Styling
 from zkp_nb.formats.methods.charts import Chart, Omission
@@ -67,9 +66,9 @@ def dress_results(draft: Draft) -> Dressed:
             sentences = tailor.sentences()
         elif chart and chart.omitted:
             sentences = [_not_drawn(chart.omitted)]
-        if compiled.outputs and compiled.dropped_styles:
-            calls = listed(fence(f"style.{name}") for name in dict.fromkeys(compiled.dropped_styles))
-            sentences.append(f"Its table is shown without {calls}.")
+        if compiled.outputs and compiled.dropped_parts:
+            parts = listed(dict.fromkeys(compiled.dropped_parts))
+            sentences.append(f"Its table is shown without {parts}.")
         dropped += (f"Cell {compiled.site.statement.cell}: {sentence}" for sentence in sentences)
         results.append(compiled)
         places.append(subplot)
