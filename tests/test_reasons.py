@@ -56,4 +56,4 @@ def test_skipped_rows_are_content_and_an_index_is_not(tmp_path, name):
 def test_dropped_value_labels_are_content(tmp_path):
     pytest.importorskip("pyreadstat")
     pd.DataFrame({"sex": pd.Categorical(["F", "M"])}).to_stata(tmp_path / "a.dta", write_index=False)
-    assert code_of_omissions(tmp_path / "a.dta", value_labels="codes") == "skipped-content"
+    assert code_of_omissions(tmp_path / "a.dta", labels="codes") == "skipped-content"
