@@ -75,6 +75,11 @@ def test_an_answer_is_checked_with_the_articles_id(story):
     assert [*story.answer.lines()][-1].endswith(story.id)
 
 
+def test_the_author_sees_text_that_is_printed_for_no_row(story):
+    question = asked(story.article, "hidden.py", "if len(staff) > 5000:\n    print('We retract')")
+    assert "`We retract`" in " ".join(reviewed(question.path).lines())
+
+
 def test_other_readers_are_told_what_an_answer_lacks(story):
     audit = check(story.answer.result, story.id)
     assert "the asker, who may be the author" in audit.summary

@@ -8,13 +8,17 @@ import pytest
 from tests.questions.tables import method_of, published_desk
 from zkp_nb.errors import MethodError
 from zkp_nb.formats.methods.charts import Chart, Scale
-from zkp_nb.formats.methods.notebook import Notebook, NotebookCell, ShownResult, TablePart
+from zkp_nb.formats.methods.files import FileTable, OutputFile
+from zkp_nb.formats.methods.notebook import Notebook, NotebookCell, NumberFormat, ShownResult, TablePart
 from zkp_nb.formats.methods.template import Template
 from zkp_nb.formats.plan import operators as op
 from zkp_nb.formats.plan.expressions import Column, Literal, call
 from zkp_nb.parties.questions import limits
+from zkp_nb.parties.questions.free_text import unseen_text_sentences
 from zkp_nb.parties.questions.limits import check_growth, check_question, read_question
 from zkp_nb.parties.questions.wording import question_lines
+from zkp_nb.views.cards import quiet
+from zkp_nb.views.markup import to_html
 
 PAY = Column(name="pay")
 SCAN = op.Scan(table="staff")
@@ -124,3 +128,22 @@ def test_a_damaged_file_is_refused(tmp_path):
         path.write_bytes(damaged)
         with pytest.raises(MethodError, match="is damaged, or is no question"):
             read_question(path)
+
+
+def test_text_that_the_preview_lacks_is_listed():
+    table = TablePart(output="line_0", formats={"in a format": NumberFormat(spec="d")})
+    result = ShownResult(
+        name="line_9", kind="text", status="confirmed", values="line_0", parts=("for no row", "seen", table)
+    )
+    file = OutputFile(
+        path="in a path.csv", format="csv", tables=(FileTable(output="line_0", variable="in a file"),)
+    )
+    columns = (op.Named(name="pay", expr=PAY), op.Named(name="<b>in a step</b>", expr=PAY))
+    notebook = Notebook(cells=(NotebookCell(kind="code", results=(result,)),))
+    method = question(op.Project(input=SCAN, columns=columns))._with_fields(notebook=notebook, files=(file,))
+    check_question(method)
+    (sentence,) = unseen_text_sentences(method, ["> seen"])
+    listed = set(sentence.split("`")[1::2])
+    assert listed >= {"for no row", "in a format", "in a path.csv", "in a file", "<b>in a step</b>"}
+    assert listed.isdisjoint({"seen", "pay", "confirmed"})
+    assert "<b>" not in to_html(quiet([sentence]))

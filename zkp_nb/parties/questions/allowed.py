@@ -27,7 +27,7 @@ from zkp_nb.formats.plan.conditions import has_one_row, is_guard, without_checks
 from zkp_nb.formats.plan.expressions import TRUE, Call, Column, Expr, Literal, call, columns_of
 from zkp_nb.formats.plan.sharing import tree_size
 from zkp_nb.parties.questions.conditions import FALSE, ONE, ZERO, required_parts, split_measured
-from zkp_nb.parties.questions.joins import Joins
+from zkp_nb.parties.questions.joins import Joins, optional_sides
 from zkp_nb.parties.questions.ranges import splits_into_ranges, tests_of_summands
 from zkp_nb.parties.questions.terms import (
     MAX_PRINTED,
@@ -179,6 +179,15 @@ class _Rules:
         elif has_copies or self._terms.step_of(operator) not in self._vocabulary.steps:
             verb = "joins" if isinstance(operator, op.Join) else "stacks"
             yield self._step_item(f"{verb} {listed(map(fence, tables))} in a way of its own", operator)
+        elif (
+            isinstance(operator, op.Join)
+            and self._terms.partners_of(operator) not in self._vocabulary.partners
+        ):
+            # Such a filter drops no row of the result, so the review would not see whom it picks.
+            chosen = listed(fence(table) for side in optional_sides(operator) for table in op.tables_of(side))
+            yield self._step_item(
+                f"gives the {operator.how} join other rows of {chosen} than the article does", operator
+            )
 
     def _of_measure(self, operator: op.Aggregate, measure: op.Measure) -> Iterator[str]:
         term = self._terms.term(operator, measure.arg or ONE)

@@ -27,6 +27,7 @@ from zkp_nb.parties.publication.earlier import earlier_footprints, uncompared_wa
 from zkp_nb.parties.publication.publishing import Published, ReviewedFiles, prove_and_file
 from zkp_nb.parties.publication.setups import UsableSetup, setup_of_datasets, using_setup
 from zkp_nb.parties.publication.sources import SourceValues, copy_source, inspect_sources
+from zkp_nb.parties.questions.free_text import unseen_text_sentences
 from zkp_nb.parties.questions.receiving import ReceivedQuestion
 from zkp_nb.parties.questions.reviewing import review_question
 from zkp_nb.parties.register import filed_state
@@ -78,11 +79,20 @@ class Answer:
             return f"It is filed at {ledger.address}, where everyone sees it below the article."
         return "It is written to a file, which you pass on yourself."
 
+    @property
+    def unseen_text(self) -> list[str]:
+        """Sentences with the asker's text that is published, and is not among the figures."""
+        return unseen_text_sentences(self.question.method, self._figure_lines())
+
+    def _figure_lines(self) -> Iterator[str]:
+        for passage in self.shown.passages():
+            yield from passage_lines(passage, "Preview", with_name=True)
+
     def lines(self) -> Iterator[str]:
         """Yields the figures and the review, with the warnings last."""
         yield "The answer:"
-        for passage in self.shown.passages():
-            yield from passage_lines(passage, "Preview", with_name=True)
+        yield from self._figure_lines()
+        yield from self.unseen_text
         yield self.review_sentence
         yield self.destination
         yield from (f"! {sentence}" for sentence in self.warnings)

@@ -1,4 +1,4 @@
-"""Tells from the form of a plan which of its joins cannot multiply rows."""
+"""Tells from the form of a plan which of its joins cannot multiply rows, and which keep rows without a partner."""
 
 from __future__ import annotations
 
@@ -49,3 +49,14 @@ class Joins:
             case op.Join(how="inner" | "left") as join, [left, frozenset() as right]:
                 return left if right <= self.compared_columns(join) else None
         return None
+
+
+def optional_sides(join: op.Join) -> list[op.Plan]:
+    """The inputs in which a row of the result may have no partner."""
+    sides = {
+        "left": [join.right],
+        "anti": [join.right],
+        "right": [join.left],
+        "full": [join.left, join.right],
+    }
+    return sides.get(join.how, [])

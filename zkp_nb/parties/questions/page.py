@@ -22,7 +22,7 @@ from zkp_nb.parties.questions.allowed import WARNING
 from zkp_nb.parties.questions.answering import Answer, publish_answer, review_answer
 from zkp_nb.parties.questions.limits import read_question
 from zkp_nb.parties.questions.receiving import receive
-from zkp_nb.parties.questions.wording import step_sections
+from zkp_nb.parties.questions.wording import chart_sentences, step_sections
 from zkp_nb.progress import REDRAW_S
 from zkp_nb.views.cards import quiet, warnings
 from zkp_nb.views.markup import Content, element, prose
@@ -103,7 +103,9 @@ def _question_view(method: Method, records: Mapping[str, DatasetRecord], subject
     return [
         heading("question", fence(method.name)),
         quiet([subject] if subject else []),
-        element("div", steps, class_="zkp-method tex2jax_ignore mathjax_ignore"),
+        element(
+            "div", steps, quiet(chart_sentences(method)), class_="zkp-method tex2jax_ignore mathjax_ignore"
+        ),
     ]
 
 
@@ -114,6 +116,7 @@ def _answer_view(answer: Answer) -> Content:
     return [
         element("h3", "The answer"),
         element("section", figures, others, class_="zkp-preview zkp-notebook", aria_label="What readers see"),
+        element("div", quiet(answer.unseen_text), class_="tex2jax_ignore mathjax_ignore"),
         element("p", prose(answer.review_sentence)),
         warnings(answer.warnings),
         quiet([answer.destination]),

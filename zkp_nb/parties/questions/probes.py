@@ -5,6 +5,7 @@ an answer follows from its *first aggregates*, those over source rows. So each o
 
 A count also tells about those whom it leaves out. If `age >= 44 AND is_ill` and `age >= 45 AND is_ill` count the same
 rows, whoever is 44 is not ill. So for each column that is tested, a further probe counts the rows that it is tested on.
+A join tests whether a row has a partner, so each of its tables gets such a probe too.
 """
 
 from __future__ import annotations
@@ -14,12 +15,23 @@ from typing import Final, NamedTuple
 
 from zkp_nb.formats.plan import operators as op
 from zkp_nb.formats.plan.conditions import without_checks
-from zkp_nb.formats.plan.expressions import Call, Column, Expr, Literal, all_of, call, columns_of
+from zkp_nb.formats.plan.expressions import (
+    Call,
+    Column,
+    Expr,
+    Literal,
+    all_of,
+    call,
+    columns_of,
+    substitute,
+    walk,
+)
 from zkp_nb.parties.questions.conditions import ONE, required_parts, split_measured
 from zkp_nb.parties.questions.ranges import tests_of_summands
 from zkp_nb.parties.questions.terms import Terms, has_position, table_and_column
 
 _COUNT: Final = op.Measure(name="rows of a probe", function="count")
+_HAS_PARTNER: Final = "(partner in a join)"
 _TWO: Final = Literal(type="number", value="2")
 _PARTNERS: Final = {"sum": "avg", "avg": "sum"}
 
@@ -29,7 +41,7 @@ class Probe(NamedTuple):
 
     Attributes:
         is_step: it is a first aggregate as the question has it.
-        tested: the column that is tested on the rows that it counts; "" for any other probe.
+        tested: the column that is tested on the rows that it counts, or `_HAS_PARTNER`; "" for any other probe.
         finds_exceptions: it has a row only if a sum has the same value from all rows but one or two.
     """
 
@@ -120,6 +132,48 @@ def _tested_rows(aggregate: op.Aggregate, measures: Sequence[op.Measure], terms:
         for column in sorted({column for test in tests for column in _tested_columns(test)}):
             wider = _without_tests_of(column, rows, terms)
             yield Probe(_table(wider, aggregate.keys, ()), tested=table_and_column(column)[1])
+        keys = [terms.term(aggregate, key.expr) for key in aggregate.keys]
+        yield from _rows_before_joins(rows, keys, terms)
+
+
+def _rows_before_joins(rows: op.Plan, keys: Sequence[Expr], terms: Terms) -> Iterator[Probe]:
+    """Counts each joined table alone, under the tests and the keys that read only that table."""
+    steps = list(_row_steps(rows, terms))
+    joins = (step for step in steps if isinstance(step, op.Join))
+    if all(terms.relation(join.left).is_grouped or terms.relation(join.right).is_grouped for join in joins):
+        return
+    filters = (step for step in steps if isinstance(step, op.Filter))
+    tests = [terms.term(step, part) for step in filters for part in required_parts(step.predicate)]
+    for table in dict.fromkeys(step.table for step in steps if isinstance(step, op.Scan)):
+        own_tests = list(_expressions_on(table, tests))
+        own_keys = [
+            op.Named(name=f"key {number}", expr=key)
+            for number, key in enumerate(_expressions_on(table, keys))
+        ]
+        chosen: op.Plan = op.Scan(table=table)
+        if own_tests:
+            chosen = op.Filter(input=chosen, predicate=all_of(own_tests))
+        if own_tests or own_keys:
+            yield Probe(_table(chosen, own_keys, ()), tested=_HAS_PARTNER)
+
+
+def _row_steps(rows: op.Plan, terms: Terms) -> Iterator[op.Plan]:
+    """Yields the operators whose rows reach a plan without being grouped."""
+    if not terms.relation(rows).is_grouped:
+        yield rows
+        for source in op.inputs_of(rows):
+            yield from _row_steps(source, terms)
+
+
+def _expressions_on(table: str, candidates: Sequence[Expr]) -> Iterator[Expr]:
+    """Yields the terms that one row of a table decides, as expressions on its columns."""
+    for term in candidates:
+        origins = {name: table_and_column(name) for name in columns_of(term)}
+        functions = {part.function for part in walk(term) if isinstance(part, Call)}
+        if {own for own, _ in origins.values()} == {table} and functions.isdisjoint(("window", "union")):
+            yield substitute(
+                term, {Column(name=name): Column(name=column) for name, (_, column) in origins.items()}
+            )
 
 
 def _tested_columns(test: Expr) -> set[str]:

@@ -8,7 +8,7 @@ calls it and whichever library computes it.
 from __future__ import annotations
 
 from collections.abc import Iterable, Iterator, Mapping, Sequence
-from typing import Final, NamedTuple
+from typing import Final, NamedTuple, TypeAlias
 
 from zkp_nb.formats.documents import sha256_hex
 from zkp_nb.formats.methods.document import Method
@@ -17,6 +17,7 @@ from zkp_nb.formats.plan import operators as op
 from zkp_nb.formats.plan.conditions import conditions_of, is_check, is_guard, without_checks
 from zkp_nb.formats.plan.expression_text import Sql, identifier, to_sql
 from zkp_nb.formats.plan.expressions import (
+    NULL,
     TRUE,
     Call,
     Column,
@@ -30,6 +31,7 @@ from zkp_nb.formats.plan.expressions import (
     walk,
 )
 from zkp_nb.formats.plan.sharing import tree_size
+from zkp_nb.parties.questions.joins import optional_sides
 
 MAX_PRINTED: Final = 300
 """The most operators and operands of a term that is shown to a person."""
@@ -42,6 +44,9 @@ POSITION: Final = Column(name=f"{_MARK}row number")
 
 GROUPED: Final = Column(name=f"{_MARK}aggregate")
 """Any other column of a grouped table."""
+
+Partners: TypeAlias = tuple[Expr, tuple[frozenset[Expr], ...]]
+"""The step of a join, and the history of each of its `optional_sides`."""
 
 
 class Relation(NamedTuple):
@@ -102,6 +107,11 @@ class Terms:
             return call(operator.how, *tables, self.term(operator, operator.on))
         return call(operator.op, *tables)
 
+    def partners_of(self, join: op.Join) -> Partners:
+        """What chose the rows of each side whose absence a join shows."""
+        histories = (self.relation(side).history - {TRUE} for side in optional_sides(join))
+        return self.step_of(join), tuple(histories)
+
     def _relation(self, operator: op.Plan) -> Relation:
         if isinstance(operator, op.Scan):
             terms = {name: source_column(operator.table, name) for name in self.schemas[operator.table]}
@@ -138,7 +148,8 @@ class Terms:
         if not any(map(is_guard, op.inputs_of(operator))):
             history |= {self.step_of(operator)}
         if isinstance(operator, op.Join):
-            return Relation({**inputs[0].terms, **inputs[1].terms}, is_grouped, history)
+            joined = {**inputs[0].terms, **inputs[1].terms, **dict(self._markers(operator))}
+            return Relation(joined, is_grouped, history)
         terms: dict[str, Expr] = {}
         for name, *stacked in zip(
             inputs[0].terms, *(source.terms.values() for source in inputs), strict=False
@@ -148,6 +159,13 @@ class Terms:
             else:
                 terms[name] = GROUPED if is_grouped else call("union", *stacked)
         return Relation(terms, is_grouped, history)
+
+    def _markers(self, join: op.Join) -> Iterator[tuple[str, Expr]]:
+        """Yields the constants that an outer join makes null in some rows. They then tell which rows have a partner."""
+        for side in optional_sides(join):
+            for name, term in self.relation(side).terms.items():
+                if not columns_of(term):
+                    yield name, call("case", self.term(join, join.on), term, NULL)
 
     def _column(self, operator: op.Project, column: op.Named) -> Expr:
         if self.reads_rows(operator):
@@ -187,6 +205,7 @@ class Vocabulary:
         self.checks: set[tuple[Expr, Expr]] = set()
         self.branch_checks: set[tuple[Expr, Expr]] = set()
         self.steps: set[Expr] = set()
+        self.partners: set[Partners] = set()
         plans = (plan for template in article.outputs.values() for plan in grouping_plans(template))
         for operator in dict.fromkeys(operator for plan in plans for operator in op.operators_of(plan)):
             if self._terms.reads_rows(operator):
@@ -216,6 +235,8 @@ class Vocabulary:
         self.branch_checks.update(self._terms.branch_checks(operator))
         if isinstance(operator, op.Join | op.Union):
             self.steps.add(self._terms.step_of(operator))
+        if isinstance(operator, op.Join):
+            self.partners.add(self._terms.partners_of(operator))
         # A column that is only passed on, or only tells duplicates apart, is not used for its values.
         if isinstance(operator, op.Project | op.Window):
             return

@@ -34,5 +34,10 @@ def question_lines(question: Method, records: Mapping[str, DatasetRecord]) -> It
     yield f"The question {fence(question.name)} asks for this:"
     for section in step_sections(question, records):
         yield from (f"  {printable(spell_out(line))}" for line in section.lines())
-    if words := dict.fromkeys(filter(None, chart_words(question))):
-        yield f"Its charts have these words: {', '.join(map(fence, words))}."
+    yield from chart_sentences(question)
+
+
+def chart_sentences(question: Method) -> list[str]:
+    """A sentence with all words on its charts, if there are any. A picture may shorten or omit them."""
+    words = dict.fromkeys(filter(None, chart_words(question)))
+    return [f"Its charts have these words: {', '.join(map(fence, words))}."] if words else []
