@@ -6,7 +6,10 @@ from pathlib import Path
 import pandas as pd
 import pytest
 
+from zkp_nb.compiler.source.script import Script, ShownOptions
 from zkp_nb.errors import ZkpError
+from zkp_nb.methods.assembly.selection import ShownSelection
+from zkp_nb.methods.making.pipeline import compilation_of
 from zkp_nb.parties.keyword_advice import with_keywords
 from zkp_nb.proving.engine_errors import EngineFault, fault_of
 from zkp_nb.table import DataFile
@@ -57,3 +60,13 @@ def test_dropped_value_labels_are_content(tmp_path):
     pytest.importorskip("pyreadstat")
     pd.DataFrame({"sex": pd.Categorical(["F", "M"])}).to_stata(tmp_path / "a.dta", write_index=False)
     assert code_of_omissions(tmp_path / "a.dta", labels="codes") == "skipped-content"
+
+
+@pytest.mark.parametrize("error", ["ValueError", "Exception"])
+def test_a_published_reason_does_not_quote_an_error(tmp_path, error):
+    (tmp_path / "job.py").write_text(f"def f():\n    raise {error}('hunter2')\nprint(f())")
+    script = Script("job.py", tmp_path, shown=ShownOptions(is_on=True))
+    selection = ShownSelection(script, compilation_of(script), ())
+    reasons = " ".join(compiled.result.reason for compiled in selection.results)
+    assert f"with {error}." in reasons
+    assert "hunter2" not in reasons

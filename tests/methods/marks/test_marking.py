@@ -310,16 +310,3 @@ def test_the_author_is_told_what_a_summary_loses(tmp_path):
     assert list(told) == ["Cell 2", "Cell 4", "Cell 5"]
     assert "dtypes" in told["Cell 2"]
     assert "header" in told["Cell 4"]
-
-
-@pytest.mark.slow("methods")
-@pytest.mark.parametrize("error", ["ValueError", "Exception"])
-def test_a_published_reason_does_not_quote_an_error(tmp_path, editing, error):
-    path = run_notebook(tmp_path, [READ, "print(len(staff))"])
-    notebook = nbformat.read(path, 4)
-    notebook.cells.append(nbformat.v4.new_code_cell(f"def f():\n    raise {error}('hunter2')\nprint(f())"))
-    nbformat.write(notebook, path)
-    results = mark_notebook(path, editing=editing).method.notebook.results()
-    reasons = " ".join(result.reason for result in results)
-    assert f"with {error}." in reasons
-    assert "hunter2" not in reasons
