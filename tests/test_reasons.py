@@ -15,7 +15,8 @@ from zkp_nb.proving.engine_errors import EngineFault, fault_of
 from zkp_nb.table import DataFile
 from zkp_nb.table.files import read
 from zkp_nb.table.readers.options import Reading
-from zkp_nb.util.reasons import Reason, as_reason, join_sentences, warning_note
+from zkp_nb.util.reason_kinds import join_sentences, warning_note
+from zkp_nb.util.reasons import Reason, as_reason
 
 
 def test_an_error_escapes_a_reason_and_keeps_its_parts():
@@ -64,7 +65,7 @@ def test_dropped_value_labels_are_content(tmp_path):
 
 @pytest.mark.parametrize("error", ["ValueError", "Exception"])
 def test_a_published_reason_does_not_quote_an_error(tmp_path, error):
-    (tmp_path / "job.py").write_text(f"def f():\n    raise {error}('hunter2')\nprint(f())")
+    (tmp_path / "job.py").write_text(f"print(1)\ndef f():\n    raise {error}('hunter2')\nprint(f())")
     script = Script("job.py", tmp_path, shown=ShownOptions(is_on=True))
     selection = ShownSelection(script, compilation_of(script), ())
     reasons = " ".join(compiled.result.reason for compiled in selection.results)

@@ -8,7 +8,8 @@ from typing import Final
 
 from zkp_nb.compiler.compilation import Problem
 from zkp_nb.compiler.source.script import Script
-from zkp_nb.util.reasons import Reason, ReasonCode, as_reason
+from zkp_nb.util.reason_kinds import ReasonCode
+from zkp_nb.util.reasons import Reason, as_reason
 
 WAY_OUT: Final = (
     "Leave out what needs it, or compute it beforehand as a column of the data, which no proof covers."

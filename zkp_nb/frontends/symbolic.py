@@ -20,7 +20,8 @@ import numpy as np
 
 from zkp_nb.formats.plan.expressions import NULL, TRUE, Expr, Literal, Opaque, Unsupported, call
 from zkp_nb.formats.plan.operators import Named, Plan, Project, SortKey
-from zkp_nb.util.reasons import Reason, unsupported_name
+from zkp_nb.util.reason_kinds import unsupported_name
+from zkp_nb.util.reasons import Reason
 
 if TYPE_CHECKING:
     from zkp_nb.circuits.models.objectives import Objective

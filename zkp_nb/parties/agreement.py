@@ -27,7 +27,7 @@ from zkp_nb.parties.register import file_agreement
 from zkp_nb.parties.setups import write_setup
 from zkp_nb.progress import Progress, with_progress_bar
 from zkp_nb.proving.evaluation.plans import Tables
-from zkp_nb.util.reasons import warning_note
+from zkp_nb.util.reason_kinds import warning_note
 from zkp_nb.util.shared_work import sharing_work
 from zkp_nb.verification.auditing.policy import PUBLIC
 

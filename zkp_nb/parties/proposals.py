@@ -11,7 +11,7 @@ from zkp_nb.formats.methods.document import Method
 from zkp_nb.formats.methods.heading_rules import match_key
 from zkp_nb.formats.methods.ledger import MethodLedger
 from zkp_nb.ledger.keys import required_signer
-from zkp_nb.util.reasons import warning_note
+from zkp_nb.util.reason_kinds import warning_note
 from zkp_nb.verification.handovers import signer_name
 
 

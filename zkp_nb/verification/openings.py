@@ -31,7 +31,7 @@ from zkp_nb.formats.records import (
 )
 from zkp_nb.util.arrays import np
 from zkp_nb.util.files import beginning, save
-from zkp_nb.util.reasons import join_sentences
+from zkp_nb.util.reason_kinds import join_sentences
 from zkp_nb.verification.verifiers import OpenedTable, Verifier, check_table
 
 if TYPE_CHECKING:

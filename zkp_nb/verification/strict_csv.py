@@ -22,7 +22,8 @@ from zkp_nb.formats.published import MAX_BYTES, Rows
 from zkp_nb.formats.records import DatasetRecord
 from zkp_nb.util.encoding import decode_text
 from zkp_nb.util.files import beginning
-from zkp_nb.util.reasons import Reason, ReasonCode
+from zkp_nb.util.reason_kinds import ReasonCode
+from zkp_nb.util.reasons import Reason
 
 _MAX_FILE_BYTES: Final = 4 * MAX_BYTES
 _MAX_HEADER_ROWS: Final = 8

@@ -327,17 +327,11 @@ class PlanStatement(Lowered):
         if self.published_order:
             notes.append("this relies on a check of its published values")
         if self.unproven:
-            notes.insert(
-                0,
-                Reason(f"nothing is proven about {listed(map(quoted, self.unproven))}", code="about-columns"),
-            )
+            names = listed(map(quoted, self.unproven))
+            notes.insert(0, Reason(f"nothing is proven about {names}", code="about-columns"))
         if self.renamed:
-            notes.append(
-                Reason(
-                    f"its columns are called {listed(map(quoted, self.renamed))}, in this order",
-                    code="about-columns",
-                )
-            )
+            names = listed(map(quoted, self.renamed))
+            notes.append(Reason(f"its columns are called {names}, in this order", code="about-columns"))
         return [*notes, *shuffle_notes(self.plan), *self._rounding_notes(), *self._float_notes()]
 
     def _rounding_notes(self) -> Iterator[str]:

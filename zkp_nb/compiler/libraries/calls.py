@@ -71,7 +71,7 @@ from zkp_nb.frontends.pandas.series import Series
 from zkp_nb.frontends.pandas.table import Table
 from zkp_nb.frontends.python.evaluator import OPERATORS
 from zkp_nb.frontends.symbolic import Unknown
-from zkp_nb.util.reasons import unsupported_name
+from zkp_nb.util.reason_kinds import unsupported_name
 
 _HOLDERS: Final = frozenset(
     """builtins_slice builtins_super dataclasses_field dataclasses_fields dataclasses_is_dataclass dataclasses_replace

@@ -55,7 +55,8 @@ from zkp_nb.frontends.pandas.scalars import Row, Scalar
 from zkp_nb.frontends.pandas.table import Level, Table, is_columns
 from zkp_nb.frontends.polars import expressions
 from zkp_nb.frontends.symbolic import Symbolic, Unknown
-from zkp_nb.util.reasons import Reason, unsupported_call
+from zkp_nb.util.reason_kinds import unsupported_call
+from zkp_nb.util.reasons import Reason
 
 
 class LibraryError(BaseException):

@@ -25,7 +25,8 @@ from zkp_nb.formats.methods.table_calls import READERS
 from zkp_nb.frontends.equivalents.registry import has_equivalents
 from zkp_nb.frontends.python.libraries import FRONT_ENDS, Library
 from zkp_nb.frontends.symbolic import CONTEXT, NO_FITTING, Unknown, is_version_3
-from zkp_nb.util.reasons import Reason, unsupported_name
+from zkp_nb.util.reason_kinds import unsupported_name
+from zkp_nb.util.reasons import Reason
 
 
 def _any_of(names: str) -> re.Pattern[str]:

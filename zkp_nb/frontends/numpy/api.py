@@ -25,7 +25,7 @@ from zkp_nb.frontends.pandas.scalars import Row, Scalar
 from zkp_nb.frontends.pandas.table import Table
 from zkp_nb.frontends.pandas.values import elementwise
 from zkp_nb.frontends.symbolic import Symbolic, is_version_3
-from zkp_nb.util.reasons import unsupported_name
+from zkp_nb.util.reason_kinds import unsupported_name
 
 
 def or_real(real: Any, function: Callable[..., Any]) -> Callable[..., Any]:

@@ -25,7 +25,8 @@ from zkp_nb.frontends.pandas.scalars import Parts, Row, Scalar
 from zkp_nb.frontends.pandas.series import Series
 from zkp_nb.frontends.pandas.values import method
 from zkp_nb.frontends.symbolic import Symbolic, is_version_3
-from zkp_nb.util.reasons import Reason, unsupported_name
+from zkp_nb.util.reason_kinds import unsupported_name
+from zkp_nb.util.reasons import Reason
 
 
 class Match(Symbolic):

@@ -26,7 +26,8 @@ from zkp_nb.frontends.pandas.table import Table, is_columns, listed
 from zkp_nb.frontends.pandas.tallies import Tallies
 from zkp_nb.frontends.pandas.values import Values, by_cases, elementwise, invoked, labels_index, method
 from zkp_nb.frontends.symbolic import Symbolic, Unknown, ignore, literal
-from zkp_nb.util.reasons import Reason, unsupported_name
+from zkp_nb.util.reason_kinds import unsupported_name
+from zkp_nb.util.reasons import Reason
 
 _ABSENT: Final[Any] = object()
 

@@ -32,7 +32,8 @@ from zkp_nb.frontends.categories import is_placeholder
 from zkp_nb.frontends.relations.deferred import Computed, definitions_in, underlying_names
 from zkp_nb.frontends.relations.rows import FALSE, Rows, as_condition, shared
 from zkp_nb.frontends.symbolic import CONTEXT, Symbolic, Unknown, literal, opaque_expr
-from zkp_nb.util.reasons import Reason, as_reason, unsupported_call
+from zkp_nb.util.reason_kinds import unsupported_call
+from zkp_nb.util.reasons import Reason, as_reason
 
 Kind: TypeAlias = typing.Literal[
     "int", "float", "bool", "string", "time", "duration", "null", "object", "seconds", "months", "period", "bins",

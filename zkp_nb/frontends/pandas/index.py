@@ -18,7 +18,7 @@ from zkp_nb.frontends.pandas.series import Series
 from zkp_nb.frontends.pandas.table import Level, Table, is_columns, listed
 from zkp_nb.frontends.pandas.values import labels_index, method
 from zkp_nb.frontends.symbolic import CONTEXT, Doubt, Symbolic, is_version_3
-from zkp_nb.util.reasons import unsupported_name
+from zkp_nb.util.reason_kinds import unsupported_name
 
 _ABSENT: Final[Any] = object()
 _TIME_CLASSES: Final[dict[str, type]] = {

@@ -14,7 +14,8 @@ from zkp_nb.frontends.pandas import cols as c
 from zkp_nb.frontends.pandas.cols import Col, constant, number
 from zkp_nb.frontends.pandas.overflow import checked_sum
 from zkp_nb.frontends.symbolic import ignore
-from zkp_nb.util.reasons import Reason, unsupported_name
+from zkp_nb.util.reason_kinds import unsupported_name
+from zkp_nb.util.reasons import Reason
 
 MAX_JOINED: Final = 12
 """Strings that are joined into one. Each takes a measure."""

@@ -18,7 +18,7 @@ from zkp_nb.frontends.polars import dtypes, elementwise, namespaces, nans, seque
 from zkp_nb.frontends.polars.values import Scope, Series, Value, combined, masked, sort_keys
 from zkp_nb.frontends.symbolic import Symbolic, Unknown, ignore
 from zkp_nb.util.lazy_polars import pl
-from zkp_nb.util.reasons import unsupported_call, unsupported_name
+from zkp_nb.util.reason_kinds import unsupported_call, unsupported_name
 
 
 class Expr(Symbolic):

@@ -14,7 +14,7 @@ from zkp_nb.frontends.equivalents.registry import equivalent_of, has_equivalents
 from zkp_nb.frontends.python.scopes import Instance
 from zkp_nb.frontends.signatures.binding import bound_attribute, bound_member
 from zkp_nb.frontends.symbolic import Source, Symbolic, Unknown, is_version_3
-from zkp_nb.util.reasons import unsupported_name
+from zkp_nb.util.reason_kinds import unsupported_name
 
 FRONT_ENDS: Final = {
     "pandas": "pandas.api",

@@ -13,7 +13,7 @@ import numpy as np
 from zkp_nb.formats.plan.expressions import Unsupported
 from zkp_nb.frontends.python.libraries import Library, front_end
 from zkp_nb.frontends.symbolic import CONTEXT, Symbolic, Unknown, literal
-from zkp_nb.util.reasons import unsupported_name
+from zkp_nb.util.reason_kinds import unsupported_name
 
 MAX_ITEMS: Final = 1_000
 MAX_ARRAY: Final = 32

@@ -22,7 +22,7 @@ from zkp_nb.frontends.polars.table import Table as PolarsTable
 from zkp_nb.frontends.sklearn.parameters import Parameters
 from zkp_nb.frontends.symbolic import CONTEXT, NO_FITTING, Source, Symbolic, ignore, refusal
 from zkp_nb.frontends.trees.table import ModelTable
-from zkp_nb.util.reasons import unsupported_name
+from zkp_nb.util.reason_kinds import unsupported_name
 
 _NOT_LEARNED: Final = "What the estimator learned is not known. Keep the fitted estimator in a variable."
 

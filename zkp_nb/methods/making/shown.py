@@ -25,7 +25,7 @@ from zkp_nb.methods.checks.sizing.setup import oversized_outputs
 from zkp_nb.methods.evaluation.outputs import Evaluation
 from zkp_nb.methods.making.stable_sources import StableSources
 from zkp_nb.progress import Progress
-from zkp_nb.util.reasons import warning_note
+from zkp_nb.util.reason_kinds import warning_note
 
 FAILS_SELF_CHECK: Final = "Its compiled steps did not match the script on test data."
 

@@ -11,7 +11,7 @@ from zkp_nb.circuits.wording import count_of
 from zkp_nb.proving.evaluation.plans import Result
 from zkp_nb.proving.statements.plans.shared import BYTES_PER_CELL, local_cell_limit
 from zkp_nb.util.memory import available_memory
-from zkp_nb.util.reasons import warning_note
+from zkp_nb.util.reason_kinds import warning_note
 
 # Rough figures for the machine of docs/benchmarks.md. The work on cells uses all cores, and that on columns one.
 _SECONDS_PER_CELL: Final = 3e-6

@@ -28,7 +28,7 @@ from zkp_nb.table.sources.folders import committed_files, partition_values
 from zkp_nb.table.sources.listings import Listing, RowRange, StoredFile, identity_of
 from zkp_nb.table.sources.stores import READ_THREADS, Store
 from zkp_nb.util.addresses import base_name
-from zkp_nb.util.reasons import skipped_content
+from zkp_nb.util.reason_kinds import skipped_content
 
 _HIVE_NULL: Final = "__HIVE_DEFAULT_PARTITION__"
 

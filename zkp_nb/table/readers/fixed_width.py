@@ -14,7 +14,7 @@ from zkp_nb.table.readers.encoding import utf8_content
 from zkp_nb.table.readers.layout import HEAD_ROWS, Grid, Row, is_value, skip_to_header, to_table
 from zkp_nb.table.readers.options import DataFile, Reading, rows_words
 from zkp_nb.table.readers.positions import Span, aligned_spans, format_spans, parse_spans
-from zkp_nb.util.reasons import skipped_content
+from zkp_nb.util.reason_kinds import skipped_content
 
 
 def read_fixed_width(reading: Reading) -> pa.Table:

@@ -18,7 +18,7 @@ from zkp_nb.errors import TableError
 from zkp_nb.table.index import level_names
 from zkp_nb.table.readers.fields import NULL_WORDS, Fields, marker_advice, typed_columns
 from zkp_nb.table.readers.options import Reading, rows_words
-from zkp_nb.util.reasons import skipped_content
+from zkp_nb.util.reason_kinds import skipped_content
 
 Row: TypeAlias = list[str]
 

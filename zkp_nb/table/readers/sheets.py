@@ -37,7 +37,7 @@ from zkp_nb.table.readers.sheet_xml import (
 )
 from zkp_nb.table.readers.stacking import read_stacked
 from zkp_nb.table.sources.patterns import has_wildcards
-from zkp_nb.util.reasons import join_sentences, skipped_content
+from zkp_nb.util.reason_kinds import join_sentences, skipped_content
 
 _MAX_CELLS: Final = 200_000_000
 _TO_CHECK: Final = re.compile(rb"""t=["']e["']|<(?:\w+:)?f[ >/]|v>-""")

@@ -15,7 +15,7 @@ from zkp_nb.table.readers.columnar import check_row_count
 from zkp_nb.table.readers.fields import Fields, marker_advice, typed_columns
 from zkp_nb.table.readers.options import Reading, name_list
 from zkp_nb.table.readers.stored import Array, Value, to_text, without_markers
-from zkp_nb.util.reasons import join_sentences, skipped_content
+from zkp_nb.util.reason_kinds import join_sentences, skipped_content
 
 
 def read_sqlite(reading: Reading) -> pa.Table:

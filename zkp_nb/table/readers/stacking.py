@@ -13,7 +13,7 @@ from zkp_nb.table.arrow import is_text
 from zkp_nb.table.readers.columnar import with_declared_types
 from zkp_nb.table.readers.merging import merged
 from zkp_nb.table.readers.options import DataFile, Reading, name_list
-from zkp_nb.util.reasons import join_sentences
+from zkp_nb.util.reason_kinds import join_sentences
 
 
 def read_stacked(

@@ -17,7 +17,8 @@ from zkp_nb.table.readers.columnar import with_declared_types
 from zkp_nb.table.readers.epochs import time_scale, to_times
 from zkp_nb.table.readers.options import Reading, name_list
 from zkp_nb.table.readers.stored import Array, Value, to_text, without_markers
-from zkp_nb.util.reasons import edit_parts, skipped_content
+from zkp_nb.util.reason_kinds import skipped_content
+from zkp_nb.util.reasons import edit_parts
 
 _TYPES: Final[Mapping[str, pa.DataType]] = {
     "string": pa.large_string(),

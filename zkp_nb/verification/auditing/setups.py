@@ -9,7 +9,8 @@ from zkp_nb.circuits.naming import fence
 from zkp_nb.circuits.wording import first_few, listed
 from zkp_nb.errors import ZkpError
 from zkp_nb.formats.methods.document import Method
-from zkp_nb.util.reasons import Reason, as_reason, join_sentences
+from zkp_nb.util.reason_kinds import join_sentences
+from zkp_nb.util.reasons import Reason, as_reason
 from zkp_nb.verification.agreed_setup import accepts_setup
 from zkp_nb.verification.auditing.findings import Finding, Unconfirmed
 from zkp_nb.verification.auditing.policy import PUBLIC, MethodRule, Trusted

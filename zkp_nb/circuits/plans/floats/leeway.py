@@ -58,11 +58,9 @@ class FloatTerms(DocumentModel):
         columns: dict[str, list[str]] = {}
         for name, bound in self.bounds().items():
             columns.setdefault(str(bound), []).append(quoted(name))
+        bounds = (f"{listed(names)} to within {bound}" for bound, names in columns.items())
         return [
-            *(
-                Reason(f"{listed(names)} to within {bound}", code="tolerance")
-                for bound, names in columns.items()
-            ),
+            *(Reason(text, code="tolerance") for text in bounds),
             *(margin_text(*margin) for margin in self.margins),
             *(
                 [f"a calculated float within 1e{self.tie_margin} of a tie may count as tied"]

@@ -31,7 +31,8 @@ from zkp_nb.table.index import index_columns
 from zkp_nb.table.recorded.libraries import Frame
 from zkp_nb.table.recorded.names import is_file_of
 from zkp_nb.util.lazy_polars import pl
-from zkp_nb.util.reasons import Reason, ReasonCode
+from zkp_nb.util.reason_kinds import ReasonCode
+from zkp_nb.util.reasons import Reason
 
 DUMMY_TIME_LIMIT: Final = 600
 MIN_TIME_LIMIT: Final = 20

@@ -16,7 +16,7 @@ from zkp_nb.methods.checks.report import Difference
 from zkp_nb.methods.checks.sizing.estimate import OutputSize
 from zkp_nb.proving.evaluation.plans import Tables
 from zkp_nb.srs import MAX_ROWS, MAX_SMALL_ROWS
-from zkp_nb.util.reasons import warning_note
+from zkp_nb.util.reason_kinds import warning_note
 from zkp_nb.util.shared_work import shared_by
 
 MAX_DEFAULT_SETUP: Final = 1 << 18
