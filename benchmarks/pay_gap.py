@@ -20,6 +20,8 @@ from pathlib import Path
 from tempfile import TemporaryDirectory
 from typing import Final, NamedTuple
 
+from proof_sizes import proof_size
+
 from zkp_nb.formats.bundles import open_bundle
 from zkp_nb.formats.receipt import MAX_RECEIPT_BYTES, ReceiptFile
 
@@ -98,9 +100,10 @@ def measure_route(work: Path, rows: int, runs: int) -> Run:
     with open_bundle(result) as bundle:
         files = {name: bundle.read(name, MAX_RECEIPT_BYTES) for name in bundle.names}
     receipts = [ReceiptFile.parse(content) for name, content in files.items() if name.endswith(".zkp")]
-    proofs = {proof for receipt in receipts for proof in (*receipt.proofs, *receipt.type_proofs)}
+    size = proof_size(receipts)
+    print(f"\nThe result has {result.stat().st_size:,} bytes.")
     print(
-        f"\n{len(proofs)} proofs of {sum(map(len, proofs)):,} bytes, in a result of {result.stat().st_size:,}."
+        f"Its {size.proofs} proofs take {size.total_bytes:,}, with {size.witness_bytes:,} of witness commitments."
     )
     print(*(content.decode() for name, content in files.items() if name.endswith(".csv")))
     return prove

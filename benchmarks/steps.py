@@ -17,6 +17,7 @@ from typing import Final
 
 import pandas as pd
 from checkouts import parse_options, print_table
+from proof_sizes import proof_size
 
 import zkp_nb as zkp
 from zkp_nb.benchmark.end_to_end import WORKLOADS, table_file
@@ -53,9 +54,9 @@ def measure(step: str, table: Path) -> dict[str, float]:
     wall, cpu = time.perf_counter() - started, time.process_time() - busy
     check(results[-1])
     receipts = [project.receipt(line.index) for line in project.log(100_000) if line.index >= first]
-    proofs = {proof for receipt in receipts for proof in (*receipt.proofs, *receipt.file.type_proofs)}
+    size = proof_size([receipt.file for receipt in receipts])
     memory = resource.getrusage(resource.RUSAGE_SELF).ru_maxrss / 1024
-    return {"wall": wall, "cpu": cpu, "memory": memory, "proofs": len(proofs), "bytes": sum(map(len, proofs))}
+    return {"wall": wall, "cpu": cpu, "memory": memory, "proofs": size.proofs, "bytes": size.total_bytes}
 
 
 def main() -> None:
