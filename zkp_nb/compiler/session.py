@@ -43,7 +43,7 @@ class Session:
     """One run.
 
     Attributes:
-        has_placeholders: they stand for the labels of pivots; see `passes`.
+        has_placeholders: they stand for the labels of pivots; see `pivot_templates`.
         cutter: set if the method may have prepared data.
         shown: what the running statement has shown, if that is an output. Branches and loops apply to it.
         causes: the problems behind each `reason` of an unknown value.
