@@ -1,14 +1,17 @@
 """Programs read the code of a message, so it must survive wherever the text is passed on."""
 
 import pickle
+from collections import Counter
 from pathlib import Path
 
 import pandas as pd
 import pytest
 
+from zkp_nb.cli.step_output import _merge_comparisons
 from zkp_nb.compiler.source.script import Script, ShownOptions
 from zkp_nb.errors import ZkpError
 from zkp_nb.methods.assembly.selection import ShownSelection
+from zkp_nb.methods.checks.report import CheckReport, Outcome
 from zkp_nb.methods.making.pipeline import compilation_of
 from zkp_nb.parties.keyword_advice import with_keywords
 from zkp_nb.proving.engine_errors import EngineFault, fault_of
@@ -71,3 +74,12 @@ def test_a_published_reason_does_not_quote_an_error(tmp_path, error):
     reasons = " ".join(compiled.result.reason for compiled in selection.results)
     assert f"with {error}." in reasons
     assert "hunter2" not in reasons
+
+
+def test_the_notes_on_compared_outputs_are_merged():
+    outcomes = {"a": Counter({Outcome.SAME: 9}), "b": Counter({Outcome.SAME: 7})}
+    notes = [with_keywords(line, lambda: None) for line in CheckReport(outcomes=outcomes).lines()]
+    assert _merge_comparisons([*notes, "Other."]) == [
+        "Each of 2 outputs agrees with the script on the dummy data and on at least 7 generated tables.",
+        "Other.",
+    ]
