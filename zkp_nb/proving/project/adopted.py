@@ -245,5 +245,7 @@ def _lossless_date_casts(frame: object, name: str) -> Iterator[Table]:
             yield from_frame(pa.table({name: days.cast(pa.string())}))
         for unit in ("us", "ms", "s"):
             coarse: pa.Array[Any] = times.cast(pa.timestamp(unit))  # raises if it would round
-            for pattern in ("%Y-%m-%d %H:%M:%S", "%Y-%m-%dT%H:%M:%S"):
-                yield from_frame(pa.table({name: pc.strftime(coarse, pattern)}))
+            # Arrow's strftime needs a database of time zones, which Windows may lack.
+            texts = coarse.cast(pa.string())
+            yield from_frame(pa.table({name: texts}))
+            yield from_frame(pa.table({name: pc.replace_substring(texts, " ", "T")}))
