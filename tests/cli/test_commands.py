@@ -315,7 +315,7 @@ def test_output_fits_into_every_code_page(here: Path, encoding: str) -> None:
     """Windows gives files and pipes an old one."""
     assert run(["prove", "loans.csv", "--claim", 'sum("income")']) == 0
     (here / "loans.zkp").rename(here / "Δοκιμή.zkp")
-    code = "from zkp_nb.cli import main; main(['verify', 'Δοκιμή.zkp'])"
+    code = "from zkp_nb.cli import run; raise SystemExit(run(['verify', 'Δοκιμή.zkp']))"
     environment = os.environ | {"PYTHONIOENCODING": encoding}
     done = subprocess.run(
         [sys.executable, "-c", code], cwd=here, env=environment, capture_output=True, check=False

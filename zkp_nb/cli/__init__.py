@@ -76,7 +76,6 @@ def main(arguments: Sequence[str] | None = None) -> None:
     command = next(iter(sys.argv[1:] if arguments is None else arguments), "")
     # Imports and circuits make many small objects that stay alive. Only a prover has large arrays in its garbage.
     gc.set_threshold(1_000_000 if command == "check" else 20_000)
-    allow_any_encoding(sys.stdout)
     if command in _QUICK_EXIT:
         atexit.register(gc.freeze)
     sys.exit(run(arguments))
@@ -84,6 +83,7 @@ def main(arguments: Sequence[str] | None = None) -> None:
 
 def run(arguments: Sequence[str] | None = None) -> int:
     """Runs a command and returns its exit code; whatever goes wrong has become a sentence on stderr."""
+    allow_any_encoding(sys.stdout)
     try:
         with reporting_memory("run this command"):
             result = cli.main(args=arguments, prog_name="zkp", standalone_mode=False)
