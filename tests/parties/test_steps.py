@@ -218,7 +218,7 @@ def test_padding_counts_towards_the_size_of_the_setup(job):
         ("prove total.agreement", "is no handover"),
         ("prove payroll.handover --dry-run", "the method decides"),
         ("check total.result --method agreed-abcdef", "whole id"),
-        ("check missing.result", "No such file"),
+        ("check missing.result", "Check the path"),
         ("ceremony contribute total.agreement --name Bo", "zkp agree"),
     ],
 )
