@@ -18,6 +18,7 @@ import pytest
 import yaml
 
 from tests.backups.conftest import SIGNERS, running, version
+from tests.server import services
 from zkp_nb.cli import run
 from zkp_nb.errors import LedgerError, LedgerInconsistent
 from zkp_nb.server.backups import programs
@@ -27,6 +28,10 @@ from zkp_nb.server.backups.pgbackrest import Server, archive_parameters
 from zkp_nb.server.backups.replay import Target
 from zkp_nb.server.backups.restore import restore
 from zkp_nb.server.backups.resume import resume_cluster
+from zkp_nb.server.cluster.coordination import Coordination
+from zkp_nb.server.settings import ClusterSection
+
+MARK_KEYS = ("checkpoint", "checkpoint/team")
 
 OLD = Path(__file__).with_name("release_0_1_0")
 SECRET = "a row that nobody else may see"
@@ -94,9 +99,14 @@ def restores(lost, into, *more):
 
 
 def resumes(database, notes=(), marks=(), unchecked=False):
-    etcd = SimpleNamespace(below=lambda _: [SimpleNamespace(value=each) for each in marks])
-    with database.pool() as pool:
-        return resume_cluster(pool, etcd, notes, unchecked)
+    with services.etcd() as endpoint, database.pool() as pool:
+        etcd = Coordination(ClusterSection(etcd_endpoints=(endpoint,)))
+        for key, mark in zip(MARK_KEYS, marks, strict=False):
+            etcd.put(key, mark, lease=0)
+        has_resumed = resume_cluster(pool, etcd, notes, unchecked)
+        if has_resumed:
+            assert all(map(etcd.get, MARK_KEYS)), "the nodes would fence a log that has no mark"
+        return has_resumed
 
 
 @contextmanager
