@@ -153,6 +153,8 @@ def test_the_availability_under_a_fault_every_five_minutes(cluster: LocalCluster
         check_history(clients)
     assert max(pauses) <= LONGEST_PAUSE
     assert 0.5 < writes < 1, "the probe must see the faults, and the recoveries"
+    if faults > 1:  # One fault lasts only about two samples.
+        assert 0.7 < (1 - writes) * seconds / sum(pauses) < 1.6, "the probe must agree with the clients"
     assert query(cluster, 'count_over_time(ALERTS{alertname="ErrorBudgetBurnsFast",alertstate="firing"}[1h])')
     for panel in json.loads((DASHBOARDS / "system.json").read_text())["panels"]:
         for target in panel.get("targets", ()):
