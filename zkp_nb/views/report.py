@@ -20,7 +20,7 @@ from zkp_nb.circuits.wording import count_of, listed, name_of, quoted, value_tex
 from zkp_nb.formats.embedded import with_checksum
 from zkp_nb.formats.receipt import SUFFIX
 from zkp_nb.util.files import save
-from zkp_nb.util.reasons import Reason, as_reason, edit_parts
+from zkp_nb.util.reasons import edit_parts
 from zkp_nb.util.version import package_version
 from zkp_nb.verification.auditing import Audit, Endorsement, Finding
 from zkp_nb.verification.auditing.conclusions import is_publication, trace_as_trusted
@@ -94,8 +94,8 @@ def write_report(
     trace = audit.trace
     title = str(title or report_title(audit))
     picture, is_small = _picture(trace)
+    results = _sections({"Results": to_html(proven_results(trace))}, _CAVEATS[audit.status])
     front = {
-        _with_caveat("Results", audit): to_html(proven_results(trace)),
         "Which data, which method": to_html(data_and_method(audit)) if has_basis(audit) else "",
         "What is not proven": to_html(not_proven(audit)),
         "What this relies on": to_html(who_could_cheat(audit)),
@@ -124,7 +124,7 @@ def write_report(
     links = element(
         "nav", (element("a", name, href=f"#{_anchor(name)}") for name in sections if sections[name])
     )
-    first_page = f'<div class="zkp-front">{header}{_sections(front)}{to_html(links)}</div>'
+    first_page = f'<div class="zkp-front">{header}{results}{_sections(front)}{to_html(links)}</div>'
     html = standalone_page(title, f"{first_page}\n{_sections(sections)}")
     return save(path, ".html", with_checksum(html.encode()), "The report")
 
@@ -163,7 +163,7 @@ def _answer(audit: Audit) -> str:
     """The published values and the verdict. A doubt comes first, so that nobody reads the values without it."""
     banner = to_html(verdict_banner(audit, "report"))
     tables = to_html(published_values(audit)) if audit.trace.published else ""
-    values = _sections({_with_caveat("Published values", audit): tables})
+    values = _sections({"Published values": tables}, _CAVEATS[audit.status])
     return values + banner if audit.status == "confirmed" and not audit._shown else banner + values
 
 
@@ -198,21 +198,16 @@ def all_published(audit: Audit) -> Content:
     ]
 
 
-def _sections(sections: Mapping[str, str]) -> str:
+def _sections(sections: Mapping[str, str], caveat: str = "") -> str:
     return "".join(
-        f'<section id="{_anchor(name)}"><h2>{name}</h2>{html}</section>\n'
+        f'<section id="{_anchor(name)}"><h2>{name}{caveat}</h2>{html}</section>\n'
         for name, html in sections.items()
         if html
     )
 
 
-def _with_caveat(heading: str, audit: Audit) -> Reason:
-    return Reason(heading + _CAVEATS[audit.status], subject=heading)
-
-
 def _anchor(heading: str) -> str:
-    words = as_reason(heading).subject or heading
-    return words.lower().replace(",", "").replace(" ", "-")
+    return heading.lower().replace(",", "").replace(" ", "-")
 
 
 _CAVEATS: Final = {"confirmed": "", "unconfirmed": ", not confirmed", "failed": ", not to be relied on"}
