@@ -13,7 +13,7 @@ from zkp_nb.formats.bundles import bundle_kind, is_encrypted, open_bundle
 from zkp_nb.formats.methods.document import Method
 from zkp_nb.formats.note import VerifierKey
 from zkp_nb.verification.auditing import Audit, AuditPolicy
-from zkp_nb.verification.auditing.conclusions import trace_as_trusted
+from zkp_nb.verification.auditing.conclusions import METHOD_SUBJECT, trace_as_trusted
 from zkp_nb.verification.auditing.findings import Unconfirmed
 from zkp_nb.verification.auditing.verdicts import unconfirmed_sentence
 from zkp_nb.verification.result_check import check_result, parse_id
@@ -24,7 +24,7 @@ from zkp_nb.views.page.checking import failure_banner, slip_verdict
 from zkp_nb.views.parties import heading, method_parts
 from zkp_nb.views.verdicts import audit_view
 
-_NO_ID: Final = Unconfirmed("the method", "Read it, or enter its id from a party that approved it.")
+_NO_ID: Final = Unconfirmed(METHOD_SUBJECT, "Read it, or enter its id from a party that approved it.")
 _CONFIDENTIAL: Final = "This file is CONFIDENTIAL: it holds the data, unencrypted. They are not shown here."
 _CHECKED_LATER: Final = {
     "agreement": "This checks its method. `zkp.make_handover` also verifies the enclosed setup.",

@@ -36,6 +36,7 @@ from zkp_nb.util.reasons import edit_parts
 from zkp_nb.util.shared_work import sharing_work
 from zkp_nb.verification.answers import confirmations_for, read_enclosed, with_article
 from zkp_nb.verification.auditing import Audit, AuditPolicy, Finding, audit
+from zkp_nb.verification.auditing.conclusions import METHOD_SUBJECT
 from zkp_nb.verification.auditing.policy import AnyPolicy
 from zkp_nb.verification.auditing.rules import audit_unpacked_result
 from zkp_nb.verification.auditing.setups import request_for_id
@@ -122,7 +123,7 @@ def check_result(
     # 5. method
     if checked.method and not is_confirmed:
         senders = Finding(
-            "method", False, _ENCLOSED, unconfirmed=request_for_id("the method", checked.method)
+            "method", False, _ENCLOSED, unconfirmed=request_for_id(METHOD_SUBJECT, checked.method)
         )
         checked = replace(checked, findings=(senders, *checked.findings))
     checked = with_article(checked, enclosed, question_id)

@@ -27,6 +27,9 @@ if TYPE_CHECKING:
     from zkp_nb.formats.methods.document import Method
     from zkp_nb.verification.auditing.findings import Audit
 
+METHOD_SUBJECT: Final = "the method"
+"""The subject of an `Unconfirmed` for a method that the reader has only from its sender."""
+
 _NAMED: Final = 5
 """The maximum number of names in one sentence."""
 
@@ -147,7 +150,9 @@ def is_authors_draft(method: Method | None) -> bool:
 
 def _has_senders_method(audit: Audit) -> bool:
     """Whether the method, and so the custodians that it names, came only with the result."""
-    return audit.method is not None and any(missing.subject == "the method" for missing in audit.unconfirmed)
+    return audit.method is not None and any(
+        missing.subject == METHOD_SUBJECT for missing in audit.unconfirmed
+    )
 
 
 def trace_as_trusted(audit: Audit) -> Trace:

@@ -14,7 +14,7 @@ from zkp_nb.formats.methods.document import Method
 from zkp_nb.formats.methods.left_out import narrowed, outputs_by_result
 from zkp_nb.util.text import printable
 from zkp_nb.verification.auditing.audit_json import audit_json
-from zkp_nb.verification.auditing.conclusions import Risk, is_authors_draft, outcomes
+from zkp_nb.verification.auditing.conclusions import METHOD_SUBJECT, Risk, is_authors_draft, outcomes
 from zkp_nb.verification.auditing.endorsements import Endorsement
 from zkp_nb.verification.auditing.policy import AuditPolicy
 from zkp_nb.verification.auditing.verdicts import Conclusion, Verdict, conclude, verdict_words
@@ -93,7 +93,7 @@ class Unconfirmed:
 
 
 _NO_METHOD: Final = Unconfirmed(
-    "the method",
+    METHOD_SUBJECT,
     "The sender could have chosen any steps and any data. Get the agreed method from whoever approved it.",
     "zkp audit RESULT --method METHOD",
 )
