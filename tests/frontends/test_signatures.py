@@ -4,6 +4,7 @@ import sys
 from contextlib import suppress
 from functools import partial
 from inspect import Parameter, isfunction
+from itertools import product
 from pkgutil import resolve_name
 
 import pandas as pd
@@ -14,7 +15,7 @@ from tests.frontends.following import Followed
 from zkp_nb.formats.plan.expressions import Unsupported
 from zkp_nb.frontends.categories import Spreads
 from zkp_nb.frontends.python.libraries import FRONT_ENDS, Library, attribute, front_end, stand_in
-from zkp_nb.frontends.signatures.binding import Binding, is_positional, is_same
+from zkp_nb.frontends.signatures.binding import _SLOW_TO_IMPORT, Binding, is_positional, is_same
 from zkp_nb.frontends.signatures.counterparts import MODULES, real_owners, real_signatures
 from zkp_nb.frontends.signatures.exemptions import is_harmless
 from zkp_nb.frontends.signatures.parameters import read_variables
@@ -206,6 +207,29 @@ def test_required_arguments_have_the_real_order(walk):
         if shared != [name for name in real if name in shared]:
             misplaced.add((binding.owners, binding.name))
     assert not misplaced
+
+
+def test_a_call_without_the_real_signature_gives_the_stand_in_the_same_arguments(walk):
+    def received(binding, args, options):
+        return dict(zip(binding.parameters.defaults, args, strict=False)) | options
+
+    compared = 0
+    for binding, real in walk:
+        if not binding.owners.startswith(_SLOW_TO_IMPORT) or binding.parameters.is_variadic:
+            continue
+        in_order = [name for name, own in real.items() if own.kind is Parameter.POSITIONAL_OR_KEYWORD]
+        required = [name for name in in_order if is_positional(real[name])]
+        optional = [name for name, own in real.items() if own.default is not Parameter.empty]
+        for count, further in product(range(len(in_order) + 1), [None, *optional]):
+            args = [object() for _ in range(count)]
+            named = {*required, further} - {None, *in_order[:count]}
+            options = {name: object() for name in named}
+            direct = binding._untranslated_options(args, options)
+            if direct is not None:
+                translated = binding.arguments(args, options, is_general=True)
+                assert received(binding, args, direct) == received(binding, *translated), binding
+                compared += 1
+    assert compared > 200
 
 
 def test_defaults_are_the_real_ones(walk):

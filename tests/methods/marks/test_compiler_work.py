@@ -1,5 +1,7 @@
 """The compiler's work on an author's notebook is bounded, and each output gets a mark wherever that work goes."""
 
+import subprocess
+import sys
 from itertools import count
 from unittest.mock import patch
 
@@ -131,3 +133,20 @@ def test_probes_do_only_what_the_results_with_listed_categories_need(mark):
 def test_a_later_assertion_ties_a_result_to_its_pivot(mark):
     marked = mark("staff.pay.sum()", "assert pd.crosstab(staff.hired, staff.sex).iloc[:, 0].sum() == 40")
     assert [rule.values for rule in marked.method.outputs["cell_2"].categories] == [("F", "M")]
+
+
+def test_only_the_plain_run_imports_the_libraries_of_models(tmp_path):
+    regression = (
+        "import statsmodels.formula.api as smf\nsmf.ols('pay ~ age', data=staff).fit().params.round(1)"
+    )
+    forest = """from sklearn.ensemble import RandomForestRegressor
+forest = RandomForestRegressor(n_estimators=3, random_state=0).fit(staff[['age']], staff.pay)
+staff['expected'] = forest.predict(staff[['age']])
+staff.groupby('sex').expected.mean().round()"""
+    notebook = run_notebook(tmp_path, [READ, regression, forest])
+    code = """import pathlib, sys
+from zkp_nb.methods.marks.marking import mark_notebook
+print(*(mark.state for mark in mark_notebook(pathlib.Path(sys.argv[1])).marks))
+print(*{'statsmodels', 'sklearn', 'scipy.stats'} & sys.modules.keys())"""
+    printed = subprocess.check_output([sys.executable, "-c", code, notebook], text=True)
+    assert printed.splitlines() == ["confirmable prepared", ""]

@@ -2,6 +2,9 @@
 
 It gets the required arguments by position and the optional ones by name. One that it does not implement is refused,
 unless it equals the real default. Tracking tries such a call all the same, since there the data check the result.
+
+Importing a statistics library for one signature takes seconds. An author's results are compared with a plain run, so
+an author's call goes straight to the stand-in if its own parameters settle it.
 """
 
 from __future__ import annotations
@@ -25,6 +28,8 @@ _Arguments: TypeAlias = tuple[Sequence[object], Mapping[str, object]]
 
 _REAL_ON_CONSTANTS: Final = ("pandas", "numpy", "math")
 """Libraries whose stand-ins call the real function if no argument depends on the data."""
+
+_SLOW_TO_IMPORT: Final = ("scipy", "sklearn", "statsmodels", "linearmodels")
 
 
 @dataclass(frozen=True, eq=False)
@@ -63,7 +68,13 @@ class Binding:
         """Calls the stand-in."""
         if not (args or options) or (self.is_real_on_constants and _is_constant([args, options])):
             return self.function(*args, **options)
-        is_general = (context := CONTEXT.get(None)) is not None and context.is_general
+        context = CONTEXT.get(None)
+        is_general = context is not None and context.is_general
+        is_own_data = context is not None and context.is_own_data
+        if is_own_data and self.owners.startswith(_SLOW_TO_IMPORT):
+            passed = self._untranslated_options(args, options)
+            if passed is not None:
+                return self.function(*args, **passed)
         try:
             args, options = self.arguments(args, options, is_general=is_general)
         except Unsupported as refusal:
@@ -96,6 +107,24 @@ class Binding:
                 f"The arguments do not fit `{self.name}`: {mismatch}.", todo="Check its documentation."
             )
         return args, options
+
+    def _untranslated_options(
+        self, args: Sequence[object], options: Mapping[str, object]
+    ) -> Mapping[str, object] | None:
+        """The options for the stand-in, if its own parameters settle a call. None if that takes the real signature."""
+        own = self.parameters
+        by_position = [] if own.is_variadic else _ordered_names(own)[: len(args)]
+        has_known_order = len(args) == len(by_position) or (own.is_variadic and not own.is_open)
+        if not has_known_order or not set(own.required) <= {*by_position, *options}:
+            return None
+        readable = own.defaults.keys() - own.unread - set(by_position)
+        passed = {}
+        for name, value in options.items():
+            if name in readable and value is not None:  # The stand-in may have another way to say None.
+                passed[name] = value
+            elif name in own.defaults or not is_harmless(self.name, name):
+                return None
+        return passed
 
     def _translate(
         self, bound: BoundArguments, by_name: Mapping[str, object], *, is_general: bool
@@ -141,6 +170,14 @@ class Binding:
                     todo="Leave it out, or do what it does in a step of its own.",
                 )
         return args, options
+
+
+def _ordered_names(own: Parameters) -> list[str]:
+    """The parameters whose places are certain. Of the optional ones, that is only scikit-learn's `y` after `X`."""
+    leading = list(own.defaults)[:2]
+    if leading == ["X", "y"] and own.required == ["X"] and "y" not in own.unread:
+        return leading
+    return own.required
 
 
 def is_positional(real: Parameter) -> bool:

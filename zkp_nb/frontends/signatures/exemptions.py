@@ -10,7 +10,7 @@ HARMLESS: Final = frozenset(
         "*.copy", "*.multithreaded", "*.parallel", "*.rechunk", "*.cache", "*.infer_datetime_format", "copy.order",
         "get_dummies.sparse", "eval.engine", "query.engine", "itertuples.name", "SQLContext.eager", "execute.eager",
         "sql.eager", "SQLContext.register_globals", "set_sorted.descending", "set_sorted.nulls_last",
-        "int_range.dtype", "sql.alias", "query.alias", "connect.read_only", "*.engine_kwargs",
+        "int_range.dtype", "sql.alias", "query.alias", "connect.read_only", "*.engine_kwargs", "fit.disp",
         # The stand-in always does what the other value asks for.
         "unique.maintain_order", "partition_by.maintain_order", "*.ordered", "insert.allow_duplicates",
         "to_numeric.errors", "drop.strict", "rename.strict", "contains.strict", "join_asof.check_sortedness",

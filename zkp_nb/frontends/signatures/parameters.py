@@ -27,12 +27,19 @@ class Parameters:
         unread: accepted, but without effect.
         is_open: it takes any keyword, and refuses unknown ones itself.
         takes_names: it takes any keyword as the name of a column or table, so it must get no option of the real one.
+        is_variadic: its first parameter takes any number of values, such as the tables of a split.
     """
 
     defaults: dict[str, object] = field(default_factory=dict)
     unread: set[str] = field(default_factory=set)
     is_open: bool = True
     takes_names: bool = False
+    is_variadic: bool = False
+
+    @property
+    def required(self) -> list[str]:
+        """The names of the parameters without a default, in their order."""
+        return [name for name, default in self.defaults.items() if default is Parameter.empty]
 
 
 def parameters_of(functions: Iterable[Function]) -> Parameters:
@@ -40,12 +47,15 @@ def parameters_of(functions: Iterable[Function]) -> Parameters:
     own = Parameters()
     for function, bound_count in (link for outer in functions for link in _chain(outer)):
         read, own.is_open = read_variables(function.__code__), False
+        own.is_variadic = False
         for place, (name, parameter) in enumerate(
             signature(function, follow_wrapped=False).parameters.items()
         ):
             is_bound = place < bound_count and parameter.kind is Parameter.POSITIONAL_OR_KEYWORD
             if parameter.kind is Parameter.VAR_KEYWORD:
                 own.is_open, own.takes_names = name in read, name in _USER_NAMES
+            elif parameter.kind is Parameter.VAR_POSITIONAL:
+                own.is_variadic = name in read and not own.defaults
             elif parameter.kind in (Parameter.POSITIONAL_OR_KEYWORD, Parameter.KEYWORD_ONLY) and not is_bound:
                 own.defaults.setdefault(name, parameter.default)
                 own.unread |= {name} - read
