@@ -673,9 +673,15 @@ def key_for(col: Col, value: Any) -> Col:
 def mapped(col: Col, mapping: Mapping[Any, Any], otherwise: Col | None = None) -> Col:
     """The values that a dictionary has for the column; `otherwise`, or null, for those that it lacks."""
     otherwise = constant(None) if otherwise is None else otherwise
-    missing = [constant(value) for key, value in mapping.items() if constant(key).expr == NULL]
-    pairs = [(plain(key), constant(value)) for key, value in mapping.items() if constant(key).expr != NULL]
-    pairs = [(key, value) for key, value in pairs if comparable(col, key)]
+    missing = []
+    pairs = []
+    for key, value in mapping.items():
+        is_null_key = constant(key).expr == NULL
+        mapped_to = constant(value)
+        if is_null_key:
+            missing.append(mapped_to)
+        elif comparable(col, plain(key)):
+            pairs.append((plain(key), mapped_to))
     col, found = once(col), by_type_of(col, otherwise) if len(missing) < len(mapping) else otherwise
     if pairs:
         (*values, last), found = harmonised([*(value for _, value in pairs), otherwise])

@@ -49,7 +49,8 @@ class DataFrame(Table):
 
     def ruler(self) -> pd.DataFrame:
         """A real frame whose one row numbers the columns, so that pandas itself resolves labels."""
-        return pd.DataFrame([range(len(self.cols))], columns=self.columns.copy())
+        numbers = np.arange(len(self.cols)).reshape(1, -1)
+        return pd.DataFrame(numbers, columns=self.columns.copy())
 
     def picked(self, ruler: Any) -> Any:
         """The columns that an operation left of the ruler, under their labels there."""
