@@ -43,9 +43,7 @@ class Combinations:
 
     def number_rows(self, wires: Iterable[Wire], stride: int = 1, coarser: Places | None = None) -> Places:
         """The number of each row's combination, from 0. `coarser` has the numbers by further columns."""
-        columns = [(self._hashable(wire, stride), 1) for wire in wires]
-        columns += [] if coarser is None else [(coarser, 1)]
-        hashes = vectors.hash_rows(self._key, len(range(0, self._space.rows, stride)), columns)
+        hashes = self._hash_rows(wires, stride, coarser)
         return vectors.group_rows(hashes).of.astype(np.int64, copy=False)
 
     def select(self, candidates: Sequence[Candidate], most: int, least: int) -> Selection | None:
@@ -72,7 +70,14 @@ class Combinations:
         return Selection(unions[-1], count_all(unions[-1])) if unions else None
 
     def _count(self, wires: Iterable[Wire], stride: int) -> int:
-        return int(self.number_rows(wires, stride).max()) + 1
+        # Most sets have a combination for nearly every row. Numbering those takes ten times as long as sorting.
+        hashes = np.sort(self._hash_rows(wires, stride))
+        return int(np.count_nonzero(hashes[1:] != hashes[:-1])) + 1
+
+    def _hash_rows(self, wires: Iterable[Wire], stride: int, coarser: Places | None = None) -> vectors.Words:
+        columns = [(self._hashable(wire, stride), 1) for wire in wires]
+        columns += [] if coarser is None else [(coarser, 1)]
+        return vectors.hash_rows(self._key, len(range(0, self._space.rows, stride)), columns)
 
     def _hashable(self, wire: Wire, stride: int) -> Cells | Integers:
         if (wire, stride) not in self._cells:

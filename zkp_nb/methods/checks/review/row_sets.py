@@ -119,6 +119,8 @@ class RowSets:
         sets = self.distinct(sets)
         if len(sets) == 1:
             return int(sets[0])
+        if sets[-1] < self._row_count:  # All are single rows.
+            return self._store(sets.copy())
         stored = map(self.rows_in, sets[sets >= self._row_count].tolist())
         return self._store(self.distinct(np.concatenate([sets[sets < self._row_count], *stored])))
 
@@ -131,8 +133,10 @@ class RowSets:
 
         def subtract(one: int, other: int) -> int:
             smaller, larger = sorted(map(self.rows_in, (one, other)), key=len)
+            if len(smaller) == len(larger):
+                return EMPTY
             rest = larger[~np.isin(larger, smaller)]
-            return self.unite(rest) if 0 < len(rest) == len(larger) - len(smaller) else EMPTY
+            return self.unite(rest) if len(rest) == len(larger) - len(smaller) else EMPTY
 
         return _map_pairs(subtract, first, second)
 
