@@ -8,7 +8,7 @@ from unittest.mock import patch
 import pytest
 
 from tests.methods.marks.authoring import READ, run_notebook
-from zkp_nb.compiler import allowance, outputs, passes
+from zkp_nb.compiler import allowance, outputs, passes, pivot_templates
 from zkp_nb.compiler.shown import results
 from zkp_nb.formats.plan import operators as op
 from zkp_nb.formats.plan.conditions import conditions_of
@@ -78,7 +78,7 @@ def test_a_statement_with_endless_work_of_an_uncounted_kind_is_prepared(mark, mo
 
 
 @pytest.mark.parametrize(
-    ("module", "name"), [(outputs, "without_unread_strings"), (passes, "listing_template")]
+    ("module", "name"), [(outputs, "without_unread_strings"), (pivot_templates, "listing_template")]
 )
 def test_endless_work_after_the_script_costs_one_result(mark, monkeypatch, module, name):
     mark("len(staff)")
