@@ -18,8 +18,9 @@ from typing import TYPE_CHECKING, Any, Final, NamedTuple, NoReturn, Protocol
 
 import numpy as np
 
-from zkp_nb.formats.plan.expressions import NULL, TRUE, Expr, Opaque, Unsupported, call, typed_literal
+from zkp_nb.formats.plan.expressions import NULL, TRUE, Expr, Opaque, Unsupported, call
 from zkp_nb.formats.plan.operators import Named, Plan, Project, SortKey
+from zkp_nb.frontends.literals import typed_literal
 from zkp_nb.util.reason_kinds import unsupported_name
 from zkp_nb.util.reasons import Reason
 

@@ -12,7 +12,6 @@ from functools import wraps
 from itertools import repeat
 from operator import is_
 from typing import Annotated, Any, Final, TypeAlias, TypeVar, cast
-from weakref import WeakValueDictionary
 
 from pydantic import ConfigDict, Field
 
@@ -126,9 +125,6 @@ class Column(Node):
     name: str
 
 
-LiteralType: TypeAlias = typing.Literal["number", "string", "bool", "date", "timestamp", "bytes", "null"]
-
-
 class Literal(Node):
     """A constant as it was written.
 
@@ -138,7 +134,7 @@ class Literal(Node):
     """
 
     op: typing.Literal["literal"] = "literal"
-    type: LiteralType
+    type: typing.Literal["number", "string", "bool", "date", "timestamp", "bytes", "null"]
     value: str = ""
 
     def as_python(self) -> object:
@@ -183,26 +179,9 @@ TRUE: Final = Literal(type="bool", value="true")
 NULL: Final = Literal(type="null")
 
 
-_live_calls: Final = WeakValueDictionary[tuple[str, tuple[Expr, ...]], Call]()
-_live_literals: Final = WeakValueDictionary[tuple[LiteralType, str], Literal]()
-
-
 def call(function: str, *args: Expr) -> Call:
-    """A call with positional arguments. An equal call that is still alive is reused, with all that is cached on it."""
-    node = _live_calls.get((function, args))
-    if node is None:
-        node = Call(function=function, args=args)
-        _live_calls[function, args] = node
-    return node
-
-
-def typed_literal(type_: LiteralType, value: str) -> Literal:
-    """A constant. As in `call`, an equal node that is still alive is reused."""
-    node = _live_literals.get((type_, value))
-    if node is None:
-        node = Literal(type=type_, value=value)
-        _live_literals[type_, value] = node
-    return node
+    """A call with positional arguments."""
+    return Call(function=function, args=args)
 
 
 def with_args(expr: Call, args: tuple[Expr, ...]) -> Call:
