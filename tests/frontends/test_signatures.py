@@ -4,7 +4,7 @@ import sys
 from contextlib import suppress
 from functools import partial
 from inspect import Parameter, isfunction
-from itertools import product
+from itertools import count, product
 from pkgutil import resolve_name
 
 import pandas as pd
@@ -14,6 +14,7 @@ import pytest
 from tests.frontends.following import Followed
 from zkp_nb.formats.plan.expressions import Unsupported
 from zkp_nb.frontends.categories import Spreads
+from zkp_nb.frontends.equivalents.registry import equivalent_of, paths_in
 from zkp_nb.frontends.python.libraries import FRONT_ENDS, Library, attribute, front_end, stand_in
 from zkp_nb.frontends.signatures.binding import _SLOW_TO_IMPORT, Binding, is_positional, is_same
 from zkp_nb.frontends.signatures.counterparts import MODULES, real_owners, real_signatures
@@ -209,27 +210,46 @@ def test_required_arguments_have_the_real_order(walk):
     assert not misplaced
 
 
+def equivalents():
+    """Each equivalent of a library's function, with the parameters of the real one."""
+    for library in _SLOW_TO_IMPORT:
+        for path in paths_in(library):
+            binding = equivalent_of(path).binding
+            real = next(real_signatures(binding.owners, binding.name, may_import=True), None)
+            if real:
+                yield binding, real.parameters
+
+
+def valid_calls(real):
+    """Calls that the real function takes: any number of arguments by position, and one further option."""
+    in_order = [name for name, own in real.items() if own.kind is Parameter.POSITIONAL_OR_KEYWORD]
+    required = [name for name in in_order if is_positional(real[name])]
+    required += [
+        name for name, own in real.items() if own.kind is own.KEYWORD_ONLY and own.default is own.empty
+    ]
+    optional = [name for name, own in real.items() if own.default is not Parameter.empty]
+    is_variadic = any(own.kind is Parameter.VAR_POSITIONAL for own in real.values())
+    for length, further in product(range(len(in_order) + (4 if is_variadic else 1)), [None, *optional]):
+        named = {*required, further} - {None, *in_order[:length]}
+        yield [object() for _ in range(length)], {name: object() for name in named}
+
+
 def test_a_call_without_the_real_signature_gives_the_stand_in_the_same_arguments(walk):
     def received(binding, args, options):
-        return dict(zip(binding.parameters.defaults, args, strict=False)) | options
+        names = count() if binding.parameters.is_variadic else binding.parameters.defaults
+        return dict(zip(names, args, strict=False)) | options
 
-    compared = 0
-    for binding, real in walk:
-        if not binding.owners.startswith(_SLOW_TO_IMPORT) or binding.parameters.is_variadic:
+    compared = set()
+    for binding, real in [*walk, *equivalents()]:
+        if not binding.owners.startswith(_SLOW_TO_IMPORT):
             continue
-        in_order = [name for name, own in real.items() if own.kind is Parameter.POSITIONAL_OR_KEYWORD]
-        required = [name for name in in_order if is_positional(real[name])]
-        optional = [name for name, own in real.items() if own.default is not Parameter.empty]
-        for count, further in product(range(len(in_order) + 1), [None, *optional]):
-            args = [object() for _ in range(count)]
-            named = {*required, further} - {None, *in_order[:count]}
-            options = {name: object() for name in named}
+        for args, options in valid_calls(real):
             direct = binding._untranslated_options(args, options)
             if direct is not None:
                 translated = binding.arguments(args, options, is_general=True)
                 assert received(binding, args, direct) == received(binding, *translated), binding
-                compared += 1
-    assert compared > 200
+                compared.add(binding.name)
+    assert {"fit", "ols", "train_test_split", "roc_auc_score", "ttest_ind"} <= compared
 
 
 def test_defaults_are_the_real_ones(walk):
