@@ -18,9 +18,8 @@ from typing import TYPE_CHECKING, Any, Final, NamedTuple, NoReturn, Protocol
 
 import numpy as np
 
-from zkp_nb.formats.plan.expressions import NULL, TRUE, Expr, Opaque, Unsupported, call
+from zkp_nb.formats.plan.expressions import NULL, TRUE, Expr, Literal, Opaque, Unsupported, call
 from zkp_nb.formats.plan.operators import Named, Plan, Project, SortKey
-from zkp_nb.frontends.literals import typed_literal
 from zkp_nb.util.reason_kinds import unsupported_name
 from zkp_nb.util.reasons import Reason
 
@@ -367,18 +366,18 @@ def literal(value: object) -> Expr:
         return NULL
     match value:
         case bool():
-            return typed_literal("bool", str(value).lower())
+            return Literal(type="bool", value=str(value).lower())
         case float() if isnan(value):
             return NULL
         case float() if isinf(value):
-            return typed_literal("number", str(value))
+            return Literal(type="number", value=str(value))
         case int() | float() | Decimal():
             digits = format(Decimal(str(value)), "f")
-            return typed_literal("number", digits.removesuffix(".0"))
+            return Literal(type="number", value=digits.removesuffix(".0"))
         case str():
-            return typed_literal("string", value)
+            return Literal(type="string", value=value)
         case datetime():
-            return typed_literal("timestamp", value.isoformat())
+            return Literal(type="timestamp", value=value.isoformat())
         case date():
-            return typed_literal("date", value.isoformat())
+            return Literal(type="date", value=value.isoformat())
     raise Unsupported(f"A value of type {type(value).__name__} cannot be a constant.")
