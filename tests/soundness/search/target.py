@@ -21,6 +21,7 @@ from tests.statements.frames import committed
 from zkp_nb.circuits.facts.types import ColumnTypes
 from zkp_nb.circuits.statement import Statement
 from zkp_nb.errors import StatementError, StatementFalse
+from zkp_nb.formats.cells.columns import Part
 from zkp_nb.formats.cells.encoding import float_codes, float_values, ints_to_field_bytes, to_signed
 from zkp_nb.proving.bound_table import BoundTable
 from zkp_nb.proving.statements.conjunctions import conjunction
@@ -93,7 +94,7 @@ class Target:
                 parts = [
                     part
                     if (new := cells[name, at, part.label][:rows]) == self.honest[name, at, part.label]
-                    else replace(part, cells=vector(new, part.cells))
+                    else Part(part.label, vector(new, part.cells))
                     for part in column.parts
                 ]
                 columns.append(column if parts == list(column.parts) else replace(column, parts=tuple(parts)))
