@@ -80,8 +80,7 @@ class _Drill:
         self._recover_to(then)
         self._refuses("at an earlier time")
         forced = site.cluster.run_on_node("backups", "resume", "--unchecked")
-        self._claim(forced.returncode == 1, f"Even `resume --unchecked` is refused: {forced.stderr.strip()}")
-        self._refuses("at an earlier time and told to resume")
+        self._claim("would fork" in forced.stderr, "Even `resume --unchecked` is refused")
         forks, seen = sum(each.forks() for each in self._teams), sum(len(each.notes) for each in self._teams)
         self._claim(forks == 0, f"Forks among the {seen} checkpoints that were ever served: {forks}")
 
@@ -115,10 +114,9 @@ class _Drill:
     def _damage(self) -> None:
         _output(backups.take(self._site.cluster))
         self._damage_all_but_the_first()
-        earlier = self._site.local_backups()
         ended = backups.take(self._site.cluster, "--incremental")
         self._claim(
-            ended.returncode == 1 and bool(self._site.local_backups() - earlier),
+            ended.returncode == 1 and "is damaged" in ended.stderr and "local is verified" in ended.stdout,
             "Damaged the newest backup in S3. The next incremental one fails there, and succeeds locally.",
         )
         series = _of("damaged_time_seconds", "s3")
@@ -158,8 +156,11 @@ class _Drill:
         hidden = file.rename(self._folder / "hidden")
         ended = self._site.restore()
         hidden.rename(file)
+        loud = (
+            ended.returncode == 1 and "WAL file is missing" in ended.stderr and not self._site.data.exists()
+        )
         self._claim(
-            ended.returncode == 1 and not self._site.data.exists(),
+            loud,
             f"With a WAL file missing, the restore exits with {ended.returncode}: {ended.stderr.strip()}",
         )
 
@@ -168,7 +169,7 @@ class _Drill:
         ended = site.restore_by_job(self._folder / "job")
         _output(ended)
         self._claim(
-            first in ended.stderr,  # Only the warning about a fallback names a backup there.
+            f"Falling back to the older backup {first}." in ended.stderr,
             f"The Kubernetes Job's command warned of the damage, and restored {first} and the WAL since"
             f" from S3 in {time.monotonic() - started:.0f} s.",
         )

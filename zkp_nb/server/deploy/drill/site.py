@@ -65,14 +65,7 @@ class Site:
 
     def is_archived_locally(self, segment: str) -> bool:
         """Whether the primary's local repository holds a WAL segment."""
-        return any(self._local_repository().rglob(f"{segment}-*"))
-
-    def local_backups(self) -> set[str]:
-        """The labels of the backups in the primary's local repository."""
-        return {backup.name for backup in self._local_repository().rglob("pgbackrest/backup/ledger/2*")}
-
-    def _local_repository(self) -> Path:
-        return self.cluster.folder / self.cluster.primary() / "state/zkp-backup"
+        return any((self.cluster.folder / self.cluster.primary() / "state/zkp-backup").rglob(f"{segment}-*"))
 
     def destroy(self) -> None:
         """Kills every process and deletes all data: the databases, etcd and the local backups.
