@@ -239,7 +239,7 @@ def test_a_call_without_the_real_signature_gives_the_stand_in_the_same_arguments
         names = count() if binding.parameters.is_variadic else binding.parameters.defaults
         return dict(zip(names, args, strict=False)) | options
 
-    compared = set()
+    compared = []
     for binding, real in [*walk, *equivalents()]:
         if not binding.owners.startswith(_SLOW_TO_IMPORT):
             continue
@@ -248,8 +248,9 @@ def test_a_call_without_the_real_signature_gives_the_stand_in_the_same_arguments
             if direct is not None:
                 translated = binding.arguments(args, options, is_general=True)
                 assert received(binding, args, direct) == received(binding, *translated), binding
-                compared.add(binding.name)
-    assert {"fit", "ols", "train_test_split", "roc_auc_score", "ttest_ind"} <= compared
+                compared.append(binding.name)
+    assert len(compared) > 200
+    assert {"fit", "ols", "train_test_split", "roc_auc_score", "ttest_ind"} <= set(compared)
 
 
 def test_defaults_are_the_real_ones(walk):
