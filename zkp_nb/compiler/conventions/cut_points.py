@@ -7,6 +7,8 @@ from collections.abc import Container, Mapping
 from pathlib import Path
 from typing import Final, NamedTuple
 
+from zkp_nb.compiler.source.script import Location
+
 CUT: Final = "__zkp_cut__"
 """The built-in function through which marked code passes the value of an expression, with the number of its site."""
 
@@ -47,6 +49,13 @@ class RowsRequest(NamedTuple):
     points: frozenset[CutPoint]
     named: Mapping[int, tuple[str, ...]]
     given: Mapping[CutPoint, Path]
+
+
+class RefusedStep(NamedTuple):
+    """A top-level statement at which the guard of a plain run refused something. `cause` continues "This step"."""
+
+    statement: Location
+    cause: str
 
 
 def mark_cut_points(tree: ast.Module, sites: Container[int] | None = None) -> ast.Module:

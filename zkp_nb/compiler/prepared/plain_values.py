@@ -7,16 +7,17 @@ from dataclasses import dataclass, field
 from pathlib import Path
 from typing import NamedTuple
 
-from zkp_nb.compiler.conventions.cut_points import CutPoint, RowsRequest
+from zkp_nb.compiler.conventions.cut_points import CutPoint, RefusedStep, RowsRequest
 from zkp_nb.compiler.conventions.saved_rows import Cells
 from zkp_nb.compiler.source.script import Location
 
 
 class PlainValues(NamedTuple):
-    """What a plain run has saved, and the top-level statements at which it raised an error."""
+    """What a plain run has saved, the top-level statements at which it raised an error, and its first refusal."""
 
     saved: Mapping[CutPoint, Path]
     failed: Collection[Location]
+    refusal: RefusedStep | None
 
 
 class LastChange(NamedTuple):

@@ -30,6 +30,7 @@ from zkp_nb.methods.marks.outcomes import Outcome, apply_findings, compare_resul
 from zkp_nb.methods.marks.own_content import KEEP_COMMENT
 from zkp_nb.methods.marks.prepared import repeat_request, unrepeated_sources
 from zkp_nb.methods.marks.reference_lines import doubtful_lines, drop_stray_lines
+from zkp_nb.methods.marks.refused_steps import blame_refusal, doubted_results
 from zkp_nb.methods.marks.untyped_text import fixed_texts
 from zkp_nb.methods.running.runs import Worker
 from zkp_nb.progress import Progress
@@ -97,7 +98,8 @@ def check_against_notebook(draft: Draft, worker: Worker, edited: Collection[int]
     evaluation = draft.evaluation()
     selection = draft.selection
     rows = repeat_request(draft.preparation, draft.compilation)
-    from_kernel = _results_from_kernel(draft)
+    doubted = doubted_results(draft)
+    from_kernel = _results_from_kernel(draft).union(doubted)
     outcomes, run, draft.sightings = compare_results(
         evaluation,
         draft.script,
@@ -113,6 +115,7 @@ def check_against_notebook(draft: Draft, worker: Worker, edited: Collection[int]
     draft.unrepeated = unrepeated_sources(draft.preparation, draft.compilation, run.shown.saved)
     draft.drawn_lines = run.shown.lines
     outcomes |= _unrepeated_outcomes(draft)
+    outcomes |= blame_refusal(draft, doubted, outcomes)
     draft.remarks = {name: outcome.detail for name, outcome in outcomes.items() if outcome.detail}
     faults = find_file_faults(evaluation.method, draft.script.folder, draft.compilation, selection.outputs)
     selection.drop(faults, "Its data file has a fault.")

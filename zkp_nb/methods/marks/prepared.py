@@ -138,7 +138,7 @@ def _run_plain(
     shown = ShownRequest(last, is_repeat=True, rows=rows)
     run = worker.run(Request(script, shown=shown, series="values"), TIME_LIMIT)
     seen.update(run.seen)
-    return PlainValues(run.shown.saved, run.shown.incomplete)
+    return PlainValues(run.shown.saved, run.shown.incomplete, run.shown.refusal)
 
 
 def _delete_folder(folder: Path) -> None:

@@ -1,11 +1,12 @@
 """Keeps a run of the author's code from changing their files, and from repeating an upload or an insert.
 
-It guards against accidents, not against malice, in four layers:
+It guards against accidents, not against malice, in five layers:
 
     overlay      redirects writing to a scratch folder, so that a script can read back what it wrote.
     guard        refuses every other change and connection that Python reports to an audit hook.
     confinement  has the operating system refuse those of native code and of child processes.
     skipping     lets the script go on after a refusal.
+    refusals     records each refusal, since the run may differ from the author's from there on.
 
 It changes its process for good, so only a worker may install it.
 """
@@ -24,6 +25,7 @@ from weakref import WeakSet
 
 from zkp_nb.methods.running.confinement import Confinement
 from zkp_nb.methods.running.overlay import Overlay
+from zkp_nb.methods.running.refusals import is_importing, record_child, record_refusal, record_unseen
 from zkp_nb.util.effects import EFFECT_EVENTS, NATIVE_CLIENTS, NETWORK_EVENTS, PROGRAM_EVENTS, changed_files
 
 _NO_NETWORK: Final = "Code that is being checked has no network"
@@ -58,15 +60,28 @@ class Guard:
         elif event in PROGRAM_EVENTS:
             self._check_program()
         elif event in EFFECT_EVENTS:
-            for path in changed_files(event, arguments):
-                self._overlay.admit_change(path, is_opening=event == "open")
+            self._check_change(event, arguments)
         elif event == "socket.bind" and isinstance(arguments[0], socket.socket):
             self._listeners.add(arguments[0])
         elif event == "import":
             self._check_import(str(arguments[0]))
+        elif event == "os.fork":
+            if not sys._getframe(1).f_globals.get("__name__", "").startswith("zkp_nb."):
+                record_child()
+        elif self._confinement.network:
+            record_unseen(event, arguments, self._is_local)
+
+    def _check_change(self, event: str, arguments: tuple[object, ...]) -> None:
+        try:
+            for path in changed_files(event, arguments):
+                self._overlay.admit_change(path, is_opening=event == "open")
+        except PermissionError:
+            record_refusal("file")
+            raise
 
     def _check_import(self, module: str) -> None:
         if not self._confinement.network and module.partition(".")[0] in NATIVE_CLIENTS:
+            record_refusal("network")
             raise ImportError(_NO_NETWORK) from PermissionError(_NO_NETWORK)
 
     def _check_connection(self, event: str, arguments: tuple[object, ...]) -> None:
@@ -74,6 +89,7 @@ class Guard:
             return  # It goes to a peer that was allowed.
         if event == "socket.connect" and self._is_own_address(arguments[1]):
             return
+        record_refusal("network")
         raise PermissionError(_NO_NETWORK)
 
     def _is_own_address(self, address: object) -> bool:
@@ -92,5 +108,9 @@ class Guard:
         caller = next(
             frame for frame in callers if frame.f_globals.get("__name__") not in ("os", "subprocess")
         )
-        if not all(self._confinement) or self._is_local(caller.f_code.co_filename):
+        is_refused = not all(self._confinement) or self._is_local(caller.f_code.co_filename)
+        # A program that may start is confined, and does not report what it is refused.
+        if self._is_local(caller.f_code.co_filename) or not is_importing():
+            record_refusal("program")
+        if is_refused:
             raise PermissionError("Code that is being checked cannot start a program")

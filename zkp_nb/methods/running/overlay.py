@@ -239,7 +239,7 @@ class Overlay:
             return name
         mirror = self.mirror(os.path.expanduser(name))
         original = self.original(mirror)
-        self._see(original)
+        self.see(original)
         if self._is_removed(mirror):
             return str(mirror)
         is_there = mirror.is_file() or (mirror.is_dir() and not os.path.exists(original))
@@ -259,7 +259,7 @@ class Overlay:
         self._written.add(mirror)
         if current != str(mirror):
             for suffix in ("", *_JOURNALS):
-                self._see(current + suffix)
+                self.see(current + suffix)
                 self._copy_in(current + suffix, Path(f"{mirror}{suffix}"))
         return str(mirror)
 
@@ -272,7 +272,7 @@ class Overlay:
         folder = mirror
         while _PATTERN.search(self.original(folder)) and not os.path.exists(self.readable(folder)):
             folder = folder.parent
-        self._see_folder(self.original(folder), is_recursive=mirror.parent != folder or "**" in name)
+        self.see_folder(self.original(folder), is_recursive=mirror.parent != folder or "**" in name)
         has_changes = any(changed.is_relative_to(folder) for changed in self._written | self._removed)
         if not has_changes:
             return self.readable(name)
@@ -354,11 +354,13 @@ class Overlay:
                 return
             self._shortened = start
 
-    def _see(self, original: str) -> None:
+    def see(self, original: str) -> None:
+        """Notes a file in `seen`."""
         if self.seen and self._is_watched(original) and not Path(original).is_relative_to(self._scratch):
             self.seen.add(original)
 
-    def _see_folder(self, original: str, *, is_recursive: bool) -> None:
+    def see_folder(self, original: str, *, is_recursive: bool) -> None:
+        """Notes the entries of a folder in `seen`."""
         if self.seen and self._is_watched(original) and not Path(original).is_relative_to(self._scratch):
             self.seen.add_folder(original, is_recursive=is_recursive)
 
@@ -436,7 +438,7 @@ class Overlay:
     def _scan_folder(self, path: AnyPath | None = None) -> FolderEntries:
         folder = "." if path is None else os.fsdecode(path)
         mirror = self.mirror(folder)
-        self._see_folder(self.original(mirror), is_recursive=False)
+        self.see_folder(self.original(mirror), is_recursive=False)
         entries = {
             entry.name: entry
             for entry in os.scandir(self.readable(folder))

@@ -8,6 +8,7 @@ from __future__ import annotations
 import ast
 import builtins
 import io
+import multiprocessing
 import os
 import re
 import sys
@@ -30,7 +31,7 @@ from zkp_nb.compiler.conventions.chart_calls import (
     PLOT_METHODS,
 )
 from zkp_nb.compiler.conventions.containers import joined
-from zkp_nb.compiler.conventions.cut_points import CUT, RowsRequest, mark_cut_points
+from zkp_nb.compiler.conventions.cut_points import CUT, RefusedStep, RowsRequest, mark_cut_points
 from zkp_nb.compiler.conventions.rich_text import without_markup
 from zkp_nb.compiler.conventions.statement_marks import MARKS, mark, mark_statements, on_line
 from zkp_nb.compiler.conventions.summaries import summary_table
@@ -38,7 +39,10 @@ from zkp_nb.compiler.source.script import Location, SourceText, read_source
 from zkp_nb.formats.methods.notebook import Kind
 from zkp_nb.methods.running.drawings.recorder import DrawingRecorder, altair_drawings, line_drawings
 from zkp_nb.methods.running.drawings.records import Drawing
+from zkp_nb.methods.running.overlay import Overlay
+from zkp_nb.methods.running.passed_files import PassedFiles
 from zkp_nb.methods.running.pictures import PictureRecorder
+from zkp_nb.methods.running.refusals import CAUSES, Refusal, take_records
 from zkp_nb.methods.running.runs import Failure
 from zkp_nb.methods.running.saving_rows import RowSaver
 from zkp_nb.methods.running.shown_records import TABLE, RealShowing, ShownRequest, ShownRun
@@ -50,11 +54,15 @@ _MAY_CHANGE: Final = re.compile(r"inplace|\.(append|extend|insert|pop|remove|upd
 
 Function = Callable[..., object]
 
+_refused_code: dict[str, Refusal] = {}
+"""The statements that met a refusal in this process. A library may have cached its fallback, and not ask again."""
+
 
 class _CallMarker(ast.NodeTransformer):
-    """Marks each call, and each use of a model's `summary`."""
+    """Marks each call, and each use of a model's `summary`. With the name of a file, it marks the arguments too."""
 
-    def __init__(self) -> None:
+    def __init__(self, watched_file: str | None) -> None:
+        self._watched_file = watched_file
         self._discarded: set[ast.expr] = set()
 
     def visit_Expr(self, node: ast.Expr) -> ast.AST:
@@ -66,7 +74,20 @@ class _CallMarker(ast.NodeTransformer):
         line = (node.func.end_lineno if isinstance(node.func, ast.Attribute) else None) or node.lineno
         self.generic_visit(node)
         node.func = on_line(mark("function", node.func, node in self._discarded), line)
+        node.args = [self._marked_argument(argument) for argument in node.args]
+        for keyword in node.keywords:
+            keyword.value = self._marked_argument(keyword.value)
         return node
+
+    def _marked_argument(self, node: ast.expr) -> ast.expr:
+        if isinstance(node, ast.Starred):
+            node.value = self._marked_argument(node.value)
+            return node
+        is_plain_constant = isinstance(node, ast.Constant) and not isinstance(node.value, str | bytes)
+        if self._watched_file is None or is_plain_constant:
+            return node
+        site = f"{self._watched_file}:{node.lineno}:{node.col_offset}"
+        return on_line(mark("argument", node, site), node.lineno)
 
     def visit_Attribute(self, node: ast.Attribute) -> ast.AST:
         self.generic_visit(node)
@@ -79,6 +100,7 @@ class ShownCapture:
     """The object that marked code calls.
 
     Args:
+        overlay: gets the files that the script's calls name.
         is_local: whether a file holds the user's own code.
         describe: says why an exception stopped the script.
         on_cell: gets the number and the source of each cell before it runs, when all above it is recorded.
@@ -88,6 +110,7 @@ class ShownCapture:
         self,
         folder: Path,
         request: ShownRequest,
+        overlay: Overlay,
         is_local: Callable[[str], bool],
         describe: Callable[[BaseException], Failure],
         on_cell: Callable[[int, str], None],
@@ -96,6 +119,8 @@ class ShownCapture:
         self._folder = folder
         self._request = request
         self._last = request.last
+        self._overlay = overlay
+        self.argument = PassedFiles(overlay).note
         self._is_local = is_local
         self._describe = describe
         self._on_cell = on_cell
@@ -103,6 +128,8 @@ class ShownCapture:
         self._statement = request.last
         self._sources: dict[str, SourceText] = {}
         self._expressions: set[int] = set()
+        self._code_by_line: dict[int, str] = {}
+        self._line = 0
         self._may_have_changed = False
         self._texts = TableTexts()
         self._drawings = DrawingRecorder()
@@ -112,6 +139,7 @@ class ShownCapture:
     @contextmanager
     def installed(self) -> Iterator[None]:
         """Captures what runs inside it, and marks the local modules that it imports."""
+        take_records()  # They belong to an earlier run.
         get_code = SourceFileLoader.get_code
 
         def get_marked_code(loader: SourceFileLoader, name: str) -> CodeType | None:
@@ -153,8 +181,9 @@ class ShownCapture:
                 if not isinstance(node, ast.Expr) or _MAY_CHANGE.search(ast.unparse(node))
             }
             self._expressions = {node.lineno for node in tree.body} - changing
+            self._code_by_line = {node.lineno: ast.unparse(node) for node in tree.body}
             tree = mark_cut_points(tree, self._saver.sites)
-        tree = ast.fix_missing_locations(_CallMarker().visit(tree))
+        tree = ast.fix_missing_locations(_CallMarker(file if self._overlay.seen else None).visit(tree))
         if is_main:
             tree = mark_statements(tree, text)
             tree.body = [node for node in tree.body if not self._follows_error(text.location(node.lineno))]
@@ -184,6 +213,7 @@ class ShownCapture:
         if (self._statement.cell, self._statement.line) > (self._last.cell, self._last.line):
             raise SystemExit
         self._may_have_changed = line not in self._expressions
+        self._line = line
         self._saver.start_statement(line)
         return self
 
@@ -200,9 +230,23 @@ class ShownCapture:
             self.run.statements[self._statement] = failure
         if error is not None:
             self.run.incomplete.add(self._statement)
+        self._note_refusal(has_failed=error is not None)
         self._saver.finish_statement(has_failed=error is not None)
         is_expected = self._request.is_repeat or self._statement in self._request.failing
         return isinstance(error, Exception) and (is_expected or not self._may_have_changed)
+
+    def _note_refusal(self, *, has_failed: bool) -> None:
+        """Takes over what all processes have recorded during the running statement."""
+        refusal, has_child = take_records()
+        if self._overlay.seen and (has_child or multiprocessing.active_children()):
+            self._overlay.seen.update(None)  # Nothing watches what another process reads.
+        code = self._code_by_line[self._line]
+        refusal = refusal or _refused_code.get(code)
+        # A lone call, such as an upload, has no fallback if it fails, and leaves no value behind.
+        is_harmless = has_failed and not self._may_have_changed
+        if refusal and not is_harmless:
+            _refused_code[code] = refusal
+            self.run.refusal = self.run.refusal or RefusedStep(self._statement, CAUSES[refusal])
 
     def commit(self, *variables: str) -> None:
         """A line with `%zkp_commit`."""

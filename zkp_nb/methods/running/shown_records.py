@@ -11,7 +11,7 @@ from typing import TYPE_CHECKING, Final, NamedTuple
 import pandas as pd
 
 from zkp_nb.compiler.compilation import ShownSite
-from zkp_nb.compiler.conventions.cut_points import CutPoint, RowsRequest
+from zkp_nb.compiler.conventions.cut_points import CutPoint, RefusedStep, RowsRequest
 from zkp_nb.compiler.source.script import Location
 from zkp_nb.methods.running.drawings.records import Drawing
 from zkp_nb.methods.running.pictures import PictureRecorder
@@ -66,6 +66,7 @@ class ShownRun:
         first_tie: in a repeat, the first cell in which a stable sort has changed the order of some rows.
         saved: the files of the values that `ShownRequest.rows` asked for.
         incomplete: the top-level statements of which any part did not run.
+        refusal: the first one that may have changed a value.
     """
 
     showings: dict[ShownSite, list[RealShowing]] = field(default_factory=dict)
@@ -75,3 +76,4 @@ class ShownRun:
     rendered: PictureRecorder = field(default_factory=PictureRecorder)
     saved: dict[CutPoint, Path] = field(default_factory=dict)
     incomplete: set[Location] = field(default_factory=set)
+    refusal: RefusedStep | None = None

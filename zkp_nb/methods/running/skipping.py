@@ -18,9 +18,10 @@ from contextlib import contextmanager
 from dataclasses import dataclass, field
 from importlib.machinery import SourceFileLoader
 from types import CodeType
-from typing import Final
+from typing import Final, TypeVar
 from unittest.mock import patch
 
+from zkp_nb.methods.running.refusals import record_refusal
 from zkp_nb.methods.running.runs import Failure
 from zkp_nb.util.effects import NATIVE_CLIENTS
 
@@ -40,6 +41,8 @@ _MAX_DEPTH: Final = 6
 _MAX_REPORTED: Final = 100
 _UNFAILING: Final = (ast.Pass, ast.Break, ast.Continue, ast.Global, ast.Nonlocal)
 _BLOCK_PARTS: Final = (ast.stmt, ast.ExceptHandler, ast.match_case)
+
+_Statement = TypeVar("_Statement", bound=ast.stmt)
 
 
 @dataclass
@@ -103,6 +106,7 @@ def errors_to_skip(
         used, changed: the names that the statement reads, and those that it sets or changes.
     """
     error = sys.exception()
+    note_error()
     if not _runs or not isinstance(error, Exception | SystemExit):
         return ()
     skips = _runs[-1]
@@ -119,6 +123,12 @@ def errors_to_skip(
     if len(skips.failures) < _MAX_REPORTED:
         skips.failures.append(skips.describe(error))
     return (BaseException,)
+
+
+def note_error() -> None:
+    """Records the error that is being handled if it is a refusal. No audit hook sees those of native code."""
+    if _follows_refusal(sys.exception()):
+        record_refusal("native")
 
 
 def take_skipped_error() -> BaseException | None:
@@ -157,6 +167,8 @@ def _wrap_blocks(node: ast.AST, depth: int, with_fallback: frozenset[str]) -> No
         depth, with_fallback = 0, frozenset()
     for part in (*getattr(node, "handlers", ()), *getattr(node, "cases", ())):
         _wrap_blocks(part, depth, with_fallback)
+        if isinstance(part, ast.ExceptHandler):  # The statement that failed may be too deep to be wrapped.
+            part.body.insert(0, _located(ast.Expr(_own_call("note_error()")), part))
     for name in ("body", "orelse", "finalbody"):
         block: list[ast.stmt] = getattr(node, name, [])
         handled = with_fallback
@@ -189,15 +201,22 @@ def _wrapped(statement: ast.stmt, with_fallback: frozenset[str]) -> ast.Try:
     # Skipping a `raise` could run the code that it is meant to prevent.
     can_skip = not (gives_value or isinstance(statement, ast.Raise) or changed & with_fallback)
 
-    # No name is needed, so that a function also works in a process to which it is sent.
-    module = f"__import__({__name__!r}, fromlist=['errors_to_skip'])"
-    call = f"{module}.errors_to_skip({tuple(used)}, {tuple(changed)}, {can_skip})"
-    handler = ast.ExceptHandler(ast.parse(call, mode="eval").body, None, [ast.Pass()])
-    wrapper = ast.Try([], [handler], [], [])
-    for node in ast.walk(wrapper):
-        ast.copy_location(node, statement)
+    call = _own_call(f"errors_to_skip({tuple(used)}, {tuple(changed)}, {can_skip})")
+    wrapper = _located(ast.Try([], [ast.ExceptHandler(call, None, [ast.Pass()])], [], []), statement)
     wrapper.body = [statement]
     return wrapper
+
+
+def _own_call(call: str) -> ast.expr:
+    """Parses a call of a function of this module. It uses no variable, so that it also works in another process."""
+    return ast.parse(f"__import__({__name__!r}, fromlist=['note_error']).{call}", mode="eval").body
+
+
+def _located(statement: _Statement, original: ast.AST) -> _Statement:
+    """Gives all nodes of a new statement the position of another node."""
+    for node in ast.walk(statement):
+        ast.copy_location(node, original)
+    return statement
 
 
 def _changed_names(nodes: Iterable[ast.AST]) -> set[str]:

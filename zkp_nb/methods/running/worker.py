@@ -36,6 +36,7 @@ from zkp_nb.methods.running.guard import Guard
 from zkp_nb.methods.running.libraries import fresh_state, prepare_libraries
 from zkp_nb.methods.running.overlay import Overlay, bypassed
 from zkp_nb.methods.running.prefixes import stamp_named_files
+from zkp_nb.methods.running.refusals import start_recording
 from zkp_nb.methods.running.reports import write_variables
 from zkp_nb.methods.running.runs import Failure, Request, Run
 from zkp_nb.methods.running.showing import only_shows
@@ -73,6 +74,7 @@ def serve(scratch: Path, confinement: Confinement) -> None:
     overlay = Overlay(scratch, is_confined=confinement.files)
     overlay.install()
     prepare_libraries(overlay, confinement)
+    start_recording(scratch)
     Guard(overlay, confinement, _is_local).install()
     for descriptor in range(3):
         os.dup2(os.open(os.devnull, os.O_RDWR), descriptor)
@@ -102,6 +104,7 @@ def _answer(request: Request, overlay: Overlay, checkpoints: Checkpoints) -> byt
     shown = request.shown and ShownCapture(
         script.folder,
         request.shown,
+        overlay,
         _is_local,
         partial(_failure, script=script),
         on_cell,
