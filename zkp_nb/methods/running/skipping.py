@@ -14,6 +14,7 @@ import ast
 import re
 import sys
 from collections.abc import Callable, Iterable, Iterator
+from concurrent.futures import Future
 from contextlib import contextmanager
 from dataclasses import dataclass, field
 from importlib.machinery import SourceFileLoader
@@ -82,9 +83,19 @@ def skipping_refusals(
             return compile_skipping(loader.get_data(loader.path), loader.path)
         return get_code(loader, name)
 
+    # Pools and retrying decorators keep an error in a future, and may never raise it in the user's code.
+    set_exception = Future.set_exception
+
+    def set_noted_exception(future: Future[object], error: BaseException | None) -> None:
+        note_error(error)
+        set_exception(future, error)
+
     _runs.append(_Skips(describe))
     try:
-        with patch.object(SourceFileLoader, "get_code", get_skipping_code):
+        with (
+            patch.object(SourceFileLoader, "get_code", get_skipping_code),
+            patch.object(Future, "set_exception", set_noted_exception),
+        ):
             yield _runs[-1].failures
     finally:
         _runs.pop()
@@ -125,9 +136,9 @@ def errors_to_skip(
     return (BaseException,)
 
 
-def note_error() -> None:
-    """Records the error that is being handled if it is a refusal. No audit hook sees those of native code."""
-    if _follows_refusal(sys.exception()):
+def note_error(error: BaseException | None = None) -> None:
+    """Records an error, by default the one being handled, if it is a refusal. No audit hook sees a native one."""
+    if _follows_refusal(error or sys.exception()):
         record_refusal("native")
 
 
