@@ -122,7 +122,8 @@ def test_marks_drop_the_rows_of_a_file_that_native_code_read(tmp_path, tmp_path_
     exports = tmp_path_factory.mktemp("exports")
     (tmp_path / "folder.txt").write_text(str(exports))
     cells = [
-        "import pathlib, duckdb, pandas as pd, pyarrow as pa\nfolder = pathlib.Path(pathlib.Path('folder.txt').read_text())",
+        "import pathlib, duckdb, pandas as pd, pyarrow as pa\n"
+        "folder = pathlib.Path(pathlib.Path('folder.txt').read_text())",
         f"pay = pd.DataFrame({{'pay': [int(value) for value in {read}]}})",
         "pay.pay.sum()",
     ]
