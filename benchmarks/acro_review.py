@@ -18,7 +18,7 @@ import pandas as pd
 
 from zkp_nb.compiler.source.script import Script, ShownOptions
 from zkp_nb.methods.checks.review import review_method
-from zkp_nb.methods.making.pipeline import make_method
+from zkp_nb.methods.making.scripts import make_method
 
 GRANTS = [
     "crosstab(df.year, df.grant_type)",

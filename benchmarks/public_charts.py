@@ -15,8 +15,9 @@ from pathlib import Path
 from zkp_nb.compiler import compile_script
 from zkp_nb.compiler.source.script import Script, ShownOptions
 from zkp_nb.methods.assembly.assembling import ScriptRefused
-from zkp_nb.methods.assembly.selection import ShownSelection
-from zkp_nb.methods.making.shown import ShownMaker
+from zkp_nb.methods.making.draft import MakingOptions
+from zkp_nb.methods.making.purposes import AGREEMENT, without_self_check
+from zkp_nb.methods.making.shown import ShownDraft
 from zkp_nb.util.shared_work import sharing_work
 
 
@@ -25,13 +26,15 @@ def count_charts(path: Path, *, check: bool) -> Counter[str]:
     """Prints each chart that is left out, and counts all by their status."""
     script = Script(path.name, path.resolve().parent, shown=ShownOptions(is_on=True))
     compilation = compile_script(script)
-    selection = ShownSelection(script, compilation, ())
+    draft = ShownDraft(script, compilation, MakingOptions("charts"))
+    selection = draft.selection
     for compiled in selection.all_results:
         if compiled.result.kind != "chart":
             selection.leave_out(compiled.result.name, "withheld")
-    maker = ShownMaker(script, compilation, selection, "charts", {}, (), None)
+    purpose = AGREEMENT if check else without_self_check(AGREEMENT)
     try:
-        maker.make(check=check, progress=None, rows=None)
+        for own_check in purpose.joint_checks:
+            own_check(draft, None)
     except ScriptRefused as error:
         for compiled in selection.results:
             if compiled.outputs:

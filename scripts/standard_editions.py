@@ -21,7 +21,8 @@ from zkp_nb.compiler.source.script import Script
 from zkp_nb.formats.methods.template import Template
 from zkp_nb.formats.plan.sharing import to_shared
 from zkp_nb.methods.assembly.assembling import assemble_method
-from zkp_nb.methods.making.pipeline import compilation_of, problem_lines
+from zkp_nb.methods.making.scripts import compilation_of
+from zkp_nb.methods.making.written import problem_lines
 from zkp_nb.verification.standard.binding import edition_path
 from zkp_nb.verification.standard.catalogue import STANDARDS, Standard
 

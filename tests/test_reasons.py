@@ -12,7 +12,7 @@ from zkp_nb.compiler.source.script import Script, ShownOptions
 from zkp_nb.errors import ZkpError
 from zkp_nb.methods.assembly.selection import ShownSelection
 from zkp_nb.methods.checks.report import CheckReport, Outcome
-from zkp_nb.methods.making.pipeline import compilation_of
+from zkp_nb.methods.making.scripts import compilation_of
 from zkp_nb.parties.keyword_advice import with_keywords
 from zkp_nb.proving.engine_errors import EngineFault, fault_of
 from zkp_nb.table import DataFile

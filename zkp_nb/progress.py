@@ -53,6 +53,12 @@ def stage(progress: Progress | None, name: str) -> Callable[[int, int], None] | 
     return lambda done, total: progress(name, done, total)
 
 
+def report_stage(progress: Progress | None, name: str) -> None:
+    """Reports that a stage of unknown length begins."""
+    if progress:
+        progress(name, 0, 0)
+
+
 def is_quiet(asked: bool = False) -> bool:
     """Whether no bar is wanted: asked for by the caller, or by ZKP_NB_QUIET (any value but empty and 0)."""
     return asked or os.environ.get("ZKP_NB_QUIET", "") not in ("", "0")

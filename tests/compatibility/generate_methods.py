@@ -30,7 +30,7 @@ from zkp_nb.formats.methods.template import Template
 from zkp_nb.formats.output_rules.rule import OutputRule
 from zkp_nb.formats.plan.operators import names_of
 from zkp_nb.frontends.sql import plan_of
-from zkp_nb.methods.making.pipeline import make_method
+from zkp_nb.methods.making.scripts import make_method
 
 SCRIPTS = {
     "dummies": (

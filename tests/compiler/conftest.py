@@ -10,7 +10,7 @@ import pytest
 
 from zkp_nb.compiler.source.script import Script
 from zkp_nb.methods.evaluation.comparison import compare_table
-from zkp_nb.methods.making.pipeline import make_method
+from zkp_nb.methods.making.scripts import make_method
 from zkp_nb.methods.running.capture import Capture
 from zkp_nb.proving.evaluation.plans import ConditionFailed, bind_frames, evaluate
 

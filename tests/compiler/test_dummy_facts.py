@@ -11,7 +11,7 @@ from zkp_nb.compiler.source.script import Script
 from zkp_nb.errors import MethodError
 from zkp_nb.formats.plan import character_sets
 from zkp_nb.methods.evaluation.comparison import compare_table
-from zkp_nb.methods.making.pipeline import make_method
+from zkp_nb.methods.making.scripts import make_method
 from zkp_nb.proving.evaluation.plans import bind_frames
 from zkp_nb.proving.project.source_files import read_tables
 from zkp_nb.table import DataFile

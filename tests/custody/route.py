@@ -9,7 +9,7 @@ import pandas as pd
 import zkp_nb as zkp
 from zkp_nb.compiler.source.script import Script
 from zkp_nb.ledger.keys import create_key
-from zkp_nb.methods.making.pipeline import make_method
+from zkp_nb.methods.making.scripts import make_method
 from zkp_nb.methods.proving.sources import MethodSources, adopted_frames
 from zkp_nb.notebook.publishing.plain_run import plain_run
 from zkp_nb.parties.custody.driver import HandoverOptions, hand_over

@@ -19,7 +19,7 @@ from zkp_nb.formats.methods.files import FileTable, OutputFile
 from zkp_nb.methods.evaluation.comparison import compare
 from zkp_nb.methods.evaluation.output_files import path_in, write_output_file
 from zkp_nb.methods.evaluation.published import published_rows
-from zkp_nb.methods.making.pipeline import make_method
+from zkp_nb.methods.making.scripts import make_method
 from zkp_nb.methods.running.capture import Capture
 from zkp_nb.proving.bound_table import uncommitted
 from zkp_nb.proving.evaluation.plans import bind_frames, evaluate_plan, instantiate

@@ -11,7 +11,7 @@ from tests.methods.test_alone import adopt, agree, attempt, folder  # noqa: F401
 from zkp_nb.formats.methods.document import Method
 from zkp_nb.formats.output_rules.rule import OutputRule, OutputRuleError
 from zkp_nb.methods.assembly.output_rules import with_rule
-from zkp_nb.methods.making.pipeline import ScriptRefused
+from zkp_nb.methods.making.scripts import ScriptRefused
 from zkp_nb.parties.custody.preflight import Trial
 from zkp_nb.proving.project.outputs import OutputStep
 

@@ -21,7 +21,7 @@ from zkp_nb.methods.checks.sizing.setup import (
     setup_size,
     source_capacity,
 )
-from zkp_nb.methods.making.pipeline import make_method
+from zkp_nb.methods.making.scripts import make_method
 from zkp_nb.proving.evaluation.plans import bind_frames, evaluate_plan, instantiate
 from zkp_nb.table.cell_texts import cell_texts
 from zkp_nb.util.shared_work import sharing_work

@@ -59,7 +59,7 @@ def test_prepared_results_have_their_own_mark_and_count(checked):
     assert set(checked.prepared) == {"cell_3_2", "arms"}
     assert "(80 rows) is prepared data: the author says that cell 2, line 2" in str(checked)
 
-    page = to_html(NotebookView(checked.method, "✓ Confirmed", is_own_data=True).whole(checked._shown))
+    page = to_html(NotebookView(checked.method, "✓ Confirmed", is_authors_word=True).whole(checked._shown))
     assert page.count("zkp-shown-prepared") == page.count("zkp-shown-typed") == 2
     assert page.count("zkp-shown-vouched") == 3
     assert "zlib.adler32" in page

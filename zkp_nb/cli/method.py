@@ -115,7 +115,7 @@ def make(
     from zkp_nb.cli.step_output import agreed_method_lines
     from zkp_nb.compiler.source.script import Script, ShownOptions
     from zkp_nb.formats.methods.document import SUFFIX, output_name, parse_custodian
-    from zkp_nb.methods.making.pipeline import make_method
+    from zkp_nb.methods.making.scripts import make_method
     from zkp_nb.progress import progress_bar
 
     signers, new_names = [*map(parse_custodian, custodians)], dict(map(parse_rename, renames))

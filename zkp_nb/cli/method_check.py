@@ -29,7 +29,7 @@ def check(path: Path, script: str, arguments: Sequence[str], module: bool, quiet
     from zkp_nb.formats.methods.document import Method
     from zkp_nb.methods.assembly.public_files import with_public_files_of
     from zkp_nb.methods.checks.self_check import check_method
-    from zkp_nb.methods.making.pipeline import compilation_of
+    from zkp_nb.methods.making.scripts import compilation_of
     from zkp_nb.progress import progress_bar
 
     method, job = Method.read(path), Script(script, Path.cwd(), tuple(arguments), module)

@@ -54,7 +54,7 @@ def with_advice(problem: Problem, script: Script) -> Problem:
     reason = as_reason(problem.cause)
     own = " ".join(filter(None, [reason.rewrite, problem.rewrite]))
     rewrite = _rewrite_for_subject(reason) or own or _default_rewrite(problem, script)
-    if reason.code == "fitted-model" and script.shown.is_own_data:
+    if reason.code == "fitted-model" and script.mode.allows_unproven:
         rewrite = _AUTHORS_WAY_OUT
     if script.is_copy and (reason.code == "public-option" or problem.code == "needs-public-file"):
         rewrite = f"{rewrite} {_PUBLIC_IN_NOTEBOOK}"
@@ -73,7 +73,7 @@ def _rewrite_for_subject(reason: Reason) -> str:
 
 def _default_rewrite(problem: Problem, script: Script) -> str:
     reason = as_reason(problem.cause)
-    way_out = _AUTHORS_WAY_OUT if script.shown.is_own_data else WAY_OUT
+    way_out = _AUTHORS_WAY_OUT if script.mode.allows_unproven else WAY_OUT
     if problem.code == "invalid-python":
         return "Correct the line."
     if reason.subject == "unique":

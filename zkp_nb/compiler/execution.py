@@ -47,7 +47,7 @@ def executed(session: Session, spreads: Spreads) -> Iterator[None]:
     script, context = session.script, CompilerContext(spreads)
     context.types = session.types
     context.is_version_3 = script.shown.is_version_3
-    context.is_own_data = script.shown.is_own_data
+    context.is_checked_by_run = script.mode.may_guess
     with ExitStack() as stack:
         stack.callback(SESSION.reset, SESSION.set(session))
         stack.callback(CONTEXT.reset, CONTEXT.set(context))

@@ -198,7 +198,7 @@ class _Passes:
     def _guard_against_empty_columns(self) -> None:
         """See `schema.empty_columns`."""
         asked = self._first.session.types.texts
-        if not asked or self._script.shown.is_own_data:  # An author's method gets no other data.
+        if not asked or self._script.mode.may_guess:  # An author's method gets no other data.
             return
         columns = EmptyColumns(self._plans_if_empty, frozenset(asked), self._files)
         for path, names in columns.release_harmless(self._first.written).items():

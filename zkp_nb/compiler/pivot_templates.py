@@ -159,7 +159,7 @@ class PivotTemplates:
             return False
         # Other data must have all listed categories, or the output fails. Only a shown result can be left out then.
         is_shown = any(path in result.outputs for result in self._first.shown)
-        return options.is_own_data or (is_shown and not any(map(self._has_rare_category, spreads)))
+        return self._script.mode.may_guess or (is_shown and not any(map(self._has_rare_category, spreads)))
 
     def _has_rare_category(self, spread: Spread) -> bool:
         return spread.has_empty_category or self._files.has_rare_value(self._canonical(spread.rows))

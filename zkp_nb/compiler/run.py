@@ -74,7 +74,7 @@ class Run:
     def last_cell_behind(self, path: Path) -> int | None:
         """The last cell that can affect a result of an author's notebook. None for any other output."""
         cells = [(own.changed_at or own.site.statement).cell for own in self.shown if path in own.outputs]
-        if not (self.session.script.shown.is_own_data and cells):
+        if not (self.session.script.mode.may_guess and cells):
             return None
         # An `assert` is a condition of the results above it too.
         return max(*cells, self.last_asserting_cell)

@@ -248,7 +248,7 @@ class Context:
         spreads: gives the labels of pivots and dummies, if the translation must hold for any data.
         wildcards: how often an expression of polars has selected columns by anything but their names.
         may_guess: it has `spreads`, but need only fit the data at hand.
-        is_own_data: it is general, but gets only the data at hand, on which a plain run checks each result.
+        is_checked_by_run: it is general, but gets only the data at hand, on which a plain run checks each result.
         advice: sentences on what it has guessed so far, in case a result differs from a plain run.
         generator: numpy's global generator, once the code has seeded it.
         class_sizes: None unless the counts may be public.
@@ -278,7 +278,7 @@ class Context:
         self.spreads: Spreads | None = None
         self.may_guess = False
         self.is_version_3 = False
-        self.is_own_data = False
+        self.is_checked_by_run = False
         self.advice: list[str] = []
         self.types = TypeUses()
         self.wildcards = 0

@@ -17,7 +17,7 @@ from zkp_nb.formats.output_rules.rule import AnyOutputRule
 from zkp_nb.ledger.keys import required_signer
 from zkp_nb.methods.assembly.row_counts import with_agreed_row_counts
 from zkp_nb.methods.checks.sizing.setup import fits_narrow_setup, setup_size, source_capacity
-from zkp_nb.methods.making.pipeline import make_method
+from zkp_nb.methods.making.scripts import make_method
 from zkp_nb.notebook.cell_script import notebook_title, write_cells
 from zkp_nb.parties.example_page import check_has_example, write_example_page
 from zkp_nb.parties.keyword_advice import advising_keywords, with_keywords

@@ -240,9 +240,9 @@ def published_values(audit: Audit, *, is_readers_check: bool = True) -> Content:
     Each table is marked unless confirmed, in case it is copied alone. If the reader did not choose the
     agreement, as on a server's page, a notebook's results are marked as proven, and not as confirmed.
     """
-    is_own_data = author_vouches(audit)
+    is_authors_word = author_vouches(audit)
     caution = None
-    if is_own_data and not is_readers_check:
+    if is_authors_word and not is_readers_check:
         caution = words_banner(audit.status, verdict_words(audit._conclusion, "register"))
     if audit.method and audit._shown:
         # Imported on first use: most audits need no Markdown parser.
@@ -250,7 +250,10 @@ def published_values(audit: Audit, *, is_readers_check: bool = True) -> Content:
         from zkp_nb.views.shown_notebook import NotebookView
 
         verdict = PROVEN if audit._mark == CONFIRMED and not is_readers_check else audit._mark
-        return [caution, NotebookView(audit.method, verdict, is_own_data=is_own_data).whole(audit._shown)]
+        return [
+            caution,
+            NotebookView(audit.method, verdict, is_authors_word=is_authors_word).whole(audit._shown),
+        ]
     trace, blocks = audit.trace, []
     for output in published_tables(audit)[:_MAX_PUBLISHED]:
         _, caveat = origin_and_caveat(trace, output)

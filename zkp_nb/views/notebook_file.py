@@ -83,7 +83,7 @@ def write_confirmed_notebook(audit: Audit, path: str | os.PathLike[str] = "confi
             f"{target} was not written, since the audit has no method with published values.",
             todo="Check the file that `zkp prove` wrote.",
         )
-    view = NotebookView(audit.method, audit._mark, is_own_data=author_vouches(audit))
+    view = NotebookView(audit.method, audit._mark, is_authors_word=author_vouches(audit))
     cells = [
         _markdown_cell(_header(for_others(audit), view, shown)),
         *_cells(shown, view, [*audit.method.outputs]),

@@ -37,7 +37,7 @@ class PreviewedArticle(NotebookView):
     """
 
     def __init__(self, method: Method, annotations: Mapping[str, Annotation], *, has_switches: bool) -> None:
-        super().__init__(method, PREVIEW, is_own_data=True)
+        super().__init__(method, PREVIEW, is_authors_word=True)
         self._annotations = annotations
         self._has_switches = has_switches
 

@@ -45,11 +45,11 @@ class NotebookView:
 
     Args:
         verdict: the mark of the results that have proofs.
-        is_own_data: the author vouches for the data. Each result says so, since it can be embedded alone.
+        is_authors_word: the author vouches for the data. Each result says so, since it can be embedded alone.
     """
 
-    def __init__(self, method: Method, verdict: str, *, is_own_data: bool = False) -> None:
-        self._is_own_data = is_own_data
+    def __init__(self, method: Method, verdict: str, *, is_authors_word: bool = False) -> None:
+        self._is_authors_word = is_authors_word
         self._method = method
         self.verdict = verdict
         self._explanations = explain_outputs(method)
@@ -116,7 +116,7 @@ class NotebookView:
             status = "typed"
         elif passage.prepared and status != "unconfirmed":
             status = "prepared"
-        elif status == "confirmed" and self._is_own_data:
+        elif status == "confirmed" and self._is_authors_word:
             status = "vouched"
         content = [*self._content.draw(passage)]
         if passage.kept:

@@ -19,11 +19,11 @@ from tests.methods.shown.notebooks import write_notebook
 from zkp_nb.compiler import compile_script
 from zkp_nb.compiler.source.script import Script, ShownOptions
 from zkp_nb.errors import ZkpError
-from zkp_nb.methods.assembly.selection import ShownSelection
 from zkp_nb.methods.checks.self_check.shown import ShownFrames, ShownResults
 from zkp_nb.methods.checks.self_check.shown_frames import NotComparable, ShownDifferently
 from zkp_nb.methods.evaluation.outputs import Evaluation
-from zkp_nb.methods.making.shown import ShownMaker
+from zkp_nb.methods.making.draft import MakingOptions
+from zkp_nb.methods.making.shown import ShownDraft
 from zkp_nb.methods.running.runs import Request, Worker
 from zkp_nb.util.shared_work import sharing_work
 
@@ -37,8 +37,7 @@ def compare_cells(folder, worker, cells, seed=0, *, checks_styles=False):
     write_notebook(folder, [PRELUDE, *cells, "len(df)"], staff(100, seed, has_nulls=bool(seed % 2)))
     script = Script("job.ipynb", folder, shown=ShownOptions(is_on=True))
     compilation = compile_script(script)
-    selection = ShownSelection(script, compilation, ())
-    method = ShownMaker(script, compilation, selection, "job", {}, (), None).assemble()
+    method = ShownDraft(script, compilation, MakingOptions("job")).method()
     staff(45, seed + 1).to_csv(folder / "staff.csv", index=False)
     results = (replace(compiled, has_unknown_style=checks_styles) for compiled in compilation.shown)
     shown = ShownResults(method, replace(compilation, shown=tuple(results)))

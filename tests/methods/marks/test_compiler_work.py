@@ -14,6 +14,7 @@ from zkp_nb.formats.plan import operators as op
 from zkp_nb.formats.plan.conditions import conditions_of
 from zkp_nb.frontends.pandas.frame import DataFrame
 from zkp_nb.methods.marks.marking import Editing, mark_notebook
+from zkp_nb.methods.marks.purposes import MARKS, without_row_counts
 from zkp_nb.proving.planner import templates
 from zkp_nb.proving.planner.rewriting import Pruning
 
@@ -29,7 +30,7 @@ for _ in range(5):
 def mark(tmp_path, worker):
     """Marks a notebook whose first cell reads `staff`, so the given cells count from 2."""
     return lambda *cells: mark_notebook(
-        run_notebook(tmp_path, [READ, *cells]), editing=Editing(worker), row_counts=False
+        run_notebook(tmp_path, [READ, *cells]), without_row_counts(MARKS), editing=Editing(worker)
     )
 
 

@@ -11,6 +11,7 @@ import pytest
 
 from tests.methods.marks.authoring import READ, edit_cells, run_notebook, staff_table
 from zkp_nb.compiler.source.script import ShownOptions
+from zkp_nb.methods.marks import purposes
 from zkp_nb.methods.marks.marking import Editing, mark_notebook
 
 CHECKSUM = "import zlib\ndef checksum(value):\n    return zlib.adler32(str(value).encode())"
@@ -238,7 +239,7 @@ def test_the_review_knows_the_people_of_prepared_rows(mark, tmp_path, step):
     assert states(attended) == {3: "prepared", 4: "confirmable"}
     assert "the smallest about 3 people" in detail(attended, 3)
 
-    unattended = mark(*cells, is_attended=False)
+    unattended = mark(*cells, purpose=purposes.unattended(purposes.MARKS))
     assert states(unattended) == {3: "withheld", 4: "confirmable"}
     assert list(unattended.method.sources) == ["staff"]
     assert not unattended.review.findings

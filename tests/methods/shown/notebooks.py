@@ -7,7 +7,7 @@ import pandas as pd
 
 from zkp_nb.compiler.source.script import Script, ShownOptions
 from zkp_nb.methods.evaluation.published import published_rows
-from zkp_nb.methods.making.pipeline import make_method
+from zkp_nb.methods.making.scripts import make_method
 from zkp_nb.proving.bound_table import uncommitted
 from zkp_nb.proving.evaluation.plans import bind_frames, evaluate_plan, instantiate
 from zkp_nb.table import from_frame

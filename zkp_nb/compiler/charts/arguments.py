@@ -45,14 +45,14 @@ def _unsupported_option(name: str) -> Unsupported:
     return Unsupported(f"A chart with this `{name}` is not supported.", todo=_REWRITES.get(name, _LEAVE_OUT))
 
 
-def is_own_data() -> bool:
-    """Whether the library's own chart, on the only data that the method will get, can decide on an unknown style."""
-    return current().script.shown.is_own_data
+def keeps_looks() -> bool:
+    """Whether a chart keeps its styles, which are then read from the library's own chart of the same data."""
+    return current().script.mode.keeps_looks
 
 
 def ignore_or_raise(error: Unsupported) -> None:
     """Raises the error, unless the data are the author's own. It then explains a chart that turns out to differ."""
-    if not is_own_data():
+    if not current().script.mode.may_guess:
         raise error
     LOG.get().canvas.ignored.append(f"{error.what} {error.todo}")
 

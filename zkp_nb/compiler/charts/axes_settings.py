@@ -8,7 +8,7 @@ from collections.abc import Callable, Mapping
 from functools import partial
 from typing import Final
 
-from zkp_nb.compiler.charts.arguments import Arguments, ignore_or_raise, is_own_data
+from zkp_nb.compiler.charts.arguments import Arguments, ignore_or_raise, keeps_looks
 from zkp_nb.compiler.charts.canvas import Axes
 from zkp_nb.compiler.charts.matplotlib_plots import are_places
 from zkp_nb.compiler.charts.reference_lines import draws_lines
@@ -41,7 +41,7 @@ def change_axes(axes: Axes, method: str, arguments: Arguments) -> None:
         if match := re.fullmatch(pattern, method):
             handler(axes, arguments, *filter(None, match.groups()))
             return
-    if is_own_data() and (match := _TITLE_TEXT.fullmatch(method)):
+    if keeps_looks() and (match := _TITLE_TEXT.fullmatch(method)):
         _set_title(axes, arguments, match[1])
     elif not _HARMLESS.fullmatch(method):
         unknown_call(axes, method, arguments)

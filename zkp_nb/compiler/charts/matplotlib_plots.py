@@ -16,7 +16,7 @@ from zkp_nb.compiler.charts.arguments import (
     Arguments,
     constant_list,
     ignore_or_refuse,
-    is_own_data,
+    keeps_looks,
     refuse_option,
 )
 from zkp_nb.compiler.charts.canvas import Axes, Plot
@@ -245,7 +245,7 @@ def _scatter(arguments: Arguments, _: Axes) -> Plot:
 
 def _fill_between(arguments: Arguments, _: Axes) -> Plot:
     other_edge = arguments.args[2:] or arguments.options.get("y2")
-    if is_own_data() and not is_constant(other_edge):
+    if keeps_looks() and not is_constant(other_edge):
         raise Unsupported("A band between two curves is not drawn.", todo="Draw its edges as lines.")
     return _points(arguments).plot("area", is_continuous=True, stacking="layered", position=Scale())
 

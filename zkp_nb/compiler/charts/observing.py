@@ -14,7 +14,7 @@ from typing import Final, NamedTuple
 from zkp_nb.compiler.charts import matplotlib_plots, plotly_plots, seaborn_plots
 from zkp_nb.compiler.charts.altair_parts import add_rules, colour_origin_of, mark_of, subplots_of
 from zkp_nb.compiler.charts.altair_plots import Chain, Step, altair_plot
-from zkp_nb.compiler.charts.arguments import COMPUTE_FIRST, Arguments, ignore_or_raise, is_own_data
+from zkp_nb.compiler.charts.arguments import COMPUTE_FIRST, Arguments, ignore_or_raise, keeps_looks
 from zkp_nb.compiler.charts.axes_settings import change_axes
 from zkp_nb.compiler.charts.canvas import Axes, Figure, Plot, Setting, loop_depth, path_condition
 from zkp_nb.compiler.charts.matplotlib_plots import PLACES
@@ -104,7 +104,7 @@ def _axes_of(value: object) -> Axes:
 
 def observe_item(owner: object, key: object, value: object) -> None:
     """`owner[key]` has given a value."""
-    if isinstance(value, Foreign) and is_own_data() and not is_typed(key):
+    if isinstance(value, Foreign) and keeps_looks() and not is_typed(key):
         observe_attribute(owner, _ITEM_OF_DATA, value)
     else:
         observe_attribute(owner, "item", value)
@@ -181,7 +181,7 @@ def observe_chart_call(
 ) -> None:
     """Any call has returned."""
     log = LOG.get()
-    if is_own_data():
+    if keeps_looks():
         _observe_restyling(function, Arguments(args, options))
     if isinstance(function, partial) and function.func is figure_and_axes:
         _add_subplots(result, Arguments(args, options))
@@ -319,7 +319,7 @@ def _draw(
     LOG.get().canvas.note_ignored(axes)
     layer = axes.add(unknowns[0] if unknowns else plots[0])
     layer.is_new = isinstance(owner, Chain) or (owner is None and function in NEW_CHART_FUNCTIONS)
-    if is_own_data() and not unknowns:
+    if keeps_looks() and not unknowns:
         layer.colours = (
             colour_origin_of(owner)
             if isinstance(owner, Chain)
@@ -482,7 +482,7 @@ def _show_altair(chain: Chain) -> None:
     name, args, options = chain.steps[0]
     if not re.fullmatch(r"\w*Chart|layer|[hv]?concat", name):
         return
-    subplots = list(subplots_of(chain)) if is_own_data() else [[chain]]
+    subplots = list(subplots_of(chain)) if keeps_looks() else [[chain]]
     if is_constant([args, options]) and len(subplots) == len(subplots[0]) == 1:
         return
     for layers in subplots:

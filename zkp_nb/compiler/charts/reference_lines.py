@@ -16,7 +16,7 @@ from typing import Final, Literal
 
 import numpy as np
 
-from zkp_nb.compiler.charts.arguments import Arguments, is_own_data
+from zkp_nb.compiler.charts.arguments import Arguments, keeps_looks
 from zkp_nb.compiler.charts.canvas import Axes, Layer, Plot, Setting, loop_depth, path_condition
 from zkp_nb.compiler.charts.styling import NO_COLOURS, is_typed
 from zkp_nb.compiler.charts.variables import Variables, table_of
@@ -37,7 +37,7 @@ _BEFORE_FIGURE: Final = re.compile(r"[\s:=(≈~,$€£¥₹\\]+$")
 
 def draws_lines(axes: Axes, method: str, arguments: Arguments) -> bool:
     """Notes the lines of a call on some axes. Returns False if it is another call."""
-    if not (is_own_data() and method in LINE_FUNCTIONS) or arguments.has("row") or arguments.has("col"):
+    if not (keeps_looks() and method in LINE_FUNCTIONS) or arguments.has("row") or arguments.has("col"):
         return False
     axes.has_other_artists = True
     arguments.bind(" ".join(LINE_FUNCTIONS[method]))

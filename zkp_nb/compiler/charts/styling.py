@@ -13,7 +13,7 @@ import re
 from collections.abc import Iterable, Iterator, Mapping, Sequence
 from typing import Final, cast
 
-from zkp_nb.compiler.charts.arguments import Arguments, is_own_data
+from zkp_nb.compiler.charts.arguments import Arguments, keeps_looks
 from zkp_nb.compiler.charts.canvas import Axes, Layer, Plot, Setting, loop_depth, path_condition
 from zkp_nb.compiler.compilation import LineCall, Origin, Styling
 from zkp_nb.compiler.control_flow.guards import both, negate
@@ -62,7 +62,7 @@ def is_typed(value: object) -> bool:
 
 def note_derived(result: object, operands: object) -> None:
     """A plotting library has made a value, which is typed if its operands are."""
-    if is_own_data() and isinstance(result, Foreign) and result.is_display and is_typed(operands):
+    if keeps_looks() and isinstance(result, Foreign) and result.is_display and is_typed(operands):
         LOG.get().canvas.typed[id(result)] = result
 
 
@@ -74,7 +74,7 @@ def note_changed(owner: object) -> None:
 def note_defaults(given: object) -> None:
     """The script sets defaults of a library, such as its palette."""
     canvas = LOG.get().canvas
-    canvas.has_defaults_from_data |= is_own_data() and not (path_condition() is True and is_typed(given))
+    canvas.has_defaults_from_data |= keeps_looks() and not (path_condition() is True and is_typed(given))
 
 
 def colour_origin(arguments: Arguments, owner: object, plot: Plot, function: str) -> Origin:
@@ -172,7 +172,7 @@ def note_restyling(targets: Iterable[Axes], name: str, arguments: Arguments, *, 
     Args:
         is_known: the script's text alone decides which marks.
     """
-    if not (is_own_data() and (_RESTYLING.fullmatch(name) or name == "set_prop_cycle")):
+    if not (keeps_looks() and (_RESTYLING.fullmatch(name) or name == "set_prop_cycle")):
         return
     options = {
         option: value for option, value in _leaves(arguments.options) if not _WORDS_OPTION.search(option)

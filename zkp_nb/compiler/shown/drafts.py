@@ -14,7 +14,7 @@ from typing import Final, NamedTuple
 
 from pydantic import ValidationError
 
-from zkp_nb.compiler.charts.arguments import is_own_data
+from zkp_nb.compiler.charts.arguments import keeps_looks
 from zkp_nb.compiler.charts.description import chart_pieces
 from zkp_nb.compiler.charts.styling import styling_of
 from zkp_nb.compiler.compilation import CompiledResult, Problem, ShownSite
@@ -164,7 +164,7 @@ def _compile(call: _Placed, name: str, is_reached: Guard) -> CompiledResult:
             advice=(*shown.layer.ignored, *advice),
             has_unknown_style=bool(shown.layer.ignored),
             is_relabelled=shown.layer.is_relabelled,
-            styling=styling_of(shown.layer) if is_own_data() else None,
+            styling=styling_of(shown.layer) if keeps_looks() else None,
             line=shown.layer.line,
         )
     tables = (piece for piece in shown.pieces if isinstance(piece, Tabulated))

@@ -37,7 +37,7 @@ class Styled:
         """The table that it shows. A call that may hide cells in an unknown way raises `Unsupported`."""
         formats: dict[object, object] = {}
         choices = {**DEFAULTS, **WHOLE, "formats": formats}
-        is_own_data = current().script.shown.is_own_data
+        keeps_looks = current().script.mode.keeps_looks
         styles = []
         for name, args, options in self.calls:
             if name == "format":
@@ -46,12 +46,12 @@ class Styled:
                 )
             elif name == "hide" and not args and options in ({}, {"axis": "index"}, {"axis": 0}):
                 choices["index"] = False
-            elif (is_own_data and name in ("map", "applymap")) or _is_cosmetic(name, args, options):
+            elif (keeps_looks and name in ("map", "applymap")) or _is_cosmetic(name, args, options):
                 styles.append((name, args, options))
             else:
                 raise Unsupported(f"`style.{name}` is not supported.", todo="Select from the frame itself.")
         table = tabulate(self.frame, choices)
-        if not is_own_data:
+        if not keeps_looks:
             return table
         shadings: list[Shading] = []
         dropped = []
@@ -71,7 +71,7 @@ class Styled:
             self.frame if subset is None else self.frame[subset if isinstance(subset, list) else [subset]]
         )
         formatter = options.get("formatter")
-        comma = "," if options.get("thousands") == "," and current().script.shown.is_own_data else ""
+        comma = "," if options.get("thousands") == "," and current().script.mode.keeps_looks else ""
         formats: dict[object, object] = {}
         for label, col in zip(chosen.columns, chosen.cols, strict=True):
             own = formatter.get(label) if isinstance(formatter, Mapping) else formatter

@@ -38,7 +38,6 @@ class ShownOptions(NamedTuple):
         without: the names of results to leave out.
         has_rule: an output rule guards every row, and cannot follow the shortening of a long table.
         is_reviewed: a handover will review them on the real data, so only rows by construction are withheld.
-        is_own_data: the method is only for the files that it is compiled on, where a plain run checks each result.
         is_version_3: they are compiled as for a method of that version; see `making.stable_sources`.
     """
 
@@ -49,7 +48,6 @@ class ShownOptions(NamedTuple):
     has_rule: bool = False
     is_reviewed: bool = False
     is_version_3: bool = False
-    is_own_data: bool = False
 
     @staticmethod
     def of(shown: bool, with_code: bool, with_rows: Sequence[str], without: Sequence[str]) -> ShownOptions:
@@ -58,6 +56,24 @@ class ShownOptions(NamedTuple):
             (names,) if isinstance(names, str) else tuple(names) for names in (with_rows, without)
         )
         return ShownOptions(bool(shown or with_code or rows or left_out), with_code, rows, left_out)
+
+
+class Mode(NamedTuple):
+    """What the compiler may do beyond the steps that are right on any data. The purpose of a method chooses it.
+
+    Attributes:
+        may_guess: it may guess, as at the order of rows, since a plain run on the only data checks each result.
+        keeps_looks: it records the colours, styles and reference lines of charts and tables.
+        allows_unproven: an unsupported step may become prepared data, and a cell's output the author's own words.
+    """
+
+    may_guess: bool = False
+    keeps_looks: bool = False
+    allows_unproven: bool = False
+
+
+FOR_ANY_DATA: Final = Mode()
+FOR_THESE_FILES: Final = Mode(may_guess=True, keeps_looks=True, allows_unproven=True)
 
 
 @dataclass(frozen=True)
@@ -79,6 +95,7 @@ class Script:
     public: tuple[str, ...] = ()
     shown: ShownOptions = field(default_factory=ShownOptions)
     is_copy: bool = False
+    mode: Mode = FOR_ANY_DATA
 
     @property
     def is_query(self) -> bool:

@@ -125,7 +125,7 @@ class Table(Symbolic):
         if offset < 0:
             last = self.tail(-offset)
             return last if length is None else last.head(length)
-        if self.rows.firm == 0 and CONTEXT.get().is_own_data:
+        if self.rows.firm == 0 and CONTEXT.get().is_checked_by_run:
             CONTEXT.get().advice.append(_NO_ORDER)
         return self.with_rows(self.rows.limit(length, offset))
 

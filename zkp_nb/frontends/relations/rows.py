@@ -105,7 +105,7 @@ class Rows:
     def limit(self, count: int | None, offset: int = 0) -> Rows:
         """`count` rows, or all, after the first `offset`."""
         keys = self.order[: self.firm] or ascending(self.key)
-        if self.firm == 0 and CONTEXT.get().is_own_data:
+        if self.firm == 0 and CONTEXT.get().is_checked_by_run:
             keys = self.order or keys  # The library's usual order, which a plain run checks.
         if count == 0:
             return self.filter(FALSE)

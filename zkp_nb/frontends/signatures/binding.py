@@ -70,8 +70,8 @@ class Binding:
             return self.function(*args, **options)
         context = CONTEXT.get(None)
         is_general = context is not None and context.is_general
-        is_own_data = context is not None and context.is_own_data
-        if is_own_data and self.owners.startswith(_SLOW_TO_IMPORT):
+        is_checked_by_run = context is not None and context.is_checked_by_run
+        if is_checked_by_run and self.owners.startswith(_SLOW_TO_IMPORT):
             passed = self._untranslated_options(args, options)
             if passed is not None:
                 return self.function(*args, **passed)

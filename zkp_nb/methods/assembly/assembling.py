@@ -38,6 +38,10 @@ class ScriptRefused(MethodError):
         return "\n".join([self.what, *self.lines, self.todo])
 
 
+class NoResultLeft(ScriptRefused):
+    """Every result of a script has been left out."""
+
+
 class MadeMethod(NamedTuple):
     """A method, the lines that its maker should read, and the dummy data of its sources."""
 

@@ -40,6 +40,12 @@ _RARE_CATEGORY: Final = "It needs a fixed list of categories, and one is rare or
 _instantiate = shared_by(key_on)(instantiate)
 
 
+def unprovable_reason(script: Script) -> str:
+    """The public reason for a result that fails on the files that it was compiled on."""
+    data = "these data" if script.is_copy else "the dummy data"
+    return f"It cannot be proven for {data}."
+
+
 class ShownSelection:
     """The results, and the outputs that are left once some are withheld or found not to compile.
 
@@ -92,12 +98,6 @@ class ShownSelection:
     def all_results(self) -> list[CompiledResult]:
         """`results`, and one for each table file that is published."""
         return [*self._results.values()]
-
-    @property
-    def unprovable_reason(self) -> str:
-        """The public reason for a result that fails on the files that it was compiled on."""
-        data = "these data" if self._script.is_copy else "the dummy data"
-        return f"It cannot be proven for {data}."
 
     @property
     def refused_files(self) -> list[str]:
@@ -169,7 +169,7 @@ class ShownSelection:
                     result = compiled.result.model_copy(update={"needs_review": True})
                     self._results[name] = replace(compiled, result=result)
             except ZkpError as error:
-                self.leave_out(name, "unconfirmed", self.unprovable_reason)
+                self.leave_out(name, "unconfirmed", unprovable_reason(self._script))
                 self.details[name] = str(error)
 
     def _can_defer(self, compiled: CompiledResult, plans: Sequence[op.Project]) -> bool:

@@ -1,92 +1,68 @@
-"""Makes the method of a script whose shown results are outputs. One that fails does not refuse the others."""
+"""The draft of a script whose shown results are outputs. One that fails does not refuse the others."""
 
 from __future__ import annotations
 
 from collections import Counter
-from collections.abc import Iterator, Mapping, Sequence
-from dataclasses import dataclass
-from typing import Final
+from collections.abc import Iterator
+from typing import TYPE_CHECKING
 
 from zkp_nb.circuits.wording import count_of
-from zkp_nb.compiler.compilation import Compilation
+from zkp_nb.compiler.compilation import Compilation, CompiledResult
 from zkp_nb.compiler.source.script import Script
 from zkp_nb.formats.methods.document import Method, least_version
 from zkp_nb.formats.methods.placeholders import NOTHING_CONFIRMED
-from zkp_nb.formats.output_rules.rule import OutputRule
-from zkp_nb.methods.assembly.assembling import MadeMethod, ScriptRefused, assemble_method, method_notes
+from zkp_nb.methods.assembly.assembling import (
+    MadeMethod,
+    NoResultLeft,
+    ScriptRefused,
+    assemble_method,
+    method_notes,
+)
 from zkp_nb.methods.assembly.cells import notebook_of
 from zkp_nb.methods.assembly.output_rules import with_rule
 from zkp_nb.methods.assembly.public_files import public_file_advice
 from zkp_nb.methods.assembly.selection import ShownSelection
-from zkp_nb.methods.checks.rehearsal import rehearse
 from zkp_nb.methods.checks.report import CheckReport, Outcome
-from zkp_nb.methods.checks.self_check import check_method
-from zkp_nb.methods.checks.sizing.setup import oversized_outputs
-from zkp_nb.methods.evaluation.outputs import Evaluation
-from zkp_nb.methods.making.stable_sources import StableSources
-from zkp_nb.progress import Progress
+from zkp_nb.methods.making.draft import MakingOptions, ScriptDraft
 from zkp_nb.util.reason_kinds import warning_note
 
-FAILS_SELF_CHECK: Final = "Its compiled steps did not match the script on test data."
+if TYPE_CHECKING:
+    from zkp_nb.methods.making.stable_sources import StableSources
 
 
-@dataclass
-class ShownMaker:
-    """One compiled script, and the settings of its method as in `make_method`."""
+class ShownDraft(ScriptDraft):
+    """The shown results of a compiled script.
 
-    script: Script
-    compilation: Compilation
-    selection: ShownSelection
-    title: str
-    renames: Mapping[str, str]
-    signers: Sequence[tuple[str, str]]
-    rule: OutputRule | None
-    sources: StableSources | None = None
+    Attributes:
+        selection: says which of them are left, and why the others are not.
+    """
 
-    def make(self, *, check: bool, progress: Progress | None, rows: int | None) -> MadeMethod:
-        """Raises `ScriptRefused` if no output is left."""
-        method = self.assemble()
-        if rows and check:
-            oversized = oversized_outputs(method, self._evaluate(method).tables, rows)
-            method = self.without(method, CheckReport(tuple(oversized)), "Its proof would be too large.")
-        while True:
-            rehearsal = rehearse(self._evaluate(method), CheckReport())
-            method = self.without(method, rehearsal, self.selection.unprovable_reason)
-            # Under a rule, one of the outputs carries the checks of all, so the rest is rehearsed again.
-            if not (self.rule and rehearsal.differences):
-                break
-        report = CheckReport()
-        if check and self.selection.outputs:
-            report = check_method(method, self.script, self.compilation, self.renames, progress)
-            method = self.without(method, report, FAILS_SELF_CHECK)
-        notes = (*report.notes, *rehearsal.notes, *method_notes(method, self.compilation))
-        lines = [*(f"Note: {note}" for note in notes), *self._left_out_lines(), *self._summary(report)]
-        return MadeMethod(method, lines, self._evaluate(method).tables)
+    def __init__(
+        self,
+        script: Script,
+        compilation: Compilation,
+        options: MakingOptions,
+        sources: StableSources | None = None,
+    ) -> None:
+        super().__init__(script, compilation, options)
+        self.selection = ShownSelection(script, compilation, options.publish)
+        self._sources = sources
+        self._assembled: tuple[list[CompiledResult], Method] | None = None
 
-    def assemble(self) -> Method:
-        """The method of the results that are selected now. Raises as `make`."""
-        selection = self.selection
-        outputs = self.sources.settle_outputs(selection) if self.sources else selection.outputs
-        if not outputs or selection.refused_files:
-            raise ScriptRefused(
-                f"{self.script.path} has no method.",
-                [*(f"✗ {problem}" for problem in self.compilation.problems), *self._left_out_lines()],
-                todo="Change the script, so that it shows or writes an aggregate that can be compiled."
-                + public_file_advice(self.script, self.compilation),
-            )
-        method = assemble_method(self.title, self.compilation, outputs, self.renames, self.signers)
-        fields = {name: getattr(method, name) for name in Method.model_fields}
-        fields |= {
-            "notebook": notebook_of(self.script, selection.results),
-            "files": selection.files(),
-        }
-        method = Method.model_validate(fields | {"version": max(method.version, least_version(fields))})
-        if self.rule is None:
-            return method
-        return with_rule(method, self.rule, self._evaluate(method).tables)
+    def method(self) -> Method:
+        """See `ScriptDraft`. It raises `ScriptRefused` if a file that the user asked for is left out."""
+        if self._assembled is None or self._assembled[0] != self.selection.all_results:
+            method = self._assemble()
+            self._assembled = self.selection.all_results, method
+        return self._assembled[1]
 
-    def without(self, method: Method, report: CheckReport, reason: str) -> Method:
-        """The method without the results that fail a check, whose public reason is given. Raises as `make`."""
+    def compared_method(self) -> Method | None:
+        """See `ScriptDraft`."""
+        method = self.method()
+        return method if self.selection.outputs else None
+
+    def reject(self, report: CheckReport, reason: str) -> None:
+        """Leaves out the results with a difference. Raises `ScriptRefused` for one that concerns all."""
         differences = report.differences
         if self.script.is_copy:
             differences = tuple(difference._for_author() for difference in differences)
@@ -98,10 +74,38 @@ class ShownMaker:
                 todo="Change the script, or leave out a result with --without NAME.",
             )
         self.selection.drop(causes, reason)
-        return self.assemble() if causes else method
 
-    def _evaluate(self, method: Method) -> Evaluation:
-        return Evaluation.of_compilation(method, self.compilation, self.renames)
+    def finished(self) -> MadeMethod:
+        """The method after its checks, with the lines that its maker should read. Raises as `method`."""
+        method = self.method()
+        notes = (*self.comparison.notes, *self.rehearsal.notes, *method_notes(method, self.compilation))
+        lines = [f"Note: {note}" for note in notes]
+        lines += self._left_out_lines()
+        lines += self._summary(self.comparison)
+        return MadeMethod(method, lines, self.evaluation().tables)
+
+    def _assemble(self) -> Method:
+        selection = self.selection
+        options = self.options
+        outputs = self._sources.settle_outputs(selection) if self._sources else selection.outputs
+        if not outputs or selection.refused_files:
+            refusal = ScriptRefused if outputs else NoResultLeft
+            raise refusal(
+                f"{self.script.path} has no method.",
+                [*(f"✗ {problem}" for problem in self.compilation.problems), *self._left_out_lines()],
+                todo="Change the script, so that it shows or writes an aggregate that can be compiled."
+                + public_file_advice(self.script, self.compilation),
+            )
+        method = assemble_method(options.title, self.compilation, outputs, options.renames, options.signers)
+        fields = {name: getattr(method, name) for name in Method.model_fields}
+        fields |= {
+            "notebook": notebook_of(self.script, selection.results),
+            "files": selection.files(),
+        }
+        method = Method.model_validate(fields | {"version": max(method.version, least_version(fields))})
+        if options.rule is None:
+            return method
+        return with_rule(method, options.rule, self._evaluate(method).tables)
 
     def _left_out_lines(self) -> Iterator[str]:
         by_cause: dict[str, list[str]] = {}

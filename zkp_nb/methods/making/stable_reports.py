@@ -10,8 +10,9 @@ from zkp_nb.compiler.file_access.sources import sources_of
 from zkp_nb.compiler.source.script import Script
 from zkp_nb.errors import MethodError
 from zkp_nb.methods.assembly.choosing import Selection
+from zkp_nb.methods.making.draft import MakingOptions
 from zkp_nb.methods.making.stable_sources import further_source_causes, identity_of
-from zkp_nb.methods.making.version_3_method import MakingOptions, Version3Method
+from zkp_nb.methods.making.version_3_method import Version3Method
 
 
 def reports_of_further_sources(

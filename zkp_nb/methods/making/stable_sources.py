@@ -25,7 +25,9 @@ from zkp_nb.formats.plan.operators import tables_of
 from zkp_nb.formats.published import output_name
 from zkp_nb.methods.assembly.selection import ShownSelection
 from zkp_nb.methods.checks.self_check.dummy_keys import with_matching_keys
-from zkp_nb.methods.making.version_3_method import MakingOptions, Use, Version3Method, uses_in
+from zkp_nb.methods.making.draft import MakingOptions, ScriptDraft
+from zkp_nb.methods.making.pipeline import Purpose
+from zkp_nb.methods.making.version_3_method import Use, Version3Method, uses_in
 from zkp_nb.table.sources.patterns import is_pattern
 
 
@@ -36,9 +38,12 @@ class StableSources:
         compilation: the given one, which also has the sources of version 3, under their names.
     """
 
-    def __init__(self, script: Script, compilation: Compilation, options: MakingOptions) -> None:
+    def __init__(
+        self, script: Script, compilation: Compilation, options: MakingOptions, purpose: Purpose[ScriptDraft]
+    ) -> None:
         script = replace(script, answers=compilation.answers)
         self._earlier = Version3Method(script, options)
+        self._purpose = purpose
         self._named = options.named_sources
         self._rule = options.rule
         self._checked_uses: set[Use] = set()
@@ -76,7 +81,8 @@ class StableSources:
         earlier = self._earlier.uses
         certain = {use.source: use.site for use in earlier if use in self._checked_uses and use in selected}
         doubtful = [use for use in earlier if use not in self._checked_uses and use.source not in certain]
-        return certain | {use.source: use.site for use in self._earlier.passing_uses(doubtful)}
+        passing = self._earlier.passing_uses(doubtful, self._purpose)
+        return certain | {use.source: use.site for use in passing}
 
     def _with_earlier_patterns(self, script: Script, compilation: Compilation) -> Compilation:
         """The files of a pattern must be one source in both versions or in neither, or their results are lost."""

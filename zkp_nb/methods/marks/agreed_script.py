@@ -17,7 +17,7 @@ from zkp_nb.methods.assembly.public_files import with_public_files_of
 from zkp_nb.methods.checks.self_check.shown import ShownResults
 from zkp_nb.methods.checks.self_check.trials import Trials
 from zkp_nb.methods.evaluation.outputs import Evaluation
-from zkp_nb.methods.making.pipeline import compilation_of
+from zkp_nb.methods.making.scripts import compilation_of
 from zkp_nb.methods.marks.rerun import compare_run, tie_sentence
 from zkp_nb.methods.running.runs import Worker
 from zkp_nb.table.recorded.libraries import frame_in

@@ -18,7 +18,7 @@ from pyarrow import parquet
 from zkp_nb.compiler.conventions.statement_marks import MARKS
 from zkp_nb.compiler.prepared.origins import names_in
 from zkp_nb.compiler.source.document import Cell, Document
-from zkp_nb.compiler.source.script import without_magics
+from zkp_nb.compiler.source.script import Mode, without_magics
 from zkp_nb.compiler.source.zkp_calls import PACKAGE, ZkpCalls
 from zkp_nb.methods.marks.magics import (
     as_ipython_reads,
@@ -58,20 +58,18 @@ class Analysis(NamedTuple):
         return numbers[line - 1] if 0 < line <= len(numbers) else line
 
 
-def extract_analysis(
-    document: Document, frames: Mapping[str, Path], folder: Path, *, is_own_data: bool
-) -> Analysis:
+def extract_analysis(document: Document, frames: Mapping[str, Path], folder: Path, mode: Mode) -> Analysis:
     """The analysis of a notebook in a folder, given the Parquet file of each committed variable."""
     analysis = Analysis(Document(cells=[cell.model_copy() for cell in document.cells]), [], [], [], {}, {})
     cells = analysis.document.code_cells
     for cell in filter(_was_skipped, cells.values()):
         cell.source = ""
-    if is_own_data:
+    if mode.allows_unproven:
         code = "\n".join(cell.source for cell in cells.values())
         for cell in cells.values():
             cell.source = as_ipython_reads(cell.source, code)
     lines = {number: re.split(r"\r\n?|\n", _without_indent(cell.source)) for number, cell in cells.items()}
-    if is_own_data:
+    if mode.allows_unproven:
         for number, typed in lines.items():
             translated = translate_magics(typed, folder)
             folder = folder_after(typed, folder)
@@ -83,20 +81,20 @@ def extract_analysis(
         if name == "commit":
             variables = [*filter(str.isidentifier, _OPTION.sub("", arguments).replace(",", " ").split())]
             analysis.commits.update({variable: (number, offset + 1) for variable in variables})
-            if is_own_data:
+            if mode.allows_unproven:
                 lines[number][offset] += f"; {MARKS}.commit({', '.join(map(repr, variables))})"
         elif name == "marks":
             for option, *spellings in _SETTING.findall(arguments.partition(" #")[0]):
                 (analysis.public if option == "public" else analysis.person).append("".join(spellings))
     for variable, (number, line) in analysis.commits.items():
-        if variable in frames and not is_own_data:
+        if variable in frames and not mode.allows_unproven:
             lines[number][line - 1] += f"; {_reading_code(variable, frames[variable])}"
     calls = ZkpCalls(keeps_queries=True)
     for number, cell in cells.items():
         try:
-            cell.source = _without_zkp_calls(lines[number], calls, skips_await=is_own_data)
+            cell.source = _without_zkp_calls(lines[number], calls, skips_await=mode.allows_unproven)
         except SyntaxError as error:
-            cell.source = _unread_cell(cell) if is_own_data else ""
+            cell.source = _unread_cell(cell) if mode.allows_unproven else ""
             detail = f"This is not valid Python: {error.msg}."
             analysis.problems.append(Mark("", number, error.lineno or 1, "value", "unconfirmed", detail))
     return analysis

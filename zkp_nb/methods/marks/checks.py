@@ -1,8 +1,8 @@
-"""The checks that a result must pass to be published. They share the evaluation of one `Draft`."""
+"""The checks that a result must pass to be published. They share the evaluation of one `NotebookDraft`."""
 
 from __future__ import annotations
 
-from collections.abc import Collection, Sequence
+from collections.abc import Sequence
 from dataclasses import replace
 from typing import Final
 
@@ -11,6 +11,7 @@ from zkp_nb.circuits.wording import first_few, listed
 from zkp_nb.compiler.compilation import CompiledResult
 from zkp_nb.formats.methods.left_out import outputs_by_result
 from zkp_nb.formats.published import output_name
+from zkp_nb.methods.assembly.selection import unprovable_reason
 from zkp_nb.methods.checks.rehearsal import (
     CircuitSize,
     rehearse_figures,
@@ -22,8 +23,7 @@ from zkp_nb.methods.checks.review.findings import ReviewFinding
 from zkp_nb.methods.checks.review.prepared_rows import people_with_prepared, repeats_prepared_rows
 from zkp_nb.methods.checks.review.reviewing import Review, Reviewer, people_in
 from zkp_nb.methods.checks.review.row_counts import RowCounts, count_rows
-from zkp_nb.methods.making.shown import FAILS_SELF_CHECK
-from zkp_nb.methods.marks.draft import LEFT_OUT_AS, Draft
+from zkp_nb.methods.marks.draft import LEFT_OUT_AS, NotebookDraft
 from zkp_nb.methods.marks.file_faults import find_file_faults
 from zkp_nb.methods.marks.lineage import lineages_of
 from zkp_nb.methods.marks.outcomes import Outcome, apply_findings, compare_results
@@ -32,8 +32,7 @@ from zkp_nb.methods.marks.prepared import repeat_request, unrepeated_sources
 from zkp_nb.methods.marks.reference_lines import doubtful_lines, drop_stray_lines
 from zkp_nb.methods.marks.refused_steps import blame_refusal, doubted_results
 from zkp_nb.methods.marks.untyped_text import fixed_texts
-from zkp_nb.methods.running.runs import Worker
-from zkp_nb.progress import Progress
+from zkp_nb.progress import Progress, report_stage
 
 PREPARED_ROWS: Final = (
     "It shows prepared values one by one, and only aggregates of them are published. "
@@ -55,46 +54,42 @@ _UNACCEPTED: Final = (
 _UNANSWERED: Final = "To publish it all the same, answer the question in a terminal or in the open notebook."
 
 
-def check_figures(draft: Draft) -> None:
+def check_figures(draft: NotebookDraft, progress: Progress | None) -> None:
     """Leaves out the results whose figures cannot be computed or published."""
-    draft.drop_differences(rehearse_figures(draft.evaluation()), draft.selection.unprovable_reason)
+    report_stage(progress, "Computing the figures")
+    draft.reject(rehearse_figures(draft.evaluation()), unprovable_reason(draft.script))
 
 
-def check_provable(draft: Draft) -> bool:
-    """Leaves out the results that have no circuit, and returns whether all have one.
+def check_provable(draft: NotebookDraft, progress: Progress | None) -> None:
+    """Leaves out the results that have no circuit, and then has the rest reviewed again.
 
     It comes after every other change of the method, since the proof can then take over its witness.
     """
+    report_stage(progress, "Building their circuits")
     evaluation = draft.counted_evaluation()
-    if draft.kept:
-        circuits = rehearse_new_circuits(evaluation, draft.kept.circuits)
+    if kept := draft.editing.kept:
+        circuits = rehearse_new_circuits(evaluation, kept.circuits)
     else:
         circuits = rehearse_for_proof(evaluation)
     if isinstance(circuits.get(evaluation.method.row_counts), str):
         draft.row_counts = RowCounts(is_too_large=True)
-        return check_provable(draft)
+        check_provable(draft, progress)
+        return
     draft.circuits = {circuit for circuit in circuits.values() if isinstance(circuit, CircuitSize)}
     report = report_on(circuits)
-    draft.drop_differences(report, draft.selection.unprovable_reason)
-    return not report.differences
+    draft.reject(report, unprovable_reason(draft.script))
+    draft.needs_recheck |= bool(report.differences)
 
 
-def add_row_counts(draft: Draft) -> None:
+def add_row_counts(draft: NotebookDraft, progress: Progress | None) -> None:
     """Counts the rows at the steps of the results that were last reviewed."""
     assert draft.reviewer
     draft.row_counts = count_rows(draft.evaluation(), draft.reviewer)
 
 
-def check_on_generated_tables(draft: Draft, progress: Progress | None) -> None:
-    """Leaves out the results that differ from the notebook's code on other data."""
-    from zkp_nb.methods.checks.self_check import check_method  # Only a proposal needs it.
-
-    report = check_method(draft.evaluation().method, draft.script, draft.compilation, {}, progress)
-    draft.drop_differences(report, FAILS_SELF_CHECK)
-
-
-def check_against_notebook(draft: Draft, worker: Worker, edited: Collection[int]) -> None:
+def check_against_notebook(draft: NotebookDraft, progress: Progress | None) -> None:
     """Leaves out the results that differ from a plain run or from the saved outputs, or whose file has a fault."""
+    report_stage(progress, "Comparing them with the notebook")
     evaluation = draft.evaluation()
     selection = draft.selection
     rows = repeat_request(draft.preparation, draft.compilation)
@@ -106,8 +101,8 @@ def check_against_notebook(draft: Draft, worker: Worker, edited: Collection[int]
         draft.compilation,
         selection.all_results,
         draft.document,
-        worker,
-        edited,
+        draft.editing.worker,
+        draft.editing.edited,
         rows,
         from_kernel,
     )
@@ -123,8 +118,9 @@ def check_against_notebook(draft: Draft, worker: Worker, edited: Collection[int]
     draft.record({name: outcome for name, outcome in outcomes.items() if name not in selection.details})
 
 
-def check_aggregates(draft: Draft) -> None:
+def check_aggregates(draft: NotebookDraft, progress: Progress | None) -> None:
     """Leaves out the results that only repeat prepared values, since a figure must not be its own source."""
+    report_stage(progress, "Counting the people behind them")
     evaluation = draft.evaluation()
     results = [compiled for compiled in draft.selection.all_results if compiled.outputs]
     outputs = {
@@ -141,18 +137,23 @@ def check_aggregates(draft: Draft) -> None:
             draft.record({compiled.result.name: Outcome("withheld", PREPARED_ROWS)})
 
 
-def check_privacy(draft: Draft, person: Sequence[str], *, is_attended: bool) -> Review:
-    """Leaves out what a handover would, since even the plan of such a result may list names. Returns the review.
+def check_privacy(draft: NotebookDraft, progress: Progress | None) -> None:
+    """Reviews the results, and leaves out what a handover would, since even the plan of one may list names."""
+    draft.review = _settled_review(draft, is_attended=True)
 
-    Args:
-        is_attended: the author will be asked about the findings. Otherwise some results with one are left out.
-    """
+
+def check_privacy_unattended(draft: NotebookDraft, progress: Progress | None) -> None:
+    """As `check_privacy`, and also leaves out the results whose findings need the author's answer."""
+    draft.review = _settled_review(draft, is_attended=False)
+
+
+def _settled_review(draft: NotebookDraft, *, is_attended: bool) -> Review:
     for name, outcome in draft.outcomes.items():
         if outcome.state == "confirmable":  # It may have the warning of an earlier review.
             draft.outcomes[name] = outcome._replace(detail=draft.remarks.get(name, ""))
     while True:
         drop_stray_lines(draft)
-        review = _review(draft, person)
+        review = _review(draft)
         if lines := doubtful_lines(draft, review):
             draft.record(lines)
             continue
@@ -166,7 +167,7 @@ def check_privacy(draft: Draft, person: Sequence[str], *, is_attended: bool) -> 
             return review
 
 
-def check_fixed_text(draft: Draft, edited: Collection[int]) -> None:
+def check_fixed_text(draft: NotebookDraft, progress: Progress | None) -> None:
     """Leaves out the fixed text that the author did not type, or that the saved notebook does not show."""
     typed = draft.typed_words()
     cells = draft.document.code_cells
@@ -182,7 +183,7 @@ def check_fixed_text(draft: Draft, edited: Collection[int]) -> None:
             detail = _UNTYPED.format(listed(first_few([*map(fence, words)], 3)))
             draft.record({result.name: Outcome("withheld", detail)})
         elif draft.document.has_outputs and not (cell.saved or result.file):
-            is_new = compiled.site.statement.cell in edited
+            is_new = compiled.site.statement.cell in draft.editing.edited
             draft.record(
                 {
                     result.name: Outcome("pending", "Run this cell.")
@@ -192,7 +193,7 @@ def check_fixed_text(draft: Draft, edited: Collection[int]) -> None:
             )
 
 
-def _results_from_kernel(draft: Draft) -> set[str]:
+def _results_from_kernel(draft: NotebookDraft) -> set[str]:
     """The results that rest on a variable as the kernel holds it now, which a later cell may have changed."""
     given = draft.preparation.given if draft.preparation else {}
     sources = {name for name, step in draft.prepared.items() if step.point in given and not step.is_committed}
@@ -202,7 +203,7 @@ def _results_from_kernel(draft: Draft) -> set[str]:
     }
 
 
-def _unrepeated_outcomes(draft: Draft) -> dict[str, Outcome]:
+def _unrepeated_outcomes(draft: NotebookDraft) -> dict[str, Outcome]:
     outcomes = {}
     for compiled in draft.selection.all_results if draft.unrepeated else ():
         unrepeated = [name for name in draft.prepared_behind(compiled) if name in draft.unrepeated]
@@ -212,16 +213,16 @@ def _unrepeated_outcomes(draft: Draft) -> dict[str, Outcome]:
     return outcomes
 
 
-def _review(draft: Draft, person: Sequence[str]) -> Review:
+def _review(draft: NotebookDraft) -> Review:
     evaluation = draft.evaluation()
     method = evaluation.method
     prepared = [name for name in draft.prepared if name in method.sources]
     if not prepared:
-        people = people_in(method, evaluation.tables, draft.person_in(person, method.sources))
+        people = people_in(method, evaluation.tables, draft.person_in(method.sources))
         draft.reviewer = Reviewer(evaluation, list(method.outputs), people)
         return draft.reviewer.review()
     unread, lineages = lineages_of(draft.compilation, method.sources)
-    person = draft.person_in(person, method.sources, unread)
+    person = draft.person_in(method.sources, unread)
     people, unknown = people_with_prepared(evaluation, unread, lineages, person)
     draft.reviewer = Reviewer(evaluation, list(method.outputs), people)
     review = draft.reviewer.review()
@@ -239,7 +240,7 @@ def _review(draft: Draft, person: Sequence[str]) -> Review:
     return replace(review, findings=tuple(findings))
 
 
-def _unaccepted(draft: Draft, review: Review) -> dict[str, Outcome]:
+def _unaccepted(draft: NotebookDraft, review: Review) -> dict[str, Outcome]:
     """The results that are left out because nobody can be asked about their findings."""
     results = [compiled for compiled in draft.selection.all_results if compiled.outputs]
     # A frame from `%zkp_commit` is the author's own choice, as a file is.

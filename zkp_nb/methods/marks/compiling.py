@@ -64,7 +64,7 @@ def _compile(
     stamp_named_files(code, str(script.folder), seen)
     prepared_folder = LastingFolder()
     preparation = None
-    if script.shown.is_own_data:
+    if script.mode.allows_unproven:
         preparation = start_preparation(script, worker, edited, given, prepared_folder.path, seen)
     compilation = compile_script(script, _preparation=preparation)
     for path in compilation.opened_files:

@@ -14,18 +14,18 @@ from zkp_nb.compiler.source.script import Script
 from zkp_nb.formats.methods.document import Method
 from zkp_nb.formats.methods.notebook import Status
 from zkp_nb.methods.assembly.cells import removed_cells
-from zkp_nb.methods.assembly.selection import ShownSelection
 from zkp_nb.methods.checks.rehearsal import CircuitSize
 from zkp_nb.methods.checks.report import CheckReport
 from zkp_nb.methods.checks.review.people import EACH_ROW, NO_PEOPLE
-from zkp_nb.methods.checks.review.reviewing import Reviewer, traced_evaluation
+from zkp_nb.methods.checks.review.reviewing import Review, Reviewer, traced_evaluation
 from zkp_nb.methods.checks.review.row_counts import RowCounts
 from zkp_nb.methods.checks.self_check.charts.comparison import Sighting
 from zkp_nb.methods.evaluation.outputs import Evaluation
-from zkp_nb.methods.making.shown import ShownMaker
+from zkp_nb.methods.making.draft import MakingOptions
+from zkp_nb.methods.making.shown import ShownDraft
 from zkp_nb.methods.marks.analysis import Analysis
 from zkp_nb.methods.marks.compiling import CompiledNotebook
-from zkp_nb.methods.marks.kept_work import KeptWork
+from zkp_nb.methods.marks.editing import Editing
 from zkp_nb.methods.marks.mark import State
 from zkp_nb.methods.marks.outcomes import Outcome
 from zkp_nb.methods.marks.own_content import OwnContent, is_kept
@@ -46,20 +46,20 @@ LEFT_OUT_AS: Final[dict[State, tuple[Status, str]]] = {
 _HIDDEN_LABELS: Final = "It shows the column names of prepared data, which may be values of the data."
 
 
-class Draft:
+class NotebookDraft(ShownDraft):
     """The results of a compiled notebook, and what is known of each.
 
     Attributes:
         document: the notebook as the author wrote it. `script` is its analysis.
         preparation: None if the method is for other data too.
-        kept: the work on earlier versions, while the author writes.
+        person: who counts as a person, as the author has said.
         prepared: the prepared sources.
         outcomes: what the checks have found so far, by the name of a result.
         sightings, drawn_lines: the charts of the plain run by the name of their result, and its reference lines.
         remarks: what the comparison says about a result that passes it, by its name.
         unrepeated: the prepared sources for which a second run gave other values.
         circuits: the sizes of the circuits that prove the results.
-        reviewer: of the results that were left at the last review.
+        reviewer, review: of the results that were left at the last review.
         row_counts: of the steps of those results.
     """
 
@@ -69,27 +69,28 @@ class Draft:
         document: Document,
         analysis: Analysis,
         compiled: CompiledNotebook,
-        kept: KeptWork | None,
-        title: str,
-        signers: Sequence[tuple[str, str]],
+        options: MakingOptions,
+        person: Sequence[str],
+        editing: Editing,
     ) -> None:
+        compilation = compiled.compilation
+        super().__init__(replace(script, answers=compilation.answers), compilation, options)
         self.document = document
         self.analysis = analysis
         self.compiled = compiled
-        self.kept = kept
+        self.person = person
+        self.editing = editing
         self.preparation = compiled.preparation
-        self.compilation = compiled.compilation
         self.prepared = prepared_files(self.compilation)
         self.unrepeated: set[str] = set()
         self.circuits: Collection[CircuitSize] = ()
         self.reviewer: Reviewer | None = None
+        self.review = Review()
         self.row_counts = RowCounts()
         self.sightings: Mapping[str, Sequence[Sighting]] = {}
         self.drawn_lines: Mapping[ShownSite, Sequence[Drawing]] = {}
         self.remarks: dict[str, str] = {}
-        self.script = replace(script, answers=self.compilation.answers)
         self.removed_cells = removed_cells(script)
-        self.selection = ShownSelection(self.script, self.compilation, ())
         for name, problem in self.selection.problems.items():
             # A reason is public, and here the cause may quote a real category or a path.
             self.selection.leave_out(
@@ -100,27 +101,14 @@ class Draft:
             # Fixed text is compared with no run, so a placeholder in it would be published.
             if any(isinstance(part, str) and HIDDEN_LABEL in part for part in result.parts):
                 self.record({result.name: Outcome("withheld", _HIDDEN_LABELS)})
-        self._maker = ShownMaker(self.script, self.compilation, self.selection, title, {}, signers, None)
-        self._evaluation: Evaluation | None = None
-        self._evaluated_results: object = None
         self._typed: tuple[Method, TypedWords] | None = None
 
-    def evaluation(self) -> Evaluation:
-        """The method of the results that are left, on the author's data.
-
-        Raises:
-            ScriptRefused: no result is left.
-        """
-        results = self.selection.all_results
-        if self._evaluation and results == self._evaluated_results:
-            return self._evaluation
-        method = self._maker.assemble()
+    def _evaluate(self, method: Method) -> Evaluation:
+        """Every method of this draft shares one evaluation, which keeps its witnesses for the review."""
         earlier = self._evaluation or traced_evaluation(method, self.selection.tables)
-        if self.kept:
-            earlier.kept = self.kept.evaluated
-        self._evaluation = earlier.for_method(method)
-        self._evaluated_results = results
-        return self._evaluation
+        if self.editing.kept:
+            earlier.kept = self.editing.kept.evaluated
+        return earlier.for_method(method)
 
     def counted_evaluation(self) -> Evaluation:
         """The evaluation of all that is proven: the results that are left, and their row counts."""
@@ -136,9 +124,7 @@ class Draft:
         read = {source for template in templates if template for source in template.sources}
         return [name for name in self.prepared if name in read]
 
-    def person_in(
-        self, person: Sequence[str], sources: Collection[str], unread: Mapping[str, Table] | None = None
-    ) -> list[str]:
+    def person_in(self, sources: Collection[str], unread: Mapping[str, Table] | None = None) -> list[str]:
         """The values of `--person` without those that name a column of only some other table of the notebook."""
         tables = {name: self.selection.tables[name].table for name in sources} | dict(unread or {})
         own = {text for name, table in tables.items() for text in _person_texts(name, table.names)}
@@ -146,7 +132,7 @@ class Draft:
             self.compilation.sources
         )
         known = {text for name, file in files.items() for text in _person_texts(name, file.columns)}
-        return [text for text in person if text in own or text not in known]
+        return [text for text in self.person if text in own or text not in known]
 
     def typed_words(self) -> TypedWords:
         """The author's own words, given the results that are left. Raises as `evaluation`."""
@@ -162,7 +148,7 @@ class Draft:
         """The outputs that the author keeps as their own words, given the results that have proofs so far."""
         content = OwnContent()
         for number, cell in self.document.code_cells.items():
-            if is_kept(cell) and self.script.shown.is_own_data and number not in self.removed_cells:
+            if is_kept(cell) and self.script.mode.allows_unproven and number not in self.removed_cells:
                 own = [
                     compiled
                     for compiled in self.selection.all_results
@@ -192,14 +178,12 @@ class Draft:
             if outcome.state in LEFT_OUT_AS:
                 self.selection.leave_out(name, *LEFT_OUT_AS[outcome.state])
 
-    def drop_differences(self, report: CheckReport, reason: str) -> None:
-        """Leaves out the results that fail a check, with this public reason. Raises as `evaluation`."""
-        try:
-            self._maker.without(self.evaluation().method, report, reason)
-        finally:
-            for name in self.selection.details:
-                if name in self.outcomes and self.outcomes[name].state not in LEFT_OUT_AS:
-                    del self.outcomes[name]
+    def reject(self, report: CheckReport, reason: str) -> None:
+        """See `ShownDraft`. What earlier checks have said of such a result no longer holds."""
+        super().reject(report, reason)
+        for name in self.selection.details:
+            if name in self.outcomes and self.outcomes[name].state not in LEFT_OUT_AS:
+                del self.outcomes[name]
 
 
 def _person_texts(source: str, columns: Iterable[str]) -> list[str]:

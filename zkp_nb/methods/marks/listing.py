@@ -17,7 +17,7 @@ from zkp_nb.compiler.source.script import without_magics
 from zkp_nb.formats.published import output_name
 from zkp_nb.methods.marks.analysis import Analysis
 from zkp_nb.methods.marks.checks import PREPARED_ROWS
-from zkp_nb.methods.marks.draft import Draft
+from zkp_nb.methods.marks.draft import NotebookDraft
 from zkp_nb.methods.marks.looks import dress_results
 from zkp_nb.methods.marks.mark import Mark
 from zkp_nb.methods.marks.own_content import KEEP_COMMENT
@@ -38,7 +38,7 @@ _OTHER_PICTURE: Final = (
 )
 
 
-def list_marks(draft: Draft) -> list[Mark]:
+def list_marks(draft: NotebookDraft) -> list[Mark]:
     """The marks of a notebook as its checks stand, in the order of its cells."""
     marks = [
         *draft.analysis.problems,
@@ -61,7 +61,7 @@ def list_marks(draft: Draft) -> list[Mark]:
     return [_on_typed_lines(mark, draft.analysis) for mark in ordered]
 
 
-def with_rows_behind(marks: Sequence[Mark], draft: Draft) -> list[Mark]:
+def with_rows_behind(marks: Sequence[Mark], draft: NotebookDraft) -> list[Mark]:
     """The marks of a finished draft, each with the line that readers get on the rows behind its result."""
     flow = draft.row_counts.flow_of(draft.evaluation())
     results = (compiled for compiled in draft.selection.all_results if compiled.outputs)
@@ -71,7 +71,7 @@ def with_rows_behind(marks: Sequence[Mark], draft: Draft) -> list[Mark]:
     return [mark._replace(rests_on=lines.get(mark.name, "")) for mark in marks]
 
 
-def list_cautions(draft: Draft) -> Iterator[str]:
+def list_cautions(draft: NotebookDraft) -> Iterator[str]:
     """Yields what an author should know about the results that are published, beside the review's findings."""
     cells_by_remark: dict[str, dict[int, None]] = {}
     for compiled in draft.selection.all_results:
@@ -89,7 +89,7 @@ def list_cautions(draft: Draft) -> Iterator[str]:
         yield "The notebook has no saved outputs, so its figures come from a run from the top."
 
 
-def _with_kept_outputs(draft: Draft, marks: Sequence[Mark]) -> list[Mark]:
+def _with_kept_outputs(draft: NotebookDraft, marks: Sequence[Mark]) -> list[Mark]:
     """Replaces the marks of the gaps that the author fills with a cell's own output, and offers ways to fill others."""
     content = draft.kept_outputs()
     changed = []
@@ -120,7 +120,7 @@ def _on_typed_lines(mark: Mark, analysis: Analysis) -> Mark:
     return mark._replace(line=analysis.typed_line(mark.cell, mark.line), cause=cause)
 
 
-def _mark_other_outputs(draft: Draft, marked_cells: set[int]) -> Iterator[Mark]:
+def _mark_other_outputs(draft: NotebookDraft, marked_cells: set[int]) -> Iterator[Mark]:
     """Yields a mark for each cell that shows something, although the compiler has seen nothing shown in it."""
     changes = (compiled.changed_at for compiled in draft.selection.all_results)
     known = marked_cells | draft.removed_cells | {change.cell for change in changes if change}
@@ -143,7 +143,7 @@ def _has_analysis(code: str) -> bool:
     return bool(unknown_magics) or not all(isinstance(statement, setup) for statement in statements)
 
 
-def _mark_other_pictures(draft: Draft, marked_cells: set[int]) -> Iterator[Mark]:
+def _mark_other_pictures(draft: NotebookDraft, marked_cells: set[int]) -> Iterator[Mark]:
     """The compiler cannot tell that a call of an unknown library draws, but the cell's output can."""
     changes = (compiled.changed_at for compiled in draft.selection.all_results)
     known = marked_cells | {change.cell for change in changes if change}
@@ -152,7 +152,7 @@ def _mark_other_pictures(draft: Draft, marked_cells: set[int]) -> Iterator[Mark]
             yield Mark("", number, 1, "chart", "unconfirmed", _OTHER_PICTURE)
 
 
-def _mark_result(draft: Draft, compiled: CompiledResult) -> Mark:
+def _mark_result(draft: NotebookDraft, compiled: CompiledResult) -> Mark:
     result = compiled.result
     statement, location, kind = compiled.site
     line = location.line if location.cell == statement.cell else statement.line

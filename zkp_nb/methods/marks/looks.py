@@ -20,7 +20,7 @@ from zkp_nb.formats.methods.charts import Chart, Omission
 from zkp_nb.formats.methods.looks import MAX_COLOURS, MAX_LINES, Accent, Look, Stroke, TypedLine, mixed
 from zkp_nb.formats.methods.notebook import TablePart
 from zkp_nb.methods.checks.self_check.charts.comparison import Sighting
-from zkp_nb.methods.marks.draft import Draft
+from zkp_nb.methods.marks.draft import NotebookDraft
 from zkp_nb.methods.marks.reference_lines import NO_PLACE, has_place, line_results, why_left_out
 from zkp_nb.methods.running.drawings.records import Paint, Subplot
 
@@ -45,7 +45,7 @@ class Dressed(NamedTuple):
     dropped: list[str]
 
 
-def dress_results(draft: Draft) -> Dressed:
+def dress_results(draft: NotebookDraft) -> Dressed:
     """The results that are left, with their looks."""
     figures: dict[int, int] = {}
     results = []
@@ -118,7 +118,7 @@ class _Tailor:
     """Makes the look of one result. In a loop over the data, it has a sighting for each iteration."""
 
     def __init__(
-        self, draft: Draft, compiled: CompiledResult, chart: Chart, sightings: Sequence[Sighting]
+        self, draft: NotebookDraft, compiled: CompiledResult, chart: Chart, sightings: Sequence[Sighting]
     ) -> None:
         assert compiled.styling
         self._draft = draft

@@ -120,7 +120,7 @@ def compare_results(
         if difference is not None:
             saved |= {chart.name: difference for chart in charts[number]}
 
-    if script.shown.is_own_data:
+    if script.mode.may_guess:
         saved |= _compare_files(method, script, compilation, results, document, run)
     overwritten = _overwritten_sources(run)
 

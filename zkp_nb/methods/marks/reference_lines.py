@@ -9,7 +9,7 @@ from typing import Final
 from zkp_nb.compiler.compilation import CompiledResult, LineCall
 from zkp_nb.methods.checks.review import Review
 from zkp_nb.methods.checks.self_check.charts.comparison import Sighting
-from zkp_nb.methods.marks.draft import Draft
+from zkp_nb.methods.marks.draft import NotebookDraft
 from zkp_nb.methods.marks.outcomes import Outcome
 
 NO_PLACE: Final = "It has no certain place on the reader's chart."
@@ -23,12 +23,12 @@ def has_place(line: LineCall, sighting: Sighting) -> bool:
     )
 
 
-def line_results(draft: Draft) -> dict[LineCall, CompiledResult]:
+def line_results(draft: NotebookDraft) -> dict[LineCall, CompiledResult]:
     """The result of each line at a value from the data."""
     return {compiled.line: compiled for compiled in draft.selection.all_results if compiled.line}
 
 
-def drop_stray_lines(draft: Draft) -> None:
+def drop_stray_lines(draft: NotebookDraft) -> None:
     """Leaves out the lines that no published chart can show."""
     shown = set(_lines_on_charts(draft))
     for line, compiled in line_results(draft).items():
@@ -36,7 +36,7 @@ def drop_stray_lines(draft: Draft) -> None:
             draft.record({compiled.result.name: Outcome("withheld", NO_PLACE)})
 
 
-def _lines_on_charts(draft: Draft) -> Iterator[LineCall]:
+def _lines_on_charts(draft: NotebookDraft) -> Iterator[LineCall]:
     results = draft.selection.all_results
     for place, compiled in enumerate(results):
         sightings = draft.sightings.get(compiled.result.name, ())
@@ -52,7 +52,7 @@ def _lines_on_charts(draft: Draft) -> Iterator[LineCall]:
                 yield line
 
 
-def doubtful_lines(draft: Draft, review: Review) -> dict[str, Outcome]:
+def doubtful_lines(draft: NotebookDraft, review: Review) -> dict[str, Outcome]:
     """The outcomes of the lines on which the review has a finding, alone or together with another result."""
     names = {compiled.result.name for compiled in line_results(draft).values() if compiled.outputs}
     return {
@@ -62,7 +62,7 @@ def doubtful_lines(draft: Draft, review: Review) -> dict[str, Outcome]:
     }
 
 
-def why_left_out(draft: Draft, compiled: CompiledResult) -> str:
+def why_left_out(draft: NotebookDraft, compiled: CompiledResult) -> str:
     """The cause, for the author."""
     name = compiled.result.name
     if name in draft.script.shown.without:

@@ -13,7 +13,7 @@ from zkp_nb.formats.methods.document import Method
 from zkp_nb.formats.plan.expressions import Call, Literal, columns_of, distinct_nodes
 from zkp_nb.ledger.keys import own_signer
 from zkp_nb.methods.checks.review.people import People
-from zkp_nb.methods.marks.marking import MarkedNotebook
+from zkp_nb.methods.marks.finishing import MarkedNotebook
 from zkp_nb.methods.marks.untyped_text import is_from_library, listed_categories, literal_texts
 from zkp_nb.proving.evaluation.plans import Tables
 from zkp_nb.table.cell_texts import cell_texts

@@ -18,8 +18,10 @@ from zkp_nb.methods.checks.cumulative.footprint import Footprint
 from zkp_nb.methods.checks.rehearsal import CircuitSize, rehearse_for_proof
 from zkp_nb.methods.checks.review import Review
 from zkp_nb.methods.evaluation.outputs import Evaluation
+from zkp_nb.methods.marks.finishing import MarkedNotebook
 from zkp_nb.methods.marks.mark import tally
-from zkp_nb.methods.marks.marking import Editing, KernelValues, MarkedNotebook, mark_notebook
+from zkp_nb.methods.marks.marking import Editing, KernelValues, mark_notebook
+from zkp_nb.methods.marks.purposes import PUBLICATION, unattended, without_row_counts
 from zkp_nb.parties.custody.files.findings import Finding
 from zkp_nb.parties.publication.author import default_author
 from zkp_nb.parties.publication.datasets import DatasetPlan, plan_datasets
@@ -192,6 +194,8 @@ def prepare(
 
     Args:
         project: the folder of the author's project; see `Publication.project`.
+        is_attended: the author will be asked about the findings of the review.
+        row_counts: also count the rows that each step leaves.
         connection: by default that of the environment. The other arguments are those of `mark_notebook`.
 
     Raises:
@@ -206,11 +210,12 @@ def prepare(
         public=public,
         shown=shown,
         person=person,
-        # Padding hides the numbers of rows.
-        row_counts=row_counts and not Policy.from_environment().pads_sources,
     )
+    purpose = PUBLICATION if is_attended else unattended(PUBLICATION)
+    if not row_counts or Policy.from_environment().pads_sources:  # Padding hides the numbers of rows.
+        purpose = without_row_counts(purpose)
     started = time.time()
-    marked = mark(progress=progress, kernel_values=kernel_values, is_attended=is_attended, editing=editing)
+    marked = mark(purpose, progress=progress, kernel_values=kernel_values, editing=editing)
     method = required_method(notebook, marked)
     digests = {name: digest_of(path) for name, path in marked.sources.items()}
     files = {name: path for name, path in marked.sources.items() if not method.sources[name].prepared}

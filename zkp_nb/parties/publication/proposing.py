@@ -10,6 +10,7 @@ from zkp_nb.circuits.naming import fence
 from zkp_nb.formats.methods.document import SUFFIX, Method
 from zkp_nb.formats.methods.prepared import PreparedStep
 from zkp_nb.methods.marks.mark import Mark
+from zkp_nb.methods.marks.purposes import PROPOSAL
 from zkp_nb.parties.publication.disclosure import method_value_sentences
 from zkp_nb.parties.publication.preparing import Publication, required_method
 from zkp_nb.progress import Progress
@@ -50,8 +51,8 @@ class Proposal:
 def propose(
     publication: Publication, *, out: Path | None = None, progress: Progress | None = None
 ) -> Proposal:
-    """Writes the proposal. A custodian's data may differ from the author's, so it gets the self-check of `agree`."""
-    checked = publication.mark_again(check=True, progress=progress)
+    """Writes the proposal."""
+    checked = publication.mark_again(PROPOSAL, progress=progress)
     method = required_method(publication.notebook, checked)
     expected = {mark.name for mark in publication.marked.marks if mark.state == "confirmable"}
     dropped = tuple(mark for mark in checked.marks if mark.name in expected and mark.state != "confirmable")

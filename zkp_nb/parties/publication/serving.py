@@ -142,7 +142,7 @@ class _Server:
 
         fields: dict[str, Any] = {**request.connection, "fallbacks": tuple(request.connection["fallbacks"])}
         connection = Connection(**fields)
-        editing = Editing(self._worker, kept=self._kept, is_for_publishing=True)
+        editing = Editing(self._worker, kept=self._kept)
         session = Session(connection, request.project, partial(self._ask_kernel, request.id), send, editing)
         # A review stops only between two stages, which leaves the kept work whole.
         self._is_interruptible = request.action != "review"

@@ -18,9 +18,11 @@ from zkp_nb.formats.methods.document import VERSION, Method, output_name
 from zkp_nb.formats.methods.notebook import Notebook, NotebookCell, ShownResult, TablePart
 from zkp_nb.formats.methods.questions import SUFFIX, asked_source
 from zkp_nb.methods.assembly.assembling import ScriptRefused, reporting_invalid_names
-from zkp_nb.methods.assembly.selection import ShownSelection
-from zkp_nb.methods.making.pipeline import compilation_of, make_method
-from zkp_nb.methods.making.shown import ShownMaker
+from zkp_nb.methods.making.draft import MakingOptions
+from zkp_nb.methods.making.pipeline import Purpose, make
+from zkp_nb.methods.making.purposes import QUESTION, without_self_check
+from zkp_nb.methods.making.scripts import compilation_of, make_method
+from zkp_nb.methods.making.shown import ShownDraft
 from zkp_nb.parties.questions.allowed import needed_consents
 from zkp_nb.parties.questions.articles import Article
 from zkp_nb.parties.questions.dummy_rows import write_dummy_files
@@ -111,12 +113,10 @@ def _compile_python(
     progress: Progress | None,
 ) -> Method:
     script = replace(script, shown=ShownOptions(is_on=True, is_reviewed=True))
-    compilation = _with_article_names(compilation_of(script), article, tables)
-    selection = ShownSelection(script, compilation, ())
-    if selection.outputs:
-        maker = ShownMaker(script, compilation, selection, title, {}, (), None)
-        method = maker.make(check=check, progress=progress, rows=None).method
-    problems = [f"✗ {problem}" for problem in compilation.problems]
+    purpose = QUESTION if check else without_self_check(QUESTION)
+    draft = make(_QuestionSource(script, article, tables, title), purpose, progress)
+    selection = draft.selection
+    problems = [f"✗ {problem}" for problem in draft.compilation.problems]
     problems += (f"✗ {detail}" for detail in dict.fromkeys(selection.details.values()))
     withheld = (own.result.name for own in selection.results if own.result.status == "withheld")
     problems += (f"✗ {result} shows rows, and a question can ask only for aggregates." for result in withheld)
@@ -126,7 +126,21 @@ def _compile_python(
             problems,
             todo=f"Print an aggregate. {_reading_advice(article)}",
         )
-    return method
+    return draft.method()
+
+
+@dataclass(frozen=True)
+class _QuestionSource:
+    """A script that reads made-up rows of an article's tables, which `tables` names by their files."""
+
+    script: Script
+    article: Article
+    tables: Mapping[Path, str]
+    title: str
+
+    def draft_for(self, purpose: Purpose[ShownDraft], progress: Progress | None) -> ShownDraft:
+        compilation = _with_article_names(compilation_of(self.script), self.article, self.tables)
+        return ShownDraft(self.script, compilation, MakingOptions(self.title))
 
 
 def _with_article_names(
