@@ -1,6 +1,7 @@
 """Asking, answering and checking, with real proofs."""
 
 import shutil
+from contextlib import closing
 from dataclasses import replace
 from pathlib import Path
 
@@ -20,7 +21,7 @@ from zkp_nb.formats.methods.notebook import Notebook, NotebookCell
 from zkp_nb.formats.register import Story
 from zkp_nb.parties.publication import publishing
 from zkp_nb.parties.publication.author import ensure_key
-from zkp_nb.parties.publication.committing import commit_sources, with_dataset_ids
+from zkp_nb.parties.publication.committing import commit_tables, with_dataset_ids
 from zkp_nb.parties.publication.editions import EditionRequest
 from zkp_nb.parties.publication.preparing import prepare
 from zkp_nb.parties.publication.publishing import publish
@@ -30,7 +31,10 @@ from zkp_nb.parties.publication.withdrawing import withdraw_publication
 from zkp_nb.parties.questions.answering import publish_answer
 from zkp_nb.parties.questions.articles import Article
 from zkp_nb.parties.questions.asking import ask
+from zkp_nb.proving.project import Project
+from zkp_nb.proving.project.source_files import read_checked_source
 from zkp_nb.table import from_frame
+from zkp_nb.table.files import data_file
 from zkp_nb.verification.editions.following import fetch_linked
 from zkp_nb.verification.register.fetching import fetch_file
 from zkp_nb.verification.register.links import parse_link
@@ -132,8 +136,12 @@ def test_an_answer_from_another_table_is_refused(story, tmp_path):
     other = STAFF.assign(pay=STAFF.pay + 1)
     other.to_csv(file, index=False)
     received = story.review.question
-    with using_setup(story.review.setup, story.review.setup_rows, None):
-        datasets = commit_sources(received.method, {"staff": file}, {}, tmp_path / "commitments", None)
+    tables = {"staff": read_checked_source(data_file(file), received.method, "staff")}
+    with (
+        using_setup(story.review.setup, story.review.setup_rows, None),
+        closing(Project.open(tmp_path / "commitments")) as project,
+    ):
+        datasets = commit_tables(project, tables, {}, None)
     method = with_dataset_ids(received.method, datasets)
     forged = forge(
         story,

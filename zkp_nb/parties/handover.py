@@ -227,7 +227,7 @@ def write_handover(
         filed = filed_state(method)
         with (
             under_setup(setup, method, progress, bundle.name),
-            closing(open_signing_project(project, may_upload=not (method.ledger or recipients))) as opened,
+            closing(_open_signing_project(project, may_upload=not (method.ledger or recipients))) as opened,
             restored_on_failure(opened.folder / "frames" / method.id, scratch / "frames") as frames,
         ):
             opened.policy = replace(opened.policy, outputs_only=outputs_only or opened.policy.outputs_only)
@@ -290,7 +290,7 @@ def analysts_review(preview: HandoverPreview) -> list[str] | None:
     return None if warnings is None else [*warnings, *preview._doubts]
 
 
-def open_signing_project(folder: str | Path | None, *, may_upload: bool) -> Project:
+def _open_signing_project(folder: str | Path | None, *, may_upload: bool) -> Project:
     """A remote prover sees the rows, which a custodian who files or encrypts a handover does not expect."""
     connection = current_connection()
     if connection.server and connection.prover == "remote" and not may_upload:

@@ -114,7 +114,7 @@ def prove_result(
         filed = filed_state(method)
         setup = bundles[0].extract(SETUP, scratch)
         stack.enter_context(under_setup(setup, method, progress, bundles[0].name))
-        project = stack.enter_context(closing(_open_project(scratch / "project", method)))
+        project = stack.enter_context(closing(open_proving_project(scratch / "project", method)))
         statements = _adopt_sources(project, method, _unpacked_tables(bundles, method, scratch))
         # The bases of a ceremony may have to be computed first, which needs a progress bar.
         if holds_bases(setup):
@@ -131,6 +131,7 @@ def prove_result(
 
 @sharing_work()
 def prove_signed_files(
+    project: Project,
     method: Method,
     files: Iterable[Path],
     review: Sequence[str] | None,
@@ -138,7 +139,7 @@ def prove_signed_files(
     progress: Progress | None,
     article: Method | None = None,
 ) -> Audit:
-    """As `prove_result`, for an author who has just signed the files, under the method's setup. Nothing is filed.
+    """As `prove_result`, for an author who has just signed the files in this project. Nothing is filed.
 
     It does not resume: the receipts of an earlier attempt carry handovers for another agreement.
 
@@ -149,9 +150,8 @@ def prove_signed_files(
         The check of the file by a reader who has no id, without its standing at a ledger.
     """
     with confidential_folder() as scratch:
-        with closing(_open_project(scratch / "project", method)) as project:
-            _adopt_sources(project, method, files)
-            proven = _prove(project, method, scratch, review, progress)
+        _adopt_sources(project, method, files)
+        proven = _prove(project, method, scratch, review, progress)
         unchecked = scratch / target.name
         write_bundle(unchecked, "result", _members(method, proven, scratch, article))
         checked = without_standing(check_result(unchecked, online=False))
@@ -216,8 +216,12 @@ def _loading_bases(project: Project) -> AbstractContextManager[None]:
     return project._prover._loading_bases(rows)
 
 
-def _open_project(folder: Path, method: Method) -> Project:
-    """A server's log takes no shared proof, and a register needs only the finished result."""
+def open_proving_project(folder: Path, method: Method) -> Project:
+    """Opens a temporary project for the proofs of a method.
+
+    A server's log takes no shared proof, and a register needs only the finished result. So the project of a large
+    method has a ledger of its own.
+    """
     connection = current_connection()
     if method.ledger and len(method._result_outputs) >= MIN_OUTPUTS and connection.prover != "remote":
         connection = replace(connection, server="")

@@ -13,6 +13,7 @@ from zkp_nb.formats.endorsements import Signature
 from zkp_nb.formats.handovers import HandoverStatement
 from zkp_nb.formats.methods.document import type_family
 from zkp_nb.formats.receipt import ReceiptFile
+from zkp_nb.formats.records import DatasetRecord
 from zkp_nb.ledger.keys import required_signer
 from zkp_nb.parties.custody.corrections import ResultLists, StatementSigner
 from zkp_nb.parties.custody.inspection import InspectedSource
@@ -110,7 +111,7 @@ def sign_source(
     """
     table = source.table
     receipt_path = place_for(source.file, name, table.reading)
-    dataset = source_dataset(project, name, table, kept, progress)
+    dataset = _restore(project, table, kept) if kept else _commit(project, name, table, progress)
     opening = project.opening(dataset, progress).model_copy(
         update={"reading": table.reading.model_dump_json(exclude_defaults=True)}
     )
@@ -129,13 +130,6 @@ def sign_source(
     return Handover(dataset, receipt_path, opening_path, tuple(table.notes), statement=statement)
 
 
-def source_dataset(
-    project: Project, name: str, table: ReadTable, kept: KeptDataset | None, progress: Progress | None
-) -> Dataset:
-    """Commits a table, or loads it as the kept dataset that has its values."""
-    return _restore(project, table, kept) if kept else _commit(project, name, table, progress)
-
-
 def _restore(project: Project, table: ReadTable, kept: KeptDataset) -> Dataset:
     workspace = project.workspace
     with workspace.gate.releasing():
@@ -144,6 +138,14 @@ def _restore(project: Project, table: ReadTable, kept: KeptDataset) -> Dataset:
 
 
 def _commit(project: Project, name: str, table: ReadTable, progress: Progress | None) -> Dataset:
+    committed = commit_read_table(project, name, table, progress)
+    return project._attach_prover(project.workspace.recorder.dataset(*committed))
+
+
+def commit_read_table(
+    project: Project, name: str, table: ReadTable, progress: Progress | None, *, with_step: bool = False
+) -> tuple[DatasetRecord, float | None]:
+    """Commits a table with the label of its reading. The result and `with_step` are those of `tables.commit`."""
     workspace, label = project.workspace, table.reading.library.label if table.reading.library else ""
     content = workspace.tables.read(table.frame, converted=table.cells)
     # An earlier commitment of the same values may have given an empty column another type.
@@ -155,7 +157,5 @@ def _commit(project: Project, name: str, table: ReadTable, progress: Progress | 
     )
     content = workspace.hide_private_names(content, [], Written(header=True))
     with workspace.gate.releasing() if project.policy.outputs_only else nullcontext():
-        committed = workspace.tables.commit(
-            workspace.tables.apply_padding_policy(content), name, None, progress
-        )
-    return project._attach_prover(workspace.recorder.dataset(*committed))
+        padded = workspace.tables.apply_padding_policy(content)
+        return workspace.tables.commit(padded, name, None, progress, with_step=with_step)

@@ -7,49 +7,37 @@ a question from it.
 from __future__ import annotations
 
 from collections.abc import Mapping
-from contextlib import closing
-from dataclasses import replace
-from pathlib import Path
 
 from zkp_nb.formats.methods.document import Method
-from zkp_nb.parties.custody.handover import source_dataset
+from zkp_nb.parties.custody.handover import commit_read_table
 from zkp_nb.progress import Progress
 from zkp_nb.proving.project import Project
 from zkp_nb.proving.project.kept_datasets import KeptDataset
-from zkp_nb.proving.project.output_rules import padding_for
-from zkp_nb.proving.project.source_files import read_checked_source
-from zkp_nb.table.files import data_file
-from zkp_nb.util.connection import current_connection, using_connection
+from zkp_nb.proving.project.source_files import ReadTable
 
 
-def commit_sources(
-    method: Method,
-    files: Mapping[str, Path],
+def commit_tables(
+    project: Project,
+    tables: Mapping[str, ReadTable],
     kept: Mapping[str, KeptDataset],
-    folder: Path,
     progress: Progress | None,
 ) -> dict[str, KeptDataset]:
-    """Returns the dataset of each source. Nothing is sent to a server.
+    """Returns the dataset of each table, by its name. Nothing is logged.
 
     Args:
-        kept: the sources that have a dataset already.
-        folder: the place for a temporary project.
+        kept: the tables that have a dataset already.
     """
     datasets = dict(kept)
-    if datasets.keys() == files.keys():
-        return datasets
-    offline = replace(current_connection(), server="", prover="local")
-    with (
-        using_connection(offline),
-        closing(Project.open(folder)) as project,
-        padding_for(method, project.workspace.gate),
-    ):
+    loaded = project.workspace.tables
+    loaded.packs_sources = True  # The checks of the method assumed that, whichever prover there is.
+    with loaded.step_scope():
         # Kept datasets come first, so that new ones encode their strings alike.
-        for name in sorted(files, key=lambda name: name not in kept):
-            table = read_checked_source(data_file(files[name]), method, name)
-            record = source_dataset(project, name, table, kept.get(name), progress).record
-            seed = project.workspace.tables[project.workspace.resolve(record)].seed
-            datasets[name] = KeptDataset(record, seed)
+        for name, dataset in kept.items():
+            loaded.restore(tables[name].cells, dataset, with_step=True)
+        for name, table in tables.items():
+            if name not in kept:
+                record, _ = commit_read_table(project, name, table, progress, with_step=True)
+                datasets[name] = KeptDataset(record, loaded[record.id].seed)
     return datasets
 
 

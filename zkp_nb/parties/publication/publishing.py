@@ -1,8 +1,12 @@
-"""Agrees, hands over and proves for an author, and writes the result with its page."""
+"""Publishes what an author has reviewed.
+
+`publish` settles the terms of an article: its setup, its datasets, its key and its ledger. `prove_and_file` then
+commits, signs, proves and writes it, and does the same for an answer.
+"""
 
 from __future__ import annotations
 
-from collections.abc import Iterator, Mapping, Sequence
+from collections.abc import Iterable, Iterator, Mapping, Sequence
 from contextlib import ExitStack, closing, contextmanager
 from dataclasses import dataclass, replace
 from datetime import date
@@ -13,16 +17,18 @@ from zkp_nb.errors import MethodError, ProvingInterrupted, ZkpError
 from zkp_nb.formats.bundles import bundle_path
 from zkp_nb.formats.methods.document import Method
 from zkp_nb.formats.methods.editions import EarlierEdition
+from zkp_nb.formats.records import DatasetEntry
+from zkp_nb.ledger import Ledger
 from zkp_nb.ledger.keys import required_signer
 from zkp_nb.methods.checks.cumulative.footprint import Footprint
 from zkp_nb.methods.checks.review import Review
 from zkp_nb.parties.custody.driver import sign_reviewed
 from zkp_nb.parties.custody.files.findings import Finding
 from zkp_nb.parties.custody.handover import Handover
-from zkp_nb.parties.handover import analysts_review, open_signing_project
+from zkp_nb.parties.handover import analysts_review
 from zkp_nb.parties.proposals import approved_ledger
 from zkp_nb.parties.publication.author import ensure_key
-from zkp_nb.parties.publication.committing import commit_sources, with_dataset_ids
+from zkp_nb.parties.publication.committing import commit_tables, with_dataset_ids
 from zkp_nb.parties.publication.datasets import DatasetPlan, with_datasets
 from zkp_nb.parties.publication.editions import EditionRequest, plan_edition
 from zkp_nb.parties.publication.keeping import Keeper
@@ -30,14 +36,16 @@ from zkp_nb.parties.publication.preparing import Publication
 from zkp_nb.parties.publication.setups import SetupChoice, UsableSetup, new_setup, using_setup
 from zkp_nb.parties.publication.sources import SourceValues, copy_source
 from zkp_nb.parties.register import file_agreement, file_result, filed_state
-from zkp_nb.parties.result import prove_signed_files
+from zkp_nb.parties.result import open_proving_project, prove_signed_files
 from zkp_nb.progress import Progress
 from zkp_nb.proving import Prover
+from zkp_nb.proving.project import Project
 from zkp_nb.proving.project.kept_datasets import KeptDataset
+from zkp_nb.proving.project.source_files import read_checked_source
 from zkp_nb.srs import srs_id_of
 from zkp_nb.table.files import data_file
 from zkp_nb.util.commands import shell_command, shell_word
-from zkp_nb.util.connection import using_connection
+from zkp_nb.util.connection import current_connection, using_connection
 from zkp_nb.util.scratch import confidential_folder
 from zkp_nb.util.shared_work import sharing_work
 from zkp_nb.verification.auditing import Audit
@@ -95,6 +103,7 @@ class ReviewedFiles:
     Attributes:
         origin: the notebook or the question.
         copies: of the data files, in a temporary folder.
+        datasets: those that the sources have already.
         is_fresh: no other article may share its datasets.
     """
 
@@ -155,10 +164,8 @@ def publish(
         chosen = plan.setup or new_setup(setup, publication.setup_rows, scratch, progress)
         description = stack.enter_context(using_setup(chosen, publication.setup_rows, progress))
         method = with_datasets(publication.method, plan).with_setup(description)
-        kept = _by_public_name(plan.kept, plan)
-        datasets = commit_sources(method, files, kept, scratch / "commitments", progress)
-        method = _agree(
-            with_dataset_ids(method, datasets),
+        method = _with_terms(
+            method,
             author,
             organisation or author,
             period or date.today().isoformat(),
@@ -176,7 +183,7 @@ def publish(
             copies=files,
             digests=_by_public_name(publication.digests, plan),
             values=_by_public_name(publication.values, plan),
-            datasets=datasets,
+            datasets=_by_public_name(plan.kept, plan),
             file_findings=_by_public_name(publication.file_findings, plan),
             review=publication.review,
             footprint=replace(
@@ -184,7 +191,7 @@ def publish(
             ),
             is_fresh=fresh_id,
         )
-        link = verdict_link(earlier.first if earlier else method)
+        link = verdict_link(earlier.first) if earlier else ""
         published = prove_and_file(method, reviewed, chosen, target, link, progress)
     return replace(published, notes=(*notes, *published.notes))
 
@@ -198,27 +205,66 @@ def prove_and_file(
     progress: Progress | None,
     article: Method | None = None,
 ) -> Published:
-    """Signs, proves, keeps and files an author's final method, under its setup and the current connection.
+    """Commits, signs, proves, keeps and files an author's method, under its setup and the current connection.
+
+    All of it happens in one temporary project, so that no receipt carries anything else of the author's.
 
     Args:
+        link: that of its first edition, if it is a later one.
         article: if the method is an answer, the method that it is about.
     """
     with ExitStack() as stack:
+        scratch = stack.enter_context(confidential_folder())
+        project = stack.enter_context(closing(open_proving_project(scratch / "project", method)))
+
+        # Commit, so that the method can name its datasets. That makes it final.
+        datasets = _commit_sources(project, method, files, progress)
+        method = with_dataset_ids(method, datasets)
+        link = link or verdict_link(method)
         notes = []
         if method.ledger:
+            method = method.with_approval(required_signer())
             notes += file_agreement(method, None)
             stack.enter_context(_telling_what_is_filed(method, link))
-        scratch = stack.enter_context(confidential_folder())
-        signed, review = _hand_over(method, files, scratch / "project", progress)
+            _log_on_server(project, datasets.values())
+
+        # Sign each source as its only custodian.
+        signed, review = _sign_sources(project, method, files, datasets, progress)
         keeper = Keeper(files.project, method, files.values, signed, is_fresh=files.is_fresh)
         keeper.keep_datasets(setup)
-        checked = prove_signed_files(method, files.copies.values(), review, target, progress, article)
+
+        # Prove, check the result as a reader would, and write it.
+        checked = prove_signed_files(
+            project, method, files.copies.values(), review, target, progress, article
+        )
         keeper.keep_publication(files.origin, target, files.digests, link, files.footprint)
         if method.ledger:
             file_result(target)
         # Filing adds the ledger's history to the result.
         page = _write_page(target, method, None if method.ledger else checked, notes)
     return Published(target, page, method, is_authors_draft(method), (*notes, *keeper.notes), link, article)
+
+
+def _commit_sources(
+    project: Project, method: Method, files: ReviewedFiles, progress: Progress | None
+) -> Mapping[str, KeptDataset]:
+    if files.datasets.keys() == files.copies.keys():
+        return files.datasets
+    tables = {name: read_checked_source(data_file(path), method, name) for name, path in files.copies.items()}
+    return commit_tables(project, tables, files.datasets, progress)
+
+
+def _log_on_server(project: Project, datasets: Iterable[KeptDataset]) -> None:
+    """Logs the records where the author's later proofs look for them, unless the project does that itself."""
+    connection = current_connection()
+    if not (connection.server and isinstance(project.ledger, Ledger)):
+        return
+    from zkp_nb.ledger.remote import RemoteLedger  # The HTTP client takes long to import.
+
+    entries = [DatasetEntry(record=dataset.record) for dataset in datasets]
+    key = project._prover.verification_key
+    with closing(RemoteLedger(connection.server, connection.token or None, verification_key=key)) as ledger:
+        ledger.extend(entries, verifier=project.workspace.recorder.verify)
 
 
 def _write_page(result: Path, method: Method, checked: Audit | None, notes: list[str]) -> Path | None:
@@ -256,7 +302,7 @@ def _by_public_name(by_source: Mapping[str, _Value], plan: DatasetPlan) -> dict[
     return {plan.public_name(name): value for name, value in by_source.items()}
 
 
-def _agree(
+def _with_terms(
     method: Method,
     author: str,
     organisation: str,
@@ -269,32 +315,29 @@ def _agree(
     method = method.with_custodians(dict.fromkeys(method.sources, (key,)))
     method = method.with_handover_terms(organisation, period, named=True).with_new_nonce()
     if ledger := approved_ledger(server or None, None, organisation, period):
-        return method._with_fields(ledger=ledger, replaces=replaces).with_approval(required_signer())
+        return method._with_fields(ledger=ledger, replaces=replaces)
     return method
 
 
-def _hand_over(
+def _sign_sources(
+    project: Project,
     method: Method,
     files: ReviewedFiles,
-    folder: Path,
+    datasets: Mapping[str, KeptDataset],
     progress: Progress | None,
 ) -> tuple[dict[str, Handover], list[str] | None]:
-    """Returns the signed table of each source, and the review for proving.
-
-    The project in `folder` is a temporary one, so that no receipt carries anything else of the author's own.
-    """
+    """Returns the signed table of each source, and the review for proving."""
     sources = {name: data_file(path) for name, path in files.copies.items()}
-    with closing(open_signing_project(folder, may_upload=not method.ledger)) as project:
-        outcome = sign_reviewed(
-            project,
-            sources,
-            method,
-            progress,
-            file_findings=files.file_findings,
-            review=files.review,
-            kept=files.datasets,
-            filed=filed_state(method),
-        )
+    outcome = sign_reviewed(
+        project,
+        sources,
+        method,
+        progress,
+        file_findings=files.file_findings,
+        review=files.review,
+        kept=datasets,
+        filed=filed_state(method),
+    )
     assert outcome.preview
     signed = {name: handover for name, (handover,) in zip(sources, outcome.signed, strict=True)}
     return signed, analysts_review(outcome.preview)

@@ -443,13 +443,20 @@ class CommittedTables:
             self._variables.setdefault(record.id, set()).update(self._variables.pop(copy, ()))
         self._cache_if_types_match(content, Known(record, seed))
 
-    def restore(self, table: Table, kept: KeptDataset) -> None:
-        """Loads and logs a dataset that the user committed in another project. The table must have its values."""
+    def restore(self, table: Table, kept: KeptDataset, *, with_step: bool = False) -> None:
+        """Loads and logs a dataset that the user committed in another project. The table must have its values.
+
+        Args:
+            with_step: as in `commit`.
+        """
         record = kept.record
         cells = cast_to_record(table, record)
         content = Content(unpad(cells) if record.is_padded else cells, [], table.digest)
         self._vault.put_opening(record.id, kept.seed, content.digest, record.name)
-        self._append(DatasetEntry(record=record))
+        if with_step:
+            self._unlogged[record.id] = record
+        else:
+            self._append(DatasetEntry(record=record))
         self._cache_if_types_match(content, Known(record, kept.seed))
 
     @uninterruptible

@@ -1,0 +1,59 @@
+"""Every method comes from `make`, and a publication needs one temporary project."""
+
+import sys
+from contextlib import contextmanager
+
+import zkp_nb as zkp
+from tests.methods.marks.authoring import READ, run_notebook
+from tests.parties.conftest import party
+from zkp_nb.methods.making.pipeline import make
+from zkp_nb.methods.marks.marking import mark_notebook
+from zkp_nb.parties.publication.preparing import prepare
+from zkp_nb.parties.publication.publishing import publish
+from zkp_nb.proving.project import Project
+from zkp_nb.util.shared_work import sharing_work
+
+
+@contextmanager
+def tracing():
+    """Yields each purpose that `make` gets, the checks that it calls, and each project that is opened."""
+    events = []
+
+    def note(frame, event, _):
+        if frame.f_code is make.__code__:
+            events.append(frame.f_locals["purpose"].name)
+        elif frame.f_back and frame.f_back.f_code is make.__code__ and "draft" in frame.f_locals:
+            events.append(frame.f_code.co_name)
+        elif frame.f_code is Project.__init__.__code__:
+            events.append("project")
+
+    before = sys.gettrace()
+    sys.settrace(note)
+    try:
+        yield events
+    finally:
+        sys.settrace(before)
+
+
+def test_marks_a_publication_and_an_agreement_pass_through_one_function(tmp_path, monkeypatch):
+    monkeypatch.chdir(tmp_path)
+    notebook = run_notebook(tmp_path, [READ, "staff.groupby('sex').pay.sum()"])
+    with party("author"):
+        with tracing() as marks:
+            mark_notebook(notebook)
+        with tracing() as publication, sharing_work():
+            published = publish(prepare(notebook))
+        with tracing() as agreement:
+            zkp.agree(notebook.name, by="Union", custodians=published.method._author_key, check=False)
+    checks = [
+        "check_figures",
+        "check_against_notebook",
+        "check_aggregates",
+        "check_privacy",
+        "check_fixed_text",
+        "add_row_counts",
+        "check_provable",
+    ]
+    assert marks == ["marks", *checks]
+    assert publication == ["publication", *checks, "project"]
+    assert agreement == ["agreement", "check_rehearsal", "drop_failed_files"]
