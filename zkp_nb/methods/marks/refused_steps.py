@@ -9,7 +9,7 @@ from __future__ import annotations
 from collections.abc import Mapping
 from typing import Final
 
-from zkp_nb.methods.marks.draft import Draft
+from zkp_nb.methods.marks.draft import NotebookDraft
 from zkp_nb.methods.marks.outcomes import Outcome
 
 _DETAIL: Final = (
@@ -19,7 +19,7 @@ _DETAIL: Final = (
 )
 
 
-def doubted_results(draft: Draft) -> dict[str, list[str]]:
+def doubted_results(draft: NotebookDraft) -> dict[str, list[str]]:
     """Returns the results that read data which were prepared after a refusal, each with those sources."""
     preparation = draft.preparation
     refusal = preparation.values.refusal if preparation and preparation.values else None
@@ -40,7 +40,7 @@ def doubted_results(draft: Draft) -> dict[str, list[str]]:
 
 
 def blame_refusal(
-    draft: Draft, doubted: Mapping[str, list[str]], outcomes: Mapping[str, Outcome]
+    draft: NotebookDraft, doubted: Mapping[str, list[str]], outcomes: Mapping[str, Outcome]
 ) -> dict[str, Outcome]:
     """Returns the true cause for each doubted result that is left out. The draft then wants the kernel's values."""
     changed = {}
