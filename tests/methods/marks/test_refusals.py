@@ -11,6 +11,7 @@ from tests.methods.checks.self_check.test_guard import IMPORTS, ROUTES, author, 
 from tests.methods.marks.authoring import READ, edit_cells, run_notebook, staff_table
 from zkp_nb.methods.marks.kept_work import KeptWork
 from zkp_nb.methods.marks.marking import Editing, mark_notebook
+from zkp_nb.methods.marks.purposes import MARKS, without_row_counts
 from zkp_nb.methods.running.runs import Worker
 
 CONNECT = "socket.create_connection(('127.0.0.1', PORT))"
@@ -48,7 +49,7 @@ def mark_unsaved(author, worker, *cells):  # noqa: F811
     ]
     path = author.folder / "job.ipynb"
     nbformat.write(nbformat.v4.new_notebook(cells=list(map(nbformat.v4.new_code_cell, sources))), path)
-    marked = mark_notebook(path, editing=Editing(worker), row_counts=False)
+    marked = mark_notebook(path, editing=Editing(worker), purpose=without_row_counts(MARKS))
     assert marked.marks[-1].state == "confirmable"
     return marked, marked.marks[-2]
 
