@@ -282,6 +282,25 @@ refuse_new_database() {
     fail "${ZKP_BACKUP_FOLDER:-./backups} has backups, but the stack has no database. Restore it with import-secrets and restore. For an empty ledger, move that folder away."
 }
 
+server_state() { once "$1" database-state; }
+
+# Servers with too little data wait for an operator, while the steps of an update would wait for them.
+require_database() {
+    local servers=(postgres-primary postgres-standby postgres-standby-2) deadline
+    survey_database server_state "${servers[@]}"
+    [ "$database_verdict" != able ] || return 0
+    if [ "${#database_holders[@]}" -gt 0 ]; then # One is enough if etcd knows that it is complete, or after a restore.
+        compose up --detach --no-deps etcd-1 etcd-2 etcd-3 "${servers[@]}"
+        deadline=$((SECONDS + database_patience))
+        until [[ $database_verdict == able || ($database_verdict == stuck && $SECONDS -ge $deadline) ]]; do
+            [ "$SECONDS" -lt $((deadline + 600)) ] || return 0
+            sleep 1
+            survey_database server_state "${servers[@]}"
+        done
+    fi
+    [ "$database_verdict" != stuck ] || refuse_lost_database "./deploy.sh compose exec SERVER"
+}
+
 prepare() { # all that needs no service to stop
     once backup-folder
     [ "$command" = restore ] || refuse_new_database # before new secrets are generated
@@ -459,6 +478,7 @@ case $command in
         trap offer_rollback EXIT
         save_options
         prepare
+        require_database
         up
         ;;
     check)

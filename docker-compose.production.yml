@@ -34,6 +34,7 @@ services:
       BACKUP_PASSPHRASE: null
     volumes:
     - secrets-authority:/opt/zkp-ledger/secrets/authority
+    - secrets-permit:/opt/zkp-ledger/secrets/permit
     - secrets-tls:/opt/zkp-ledger/secrets/tls
     - secrets-dask:/opt/zkp-ledger/secrets/dask
     - secrets-etcd:/opt/zkp-ledger/secrets/etcd
@@ -267,6 +268,7 @@ services:
     - secrets-postgres:/opt/zkp-ledger/certs:ro
     - postgres-primary:/opt/zkp-ledger/data
     - ${ZKP_BACKUP_FOLDER:-./backups}:/opt/zkp-ledger/backups:z
+    - secrets-permit:/opt/zkp-ledger/secrets/permit
     - ./config:/opt/zkp-ledger/config:ro,z
     shm_size: 256m
     depends_on:
@@ -951,6 +953,7 @@ volumes:
   secrets-jaeger: {}
   secrets-nginx: {}
   secrets-node: {}
+  secrets-permit: {}
   secrets-postgres: {}
   secrets-prometheus: {}
   secrets-tls: {}

@@ -43,7 +43,7 @@
     - name: Start the primary
       ansible.builtin.systemd_service: {name: patroni, state: started}
       when: inventory_hostname == first
-    - name: Wait until it leads, as a machine with no data would otherwise create an empty database
+    - name: Wait until it leads
       ansible.builtin.uri:
         url: https://{{ address }}:{{ ports.patroni }}/primary
         ca_path: "{{ etc }}/authority.pem"

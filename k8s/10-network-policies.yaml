@@ -46,6 +46,25 @@ spec:
 apiVersion: networking.k8s.io/v1
 kind: NetworkPolicy
 metadata:
+  name: permit
+  namespace: zkp-ledger
+spec:
+  podSelector:
+    matchLabels:
+      statefulset.kubernetes.io/pod-name: postgres-0
+  policyTypes:
+  - Ingress
+  - Egress
+  egress:
+  - ports:
+    - port: 443
+    - port: 6443
+    - port: 8443
+    - port: 16443
+---
+apiVersion: networking.k8s.io/v1
+kind: NetworkPolicy
+metadata:
   name: etcd
   namespace: zkp-ledger
 spec:

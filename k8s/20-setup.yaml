@@ -26,6 +26,7 @@ rules:
   - patch
   resourceNames:
   - zkp-ledger-authority
+  - zkp-ledger-permit
   - zkp-ledger-tls
   - zkp-ledger-dask
   - zkp-ledger-etcd
@@ -113,3 +114,33 @@ spec:
               name: zkp-ledger-options
               key: ZKP_PUBLIC_NAME
               optional: true
+---
+apiVersion: rbac.authorization.k8s.io/v1
+kind: Role
+metadata:
+  name: permit
+  namespace: zkp-ledger
+rules:
+- apiGroups:
+  - ''
+  resources:
+  - secrets
+  verbs:
+  - get
+  - delete
+  resourceNames:
+  - zkp-ledger-permit
+---
+apiVersion: rbac.authorization.k8s.io/v1
+kind: RoleBinding
+metadata:
+  name: permit
+  namespace: zkp-ledger
+roleRef:
+  apiGroup: rbac.authorization.k8s.io
+  kind: Role
+  name: permit
+subjects:
+- kind: ServiceAccount
+  name: default
+  namespace: zkp-ledger

@@ -45,7 +45,7 @@ spec:
       enableServiceLinks: false
       imagePullSecrets:
       - name: zkp-ledger-registry
-      automountServiceAccountToken: false
+      automountServiceAccountToken: true
       terminationGracePeriodSeconds: 60
       topologySpreadConstraints:
       - maxSkew: 1

@@ -1,7 +1,38 @@
 # shellcheck shell=bash disable=SC2154,SC2034 # the variables of options.sh
-# Part of deploy.sh: the checks before a restore and a rollback, and the report of a failure, on both platforms.
+# Part of deploy.sh: the checks before a start, a restore and a rollback, and the report of a failure, on both platforms.
 
 trial_output=''
+database_holders=() database_verdict=''
+readonly database_patience=35 # seconds; the lock of a lost primary expires within them
+
+# Sets database_holders to the servers with their own data, and database_verdict to one of these words:
+# `able` if the servers need no operator, `stuck` if they do unless a primary appears soon, and otherwise `unknown`.
+survey_database() { # a function that runs `database-state` for a server, then the servers
+    local server state
+    database_holders=() database_verdict=stuck
+    for server in "${@:2}"; do
+        state=$("$1" "$server" </dev/null 2>/dev/null) || state=absent
+        case $state in
+            empty | copy) ;;
+            standby) database_holders+=("$server") ;;
+            stopped) database_holders+=("$server") database_verdict=unknown ;;
+            absent) database_verdict=unknown ;;
+            *) database_verdict=able && return ;;
+        esac
+        if [ "${#database_holders[@]}" = 2 ]; then database_verdict=able && return; fi
+    done
+}
+
+refuse_lost_database() { # the command that runs a program on a server, with SERVER for its name
+    trap - EXIT # A rollback would not help.
+    [ "${#database_holders[@]}" -gt 0 ] \
+        || fail "No database server has the ledger's data, and a new database would sign a second history with the same key. Restore it from the backups: $deploy restore"
+    fail "Only ${database_holders[0]} has its own data. It may lack acknowledged entries, so it does not take the lead by itself.
+If another server's volume can be brought back, do that, and run $deploy again. Otherwise, restore from the backups:
+  $deploy restore
+Or go on with this server's data, and follow Losing etcd in docs/backups.md:
+  ${1/SERVER/${database_holders[0]}} pg_ctl promote -D /opt/zkp-ledger/data/patroni/data && $deploy"
+}
 
 # A trial fails unless its logs have every signed entry, or the operator accepts the loss; see recovery.py.
 choose_backup() { # a function that tries a location and sets trial_output, then the locations; sets restore_from

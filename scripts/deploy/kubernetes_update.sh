@@ -66,6 +66,23 @@ print_failure() { # workload
 
 set_strategy() { kube patch "$1" --type merge --patch "{\"spec\": {\"updateStrategy\": {\"type\": \"$2\", \"rollingUpdate\": null}}}"; }
 
+pod_state() { kube exec "$1" -- zkp-container database-state; }
+
+# Servers with too little data wait for an operator, while the rollout would wait for them or for the nodes.
+require_cluster_database() { # the workload that was just changed
+    local limit=$((SECONDS + 180)) deadline=''
+    [[ $1 == */postgres || $1 == */zkp-ledger-* ]] || return 0
+    while [[ $SECONDS -lt $limit && $(field "$1" .status.readyReplicas) != "$(field "$1" .spec.replicas)" ]]; do
+        survey_database pod_state postgres-{0,1,2}
+        [ "$database_verdict" != able ] || return 0
+        if [ "$database_verdict" = stuck ]; then
+            deadline=${deadline:-$((SECONDS + database_patience))}
+            [ "$SECONDS" -lt "$deadline" ] || refuse_lost_database "kubectl --namespace zkp-ledger exec SERVER --"
+        fi
+        sleep 1
+    done
+}
+
 update_workload() { # workload, then the function that changes it
     local unready timeout=--timeout=${ZKP_ROLLOUT_SECONDS:-600}s
     if [[ $1 == statefulset/* ]] && mapfile -t unready < <(unready_pods "$1") && [ "${#unready[@]}" -gt 0 ]; then
@@ -74,9 +91,11 @@ update_workload() { # workload, then the function that changes it
         "$2" "$1" || return
         kube wait "$1" "--for=jsonpath={.status.observedGeneration}=$(field "$1" .metadata.generation)" "$timeout" || return
         kube delete pod "${unready[@]}" --ignore-not-found || return
+        require_cluster_database "$1"
         kube wait "$1" "--for=jsonpath={.status.readyReplicas}=$(field "$1" .spec.replicas)" "$timeout" || return
     else
         "$2" "$1" || return
+        require_cluster_database "$1"
     fi
     [[ $1 != statefulset/* ]] || set_strategy "$1" RollingUpdate || return
     kube rollout status "$1" "$timeout"

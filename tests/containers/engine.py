@@ -174,6 +174,9 @@ class Engine(socketserver.TCPServer):
                 return text
             case ["setup", "export-secrets"]:
                 return "the signing key"
+            case [name, "database-state"]:
+                states = variables.get("STATES", "standby standby standby").split()
+                return states[layout.POSTGRES.members.index(name)]
             case [name, "needs-restore"]:
                 return "yes" if re.search(variables.get("EMPTY", "^$"), f"{name} ") else "no"
             case [_, "check-backup", *_, source]:

@@ -404,6 +404,50 @@ def test_a_restore_with_another_password_keeps_the_log(stack, client, checkout, 
     client.prove("fourth")
 
 
+def lose_etcd_and_disks(stack, *lost):
+    etcd = ("etcd-1", "etcd-2", "etcd-3")
+    stack.kill(*etcd, *POSTGRES)
+    for name in (*etcd, *lost):
+        shutil.rmtree(stack.volume(name))
+    stack.start(*etcd)
+
+
+def database_states(stack):
+    return [stack.execute(name, "zkp-container", "database-state").strip() for name in POSTGRES]
+
+
+def start_empty_servers(stack, *names):
+    logs = [stack.folder / f"{name}.log" for name in names]
+    lengths = [len(log.read_text()) for log in logs]
+    stack.launch(*names)
+    for log, length in zip(logs, lengths, strict=True):
+        until(
+            lambda log=log, length=length: "has no database, and waits" in log.read_text()[length:], log.name
+        )
+    assert [path for name in names for path in stack.volume(name).rglob("PG_VERSION")] == []
+
+
+def test_empty_containers_never_begin_a_second_log(stack, client):
+    until(lambda: len(servers(stack, "streaming")) == 2, "the standbys do not follow")
+    lose_etcd_and_disks(stack, POSTGRES[0])
+    assert database_states(stack) == ["empty", "stopped", "stopped"]
+    start_empty_servers(stack, POSTGRES[0])
+    stack.start(*POSTGRES)
+    client.prove("fifth")
+    assert sorted(database_states(stack)) == ["primary", "standby", "standby"]
+
+    lose_etcd_and_disks(stack, *POSTGRES[:2])
+    start_empty_servers(stack, *POSTGRES[:2])
+    stack.start(*POSTGRES)
+    assert database_states(stack) == ["copy", "copy", "standby"]
+    stack.execute(POSTGRES[2], "pg_ctl", "promote", "-D", "/opt/zkp-ledger/data/patroni/data")
+    until(lambda: stack.execute(NODES[0], "zkp-container", "log-state") == "fenced\n", "there is no fence")
+
+    lose_etcd_and_disks(stack, *POSTGRES)
+    start_empty_servers(stack, *POSTGRES)
+    assert database_states(stack) == ["empty"] * 3
+
+
 def test_nothing_is_written_to_the_images_and_no_secret_to_the_logs(stack):
     assert stack.written_to_images() == []
     logs = "".join(path.read_text() for path in stack.folder.glob("*.log"))

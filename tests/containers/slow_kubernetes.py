@@ -8,6 +8,7 @@ import secrets
 import subprocess
 from pathlib import Path
 
+import httpx
 import pytest
 import trustme
 from cryptography.hazmat.primitives.asymmetric import rsa
@@ -177,6 +178,20 @@ def test_the_setup_job_may_create_every_secret_that_a_pod_needs(folder, monkeypa
         for variable in pod["spec"]["containers"][0]["env"]:
             source = variable.get("valueFrom", {}).get("secretKeyRef")
             assert source is None or source.get("optional") or source["key"] in stored[source["name"]]
+
+
+def test_a_database_server_may_take_the_permit_once_and_read_no_other_secret(folder, monkeypatch, tmp_path):
+    (pod,) = items(folder, "pods", "-l", "statefulset.kubernetes.io/pod-name=postgres-0")
+    (folder / "token").write_text(kubectl(folder, "create", "token", pod["spec"]["serviceAccountName"]))
+    monkeypatch.setenv("KUBERNETES_SERVICE_HOST", "127.0.0.1")
+    monkeypatch.setenv("KUBERNETES_SERVICE_PORT", str(PORT))
+    authority = base64.b64decode(stored_secrets(folder)["zkp-ledger-postgres"]["authority.pem"]).decode()
+    with contextlib.closing(provisioning.KubernetesSecrets(folder)) as store:
+        for disk in ("first", "second"):
+            provisioning.take_permit(store, authority, tmp_path / disk / "permit")
+        with pytest.raises(httpx.HTTPStatusError, match="403"):
+            store.read("node")
+    assert [path.parent.name for path in tmp_path.glob("*/permit")] == ["first"]
 
 
 def test_deploy_sh_applies_the_operators_secrets_and_registry(folder):

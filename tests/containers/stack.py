@@ -116,12 +116,16 @@ class Stack:
     def execute(self, name, *arguments, volumes=(), **options):
         return run(*self.command(name, *arguments, volumes=volumes), **options)
 
-    def start(self, *names):
+    def launch(self, *names):
+        """Starts containers, and does not wait for them."""
         for name in names:
             with (self.folder / f"{name}.log").open("a") as log:
                 self.processes[name] = subprocess.Popen(
                     self.command(name), stdin=subprocess.DEVNULL, stdout=log, stderr=log
                 )
+
+    def start(self, *names):
+        self.launch(*(name for name in names if name not in self.processes))
         for name in names:
             until(lambda name=name: self._is_healthy(name), f"{name} is not healthy; see {self.folder}")
 

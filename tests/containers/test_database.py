@@ -28,8 +28,12 @@ def test_patroni_starts_only_when_its_archive_script_exists(tmp_path):
     parameters = yaml.safe_load(Path(patroni[-1]).read_text())["postgresql"]["parameters"]
     script = Path(shlex.split(parameters["archive_command"])[1])
 
+    data = database.data_folder(database.configure(container))
+    data.mkdir()
+    (data / "PG_VERSION").touch()  # An empty server would wait for etcd.
+    command = [*patroni[:-1], "--version", patroni[-1]]
     path = f"{Path(sys.executable).parent}:{os.environ['PATH']}"
-    with subprocess.Popen([*patroni, "--version"], env={"PATH": path}, stdout=subprocess.PIPE) as process:
+    with subprocess.Popen(command, env={"PATH": path}, stdout=subprocess.PIPE) as process:
         try:
             with pytest.raises(subprocess.TimeoutExpired):
                 process.wait(5)

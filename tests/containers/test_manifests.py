@@ -379,11 +379,35 @@ def test_secrets_are_made_once_and_certificates_follow_the_name(tmp_path, monkey
     with pytest.raises(ZkpError, match="no host name"):
         provisioning.provide(store, "compose", "https://ledger.example.org")
     monkeypatch.setattr(provisioning, "RENEW_WITHIN", provisioning.RENEW_WITHIN * 100)
-    assert set(provisioning.provide(store, "compose")) == set(layout.GROUPS) - {"authority"}
+    assert set(provisioning.provide(store, "compose")) == set(layout.GROUPS) - {"authority", layout.PERMIT}
     assert store.read("node")["log_signing_key"] == key
     shutil.rmtree(tmp_path / "authority")
     with pytest.raises(ZkpError, match="signs the log"):
         provisioning.provide(store, "compose")
+
+
+def test_a_key_gets_one_permit_and_an_imported_key_none(tmp_path, monkeypatch):
+    old, new = (provisioning.Volumes(tmp_path / name) for name in ("old", "new"))
+    provisioning.provide(old, "compose")
+    authority, permit = old.read("postgres")["authority.pem"], tmp_path / "disk/permit"
+    with monkeypatch.context() as patch:
+        patch.setattr(old, "delete", lambda _: sys.exit("killed"))
+        with pytest.raises(SystemExit):
+            provisioning.take_permit(old, authority, permit)
+    assert not permit.exists()
+    provisioning.take_permit(old, authority, permit)
+    permit.unlink()  # as the new database does
+    provisioning.provide(old, "compose")
+    provisioning.take_permit(old, authority, permit)
+    assert not permit.exists()
+
+    provisioning.provide(new, "compose")
+    for group in ("authority", "node"):  # The setup was interrupted after it had written the permit.
+        new.delete(group)
+    provisioning.import_authority(new, old.read("authority"))
+    provisioning.provide(new, "compose")
+    provisioning.take_permit(new, authority, permit)
+    assert not permit.exists()
 
 
 def test_exported_secrets_move_to_a_new_server_only(tmp_path):

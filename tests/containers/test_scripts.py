@@ -31,6 +31,7 @@ case "$*" in
     *zkp-ledger-options*go-template*) echo "S3_ENDPOINT eA==" && printf '%s eA==\n' S3_{BUCKET,ACCESS_KEY,SECRET_KEY} ;;
     *"get statefulset/postgres"*replicas*) echo 3 ;;
     *"get statefulset/postgres"*"{.kind}") echo "${DATABASE-present}" ;;
+    *database-state) states=(${STATES:-primary}) && echo "${states[${4#postgres-}]}" ;;
     "get nodes -o"*) printf '%s\n' $REGIONS ;;
     *"logs job/check-backup") echo "${TRIAL-Restorable: 1 entries on timeline 1.}" ;;
     *"get deployment/zkp-ledger-primary"*replicas*) echo 1 ;;
@@ -188,6 +189,50 @@ def test_no_new_database_starts_beside_backups(server):
     assert server.called("^up |setup setup") == []
     assert server.deploy(EMPTY="postgres-(primary|standby) ") == 0
     assert server.recover("--restore-from=old backups", EMPTY="postgres-") == 0
+
+
+@pytest.mark.slow("server", one_in=4)
+@pytest.mark.parametrize(
+    ("states", "advice"),
+    [
+        ("empty empty empty", "Restore it from the backups: ./deploy.sh restore"),
+        (
+            "empty standby copy",
+            "./deploy.sh compose exec postgres-standby pg_ctl promote -D /opt/zkp-ledger/data/",
+        ),
+        ("empty stopped stopped", ""),
+        ("empty empty primary", ""),
+        ("new empty empty", ""),
+    ],
+)
+def test_lost_disks_get_advice_and_no_rollback(server, states, advice):
+    be_impatient(server)
+    assert server.deploy(STATES=states) == bool(advice)
+    assert advice in server.output
+    assert not advice or "rollback" not in server.output
+
+
+def be_impatient(server):
+    script = server.checkout / "scripts/deploy/checks.sh"
+    script.write_text(script.read_text().replace("database_patience=35", "database_patience=1"))
+
+
+@pytest.mark.parametrize(
+    ("states", "advice"),
+    [
+        ("empty empty empty", "Restore it from the backups: ./deploy.sh kubernetes restore"),
+        ("copy empty standby", "kubectl --namespace zkp-ledger exec postgres-2 -- pg_ctl promote"),
+        ("standby empty standby", ""),
+    ],
+)
+def test_lost_volumes_get_advice_on_kubernetes(server, states, advice):
+    be_impatient(server)
+    functions = (server.checkout / "deploy.sh").read_text().partition("\ncommand=")[0]
+    script = server.checkout / "update.sh"
+    script.write_text(f'{functions}\ndeploy+=" kubernetes"\nupdate_workload statefulset/postgres true')
+    script.chmod(0o755)
+    assert server.run("update.sh", STATES=states) == bool(advice)
+    assert advice in server.output
 
 
 def test_a_host_folder_is_mounted_and_checked_before_anything_stops(server):

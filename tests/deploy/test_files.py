@@ -2,6 +2,7 @@
 
 from __future__ import annotations
 
+import getpass
 import json
 import os
 import re
@@ -86,6 +87,40 @@ def test_systemd_takes_every_unit(tmp_path: Path) -> None:
     words = [services.program("systemd-analyze"), "verify", "--man=no", *tmp_path.iterdir()]
     ended = subprocess.run(words, capture_output=True, text=True)
     assert (ended.returncode, ended.stderr) == (0, "")
+
+
+@pytest.mark.slow("cluster")
+def test_the_playbook_permits_one_database_for_a_new_key_only(tmp_path: Path) -> None:
+    names = ["ledger-1", "ledger-2", "ledger-3"]
+    # A task that is delegated to another machine still sees its own variables, so the machines share one `etc`.
+    variables = {"etc": str(tmp_path), "database_permit": f"{tmp_path}/permit-{{{{ inventory_hostname }}}}"}
+    variables |= {"users": {"postgres": getpass.getuser()}, "ansible_python_interpreter": sys.executable}
+    inventory = {"ledger": {"hosts": dict.fromkeys(names), "vars": variables}}
+    task = {"ansible.builtin.import_role": {"name": str(ROOT / "deploy/ledger"), "tasks_from": "permit"}}
+    (tmp_path / "inventory.yml").write_text(yaml.safe_dump(inventory))
+    (tmp_path / "play.yml").write_text(
+        yaml.safe_dump([{"hosts": "ledger", "gather_facts": False, "tasks": [task]}])
+    )
+
+    def permits(key: str, **more: object) -> list[str]:
+        given = json.dumps({"log_signing_key": f"{key}\n", **more})
+        words = ["-i", tmp_path / "inventory.yml", "-c", "local", "-e", given, tmp_path / "play.yml"]
+        ended = subprocess.run(
+            [sys.executable, "-m", "ansible", "playbook", *words], capture_output=True, text=True
+        )
+        assert ended.returncode == 0, ended.stdout + ended.stderr
+        assert "Warning" not in ended.stdout
+        files = list(tmp_path.glob("permit-*"))
+        for file in files:
+            file.unlink()
+        return [file.name for file in files]
+
+    assert permits("new") == ["permit-ledger-1"]
+    assert permits("new") == []  # on new machines
+    assert permits("restored", restoring=True) == []
+    (tmp_path / "log.key").write_text("of an older release\n")
+    assert permits("of an older release") == []
+    assert len(list(tmp_path.glob("deployed-key-*"))) == 3
 
 
 def in_regions(*regions: str, **settings: object) -> dict:

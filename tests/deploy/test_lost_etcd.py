@@ -4,9 +4,10 @@ from __future__ import annotations
 
 import shutil
 import signal
+import time
 from collections.abc import Iterator
 from contextlib import suppress
-from dataclasses import dataclass
+from dataclasses import dataclass, replace
 from pathlib import Path
 
 import httpx
@@ -18,7 +19,9 @@ from tests.deploy.cluster import PATIENCE, REGIONS, database, lasting_token, unt
 from tests.deploy.conftest import new_cluster
 from tests.deploy.network import Network
 from tests.server.conftest import bearer, body_of, make_record
+from zkp_nb.errors import ZkpError
 from zkp_nb.ledger import DatasetEntry
+from zkp_nb.server.deploy.database_server import DatabaseServer
 from zkp_nb.server.deploy.local import layout, programs
 from zkp_nb.server.deploy.local.cluster import LocalCluster
 from zkp_nb.server.deploy.local.parts import kill_part
@@ -135,6 +138,109 @@ def test_a_copy_of_the_lagging_server_does_not_vouch_for_it(outage: Outage) -> N
     assert cluster.primary() == intact
     assert append(cluster, "third").json()["index"] == 2
     assert logged_names(cluster) == ["first", "second", "third"]
+
+
+def test_a_copy_of_the_lagging_server_is_not_promoted(outage: Outage) -> None:
+    cluster = outage.cluster
+    replaced, _ = [machine for machine in cluster.machines if machine != outage.lagging]
+    copy, lagging = (cluster.services[machine]["patroni"] for machine in (replaced, outage.lagging))
+    shutil.rmtree(cluster.folder / replaced / layout.DATA)
+    copy.log.write_text("")
+    copy.start()
+    until(lambda: f"{replaced} was copied from a standby" in lagging.log.read_text(), "there is no copy")
+    lagging.stop()
+    until(lambda: f"{replaced} is not promoted yet" in copy.log.read_text(), "the copy does not get the lock")
+    lagging.start()
+    until(lambda: is_standby(cluster, outage.lagging), "the lagging server does not start")
+    time.sleep(10)  # The hook compares them every second.
+    assert is_standby(cluster, replaced)
+    cluster.start()
+    assert append(cluster, "third").json()["index"] == 2
+    assert logged_names(cluster) == ["first", "second", "third"]
+
+    # The copy has caught up, so it counts when the next disk is lost.
+    until(lambda: "has caught up with a primary" in copy.log.read_text(), "the copy is never confirmed")
+    lose_etcd_and_disks(cluster, outage.lagging)
+    cluster.start()
+    assert append(cluster, "fourth").json()["index"] == 3
+
+
+def lose_etcd_and_disks(cluster: LocalCluster, *machines: str) -> None:
+    for machine in cluster.machines:
+        kill_part(cluster, machine)
+    for machine in machines:
+        shutil.rmtree(cluster.folder / machine / layout.DATA)
+    start_empty_etcd(cluster)
+
+
+def start_empty_server(cluster: LocalCluster, machine: str) -> None:
+    """Starts a server without data, and checks that it waits."""
+    patroni, data = cluster.services[machine]["patroni"], cluster.folder / machine / layout.DATA
+    patroni.log.write_text("")
+    patroni.start()
+    until(lambda: data.exists() or "has no database, and waits" in patroni.log.read_text(), "it is silent")
+    assert not data.exists()
+
+
+def test_empty_servers_never_begin_a_second_log(own_cluster: LocalCluster) -> None:
+    cluster = own_cluster
+    creator, second, third = cluster.machines
+    append(cluster, "first").raise_for_status()
+
+    lose_etcd_and_disks(cluster, creator)
+    start_empty_server(cluster, creator)
+    cluster.start()
+    assert append(cluster, "second").json()["index"] == 1
+
+    lose_etcd_and_disks(cluster, creator, second)
+    start_empty_server(cluster, creator)
+    start_empty_server(cluster, second)
+    last = cluster.services[third]["patroni"]
+    last.log.write_text("")
+    last.start()
+    until(lambda: "pg_ctl promote" in last.log.read_text(), "the last server does not say what to do")
+    assert is_standby(cluster, third)
+
+    cluster.stop()
+    for machine in cluster.machines:
+        shutil.rmtree(cluster.folder / machine / layout.DATA, ignore_errors=True)
+    start_empty_etcd(cluster)
+    for machine in cluster.machines:
+        start_empty_server(cluster, machine)
+    with pytest.raises(ZkpError, match="an empty one would fork its log"):
+        cluster.start()
+
+
+def test_patroni_discards_a_database_that_it_made_without_the_permit(own_cluster: LocalCluster) -> None:
+    """As when a disk is emptied under a running Patroni."""
+    cluster = own_cluster
+    machine = next(iter(cluster.machines))
+    lose_etcd_and_disks(cluster, machine)
+    folder = cluster.folder / machine
+    patroni = cluster.services[machine]["patroni"]
+    unwrapped = replace(patroni, definition={**patroni.definition, "run": f"patroni {folder}/patroni.yml"})
+    unwrapped.start()
+    until(lambda: not unwrapped.runs, "Patroni goes on with its new database")
+    assert "Failed to bootstrap cluster" in patroni.log.read_text()
+    assert not (folder / layout.DATA).exists()
+    cluster.start()
+    append(cluster, "first").raise_for_status()
+
+
+@pytest.mark.parametrize("own_cluster", [None, REGIONS], ids=["one_region", "three_regions"], indirect=True)
+def test_a_primary_that_was_alone_loses_its_disk(own_cluster: LocalCluster) -> None:
+    """etcd survives, and names only that server as complete."""
+    cluster, primary = own_cluster, own_cluster.primary()
+    standbys = [name for name in cluster.machines if name != primary]
+    for name, standby in zip(("first", "second"), standbys, strict=True):
+        append(cluster, name).raise_for_status()
+        cluster.services[standby]["patroni"].stop()
+    server = DatabaseServer(cluster.folder / primary / "patroni.yml")
+    until(lambda: b'"sync_standby":null' in server.patroni.get("sync").value, "a standby is still named")
+    kill_part(cluster, primary)
+    shutil.rmtree(cluster.folder / primary / layout.DATA)
+    cluster.start()
+    assert append(cluster, "third").json()["index"] == 2
 
 
 def test_the_loss_of_etcd_alone_needs_no_operator(own_cluster: LocalCluster) -> None:

@@ -6,7 +6,7 @@
     use_proxy: false
     status_code: [200, 503]
   register: is_primary
-  when: backups
+  when: backups and not restoring | bool
 - name: Wait for a verified backup in each repository, so that a wrong key shows; if none comes, read journalctl -u zkp-backup on the primary
   ansible.builtin.command: {cmd: "grep -E '^zkp_backup_(time_seconds|fenced 1)' {{ backup_metrics }}"}
   register: backed_up
@@ -15,7 +15,7 @@
   retries: 360
   delay: 10
   changed_when: false
-  when: backups and not restoring | default(false) | bool and not ansible_check_mode and is_primary.status | default(0) == 200
+  when: backups and not restoring | bool and not ansible_check_mode and is_primary.status | default(0) == 200
 - name: End the backups that were made before
   ansible.builtin.command: {cmd: systemctl disable --now zkp-backup, removes: "{{ units }}/multi-user.target.wants/zkp-backup.service"}
   when: not backups

@@ -5,7 +5,7 @@
         url: https://{{ hostvars[item.0].address }}:{{ ports[item.1] }}{{ probes[item.1] }}
         ca_path: "{{ etc }}/authority.pem"
         client_cert: "{{ etc }}/node.pem"
-      loop: "{{ machines | default(groups.ledger) | product(['etcd', 'patroni', 'node']) }}"
+      loop: "{{ machines | default(groups.ledger) | product(['etcd'] if restoring | bool else ['etcd', 'patroni', 'node']) }}"
       loop_control: {label: "{{ item.0 }} {{ item.1 }}"}
       register: asked
       until: asked is success

@@ -7,6 +7,9 @@
   ansible.builtin.file: {path: "{{ state }}/{{ item.name }}", state: directory, owner: "{{ item.user }}", mode: "0700"}
   loop: "{{ services }}"
   loop_control: {label: "{{ item.name }}"}
+- name: The permit to create a database
+  ansible.builtin.include_tasks: permit.yml
+  when: files | selectattr('name', 'eq', 'log.key') | list | length > 0
 - name: Settings and keys
   ansible.builtin.template:
     src: "{{ item.from | default(item.name) }}.j2"

@@ -9,6 +9,7 @@ election_timeout_ms: 1000     # of etcd: how long its leader may be silent; at l
 node_settings: {}             # more variables for the nodes, see docs/server.md
 upgrade: false                # whether this run also takes newer Debian packages
 together: 1                   # how many machines are changed at once; more than one only while nobody needs the cluster
+restoring: false              # whether the machines are installed for restore.yml, and so have no database yet
 powers: ""                    # a file of `zkp ceremony` on this machine: the set-up with which the nodes prove
 
 # With both of these there are backups; `backups: true` gives local ones alone. See docs/backups.md.
@@ -63,6 +64,7 @@ database_clients: "{{ (endpoints.node + endpoints.postgres) | map(attribute='hos
 etc: /etc/zkp-ledger          # settings, each file readable by the one service that needs it
 state: /var/lib/zkp-ledger    # data, a folder for each service
 setup_cache: "{{ state }}/zkp-ledger/cache"   # nodes that prove must have the same trusted setup there
+database_permit: "{{ state }}/patroni/permit"   # lets one server create the database of a new signing key, once
 units: /etc/systemd/system
 python: /opt/zkp-ledger/bin/python
 postgres_programs: /usr/lib/postgresql/17/bin
@@ -77,7 +79,7 @@ ledger_services:
     also: Type=notify
   - name: patroni   # runs PostgreSQL, which goes on when Patroni dies
     user: "{{ users.postgres }}"
-    run: /usr/bin/patroni {{ etc }}/patroni.yml
+    run: /opt/zkp-ledger/bin/python -m zkp_nb.server.deploy.start_patroni /usr/bin/patroni {{ etc }}/patroni.yml
     also: |-
       KillMode=process
       ReadWritePaths=-{{ state }}/zkp-backup

@@ -3,8 +3,9 @@
 from __future__ import annotations
 
 from collections.abc import Iterator, Sequence
-from contextlib import contextmanager
+from contextlib import contextmanager, suppress
 from dataclasses import dataclass
+from pathlib import Path
 from typing import Final
 
 import psycopg
@@ -13,6 +14,11 @@ from psycopg import sql
 from zkp_nb.server.backups import logs
 from zkp_nb.server.backups.archive import parse_lsn
 from zkp_nb.server.backups.database import Session, database_logs, fence
+
+BACKUP_LABEL: Final = "backup_label.old"
+"""In a data folder, it says where the data was copied from. PostgreSQL has done with it, and never reads it again."""
+
+_FROM_STANDBY: Final = "BACKUP METHOD: streamed\nBACKUP FROM: standby"
 
 # A standby takes connections before it has replayed its own WAL. It is done once it waits for more.
 _IS_REPLAYING: Final = """
@@ -30,7 +36,8 @@ class Replica:
     Attributes:
         system: PostgreSQL's identifier of the database, which all its copies share.
         is_replaying: whether its disk may hold more than the other attributes show.
-        is_copy_of_standby: whether its data began as a base backup of a standby, which may have lagged.
+        is_copy_of_standby: whether its data began as a base backup of a standby, which may have lagged, and has not
+            caught up with a primary since.
         is_unconfirmed: whether it is fenced, or was promoted since a node last compared it with the marks.
         stored: a snapshot of its logs.
         published: the newest checkpoint that each log has published.
@@ -58,7 +65,7 @@ def read_replica(name: str, conninfo: str) -> Iterator[Replica]:
         # No SQL function gives a standby's timeline.
         with psycopg.connect(conninfo, autocommit=True, replication="database") as replication:
             [(system, timeline, lsn, _)] = replication.execute("IDENTIFY_SYSTEM").fetchall()
-        [(label,)] = session.execute("SELECT pg_read_file('backup_label.old', 0, 1024, true)").fetchall()
+        [(label,)] = session.execute("SELECT pg_read_file(%s, 0, 1024, true)", [BACKUP_LABEL]).fetchall()
         is_fenced = fence(session) is not None
         was_promoted = bool(_marked_timelines(session) - {0, timeline})
         with database_logs(session, only_published=True) as stored:
@@ -71,12 +78,21 @@ def read_replica(name: str, conninfo: str) -> Iterator[Replica]:
                 lsn=parse_lsn(lsn),
                 is_primary=not is_standby,
                 is_replaying=is_replaying,
-                is_copy_of_standby="BACKUP METHOD: streamed\nBACKUP FROM: standby" in (label or ""),
+                is_copy_of_standby=_FROM_STANDBY in (label or ""),
                 is_fenced=is_fenced,
                 is_unconfirmed=is_fenced or was_promoted,
                 stored=stored,
                 published=published,
             )
+
+
+def holds_copy_of_standby(data: Path) -> bool:
+    """Returns `Replica.is_copy_of_standby` for a data folder, whose server need not run."""
+    # PostgreSQL renames the label when it first starts on the copy.
+    for name in ("backup_label", BACKUP_LABEL):
+        with suppress(FileNotFoundError):
+            return _FROM_STANDBY in (data / name).read_text("utf-8")
+    return False
 
 
 def _marked_timelines(session: Session) -> set[int]:

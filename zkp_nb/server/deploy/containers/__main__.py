@@ -161,6 +161,8 @@ def run(container: Container, arguments: Sequence[str]) -> int:
             print(nodes.log_state(container))
         case ["forget", name]:
             nodes.announcement(container, name).unlink(missing_ok=True)
+        case ["database-state"]:
+            print(database.describe(container))
         case ["needs-restore"]:
             print("yes" if recovery.is_needed(container) else "no")
         case ["check-backup", *options]:

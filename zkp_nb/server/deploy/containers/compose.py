@@ -166,6 +166,8 @@ def _mounts(service: Service, name: str) -> list[str]:
     for folder in service.volumes:
         # Whichever server is the primary continues the same backups.
         mounts.append(_BACKUP_FOLDER if folder == layout.BACKUPS else f"{name}:{folder}")
+    if name == layout.POSTGRES.members[0]:
+        mounts.append(f"secrets-{layout.PERMIT}:{layout.SECRETS / layout.PERMIT}")
     if service.is_node:
         mounts += [f"nodes:{layout.DATA}", f"members:{layout.MEMBERS}"]
     if service.uses_dask:

@@ -4,17 +4,22 @@ from __future__ import annotations
 
 import subprocess
 import sys
+from contextlib import AbstractContextManager, closing, nullcontext
 from pathlib import Path
+from typing import Literal
 
+import httpx
 import psycopg
 import yaml
 from psycopg import sql
 
 from zkp_nb.server.backups.pgbackrest import archive_parameters
+from zkp_nb.server.deploy import start_patroni
 from zkp_nb.server.deploy.configuration import Configuration, defaults
-from zkp_nb.server.deploy.containers import layout
+from zkp_nb.server.deploy.containers import layout, provisioning
 from zkp_nb.server.deploy.containers.context import Container, Start, log
 from zkp_nb.server.deploy.containers.nodes import variables_for
+from zkp_nb.server.deploy.replicas import holds_copy_of_standby
 
 
 def configure(container: Container) -> Configuration:
@@ -70,6 +75,62 @@ def _share_max_connections(patroni_file: str, number: str) -> None:
         log("warning", "etcd has no database yet or does not answer, so max_connections is not changed there")
 
 
+def _take_permit(container: Container, configuration: Configuration) -> bool:
+    """Fetches the permit of a new signing key, on the first server. Returns False if that must be tried again."""
+    first = next(iter(layout.POSTGRES.addresses(container.platform))).partition(".")[0]
+    if configuration["inventory_hostname"] != first:
+        return True
+    authority, permit = container.secret("authority.pem"), Path(configuration["database_permit"])
+    has_data = (data_folder(configuration) / "PG_VERSION").exists()
+    try:
+        with _open_secrets(container) as store:
+            provisioning.take_permit(store, authority, permit)
+    except (httpx.HTTPError, OSError) as error:
+        if not has_data:
+            log("warning", f"cannot tell whether this server has the permit to create a database: {error!r}")
+            return False
+    if has_data:  # It was restored before it ever started.
+        permit.unlink(missing_ok=True)
+    return True
+
+
+def _open_secrets(container: Container) -> AbstractContextManager[provisioning.Store]:
+    if container.platform == "compose":
+        return nullcontext(provisioning.Volumes(container.path(layout.SECRETS)))
+    return closing(provisioning.KubernetesSecrets(container.path(layout.SERVICE_ACCOUNT), seconds=5))
+
+
+def describe(container: Container) -> Literal["new", "empty", "copy", "stopped", "standby", "primary"]:
+    """Returns the state of this server, from which deploy.sh tells whether the cluster can get a primary.
+
+    A `new` server has the permit to create a database, and a `copy` is one of a standby. The last three states are
+    those of a server with its own data.
+    """
+    configuration = configure(container)
+    data = data_folder(configuration)
+    if not (data / "PG_VERSION").exists():
+        mounted = provisioning.Volumes(container.path(layout.SECRETS))
+        is_offered = provisioning.offers_permit(mounted, container.secret("authority.pem"))
+        return "new" if is_offered or Path(configuration["database_permit"]).exists() else "empty"
+    is_copy = holds_copy_of_standby(data)
+    try:
+        with psycopg.connect(
+            host=configuration["address"],
+            port=configuration["ports"]["postgres"],
+            user="postgres",
+            password=container.secret("postgres_password"),
+            sslmode="verify-ca",
+            sslrootcert=str(container.etc / "authority.pem"),
+            connect_timeout=3,
+        ) as connection:
+            [(is_standby,)] = connection.execute("SELECT pg_is_in_recovery()").fetchall()
+    except psycopg.OperationalError:
+        return "copy" if is_copy else "stopped"
+    if not is_standby:
+        return "primary"
+    return "copy" if is_copy else "standby"
+
+
 def start(container: Container) -> Start:
     """Prepares Patroni and the backup scheduler."""
     configuration = configure(container)
@@ -99,17 +160,27 @@ def start(container: Container) -> Start:
         f"--textfile={container.etc / 'backups.prom'}",
         *(f"--volume={container.path(folder)}" for folder in layout.POSTGRES.volumes),
     )
-    is_set = False
+    is_set, is_taken = False, False
 
-    def set_password(_: subprocess.Popen[bytes]) -> None:
-        nonlocal is_set
+    def finish_start(_: subprocess.Popen[bytes]) -> None:
+        nonlocal is_set, is_taken
+        is_taken = is_taken or _take_permit(container, configuration)
         is_set = is_set or _set_password(container, sockets, port)
 
     # PGPASSWORD is for the backups. It would override the password with which a standby replicates.
-    command = ["env", "-u", "PGPASSWORD", "patroni", patroni_file]
+    command = [
+        "env",
+        "-u",
+        "PGPASSWORD",
+        sys.executable,
+        "-m",
+        start_patroni.__name__,
+        "patroni",
+        patroni_file,
+    ]
     # After a crash, Patroni tries only once to archive leftover WAL, with a script that the scheduler writes.
     command = _delay_until_exists(Path(f"{pgbackrest}.archive"), command)
-    return Start([command, backups, exporter], backup_environment(container), set_password)
+    return Start([command, backups, exporter], backup_environment(container), finish_start)
 
 
 def _delay_until_exists(file: Path, command: list[str]) -> list[str]:

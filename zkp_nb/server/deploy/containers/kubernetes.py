@@ -23,6 +23,8 @@ _DASK_MAP: Final = "zkp-ledger-dask"
 """While this config map exists, nodes that start use the Dask cluster."""
 _NODE_PAUSE_SECONDS: Final = 35
 """A node outlives the start of its successor by so long, since nginx finds nodes by DNS, and CoreDNS caches for 30."""
+_API_PORTS: Final = (443, 6443, 8443, 16443)
+"""The API server's port in managed clusters, with kubeadm and k3s, in minikube, and in MicroK8s."""
 _CONFINED: Final = {
     "allowPrivilegeEscalation": False,
     "readOnlyRootFilesystem": True,
@@ -41,7 +43,7 @@ def files() -> dict[str, list[Manifest]]:
     found = {
         "00-namespace.yaml": [namespace],
         "10-network-policies.yaml": _policies(),
-        "20-setup.yaml": _setup(),
+        "20-setup.yaml": [*_setup(), *_permit()],
     }
     for service in layout.SERVICES:
         if not service.is_dask:
@@ -334,7 +336,8 @@ def _service_pod(service: Service) -> Manifest:
     }
     if service is layout.NGINX:  # keeps serving until the load balancer has dropped the pod
         container["lifecycle"] = {"preStop": {"exec": {"command": ["sleep", "10"]}}}
-    pod = _pod(service.uid) | {"automountServiceAccountToken": False, "terminationGracePeriodSeconds": 60}
+    has_token = service is layout.POSTGRES  # see `_permit`
+    pod = _pod(service.uid) | {"automountServiceAccountToken": has_token, "terminationGracePeriodSeconds": 60}
     if _replicas(service) > 1 or service.is_node:
         peers = {"matchLabels": {_COMPONENT: "node"}} if service.is_node else _select(service.name)
         spread = {
@@ -457,14 +460,34 @@ def _setup() -> list[Manifest]:
     ]
 
 
+def _permit() -> list[Manifest]:
+    """Lets the first database server take the permit of a new signing key, and do nothing else with the API."""
+    rbac, name = "rbac.authorization.k8s.io", layout.PERMIT
+    rule = {
+        "apiGroups": [""],
+        "resources": ["secrets"],
+        "verbs": ["get", "delete"],
+        "resourceNames": [f"zkp-ledger-{name}"],
+    }
+    # The default account, because it may carry the operator's pull secrets. No other pod mounts its token.
+    account = {"kind": "ServiceAccount", "name": "default", "namespace": layout.NAMESPACE}
+    role = {"apiGroup": rbac, "kind": "Role", "name": name}
+    return [
+        _object(f"{rbac}/v1", "Role", name, rules=[rule]),
+        _object(f"{rbac}/v1", "RoleBinding", name, roleRef=role, subjects=[account]),
+    ]
+
+
 def _policies() -> list[Manifest]:
     # To any address: many clusters run a DNS cache outside the pod network.
     dns = {"ports": [{"port": 53, "protocol": protocol} for protocol in ("UDP", "TCP")]}
+    first_server = {"matchLabels": {"statefulset.kubernetes.io/pod-name": f"{layout.POSTGRES.name}-0"}}
     return [
         _policy("default-deny", {}),
         _policy("dns", {}, egress=[dns]),
         # Policies see the API server's own port, not its service's, and each distribution chooses another.
         _policy("setup", _select("setup"), egress=[{"ports": [{"protocol": "TCP"}]}]),
+        _policy(layout.PERMIT, first_server, egress=[_ports(*_API_PORTS)]),
         *(_policy_of(service) for service in layout.SERVICES if not service.is_dask),
     ]
 

@@ -33,6 +33,7 @@ SHIPPED_SETTINGS: Final = "shipped.toml"
 MEMBERS: Final = HOME / "members"
 """On Compose, each node announces itself to nginx and Prometheus in a file of this volume."""
 SECRETS: Final = HOME / "secrets"
+SERVICE_ACCOUNT: Final = PurePosixPath("/var/run/secrets/kubernetes.io/serviceaccount")
 PROVISIONING: Final = HOME / "grafana"
 
 HTTPS: Final = 8443
@@ -363,7 +364,16 @@ SERVICES: Final = (
 )
 """In the order in which they start."""
 
-GROUPS: Final = ("authority", "tls", "dask", *dict.fromkeys(each.certs for each in SERVICES if each.certs))
+PERMIT: Final = "permit"
+"""The group with the permit to create a database. It comes with a new signing key, and the first server takes it."""
+
+GROUPS: Final = (
+    "authority",
+    PERMIT,
+    "tls",
+    "dask",
+    *dict.fromkeys(each.certs for each in SERVICES if each.certs),
+)
 """The groups of generated secrets. Each is a volume on Compose, and the secret `zkp-ledger-GROUP` on Kubernetes."""
 
 CERTIFICATE_SETTING: Final = "ZKP_CERTIFICATE"

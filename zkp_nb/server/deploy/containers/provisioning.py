@@ -4,6 +4,7 @@ from __future__ import annotations
 
 import base64
 import datetime
+import hashlib
 import ipaddress
 import os
 import re
@@ -55,6 +56,9 @@ class Store(Protocol):
     def write(self, group: str, files: Mapping[str, str]) -> None:
         """Adds or replaces files of a group."""
 
+    def delete(self, group: str) -> None:
+        """Removes all files of a group."""
+
 
 class Volumes:
     """A folder for each group."""
@@ -71,11 +75,17 @@ class Volumes:
         for name, text in files.items():
             write_private(self._folder / group / name, text)
 
+    def delete(self, group: str) -> None:
+        """See `Store`."""
+        for name in self.read(group):
+            (self._folder / group / name).unlink()
+        os.sync()
+
 
 class KubernetesSecrets:
     """The secret `zkp-ledger-GROUP` for each group, reached with the pod's service account."""
 
-    def __init__(self, account: Path = Path("/var/run/secrets/kubernetes.io/serviceaccount")) -> None:
+    def __init__(self, account: Path = Path(layout.SERVICE_ACCOUNT), seconds: float = 60) -> None:
         context = ssl.create_default_context(cafile=account / "ca.crt")
         # As kubectl does, accept authorities without key usage (MicroK8s) or key identifiers (older EKS).
         context.verify_flags &= ~ssl.VERIFY_X509_STRICT
@@ -89,7 +99,7 @@ class KubernetesSecrets:
             headers={"Authorization": f"Bearer {(account / 'token').read_text('utf-8').strip()}"},
             verify=context,
             trust_env=False,
-            timeout=60,
+            timeout=seconds,
         )
 
     def read(self, group: str) -> dict[str, str]:
@@ -108,6 +118,12 @@ class KubernetesSecrets:
             patch = {"Content-Type": "application/merge-patch+json"}
             answer = self._client.patch(f"secrets/{name}", json=body, headers=patch)
         answer.raise_for_status()
+
+    def delete(self, group: str) -> None:
+        """See `Store`."""
+        answer = self._client.delete(f"secrets/zkp-ledger-{group}")
+        if answer.status_code != 404:
+            answer.raise_for_status()
 
     def close(self) -> None:
         """Releases the connection."""
@@ -132,8 +148,10 @@ def provide(store: Store, platform: layout.Platform, public_name: str = "") -> l
                 todo="Restore them from your export; see docs/deployment.md.",
             )
         root = _new_authority()
+        # Before the key, so that a crash cannot leave a new key without its permit.
+        store.write(layout.PERMIT, {_permit_name(root["authority"]): "unused"})
         store.write("authority", root)
-        changed.append("authority")
+        changed += ["authority", layout.PERMIT]
     for group, (wanted, files) in _groups(root, platform, public_name).items():
         present = store.read(group)
         if login and group == "postgres":
@@ -152,6 +170,29 @@ def provide(store: Store, platform: layout.Platform, public_name: str = "") -> l
                 store.write(group, missing)
                 changed.append(group)
     return changed
+
+
+def offers_permit(store: Store, authority: str) -> bool:
+    """Whether the store has the permit to create a database for the deployment with this certificate authority."""
+    return _permit_name(authority) in store.read(layout.PERMIT)
+
+
+def take_permit(store: Store, authority: str, permit: Path) -> None:
+    """Moves the permit to create a database from the store to a server's disk, if the store has it.
+
+    It becomes valid there only after it has left the store, so an interrupted move neither doubles nor loses it.
+    """
+    pending = permit.with_suffix(".pending")
+    if offers_permit(store, authority):
+        write_private(pending, "")
+    if pending.exists():
+        store.delete(layout.PERMIT)
+        pending.replace(permit)
+
+
+def _permit_name(authority: str) -> str:
+    """Names the permit after the authority that was generated with the key, so that it serves no imported key."""
+    return hashlib.sha256(authority.encode()).hexdigest()
 
 
 def _check_operator_secrets(store: Store) -> Login:

@@ -101,22 +101,11 @@ class LocalCluster:
         """
         if lacking := self.missing_programs(monitoring=monitoring):
             raise programs.missing(lacking)
-        if (
-            self.existing_data() is None
-            and self.backup_folder
-            and (self.backup_folder / "pgbackrest").exists()
-        ):
-            raise ZkpError(
-                "The cluster's database is gone, and an empty one would fork its log.",
-                todo=f"Run `zkp cluster down`, move {self.folder} aside, and run"
-                f" `zkp cluster restore --restore-from {self.backup_folder}`.",
-            )
+        self._refuse_new_database()
         self._write_files()
         chosen = self._chosen(monitoring)
         for name in dict.fromkeys(each.name for each in chosen):  # each needs those before it
             tell(name)
-            if name == "patroni":
-                self._start_only_copy()
             for service in self.every(name):
                 service.start()
             self._wait(partial(self._all_ready, name), self.every(name))
@@ -248,12 +237,19 @@ class LocalCluster:
     def _machines_with_data(self) -> list[str]:
         return [name for name in self.machines if (self.folder / name / layout.DATA / "PG_VERSION").exists()]
 
-    def _start_only_copy(self) -> None:
-        """After a restore, its machine must lead before the others start, or they would create an empty database."""
-        if len(machines := self._machines_with_data()) == 1:
-            patroni = self.services[machines[0]]["patroni"]
-            patroni.start()
-            self._wait(lambda: bool(self.primary()), [patroni])
+    def _refuse_new_database(self) -> None:
+        """Raises a `ZkpError` where the servers would wait for ever, because none has data or a permit."""
+        if self.existing_data() or any(
+            (self.folder / name / layout.PERMIT).exists() for name in self.machines
+        ):
+            return
+        step = "`zkp cluster up` for a new cluster with a new key"
+        if self.backup_folder and (self.backup_folder / "pgbackrest").exists():
+            step = f"`zkp cluster restore --restore-from {self.backup_folder}`"
+        raise ZkpError(
+            "The cluster's database is gone, and an empty one would fork its log.",
+            todo=f"Run `zkp cluster down`, move {self.folder} aside, and run {step}.",
+        )
 
     def _write_files(self) -> None:
         data = self.existing_data()

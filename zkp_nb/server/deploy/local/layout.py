@@ -29,6 +29,7 @@ BACKUP_COPY = "cluster-copy.json"
 
 # In the folder of each machine.
 DATA = "state/patroni/data"
+PERMIT = "state/patroni/permit"
 BACKUP_METRICS = "state/prometheus-node-exporter/zkp-backup.prom"
 
 _FILE = "cluster.json"
@@ -99,7 +100,7 @@ def create(
     launchers: Mapping[str, list[str]],
     regions: Mapping[str, str] | None = None,
 ) -> None:
-    """Describes a new cluster, with free ports and new secrets."""
+    """Describes a new cluster, with free ports and new secrets, and permits its first machine to create a database."""
     check_new_folder(folder)
     hosts = {name: {"address": address} for name, address in addresses.items()}
     inventory = {
@@ -115,6 +116,7 @@ def create(
         regions=dict(regions or {}),
     )
     write(folder, description)
+    write_private(folder / next(iter(description.machines)) / PERMIT, "")
 
 
 def write(folder: Path, description: Description, name: str = _FILE) -> None:

@@ -42,8 +42,9 @@ class Service:
 
     @property
     def program(self) -> str:
-        """The name of its program."""
-        return Path(shlex.split(self.definition["run"])[0]).name
+        """The name of its program, behind a wrapper if it has one."""
+        words = shlex.split(self.definition["run"])
+        return Path(words[_program_positions(words)[-1]]).name
 
     @property
     def log(self) -> Path:
@@ -66,7 +67,7 @@ class Service:
         if "before" in self.definition:
             subprocess.run(shlex.split(self.definition["before"]), check=True)
         words = ["env", "-C", str(self.folder), *self.launcher, *programs.unprivileged()]
-        words += [*programs.command(self.program), *shlex.split(self.definition["run"])[1:]]
+        words += self._command()
         streams = [
             (os.POSIX_SPAWN_OPEN, 0, os.devnull, os.O_RDONLY, 0),
             (os.POSIX_SPAWN_OPEN, 1, str(self.log), os.O_WRONLY | os.O_APPEND | os.O_CREAT, 0o600),
@@ -93,6 +94,13 @@ class Service:
                 os.killpg(processes[0].pid, signal.SIGKILL)
         kill(processes)
 
+    def _command(self) -> list[str]:
+        """Returns its command, with the programs that this machine has."""
+        words = shlex.split(self.definition["run"])
+        for position in reversed(_program_positions(words)):
+            words[position : position + 1] = programs.command(Path(words[position]).name)
+        return words
+
     @property
     def _pid_file(self) -> Path:
         return self.folder / f"{self.name}.pid"
@@ -114,6 +122,14 @@ class Service:
             if key == "EnvironmentFile":
                 found.update(re.findall(r"^(\w+)=(.*)$", Path(value).read_text(), re.MULTILINE))
         return found
+
+
+def _program_positions(words: Sequence[str]) -> list[int]:
+    """Returns which words of a command name programs: the first, and any later one that a wrapper starts."""
+    return [
+        0,
+        *(position for position, word in enumerate(words) if position and word.startswith("/usr/bin/")),
+    ]
 
 
 def family(process: psutil.Process | None) -> list[psutil.Process]:
