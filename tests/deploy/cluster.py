@@ -4,9 +4,10 @@ from __future__ import annotations
 
 import time
 from collections.abc import Callable
-from contextlib import closing
+from contextlib import closing, suppress
 from pathlib import Path
 
+import psutil
 import psycopg
 
 from tests.server.conftest import token
@@ -57,6 +58,16 @@ def database(cluster: LocalCluster, machine: str) -> closing[psycopg.Connection]
             user="zkp_ledger", password=cluster.secrets["database_password"], autocommit=True,
         )
     )  # fmt: skip
+
+
+def wal_receivers(cluster: LocalCluster, machines: list[str]) -> list[psutil.Process]:
+    receivers = []
+    for machine in machines:
+        for process in cluster.postgres(machine):
+            with suppress(psutil.NoSuchProcess):  # A connection's backend can end at any time.
+                if "walreceiver" in " ".join(process.cmdline()):
+                    receivers.append(process)
+    return receivers
 
 
 def report(point: str, figures: str) -> None:

@@ -5,16 +5,24 @@ from __future__ import annotations
 import signal
 import time
 from concurrent.futures import ThreadPoolExecutor
-from contextlib import closing, suppress
+from contextlib import closing
 from pathlib import Path
 
 import httpx
 import pandas as pd
-import psutil
 import psycopg
 import pytest
 
-from tests.deploy.cluster import PATIENCE, database, lasting_token, public_url, remote_ledger, report, until
+from tests.deploy.cluster import (
+    PATIENCE,
+    database,
+    lasting_token,
+    public_url,
+    remote_ledger,
+    report,
+    until,
+    wal_receivers,
+)
 from tests.deploy.load import Load, Proofs
 from tests.deploy.network import Network
 from tests.server.conftest import bearer, body_of
@@ -227,12 +235,7 @@ def test_the_mark_covers_only_what_a_standby_holds(cluster: LocalCluster, proofs
             etcd_authority=cluster.authority, etcd_certificate=certificate, etcd_private_key=certificate,
         )
     )  # fmt: skip
-    standbys = [cluster.postgres(machine) for machine in cluster.machines if machine != primary]
-    receivers = []
-    for process in (process for processes in standbys for process in processes):
-        with suppress(psutil.NoSuchProcess):  # A connection's backend can end at any time.
-            if "walreceiver" in " ".join(process.cmdline()):
-                receivers.append(process)
+    receivers = wal_receivers(cluster, [machine for machine in cluster.machines if machine != primary])
     assert len(receivers) == 2
     body, before = body_of(proofs.new()), etcd.get("checkpoint")
     cancel = (

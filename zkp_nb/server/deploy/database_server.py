@@ -8,7 +8,7 @@ import time
 from collections.abc import Iterator
 from contextlib import AbstractContextManager, ExitStack, contextmanager, suppress
 from pathlib import Path
-from typing import Final
+from typing import Any, Final
 
 import click
 import psycopg
@@ -34,6 +34,7 @@ class DatabaseServer:
         patroni: Patroni's keys in etcd.
         count: the number of database servers, with this one.
         conninfo: connects to this server as the superuser.
+        first_settings: what Patroni writes to its key `config` when it creates the database.
     """
 
     def __init__(self, patroni_config: Path) -> None:
@@ -51,6 +52,7 @@ class DatabaseServer:
         self.name: str = config["name"]
         self.data = Path(postgres["data_dir"])
         self.programs = Path(postgres["bin_dir"])
+        self.first_settings: dict[str, Any] = config["bootstrap"]["dcs"]
         self.count = len(ledger["peers"]) + 1
         superuser = dict(postgres["authentication"]["superuser"])
         user = superuser.pop("username")

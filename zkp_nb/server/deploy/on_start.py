@@ -2,6 +2,7 @@
 
 from __future__ import annotations
 
+import json
 import sys
 from contextlib import suppress
 from pathlib import Path
@@ -11,6 +12,21 @@ import psycopg
 from zkp_nb.errors import LedgerError
 from zkp_nb.server.deploy.database_server import DatabaseServer, Reporter, attempts
 from zkp_nb.server.deploy.replicas import BACKUP_LABEL, Replica, holds_copy_of_standby
+
+
+def lift_lag_limit(server: DatabaseServer) -> None:
+    """Gives `maximum_lag_on_failover` to a cluster that was created without it. An operator's own value stays."""
+    name = "maximum_lag_on_failover"
+    for _ in attempts():
+        with suppress(LedgerError):
+            stored = server.patroni.get("config")
+            if stored is None:  # The next holder of the lock writes it.
+                continue
+            settings = json.loads(stored.value)
+            if name in settings:
+                return
+            settings[name] = server.first_settings[name]
+            server.patroni.swap("config", json.dumps(settings).encode(), stored)
 
 
 def confirm_copy(server: DatabaseServer) -> None:
@@ -40,4 +56,6 @@ def _has_reached(own: Replica, primary: Replica) -> bool:
 
 if __name__ == "__main__":
     # Patroni adds the event, the role and the scope to the arguments.
-    confirm_copy(DatabaseServer(Path(sys.argv[1])))
+    started = DatabaseServer(Path(sys.argv[1]))
+    lift_lag_limit(started)
+    confirm_copy(started)
