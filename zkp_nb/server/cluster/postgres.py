@@ -76,15 +76,25 @@ def open_pool(settings: Settings) -> Pool:
         **_tls(settings),
     )
     primary = _Primary()
-    pool = ConnectionPool(
+
+    def check(connection: psycopg.Connection[tuple[Any, ...]]) -> None:
+        try:
+            primary.check(connection)
+        except psycopg.Error:
+            pool.check()  # The others are broken too, and the pool would pause twice as long after each.
+            raise
+
+    pool: Pool = ConnectionPool(
         conninfo,
         configure=primary.accept,
         min_size=1,
         max_size=database.max_connections,
         timeout=database.connection_timeout_seconds,
-        check=primary.check,
-        # Pauses between attempts double until then: after a long failover they would last as long again.
-        reconnect_timeout=5.0,
+        check=check,
+        # Pauses between attempts double until the pool gives up, and only a new request would make it try again.
+        # So it gives up while they last a second, and `check` starts it anew for the requests that wait.
+        reconnect_timeout=2.0,
+        reconnect_failed=ConnectionPool.check,
         open=True,
     )
     _PRIMARIES[pool] = primary
