@@ -41,7 +41,7 @@ def test_ordinary_text_is_rendered(source, expected):
     [
         *(rf"\{name}{{a}}{{b}}" for name in ("textcolor", "colorbox", "bbox", "href", "style", "class", "cssId")),
         *(rf"\{name}{{a}}" for name in ("require", "unicode", "newcommand", "let", "rlap", "raise", "mmlToken")),
-        r"\checkmark", r"\ballotcheck", r"\text{&#x2713;}", r"a\\[-9em]b", r"\frac{a", "a^", "{" * 500 + "}" * 500,
+        r"\checkmark", r"\ballotcheck", r"\text{&#x2713;}", r"a\\[-9em]b", "a^", "{" * 500 + "}" * 500,
     ],
     ids=lambda tex: tex[:16],
 )  # fmt: skip
@@ -49,6 +49,10 @@ def test_other_tex_is_typeset_neither_by_us_nor_by_jupyter(tex):
     view = markdown_view(f"${tex}$")
     assert "<code>$" in to_html(view)
     assert "mathjax_process" not in output_html(view)
+
+
+def test_tex_with_an_open_brace_is_no_formula():
+    assert html_of(r"$\frac{a$") == "<p>$\\frac{a$</p> "
 
 
 PIECES = [

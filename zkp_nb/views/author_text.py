@@ -1,7 +1,7 @@
 """Draws the Markdown and the code of a method, whose author may be a stranger.
 
-markdown-it-py turns Markdown into HTML, which is then rebuilt from a few tags. Of the author's attributes, only a web
-address and the first number of a list survive. So the text has no colour or script, and cannot imitate a mark.
+The cell's tree is rebuilt from a few tags. Of the author's attributes, only a web address, the first number of a list
+and the spans of a table's cells survive. So the text has no colour or script, and cannot imitate a mark.
 A picture could, so each stands in a frame that says whose it is.
 """
 
@@ -9,15 +9,21 @@ from __future__ import annotations
 
 import re
 from collections.abc import Iterator, Sequence
-from html.parser import HTMLParser
-from typing import Final, NamedTuple
+from typing import Final
 
-from markdown_it import MarkdownIt
-from mdit_py_plugins.amsmath import amsmath_plugin
-from mdit_py_plugins.dollarmath import dollarmath_plugin
-
+from zkp_nb.formats.methods.explanation.shown_results import without_ticks
 from zkp_nb.formats.methods.pictures import PICTURE_SCHEME, Picture
 from zkp_nb.verification.shown_text import safe_line, safe_text
+from zkp_nb.views.markdown_tree import (
+    BLOCK_TAGS,
+    COMMENT,
+    Child,
+    Formula,
+    Node,
+    ParsedCell,
+    nodes_in,
+    parse_markdown,
+)
 from zkp_nb.views.markup import Content, Element, element, folded
 
 NO_MATH: Final = "tex2jax_ignore mathjax_ignore"
@@ -25,19 +31,26 @@ NO_MATH: Final = "tex2jax_ignore mathjax_ignore"
 
 _KEPT: Final = frozenset({
     "p", "em", "i", "strong", "b", "s", "u", "sub", "sup", "code", "pre", "ul", "ol", "li", "blockquote", "br", "hr",
-    "h1", "h2", "h3", "h4", "h5", "h6", "table", "thead", "tbody", "tr", "th", "td",
+    "h1", "h2", "h3", "h4", "h5", "h6", "table", "caption", "thead", "tbody", "tfoot", "tr", "th", "td", "dl", "dt",
+    "dd",
 })  # fmt: skip
-_KNOWN: Final = _KEPT | {"a", "img", "div", "span", "center", "font", "small", "big"}
-_VOID: Final = ("br", "hr", "img")
+_RENAMED: Final = {
+    **dict.fromkeys(BLOCK_TAGS - _KEPT, "p"),
+    **dict.fromkeys(("del", "strike"), "s"),
+    **dict.fromkeys(("kbd", "samp", "tt"), "code"),
+    **dict.fromkeys(("cite", "var"), "i"),
+    "ins": "u",
+}
+_PLAIN: Final = ("span", "font", "small", "big", "abbr", "col", "colgroup")
+KNOWN_TAGS: Final = _KEPT.union(_RENAMED, _PLAIN, ["a", "img"])
+"""Any other tag is shown as text."""
+
+_NUMBERS: Final = {"ol": ("start",), "td": ("colspan", "rowspan"), "th": ("colspan", "rowspan")}
+_NUMBER: Final = {"start": "[0-9]{1,9}", "colspan": "[0-9]{1,3}", "rowspan": "[0-9]{1,3}"}
+_LOOKS: Final = frozenset({"style", "class", "color", "bgcolor", "size", "face", "align", "width", "height"})
 _SMALLER: Final = ("sub", "sup", "code")
-_MAX_DEPTH: Final = 30
 _MAX_PATH: Final = 32
 
-_ATTRIBUTE: Final = r"""\s+[\w-]+(?:\s*=\s*(?:"[^"<>]*"|'[^'<>]*'|[^\s"'<>=]+))?"""
-_OTHER_MARKUP: Final = re.compile(
-    rf"<(?!/?(?:{'|'.join(sorted(_KNOWN))})(?:{_ATTRIBUTE})*\s*/?>)", re.I | re.A
-)
-_COMMENT: Final = re.compile(r"<!--[^<>]*-->")
 _ADDRESS: Final = re.compile(r"https?://([a-z0-9.-]{1,253}(?::[0-9]{1,5})?)([/?#][!-~]*)?", re.I | re.A)
 """It has no user name, and no letter of another alphabet, with which one host could pass for another."""
 
@@ -74,19 +87,47 @@ def markdown_view(source: str, *, as_source: bool = False, pictures: PictureView
     """Returns a Markdown cell. Unknown HTML in it is shown as text, and with `as_source` all of it is."""
     if as_source:
         return _author_block(element("pre", safe_text(source)))
-    # Two features can make a short text huge: a reference repeats its address, and a table fills up its short rows.
-    parser = MarkdownIt("commonmark").enable("strikethrough").disable("reference")
-    lines = re.split(r"[\r\n]+", source)
-    if len(lines) * max(line.count("|") for line in lines) <= len(source):
-        parser.enable("table")
-    # Without digits beside the signs, "from $5 to $8" is no formula.
-    parser.use(dollarmath_plugin, allow_labels=False, allow_digits=False, double_inline=True)
-    parser.use(amsmath_plugin)
     try:
-        html = _COMMENT.sub("", parser.render(source))
-        return _author_block(_Rebuilder(pictures or PictureViews()).rebuild(_OTHER_MARKUP.sub("&lt;", html)))
-    except (RecursionError, ValueError):  # Python refuses a character reference with thousands of digits.
+        cell = parse_markdown(source)
+    except (RecursionError, ValueError):
         return markdown_view(source, as_source=True)
+    return _author_block(_view_of(cell.children, (), pictures or PictureViews()))
+
+
+def changes_in_view(cell: ParsedCell, children: Sequence[Child]) -> Iterator[str]:
+    """Yields a sentence for each way in which our view of these parts of a cell differs from Jupyter's."""
+    if cell.is_limited:
+        yield "Its tables or reference links are shown as typed, since they would be too large. Split the cell."
+    if cell.amounts:
+        yield "Jupyter takes the text between two of its dollar signs for a formula, but readers get it as typed."
+    for node in nodes_in([Node("", children=list(children))]):
+        yield from _changes_in_element(node)
+        for child in node.children:
+            if isinstance(child, Formula) and _formula_view(child).tag == "code":
+                yield "Readers get the source of a formula that uses more than ordinary mathematics."
+            elif isinstance(child, str) and without_ticks(child) != child:
+                yield "Readers get `(tick)` for its check marks, since such a mark stands for a proof."
+
+
+def _changes_in_element(node: Node) -> Iterator[str]:
+    attributes = node.attributes
+    is_column_alignment = node.tag in ("td", "th") and re.fullmatch(
+        r"text-align:\w+", attributes.get("style", "")
+    )
+    if attributes.get("class") == "language-mermaid":
+        yield "Readers get the source of its diagram."
+    elif node.tag in ("center", "small", "big") or (
+        node.tag != "code" and _LOOKS & attributes.keys() and not is_column_alignment
+    ):
+        yield "Readers do not get its colours, sizes and other styles."
+    if "title" in attributes:
+        yield "Readers do not get its tooltips."
+    if node.tag == "details":
+        yield "Readers get its folded text unfolded."
+    if node.tag in ("ol", "li") and attributes.keys() & {"type", "reversed", "value"}:
+        yield "Readers get its list with plain numbers."
+    if node.tag == "a" and "href" in attributes and not _ADDRESS.fullmatch(attributes["href"]):
+        yield "Readers get a link that leads to no web page as text."
 
 
 def code_view(source: str) -> Element:
@@ -100,83 +141,56 @@ def _author_block(content: Content) -> Element:
     return element("div", content, class_=f"zkp-author {NO_MATH}")
 
 
-class _OpenTag(NamedTuple):
-    name: str
-    attributes: dict[str, str]
-    children: list[Content]
-
-    @property
-    def is_formula(self) -> bool:
-        return self.attributes.get("class", "").startswith("math ")
-
-
-class _Rebuilder(HTMLParser):
-    """Turns HTML into our own elements."""
-
-    def __init__(self, pictures: PictureViews) -> None:
-        super().__init__()
-        self._pictures = pictures
-        self._open = [_OpenTag("", {}, [])]
-
-    def rebuild(self, html: str) -> Content:
-        self.feed(html)
-        self.close()
-        while len(self._open) > 1:
-            self._close_innermost()
-        return self._open[0].children
-
-    def handle_starttag(self, tag: str, attrs: list[tuple[str, str | None]]) -> None:
-        if len(self._open) > _MAX_DEPTH:
-            raise RecursionError
-        # Nested, they would shrink the address of a link out of sight.
-        if tag in _SMALLER and any(map(self._is_inside, _SMALLER)):
-            return
-        if tag in ("a", "p") or tag == self._open[-1].name == "li":
-            self.handle_endtag(tag)
-        self._open.append(_OpenTag(tag, {name: value or "" for name, value in attrs}, []))
-        if tag in _VOID:
-            self._close_innermost()
-
-    def handle_endtag(self, tag: str) -> None:
-        if self._is_inside(tag):
-            while self._open[-1].name != tag:
-                self._close_innermost()
-            self._close_innermost()
-
-    def handle_data(self, data: str) -> None:
-        parent = self._open[-1]
-        if self._is_inside("pre"):
-            parent.children.append(safe_text(data))
-            return
-        text = safe_line(re.sub(r"\s+", " ", _ZERO_WIDTH.sub("", data)))
-        is_literal = parent.is_formula or self._is_inside("a") or self._is_inside("code")
-        parent.children.append(text if is_literal else [*_with_links(text)])
-
-    def _is_inside(self, name: str) -> bool:
-        return any(tag.name == name for tag in self._open)
-
-    def _close_innermost(self) -> None:
-        tag = self._open.pop()
-        self._open[-1].children.append(_tag_view(tag, self._pictures))
+def _view_of(children: Sequence[Child], parents: tuple[str, ...], pictures: PictureViews) -> list[Content]:
+    views = []
+    for child in children:
+        if isinstance(child, Node):
+            views.append(_element_view(child, parents, pictures))
+        elif isinstance(child, Formula):
+            views.append(_formula_view(child))
+        else:
+            views.append(_text_view(child, parents))
+    return views
 
 
-def _tag_view(tag: _OpenTag, pictures: PictureViews) -> Content:
-    if tag.is_formula:
-        # Imported on first use: it reads a large table of symbols.
-        from zkp_nb.views.formulas import formula_view
+def _element_view(node: Node, parents: tuple[str, ...], pictures: PictureViews) -> Content:
+    tag = _RENAMED.get(node.tag, node.tag)
+    content = _view_of(node.children, (*parents, tag), pictures)
+    if tag == COMMENT:
+        return None
+    if tag not in KNOWN_TAGS:
+        return [_plain_text(node.start_text), content, _plain_text(node.end_text)]
+    if tag == "a":
+        return _link_view(node.attributes.get("href", ""), content)
+    if tag == "img":
+        return pictures.take(node.attributes.get("src", ""), safe_line(node.attributes.get("alt", "")))
+    # Nested, they would shrink the address of a link out of sight.
+    is_shrinking = tag in _SMALLER and not set(parents).isdisjoint(_SMALLER)
+    if tag in _PLAIN or is_shrinking:
+        return content
+    numbers = {}
+    for name in _NUMBERS.get(tag, ()):
+        if number := re.fullmatch(rf"\s*({_NUMBER[name]})\s*", node.attributes.get(name, "")):
+            numbers[name] = number[1]
+    return element(tag, content, **numbers)
 
-        source = "".join(child for child in tag.children if isinstance(child, str))
-        return formula_view(source, is_block=tag.name == "div")
-    match tag.name:
-        case "a":
-            return _link_view(tag.attributes.get("href", ""), tag.children)
-        case "img":
-            return pictures.take(tag.attributes.get("src", ""), safe_line(tag.attributes.get("alt", "")))
-        case "ol" if re.fullmatch("[0-9]{1,9}", tag.attributes.get("start", "")):
-            return element("ol", tag.children, start=tag.attributes["start"])
-        case "div" | "center":
-            return element("p", tag.children)
-    return element(tag.name, tag.children) if tag.name in _KEPT else tag.children
+
+def _formula_view(formula: Formula) -> Element:
+    from zkp_nb.views.formulas import formula_view  # It reads a large table of symbols.
+
+    return formula_view(formula.tex, is_block=formula.is_block)
+
+
+def _text_view(text: str, parents: tuple[str, ...]) -> Content:
+    if "pre" in parents:
+        return safe_text(text)
+    if "a" in parents or "code" in parents:
+        return _plain_text(text)
+    return list(_with_links(_plain_text(text)))
+
+
+def _plain_text(text: str) -> str:
+    return safe_line(re.sub(r"\s+", " ", _ZERO_WIDTH.sub("", text)))
 
 
 def _with_links(text: str) -> Iterator[Content]:

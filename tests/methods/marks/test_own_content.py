@@ -114,7 +114,8 @@ def test_the_preview_names_all_that_is_published_and_dropped(marked):
     assert all(name in published for name in ("map.png", "attachment:a.png", "picture of cell 5"))
     assert "hidden" not in published
     assert len(marked.method.notebook.pictures) == 3
-    outside, web = marked.own_content.dropped
+    comments, outside, web = marked.own_content.dropped
+    assert comments == "Markdown cell 1: Readers do not get its comments."
     assert ("outside the notebook's folder" in outside, "fetches nothing" in web) == (True, True)
 
 

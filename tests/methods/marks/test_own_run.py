@@ -123,7 +123,7 @@ def test_cells_are_read_as_ipython_reads_them(cell, others, read):
 
 
 def test_hiding_leaves_links_and_visible_text_alone():
-    text = "[the data]: https://example.org (Source)\n\n<div class='hidden-cost'>Shown</div>\n\n::: {.note}\nShown\n:::"
+    text = "[the data](https://example.org)\n\n<div>hidden</div>\n\n1. a\n2. b\n\n::: {.note}\nShown\n:::"
     assert (
         without_hidden_content(Document(cells=[Cell(cell_type="markdown", source=text)])).cells[0].source
         == text

@@ -6,6 +6,7 @@ import re
 from typing import Final
 
 from zkp_nb.compiler.source.document import Cell, Document
+from zkp_nb.methods.marks.published_text import visible_markdown
 
 _TAGS_BY_OPTION: Final = {
     "include": "remove-cell",
@@ -15,17 +16,8 @@ _TAGS_BY_OPTION: Final = {
 }
 _OPTION_OFF: Final = re.compile(r"(?im)^# ?\| *(include|output|echo|eval) *: *false\b")
 
-_HIDDEN_MARKDOWN: Final = re.compile(
-    "|".join(
-        [
-            # A definition of a link that leads nowhere, which is how Markdown spells a comment.
-            r"^ {0,3}\[[^\]\n]{1,80}\]:[ \t]*(?:#|<>)[ \t]+[(\"'](?:.|\n(?![ \t]*\n))*?[)\"'][ \t]*$",
-            r"^(?P<colons>:{3,}) *\{ *\.(?:content-)?hidden *\}(?s:.*?)(?:^(?P=colons)[ \t]*$|\Z)",
-            r"<(?P<tag>div|span|p)\b[^<>]*?(?:\shidden\b|display *: *none)[^<>]*>(?s:.*?)(?:</(?P=tag)>|\Z)",
-        ]
-    ),
-    re.MULTILINE | re.IGNORECASE,
-)
+TEXT_CHANGES: Final = "zkp_text_changes"
+"""The key, in the metadata of a Markdown cell, of the sentences on what readers get differently."""
 
 
 def without_hidden_content(document: Document) -> Document:
@@ -35,7 +27,8 @@ def without_hidden_content(document: Document) -> Document:
 
 def _as_shown(cell: Cell) -> Cell:
     if cell.cell_type == "markdown":
-        return cell.model_copy(update={"source": _HIDDEN_MARKDOWN.sub("", cell.source)})
+        source, changes = visible_markdown(cell.source)
+        return cell.model_copy(update={"source": source, "metadata": cell.metadata | {TEXT_CHANGES: changes}})
     tags = {_TAGS_BY_OPTION[option.lower()] for option in _OPTION_OFF.findall(cell.source)}
     if not tags:
         return cell

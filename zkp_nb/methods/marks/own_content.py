@@ -12,11 +12,14 @@ from typing import Final
 from urllib.parse import unquote
 
 from zkp_nb.circuits.naming import fence
+from zkp_nb.circuits.wording import listed
 from zkp_nb.compiler.source.document import Cell, DisplayData, Document
 from zkp_nb.errors import MethodError
 from zkp_nb.formats.methods.notebook import KeptOutput, Kind, Notebook, NotebookCell
 from zkp_nb.formats.methods.pictures import MAX_PICTURES, MAX_TOTAL_BYTES, PICTURE_SCHEME, Picture
-from zkp_nb.methods.assembly.cells import COMMENT, REMOVED_INPUT_TAGS
+from zkp_nb.methods.assembly.cells import REMOVED_INPUT_TAGS
+from zkp_nb.methods.marks.hidden_content import TEXT_CHANGES
+from zkp_nb.methods.marks.published_text import with_addresses
 
 KEEP_COMMENT: Final = "# zkp: keep output"
 
@@ -28,10 +31,6 @@ _MAX_FILE_BYTES: Final = 64 * 1024 * 1024
 _COLOURS: Final = re.compile(r"\x1b\[[0-9;]*m")
 _OBJECT: Final = re.compile(r"[\[(]?<[^\n]*>[\])]?|Text\(.*\)")
 """What Jupyter shows of a figure, a map or a widget in plain text."""
-
-_CODE_OR_PICTURE: Final = re.compile(
-    r"""(?s:```.*?```)|`[^`\n]*`|(?P<start>!\[[^\]\n]*\]\(\s*|<img\s[^<>]*?src=["'])(?P<address>[^\s"'()]+)"""
-)
 
 
 def is_kept(cell: Cell) -> bool:
@@ -85,6 +84,7 @@ class OwnContent:
 
     def with_numbered_pictures(self, document: Document, folder: Path) -> Document:
         """The notebook in whose Markdown each picture that can be published has its number for an address."""
+        self._note_text_changes(document)
         cells = []
         for cell in document.cells:
             if cell.cell_type == "markdown" and not cell.tags & REMOVED_INPUT_TAGS:
@@ -112,20 +112,31 @@ class OwnContent:
         return Notebook(cells=tuple(cells), pictures=tuple(self.pictures))
 
     def _numbered(self, cell: Cell, folder: Path) -> str:
-        def replace_address(match: re.Match[str]) -> str:
-            address = match["address"]
-            if not address:
-                return match[0]
-            name = "that is embedded in the Markdown" if address.startswith("data:") else fence(address)
+        def numbered_address(address: str) -> str:
+            name = (
+                "that is embedded in the Markdown" if address.startswith("data:") else fence(unquote(address))
+            )
             try:
                 number = self._add(_read_picture(address, cell, folder))
             except MethodError as error:
                 self.dropped.append(f"Readers do not get the picture {name}. {error}")
-                return match[0]
+                return ""
             self.published.append(f"The picture {name}, without its metadata.")
-            return f"{match['start']}{PICTURE_SCHEME}{number}"
+            return f"{PICTURE_SCHEME}{number}"
 
-        return _CODE_OR_PICTURE.sub(replace_address, COMMENT.sub("", cell.source))
+        return with_addresses(cell.source, numbered_address)
+
+    def _note_text_changes(self, document: Document) -> None:
+        """Adds a sentence for each kind of change, with the Markdown cells that have it."""
+        cells_by_change: dict[str, list[str]] = {}
+        texts = [cell for cell in document.cells if cell.cell_type == "markdown"]
+        for number, cell in enumerate(texts, 1):
+            changes = cell.metadata.get(TEXT_CHANGES)
+            if isinstance(changes, list) and not cell.tags & REMOVED_INPUT_TAGS:
+                for change in changes:
+                    cells_by_change.setdefault(change, []).append(str(number))
+        for change, numbers in cells_by_change.items():
+            self.dropped.append(f"Markdown cell{'s' if numbers[1:] else ''} {listed(numbers)}: {change}")
 
     def _add(self, content: bytes) -> int:
         picture = Picture.of(content)
