@@ -22,6 +22,7 @@ from zkp_nb.formats.methods.explanation.outline import explain_outputs
 from zkp_nb.formats.methods.explanation.paths import RowPath, inputs_of, is_detailed, path_of
 from zkp_nb.formats.methods.explanation.phrases import noun_for
 from zkp_nb.formats.methods.explanation.sentences import Explanation
+from zkp_nb.formats.methods.notebook import ShownResult, TablePart, ValuePart, column_decimals, decimals_of
 from zkp_nb.formats.methods.reading import OPTIONS
 from zkp_nb.formats.methods.row_counts import Bounds, proven_bounds
 from zkp_nb.formats.plan.expression_text import identifier
@@ -214,7 +215,11 @@ class RowFlow:
         if not by_sources:
             return ""
         largest_first = sorted(by_sources, key=sizes.size_of, reverse=True)
-        shares = [self._share(sorted(sources), list(by_sources[sources])) for sources in largest_first]
+        is_combined = any(path.combines_bases for path in paths)
+        shares = [
+            self._share(sorted(sources), list(by_sources[sources]), is_combined=is_combined)
+            for sources in largest_first
+        ]
         steps = [rows for path in paths for rows in path.steps]
         named = {name for sources in by_sources for name in sources}
         others = [
@@ -231,7 +236,7 @@ class RowFlow:
             sentences.append("Some groups may be left out.")
         return " ".join(sentences)
 
-    def _share(self, sources: Sequence[str], bases: Sequence[t.Rows]) -> str:
+    def _share(self, sources: Sequence[str], bases: Sequence[t.Rows], *, is_combined: bool) -> str:
         names = listed(map(given_name, sources))
         total = self.sizes.size_of(sources)
         known = list(filter(None, map(self.sizes.bounds, bases)))
@@ -245,7 +250,12 @@ class RowFlow:
         if bounds == (total, total):
             return f"all {count_of(total, 'row')} of {names}"
         bounds = Bounds(bounds.low, min(bounds.high, total))
-        varies = ", depending on the figure" if len(set(known)) > 1 else ""
+        if is_combined and len(bases) > 1:
+            each = "each" if len(set(known)) == 1 else "per set"
+            return f"{len(bases)} sets among the {total:,} rows of {names}, with {_number_text(bounds)} rows {each}"
+        varies = ""
+        if len(bases) > 1:
+            varies = ", depending on the figure" if len(set(known)) > 1 else " for each figure"
         return f"{_number_text(bounds)} of {count_of(total, 'row')} of {names}{varies}"
 
     def _steps_of(self, paths: Mapping[str, RowPath], *, is_whole: bool) -> Steps:
@@ -293,8 +303,32 @@ class RowFlow:
         bases = {name: numbers_of(path.bases) for name, path in paths.items()}
         if is_whole:
             return Steps(steps, bases)
-        figures = [figure for path in paths.values() for figure in path.figures]
+        figures = [
+            (column, value, self._shown_decimals(output, column))
+            for output, path in paths.items()
+            for column, value in path.figures
+        ]
         return Steps(steps, bases, words.computation(figures))
+
+    def _shown_decimals(self, output: str, column: str) -> int | None:
+        """The most decimals that a format shows of a column. None if it is shown or written without a format."""
+        decimals = []
+        for result in self._results_by_output.get(output, ()):
+            for part in result.parts:
+                if isinstance(part, TablePart) and part.output == output:
+                    decimals.append(column_decimals(part, column))
+                elif isinstance(part, ValuePart) and (result.values, part.column) == (output, column):
+                    decimals.append(decimals_of(part.spec))
+        known = [number for number in decimals if number is not None]
+        return max(known) if known and len(known) == len(decimals) else None
+
+    @cached_property
+    def _results_by_output(self) -> dict[str, list[ShownResult]]:
+        results: dict[str, list[ShownResult]] = {}
+        for result in self.method.notebook.results() if self.method.notebook else ():
+            for output in result.outputs:
+                results.setdefault(output, []).append(result)
+        return results
 
     def _main_input_first(self, prepared: str, inputs: Sequence[str]) -> list[str]:
         """Prepared rows most likely continue an input of their own size, or else the largest one."""

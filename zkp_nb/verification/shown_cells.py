@@ -57,6 +57,7 @@ class Passage:
         left_out: why it is withheld, if its custodian decided that.
         prepared: the prepared sources that its figures rest on.
         typed: the figures in it that the author typed. `is_typed` says that it has no others.
+        partly_typed: its columns that may have a typed number among their figures.
         kept: set if it is an output that the author publishes as their own words.
         flow: of the whole method.
         number: its place among the outputs that have proven figures, from 1.
@@ -73,6 +74,7 @@ class Passage:
     prepared: Sequence[PreparedSource] = ()
     typed: Sequence[str] = ()
     is_typed: bool = False
+    partly_typed: Sequence[str] = ()
     kept: KeptOutput | None = None
     flow: RowFlow | None = field(default=None, repr=False, compare=False)
     number: int = 0
@@ -175,6 +177,7 @@ def notebook_with(
         if method.author_vouches:
             figures = [typed_figures(method, name) for name in passage.outputs]
             passage.typed = [column for own in figures for column in own.typed]
+            passage.partly_typed = [column for found in figures for column in found.partly_typed]
             passage.is_typed = bool(passage.typed) and all(own.typed == own.columns for own in figures)
     return notebook
 

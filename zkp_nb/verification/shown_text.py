@@ -13,7 +13,7 @@ from __future__ import annotations
 
 import re
 from collections import Counter
-from collections.abc import Container, Iterator, Sequence
+from collections.abc import Container, Iterable, Iterator, Sequence
 from itertools import groupby, pairwise
 from typing import TYPE_CHECKING, Final, TypeAlias
 
@@ -77,6 +77,10 @@ def mark_of(passage: Passage, verdict: str) -> str:
     return _MARKS.get(passage.status, verdict)
 
 
+def _column_names(names: Iterable[str]) -> str:
+    return listed(first_few([fence(safe_line(name)) for name in dict.fromkeys(names)], _MAX_NAMES))
+
+
 def remark_of(passage: Passage) -> str:
     """Our sentence after the mark, if one is needed."""
     if passage.left_out:
@@ -86,11 +90,17 @@ def remark_of(passage: Passage) -> str:
         return "No proof covers it." + (f" It has {count_of(pictures, 'picture')}." if pictures else "")
     if passage.is_typed:
         return "These figures are constants, and do not depend on the data."
+    remarks = []
     if passage.typed:
-        names = listed(
-            first_few([fence(safe_line(name)) for name in dict.fromkeys(passage.typed)], _MAX_NAMES)
+        names = _column_names(passage.typed)
+        remarks.append(f"Constants that the author typed, and that do not depend on the data: {names}.")
+    if passage.partly_typed:
+        names = _column_names(passage.partly_typed)
+        remarks.append(
+            f"In {names}, some figures may be constants that the author typed. The definition says which."
         )
-        return f"Constants that the author typed, and that do not depend on the data: {names}."
+    if remarks:
+        return " ".join(remarks)
     count = len(passage.names)
     if passage.status == "withheld" and count > 1:
         return f"{count} results would show rows of the data, or are withheld on purpose."

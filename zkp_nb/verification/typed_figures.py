@@ -13,6 +13,7 @@ from zkp_nb.formats.methods.notebook import LAYOUT_COLUMNS
 from zkp_nb.formats.plan import operators as op
 from zkp_nb.formats.plan.conditions import without_checks
 from zkp_nb.formats.plan.expressions import Call, Expr, columns_of, distinct_nodes
+from zkp_nb.verification.typed_cells import partly_typed_columns
 
 _KEEP_A_CONSTANT: Final = ("avg", "min", "max", "quantile", "first", "last")
 _SEE_NULLS: Final = ("case", "coalesce", "is_null", "not_distinct")
@@ -20,10 +21,15 @@ _LAYOUT_COLUMNS: Final = {*LAYOUT_COLUMNS, "is shown"}
 
 
 class TypedFigures(NamedTuple):
-    """The columns of an output other than its labels, and those among them that do not depend on the data."""
+    """The columns of an output other than its labels, and those among them that do not depend on the data.
+
+    Attributes:
+        partly_typed: the others that may have a typed number in some rows.
+    """
 
     columns: list[str]
     typed: list[str]
+    partly_typed: list[str]
 
 
 class _Facts(NamedTuple):
@@ -70,7 +76,10 @@ def typed_figures(method: Method, output: str) -> TypedFigures:
     names = [column.name for column in plan.columns]
     columns = [name for name in names[: len(names) - label_count] if name not in _LAYOUT_COLUMNS]
     typed = op.fold(plan, _facts_of)[plan].typed
-    return TypedFigures(columns, [name for name in columns if name in typed])
+    mixed = partly_typed_columns(plan) - typed
+    return TypedFigures(
+        columns, [name for name in columns if name in typed], [name for name in columns if name in mixed]
+    )
 
 
 def _facts_of(plan: op.Plan, inputs: list[_Facts]) -> _Facts:

@@ -161,6 +161,7 @@ def _merged(first: Passage, second: Passage) -> Passage:
         blocks=first.blocks + second.blocks,
         prepared=[*prepared.values()],
         typed=[*first.typed, *second.typed],
+        partly_typed=[*first.partly_typed, *second.partly_typed],
         is_typed=first.is_typed and second.is_typed,
     )
 

@@ -5,9 +5,8 @@ from __future__ import annotations
 import re
 from typing import Final
 
-from zkp_nb.compiler.conventions.decimals import decimals_of
 from zkp_nb.compiler.shown.log import Formatted
-from zkp_nb.formats.methods.notebook import FORMAT_SPEC
+from zkp_nb.formats.methods.notebook import FORMAT_SPEC, decimals_of
 from zkp_nb.formats.plan.expressions import Unsupported
 from zkp_nb.frontends.pandas import arithmetic
 from zkp_nb.frontends.pandas import cols as c

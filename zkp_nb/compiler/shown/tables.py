@@ -9,7 +9,6 @@ import numpy as np
 import pandas as pd
 from pydantic import ValidationError
 
-from zkp_nb.compiler.conventions.decimals import column_decimals
 from zkp_nb.compiler.file_access.writers import loses_index
 from zkp_nb.compiler.libraries.library_calls import settle
 from zkp_nb.compiler.objects import polars_values
@@ -18,7 +17,7 @@ from zkp_nb.compiler.objects.values import HOOKS, Choice
 from zkp_nb.compiler.session import current
 from zkp_nb.compiler.shown.formats import format_col, round_col
 from zkp_nb.compiler.shown.log import LOG, Formatted, Tabulated
-from zkp_nb.formats.methods.notebook import ROW_COUNT, NumberFormat, TablePart, TableStyle
+from zkp_nb.formats.methods.notebook import ROW_COUNT, NumberFormat, TablePart, TableStyle, column_decimals
 from zkp_nb.formats.plan.expressions import Column, Unsupported
 from zkp_nb.frontends.numpy.grids import Grid
 from zkp_nb.frontends.pandas import arithmetic

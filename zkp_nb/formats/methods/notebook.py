@@ -6,6 +6,7 @@ format ".1%", and the text ".". The value is a column of an ordinary output, who
 
 from __future__ import annotations
 
+import re
 from collections.abc import Iterator, Mapping
 from typing import Annotated, Final, Literal, Self, TypeAlias
 
@@ -36,6 +37,14 @@ _Name: TypeAlias = Annotated[str, Field(max_length=300)]
 _Text: TypeAlias = Annotated[str, Field(max_length=MAX_TEXT)]
 _Unit: TypeAlias = Annotated[str, Field(pattern=r"^[ $£€¥%]{0,3}$")]
 _Spec: TypeAlias = Annotated[str, Field(pattern=FORMAT_SPEC)]
+
+
+def decimals_of(spec: str) -> int | None:
+    """The decimals that a format shows, such as 3 for `.1%`. None if it shows all."""
+    fixed = re.search(r"(?:\.([0-9]+))?([f%])$", spec)
+    if not fixed:
+        return None
+    return int(fixed[1] or 6) + (2 if fixed[2] == "%" else 0)
 
 
 def iteration_column(depth: int) -> str:
@@ -91,6 +100,12 @@ class TablePart(Frozen):
     edge_columns: Annotated[int, Field(ge=1, lt=2**31)] | None = None
     chart: Chart | None = None
     shadings: Annotated[tuple[Shading, ...], Field(max_length=MAX_SHADINGS)] = ()
+
+
+def column_decimals(part: TablePart, name: str) -> int | None:
+    """The decimals that a column of a table shows."""
+    chosen = part.formats.get(name, part.float_format)
+    return decimals_of(chosen.spec) if chosen else part.decimals
 
 
 Part: TypeAlias = _Text | ValuePart | TablePart

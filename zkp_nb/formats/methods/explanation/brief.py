@@ -7,7 +7,7 @@ from dataclasses import replace
 from typing import Final
 
 from zkp_nb.formats.methods.explanation import terms as t
-from zkp_nb.formats.methods.explanation.formulas import Binding, Phrase, given_name
+from zkp_nb.formats.methods.explanation.formulas import Binding, Phrase, call_phrase, given_name
 from zkp_nb.formats.methods.explanation.glossary import Glossary, Sentence
 from zkp_nb.formats.methods.explanation.idioms import (
     first_row_numbering,
@@ -61,6 +61,11 @@ class BriefWords(Phrases):
             part = data_part(value.owner)
             if part is not None or len({self[own] for own in value.values}) == 1:
                 return self[value.values[part or 0]]
+        if isinstance(value, t.Statistic) and value.arg and (typed := _typed_in_rows(value.arg)):
+            numbers = _listed([f"{self[number]}" for number in typed])
+            return Phrase(
+                f"{super().spell_out(value)}, together with typed rows that hold {numbers}", Binding.CLAUSE
+            )
         return super().spell_out(value)
 
     def action(self, rows: t.Rows) -> str:
@@ -92,11 +97,15 @@ class BriefWords(Phrases):
                 return f"Fitted a {rows.family} regression of {self[rows.target]:ATOM} on {operands}{weight}"
         raise t.NoWording
 
-    def computation(self, figures: Sequence[tuple[str, t.Value]]) -> Sentence | None:
-        """The last step, or None if the output has only labels."""
+    def computation(self, figures: Sequence[tuple[str, t.Value, int | None]]) -> Sentence | None:
+        """The last step, or None if the output has only labels.
+
+        Args:
+            figures: the name and the value of each, and how many decimals its format shows, if it has one.
+        """
         items: dict[str, None] = {}
-        for name, value in figures:
-            phrase = self[_unrounded(value)]
+        for name, value, decimals in figures:
+            phrase = self._figure(value, decimals)
             text = f"whether {phrase}" if phrase.is_test else f"{phrase}"
             is_named = name != "value" and given_name(name) != text
             items[f"{given_name(name)} as {text}" if is_named else text] = None
@@ -106,6 +115,17 @@ class BriefWords(Phrases):
         if len(items) > _MAX_LISTED:
             listed.append(f"and {len(items) - _MAX_LISTED:,} more")
         return Sentence.of("Computed", listed)
+
+    def _figure(self, value: t.Value, decimals: int | None) -> Phrase:
+        """A figure without the rounding of its format. No other rounding is lost in "a longer formula"."""
+        match value:
+            case t.Apply("signed_text", (number, _)):
+                return self._figure(number, None)
+            case t.Apply("round" | "round_even", (number, t.Constant("number", places))):
+                if decimals is not None and int(places) >= decimals:
+                    return self._figure(number, decimals)
+                return call_phrase(value, lambda part: self._figure(part, decimals))
+        return self[value]
 
     def _reference(self, rows: t.Rows) -> Phrase:
         if isinstance(rows, t.Source):
@@ -178,20 +198,25 @@ class BriefWords(Phrases):
         return _listed([f"{self[value]:SUM}" for value in values], word)
 
 
-def _unrounded(value: t.Value) -> t.Value:
-    """A reader sees to how many decimals a figure is rounded."""
-    while True:
-        match value:
-            case t.Apply("round" | "round_even", (number, t.Constant("number", places))) if places.isdigit():
-                value = number
-            case t.Apply("signed_text", (number, _)):
-                value = number
-            case _:
-                return value
+def _typed_in_rows(value: t.Value) -> list[t.Value]:
+    """The numbers of the rows that a script has added to a source. Rows that only fill a gap have 0 or nothing."""
+    added: list[t.Value] = []
+    for stacked in _operands_behind([value]):
+        if isinstance(stacked, t.Stacked) and isinstance(stacked.owner, t.Stack):
+            part = data_part(stacked.owner)
+            if part is not None:
+                added += (other for other in stacked.values if other is not stacked.values[part])
+    constants = (number for number in _operands_behind(added) if isinstance(number, t.Constant))
+    return [number for number in constants if number.type == "number" and number is not t.ZERO]
 
 
 def _source_columns(values: Collection[t.Value]) -> list[str]:
     """The columns that some values are computed from, without those that only decide their rows."""
+    return [given_name(value.name) for value in _operands_behind(values) if isinstance(value, t.Field)]
+
+
+def _operands_behind(values: Collection[t.Value]) -> list[t.Value]:
+    """Some values, and all that they are computed from."""
     pending = list(values)
     seen = set(pending)
     for value in pending:
@@ -199,7 +224,7 @@ def _source_columns(values: Collection[t.Value]) -> list[str]:
         operands = [child for child in value.children if isinstance(child, t.Value) and child not in seen]
         seen.update(operands)
         pending += operands
-    return [given_name(value.name) for value in pending if isinstance(value, t.Field)]
+    return pending
 
 
 def _listed(texts: Sequence[str], word: str = "and") -> str:

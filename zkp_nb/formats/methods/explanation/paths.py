@@ -11,7 +11,7 @@ here those with a wait.
 
 from __future__ import annotations
 
-from collections.abc import Iterable, Iterator, Sequence
+from collections.abc import Iterable, Iterator, Mapping, Sequence
 from typing import Final, NamedTuple
 from weakref import WeakKeyDictionary
 
@@ -46,6 +46,7 @@ class RowPath(NamedTuple):
         used_rows: for a grouping, a regression or a statistic, the step with the rows that it uses.
         has_further_conditions: some figures use only a part of their base.
         may_skip_groups: some groups may have no effect on the figures, although no step drops them.
+        combines_bases: one figure comes from several bases, as the gap between two means does.
     """
 
     steps: Sequence[t.Rows]
@@ -54,6 +55,7 @@ class RowPath(NamedTuple):
     used_rows: dict[t.Term, t.Rows]
     has_further_conditions: bool
     may_skip_groups: bool
+    combines_bases: bool
 
 
 def inputs_of(rows: t.Rows) -> tuple[t.Rows, ...]:
@@ -115,6 +117,7 @@ def path_of(translation: Translation, presence: Presence) -> RowPath:
     used_rows: dict[t.Term, t.Rows] = {}
     bases = list(map(_without_fixed_rows, listed))
     has_further_conditions = False
+    base_of: dict[t.Statistic, t.Rows] = {}
     for summarised, statistics in summaries.items():
         rows = _rows_in(summarised, presence)
         conditions = _conditions_of(statistics)
@@ -132,13 +135,32 @@ def path_of(translation: Translation, presence: Presence) -> RowPath:
             used_rows[summarised] = distinct[0] if len(distinct) == 1 else _without_fixed_rows(rows)
         used_rows |= {statistic: rows for statistic, rows in own.items() if statistic.is_single}
         bases += distinct
+        base_of |= own
     bases = list(dict.fromkeys(bases))
     stated = (_without_fixed_rows(term) for term in terms if isinstance(term, t.Rows))
     reached = t.reachable([*bases, *used_rows.values(), *stated])
     steps = [term for term in reached if isinstance(term, t.Rows) and _is_step(term)]
-    return RowPath(
-        steps, bases, figures, used_rows, has_further_conditions, any(map(_may_skip_groups, terms))
-    )
+    may_skip_groups = any(map(_may_skip_groups, terms))
+    combines_bases = len(bases) > 1 and any(_combines(value, base_of) for _, value in figures)
+    return RowPath(steps, bases, figures, used_rows, has_further_conditions, may_skip_groups, combines_bases)
+
+
+def _combines(figure: t.Value, base_of: Mapping[t.Statistic, t.Rows]) -> bool:
+    """Whether the statistics in one cell of a figure have several bases. Each part of a stack has its own cells."""
+    if isinstance(figure, t.Stacked):
+        return any(_combines(part, base_of) for part in figure.values)
+    bases = set()
+    pending = [figure]
+    seen = {figure}
+    for value in pending:
+        t.charge(1 + len(value.children))
+        if isinstance(value, t.Statistic) and value in base_of:
+            bases.add(base_of[value])
+            continue
+        operands = [child for child in value.children if isinstance(child, t.Value) and child not in seen]
+        seen.update(operands)
+        pending += operands
+    return len(bases) > 1
 
 
 def data_part(stack: t.Stack) -> int | None:

@@ -11,8 +11,7 @@ from typing import Final
 import pandas as pd
 
 from zkp_nb.compiler.compilation import OMITTED_LINE
-from zkp_nb.compiler.conventions.decimals import column_decimals
-from zkp_nb.formats.methods.notebook import ShownResult, TablePart, ValuePart
+from zkp_nb.formats.methods.notebook import ShownResult, TablePart, ValuePart, column_decimals
 from zkp_nb.methods.running.shown_records import TABLE, RealShowing
 from zkp_nb.proving.evaluation.cells import Cell
 from zkp_nb.table.index import name_text
