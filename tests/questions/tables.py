@@ -78,6 +78,7 @@ class Desk:
     frames: dict
     article: Method | None = None
     footprints: list = field(default_factory=list)
+    is_covered: bool = False
 
     def publish(self, *queries):
         """Returns the findings against the earlier publications."""
@@ -106,12 +107,12 @@ class Desk:
 
     def review(self, question):
         tables = self._tables(question)
-        _, review, footprint = review_question(
-            question, tables, people_in(question, tables, ()), self.footprints
-        )
-        if not review.findings:
-            self.footprints.append((f"answer {len(self.footprints) + 1}", footprint))
-        return [*map(str, review.findings)]
+        reviewed = review_question(question, self.article, tables, people_in(question, tables, ()))
+        comparison = reviewed.compared_with(self.footprints)
+        self.is_covered = comparison.is_covered
+        if not comparison.findings:
+            self.footprints.append((f"answer {len(self.footprints) + 1}", comparison.footprint))
+        return [*map(str, comparison.findings)]
 
     def _tables(self, method):
         return bind_frames({name: self.frames[name] for name in method.sources})

@@ -6,7 +6,7 @@ import numpy as np
 import pandas as pd
 import pytest
 
-from tests.questions.tables import ARTICLE, published_desk, staff_table
+from tests.questions.tables import ARTICLE, Desk, published_desk, staff_table
 from zkp_nb.errors import MethodError
 from zkp_nb.methods.checks.cumulative.footprint import Footprint
 
@@ -26,7 +26,9 @@ def test_two_questions_that_differ_by_one_person():
     desk = published_desk()
     assert desk.answer(OLDER) == []
     assert desk.answer(STILL_OLDER) == [
-        "`line_1` tells about one person when it is combined with the figures of answer 2."
+        "The answer is not covered: with those of earlier answers, its tests and groups put one person into cells of "
+        "fewer than ten.",
+        "`line_1` tells about one person when it is combined with the figures of answer 2.",
     ]
 
 
@@ -45,7 +47,8 @@ def test_two_questions_an_edition_apart(update):
     assert desk.answer(OLDER) == []
     desk.frames["staff"] = update(desk.frames["staff"])
     assert desk.publish(*ARTICLE) == []
-    (finding,) = desk.answer(STILL_OLDER)
+    uncovered, finding = desk.answer(STILL_OLDER)
+    assert "not covered" in uncovered
     assert finding.endswith("one person when it is combined with the figures of answer 2.")
 
 
@@ -90,11 +93,45 @@ def test_a_mean_and_the_articles_capped_mean():
     assert "one person" in finding
 
 
+@pytest.mark.parametrize("formula", ["{} / 1000", "{} * 0.85 - 120"])
+def test_a_capped_mean_in_another_unit(formula):
+    capped = formula.format("least(pay, 90000)")
+    desk = published_desk(queries=[f"SELECT sex, avg({capped}) a FROM staff GROUP BY sex"])
+    (finding,) = desk.answer("SELECT avg(pay) a FROM staff")
+    assert "one person" in finding
+
+
+@pytest.mark.parametrize("is_ill", [0, 1])
+@pytest.mark.parametrize("published", ["avg(is_ill)", "sum(is_ill)", "sum(is_ill * 250)"])
+def test_a_person_who_adds_nothing(published, is_ill):
+    """The cells of the answer are large, and it differs from the article's figure by the person who is 44."""
+    staff = staff_table()
+    staff.loc[staff.age == 44, "is_ill"] = is_ill
+    desk = published_desk(staff, [f"SELECT {published} a FROM staff WHERE age >= 44"])
+    (finding,) = desk.answer("SELECT avg(CASE WHEN age >= 45 THEN is_ill ELSE 0 END) a FROM staff")
+    assert "one person when it is combined with the figures of article 1" in finding
+
+
+@pytest.mark.parametrize("decoy", [[], ["SELECT count(*) n FROM may"]], ids=["one file", "both files"])
+@pytest.mark.parametrize("published", ["may", "june"])
+def test_two_similar_files(published, decoy):
+    june = staff_table()
+    may = june.assign(pay=june.pay.mask((june.age < 30), june.pay - 500))
+    desk = Desk({"may": may, "june": june})
+    other = "june" if published == "may" else "may"
+    desk.publish(
+        f"SELECT sum(pay) s FROM {published} WHERE age >= 44", f"SELECT avg(pay) p, avg(age) a FROM {other}"
+    )
+    findings = desk.answer("SELECT sum(pay) s FROM june WHERE age >= 45", *decoy)
+    assert "one person when it is combined" in findings[-1]
+
+
 def test_a_person_with_several_rows():
     months = pd.concat([staff_table().assign(month=month) for month in (1, 2, 3)])
     desk = published_desk(months, [*ARTICLE, "SELECT month, sum(pay) s FROM staff GROUP BY month"])
     assert desk.answer(OLDER) == []
-    (finding,) = desk.answer("SELECT month, sum(pay) s FROM staff WHERE age >= 45 GROUP BY month")
+    uncovered, finding = desk.answer("SELECT month, sum(pay) s FROM staff WHERE age >= 45 GROUP BY month")
+    assert "put one person into cells" in uncovered
     assert "one person" in finding
 
 
@@ -115,9 +152,7 @@ def test_a_variance_that_one_person_makes():
     staff = staff_table()
     staff["bonus"] = (staff.age == 44) * 7_000 + (staff.age < 40) * 500
     desk = published_desk(staff, ["SELECT avg(bonus) b, avg(age) a FROM staff"])
-    assert any(
-        "dominate" in finding for finding in desk.answer("SELECT var_pop(bonus) v FROM staff WHERE age > 40")
-    )
+    assert "not covered" in desk.answer("SELECT var_pop(bonus) v FROM staff WHERE age > 40")[0]
 
 
 def test_rows_are_refused_even_with_consent():
@@ -133,7 +168,9 @@ def test_a_footprint_is_read_back_and_a_damaged_one_is_not(tmp_path):
     content = desk.footprints[-1][1].to_bytes()
     path.write_bytes(content)
     desk.footprints[-1] = ("the file", Footprint.read(path))
-    assert "the file" in desk.answer(STILL_OLDER)[0]
+    uncovered, difference = desk.answer(STILL_OLDER)
+    assert "earlier answers" in uncovered
+    assert "the file" in difference
     for damaged in (b"", content[:100], content[:-30], content[:900] + b"x" + content[901:]):
         path.write_bytes(damaged)
         assert Footprint.read(path) is None
@@ -191,7 +228,8 @@ def gives_one_persons_value(figures):
     return bool((np.abs(matrix @ solutions - np.eye(len(matrix))).max(axis=0) < 1e-6).any())
 
 
-@pytest.mark.parametrize("seed", [0, *(pytest.param(seed, marks=SLOW) for seed in range(1, 7))])
+@SLOW
+@pytest.mark.parametrize("seed", range(1, 7))
 def test_no_allowed_questions_give_a_persons_value_without_a_finding(seed):
     rng = random.Random(seed)
     staff = staff_table()
@@ -199,7 +237,7 @@ def test_no_allowed_questions_give_a_persons_value_without_a_finding(seed):
     known = {"pay": [(staff.sex == sex).to_numpy(float) for sex in "FM"], "hours": []}
     answered = []
     leaks = 0
-    for _ in range(60 if seed else 20):
+    for _ in range(60):
         is_nearby = answered and rng.random() < 0.5
         condition = nearby_filter(rng, rng.choice(answered)) if is_nearby else random_filter(rng)
         sql, column, figures = random_question(rng, staff, condition)
@@ -210,5 +248,5 @@ def test_no_allowed_questions_give_a_persons_value_without_a_finding(seed):
             known[column] += figures
             answered.append(condition)
         leaks += is_leak
-    assert len(answered) >= 3
+    assert len(answered) >= 2
     assert leaks

@@ -1,6 +1,8 @@
 """Asking, answering and checking, with real proofs."""
 
 import shutil
+import subprocess
+import sys
 from contextlib import closing
 from dataclasses import replace
 from pathlib import Path
@@ -35,6 +37,7 @@ from zkp_nb.proving.project import Project
 from zkp_nb.proving.project.source_files import read_checked_source
 from zkp_nb.table import from_frame
 from zkp_nb.table.files import data_file
+from zkp_nb.util.locks import is_locked
 from zkp_nb.verification.editions.following import fetch_linked
 from zkp_nb.verification.register.fetching import fetch_file
 from zkp_nb.verification.register.links import parse_link
@@ -77,6 +80,58 @@ def test_an_answer_is_checked_with_the_articles_id(story):
     assert audit.to_json()["answers"]["question"] == story.question.method.id
     assert story.review.warnings == []
     assert [*story.answer.lines()][-1].endswith(story.id)
+
+
+def copy_of_project(story, folder, monkeypatch):
+    """Lets a test publish more, without changing what the other tests are compared with."""
+    received = story.review.question
+    project = Path(shutil.copytree(received.project, folder / "project"))
+    monkeypatch.setenv("ZKP_NB_PROJECT", str(project))
+    return project
+
+
+def test_an_answer_is_reviewed_again_when_it_is_published(story, tmp_path, monkeypatch):
+    project = copy_of_project(story, tmp_path, monkeypatch)
+    opened = []
+    for number, edge in enumerate(sorted(STAFF.pay)[60:62]):
+        query = f"SELECT count(*) n FROM staff WHERE pay >= {edge}"
+        opened.append(reviewed(asked(story.article, str(tmp_path / f"open{number}.sql"), query).path))
+    first, second = opened
+    assert first.warnings == second.warnings == []
+    locked = []
+    monkeypatch.setattr(
+        publishing,
+        "write_result_page",
+        lambda *_: locked.append(is_locked(project / "publications" / "review")),
+    )
+    publish_answer(first, tmp_path / "first")
+    assert locked == [True]
+    with pytest.raises(MethodError, match=r"(?s)since its review.*one person"):
+        publish_answer(second, tmp_path / "second")
+    assert not (tmp_path / "second.result").exists()
+
+
+@pytest.mark.slow("methods")
+def test_an_answer_is_compared_with_a_released_table(story, tmp_path, monkeypatch):
+    copy_of_project(story, tmp_path, monkeypatch)
+    edge = sorted(STAFF.pay)[60]
+    question = asked(
+        story.article, str(tmp_path / "rich.sql"), f"SELECT count(*) n FROM staff WHERE pay > {edge}"
+    )
+    assert reviewed(question.path).warnings == []
+
+    def release(name, rows):
+        rows.to_csv(tmp_path / "staff.csv", index=False)
+        counts = f"staff[staff.pay >= {edge}].groupby('shift', as_index=False).size()"
+        (tmp_path / "counts.py").write_text(f"{READ}\n{counts}.to_csv('{name}', index=False)")
+        command = [sys.executable, "-m", "zkp_nb", "run", "--publish", name, "counts.py"]
+        subprocess.run(command, cwd=tmp_path, check=True)
+
+    release("counts.csv", STAFF)
+    (warning,) = reviewed(question.path).warnings
+    assert "one person when it is combined with the figures of the table `counts`" in warning
+    release("later.csv", staff_table(121))
+    assert "It was not compared with the table `later`" in reviewed(question.path).warnings[-1]
 
 
 def test_the_author_sees_text_that_is_printed_for_no_row(story):
@@ -261,7 +316,9 @@ def test_questions_in_each_language_are_answered(story, name, code, capsys, monk
     prompts = []
     monkeypatch.setattr("click.confirm", lambda prompt: not prompts.append(prompt))
     assert run(capsys, "prove", question)[0] == 0
-    assert prompts == ["Publish the answer?"]
+    # The counts of the shifts tie, and a median does not follow from sums.
+    is_covered = name not in ("counts.py", "ratio.py")
+    assert prompts == ["Publish the answer?" if is_covered else "Publish the answer, despite the warnings?"]
     with party("critic"):
         answer = question.with_suffix(".answer.result")
         code, shown = run(capsys, "check", answer, "--method", story.id, "--question", question)

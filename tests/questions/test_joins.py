@@ -19,7 +19,8 @@ def test_equal_counts_tell_whether_one_person_has_a_partner(how, counted):
     desk = joined_desk(how, has_case=how == "ANTI")
     query = f"SELECT count({counted}) n FROM staff {how} JOIN cases ON id = who WHERE age >= "
     assert desk.answer(query + "44") == []
-    (finding,) = desk.answer(query + "45")
+    uncovered, finding = desk.answer(query + "45")
+    assert "not covered" in uncovered
     assert "one person" in finding
 
 

@@ -19,21 +19,23 @@ QUOTIENT = call("/", number(1), SECRET)
 def test_a_count_that_follows_from_other_statistics(count):
     desk = published_desk()
     assert desk.answer("SELECT is_ill, count(*) n FROM staff WHERE age >= 44 GROUP BY is_ill") == []
-    (finding,) = desk.answer(f"SELECT is_ill, {count} n FROM staff WHERE age >= 45 GROUP BY is_ill")
+    uncovered, finding = desk.answer(f"SELECT is_ill, {count} n FROM staff WHERE age >= 45 GROUP BY is_ill")
+    assert "not covered" in uncovered
     assert "one person" in finding
 
 
 def test_a_comparison_that_looks_like_a_test_for_empty_cells():
     is_ill = "(CASE WHEN is_ill = 1 THEN 1 END) IS NOT NULL"
     counts = f"count(*) FILTER (age >= 44) a, count(*) FILTER (age >= 45) b FROM staff WHERE {is_ill}"
-    (finding,) = published_desk().answer(f"SELECT {counts}")
+    uncovered, finding = published_desk().answer(f"SELECT {counts}")
+    assert "put one person into cells" in uncovered
     assert "one person" in finding
 
 
 def test_a_count_of_nobody_beside_another_figure():
     query = "SELECT count(*) a, count(*) FILTER (age = 44 AND is_ill = 1 AND hours <> 20) b FROM staff"
     (finding,) = published_desk().answer(query)
-    assert "nobody" in finding
+    assert "not covered" in finding
 
 
 @pytest.mark.parametrize(

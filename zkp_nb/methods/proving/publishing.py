@@ -28,6 +28,7 @@ from zkp_nb.proving.disclosure.small_cells import small_cell_warnings
 from zkp_nb.proving.project import Project
 from zkp_nb.proving.project.output_rules import padding_for
 from zkp_nb.proving.project.outputs import Computation, OutputStep
+from zkp_nb.proving.project.released_tables import note_release
 from zkp_nb.proving.statements.plans.settings import publishing_values, withholding_choices
 from zkp_nb.receipt import Dataset, Receipt
 from zkp_nb.table import Table
@@ -77,6 +78,7 @@ class OutputTable:
             TableError: it cannot be published, or its file holds something else. Nothing is logged then.
         """
         outputs: list[tuple[DatasetRecord, Rows]] = []
+        statements: list[Statement] = []
         warnings: list[Future[tuple[str, ...]]] = []
 
         def read_values(record: DatasetRecord, table: Table) -> None:
@@ -85,6 +87,7 @@ class OutputTable:
             outputs.append((record, rows))
 
         def count_small_cells(statement: Statement) -> None:
+            statements.append(statement)
             tables = self.project.workspace.tables
             bound = {table: tables.bound_table(table) for table in (*statement.inputs, *statement.outputs)}
             warnings.append(thread.submit(small_cell_warnings, statement, bound.__getitem__))
@@ -101,6 +104,7 @@ class OutputTable:
             file = receipt.file.with_values(values)
             if store:
                 store.keep(file)
+            note_release(self.project.folder, record, statements[0], file.records())
         return replace(receipt, file=file, notes=replace(receipt.notes, small_cells=warnings[0].result()))
 
     def prove(

@@ -3,6 +3,7 @@
 from __future__ import annotations
 
 from collections.abc import Collection, Iterator
+from contextlib import AbstractContextManager
 from dataclasses import replace
 from pathlib import Path
 
@@ -11,6 +12,12 @@ from zkp_nb.methods.checks.cumulative.comparing import cumulative_findings
 from zkp_nb.methods.checks.cumulative.footprint import Footprint
 from zkp_nb.methods.checks.review import Review
 from zkp_nb.proving.project.publications import PublicationRecord, read_publications
+from zkp_nb.util.locks import file_lock
+
+
+def publishing_lock(project: Path) -> AbstractContextManager[None]:
+    """The lock to hold from the last comparison until the footprint is kept, or two publications miss each other."""
+    return file_lock(project / "publications" / "review")
 
 
 def earlier_footprints(project: Path) -> Iterator[tuple[str, Footprint]]:

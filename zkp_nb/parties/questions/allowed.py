@@ -9,7 +9,7 @@ The privacy review counts the people behind a figure, and a formula can defeat t
 - counts, sums, means, variances and quartiles of a value, over the rows that pass some tests;
 - the article's own joins, unions, windows and conditions.
 
-Above the first aggregates, nearly anything is allowed, because `probes` has those aggregates reviewed in full.
+Above the first aggregates, nearly anything is allowed, because those are reviewed as if they were shown.
 """
 
 from __future__ import annotations

@@ -23,13 +23,15 @@ from zkp_nb.methods.evaluation.outputs import Evaluation
 from zkp_nb.methods.evaluation.published import published_tables, published_values
 from zkp_nb.parties.custody.files.findings import Finding
 from zkp_nb.parties.publication.disclosure import named_people_warnings
-from zkp_nb.parties.publication.earlier import earlier_footprints, uncompared_warnings
+from zkp_nb.parties.publication.earlier import earlier_footprints, publishing_lock, uncompared_warnings
 from zkp_nb.parties.publication.publishing import Published, ReviewedFiles, prove_and_file
 from zkp_nb.parties.publication.setups import UsableSetup, setup_of_datasets, using_setup
 from zkp_nb.parties.publication.sources import SourceValues, copy_source, inspect_sources
+from zkp_nb.parties.questions.coverage import GUARANTEE
 from zkp_nb.parties.questions.free_text import unseen_text_sentences
 from zkp_nb.parties.questions.receiving import ReceivedQuestion
-from zkp_nb.parties.questions.reviewing import review_question
+from zkp_nb.parties.questions.released import released_footprints
+from zkp_nb.parties.questions.reviewing import Comparison, ReviewedQuestion, review_question
 from zkp_nb.parties.register import filed_state
 from zkp_nb.progress import Progress
 from zkp_nb.proving.evaluation.plans import Tables, bind_frames, unwrap
@@ -49,6 +51,8 @@ class Answer:
     Attributes:
         shown: the figures as readers would get them.
         warnings: what the author accepts by publishing.
+        reviewed: the part of the review that no other publication changes.
+        is_covered: the guarantee for answers holds for it.
         setup_rows: of the largest table that the proofs commit.
     """
 
@@ -56,7 +60,8 @@ class Answer:
     shown: ShownNotebook
     review: Review
     warnings: Sequence[str]
-    footprint: Footprint
+    reviewed: ReviewedQuestion
+    is_covered: bool
     file_findings: Mapping[str, Sequence[Finding]]
     values: Mapping[str, SourceValues]
     digests: Mapping[str, str]
@@ -66,11 +71,11 @@ class Answer:
     @property
     def review_sentence(self) -> str:
         """The outcome of the privacy review, without its findings."""
-        outcome = "see the warnings" if self.review.findings else "no finding"
-        return (
-            f"Privacy review, with all that your project has published about these data: {outcome}. "
-            + " ".join(dict.fromkeys(self.review.assumptions))
-        )
+        outcome = "see the warnings" if self.warnings else "no finding"
+        sentences = [f"Privacy review, with all that your project has published about these data: {outcome}."]
+        if self.is_covered:
+            sentences.append(GUARANTEE)
+        return " ".join([*sentences, *dict.fromkeys(self.review.assumptions)])
 
     @property
     def destination(self) -> str:
@@ -124,9 +129,10 @@ def review_answer(
     tables = bind_frames({name: table for name, (_, _, table) in read.items()})
     _report(progress, "Computing and reviewing the answer")
     people = _people_of(question, tables)
-    evaluation, review, footprint = review_question(
-        method, tables, people, earlier_footprints(question.project)
-    )
+    reviewed = review_question(method, question.article, tables, people)
+    evaluation = reviewed.evaluation
+    comparison, uncompared = _compare(reviewed, question, values)
+    review = replace(reviewed.review, findings=comparison.findings)
     rows = _setup_rows(evaluation)
     srs_id = next(iter(question.records.values())).srs_id
     setup = setup_of_datasets(srs_id, question.article, question.project, rows)
@@ -139,14 +145,15 @@ def review_answer(
         *(finding.summary() for findings in file_findings.values() for finding in findings),
         *map(str, review.findings),
         *named_people_warnings(method, tables, people),
-        *uncompared_warnings(question.project, {source.dataset for source in method.sources.values()}),
+        *uncompared,
     ]
     return Answer(
         question,
         notebook_with(method, published_tables(method, published), published, question.records),
         review,
         warnings,
-        footprint,
+        reviewed,
+        comparison.is_covered,
         file_findings,
         values,
         {name: digest for name, (_, digest, _) in read.items()},
@@ -161,6 +168,9 @@ def publish_answer(answer: Answer, out: Path | None = None, progress: Progress |
 
     Args:
         out: the result; by default beside the question, as in `night.answer.result`.
+
+    Raises:
+        MethodError: something that was published since the review gives a new warning.
     """
     question = answer.question
     article = question.article
@@ -168,6 +178,8 @@ def publish_answer(answer: Answer, out: Path | None = None, progress: Progress |
     # The author has not been told that any server sees the rows.
     connection = replace(current_connection(), prover="local", custom_prover=None)
     with ExitStack() as stack:
+        stack.enter_context(publishing_lock(question.project))
+        footprint = _review_again(answer)
         scratch = stack.enter_context(confidential_folder())
         stack.enter_context(
             using_connection(connection if article.ledger else replace(connection, server=""))
@@ -187,7 +199,7 @@ def publish_answer(answer: Answer, out: Path | None = None, progress: Progress |
             datasets=question.datasets,
             file_findings=answer.file_findings,
             review=answer.review,
-            footprint=answer.footprint,
+            footprint=footprint,
             is_fresh=question.record.has_fresh_ids,
         )
         return prove_and_file(method, files, answer.setup, target, verdict_link(method), progress, article)
@@ -199,6 +211,40 @@ def answer_method(question: Method, article: Method) -> Method:
     method = method.with_handover_terms(article.organisation, article.period, named=True).with_new_nonce()
     method = method._with_fields(setup=article.setup, ledger=article.ledger)
     return method.with_approval(required_signer()) if method.ledger else method
+
+
+def _compare(
+    reviewed: ReviewedQuestion, question: ReceivedQuestion, values: Mapping[str, SourceValues]
+) -> tuple[Comparison, list[str]]:
+    """Compares an answer with what the project has published, and warns of what it cannot compare."""
+    project = question.project
+    datasets = {source.dataset for source in question.method.sources.values()}
+    digests = {name: source.digest for name, source in values.items()}
+    earlier = list(earlier_footprints(project))
+    warnings = list(uncompared_warnings(project, datasets))
+    for title, footprint in released_footprints(
+        project, reviewed.evaluation, reviewed.review._people, digests
+    ):
+        if footprint:
+            earlier.append((title, footprint))
+        else:
+            warnings.append(
+                f"It was not compared with {title}, which cannot be computed again from these data."
+            )
+    return reviewed.compared_with(earlier), warnings
+
+
+def _review_again(answer: Answer) -> Footprint:
+    """Returns the footprint to keep. Raises `MethodError` if there is a warning that the author has not seen."""
+    comparison, uncompared = _compare(answer.reviewed, answer.question, answer.values)
+    for warning in (*map(str, comparison.findings), *uncompared):
+        if warning not in answer.warnings:
+            raise MethodError(
+                "The answer was not published, because your project has published other figures since its review.",
+                why=warning,
+                todo="Open the question again, and decide with the new review.",
+            )
+    return comparison.footprint
 
 
 def _require_current(article: Method) -> None:

@@ -2,58 +2,105 @@
 
 from __future__ import annotations
 
-from collections.abc import Iterable, Iterator, Mapping
+from collections.abc import Iterable, Iterator, Mapping, Sequence
 from dataclasses import replace
 from typing import Final, NamedTuple
 
 from zkp_nb.circuits.naming import fence
-from zkp_nb.errors import MethodError, ZkpError
+from zkp_nb.errors import MethodError, ProvingInterrupted, ZkpError
 from zkp_nb.formats.methods.document import Method
 from zkp_nb.formats.methods.left_out import outputs_by_result
 from zkp_nb.formats.methods.template import Template
+from zkp_nb.formats.plan import operators as op
+from zkp_nb.formats.plan.conditions import without_checks
+from zkp_nb.methods.checks.cumulative.cells import cell_risks
 from zkp_nb.methods.checks.cumulative.comparing import cumulative_findings
-from zkp_nb.methods.checks.cumulative.footprint import Footprint
-from zkp_nb.methods.checks.cumulative.recording import TESTS, Recorder
+from zkp_nb.methods.checks.cumulative.footprint import TESTS, Footprint
+from zkp_nb.methods.checks.cumulative.recording import Recorder
+from zkp_nb.methods.checks.cumulative.splits import Split
 from zkp_nb.methods.checks.review import Review, ReviewFinding
-from zkp_nb.methods.checks.review.figures import Figures
 from zkp_nb.methods.checks.review.findings import unreviewed_finding
+from zkp_nb.methods.checks.review.origins import CONSTANT
 from zkp_nb.methods.checks.review.people import People
 from zkp_nb.methods.checks.review.reviewing import Reviewer, traced_evaluation
+from zkp_nb.methods.checks.review.steps import Tracer
 from zkp_nb.methods.evaluation.outputs import Evaluation
+from zkp_nb.parties.questions.allowed import needed_consents
+from zkp_nb.parties.questions.coverage import Gap, risk_findings
+from zkp_nb.parties.questions.first_aggregates import (
+    first_aggregates,
+    implied_table,
+    orders_by_appearance,
+    shown_table,
+    uncovered_measure,
+)
 from zkp_nb.parties.questions.limits import MAX_GROUPS, check_limit, check_size
-from zkp_nb.parties.questions.probes import Probe, probes_of
-from zkp_nb.parties.questions.terms import Terms
+from zkp_nb.parties.questions.splitting import Splitter
+from zkp_nb.parties.questions.terms import Terms, Vocabulary
+from zkp_nb.parties.questions.unfiltered import unfiltered
 from zkp_nb.proving.evaluation.plans import Tables, instantiate_outputs
 from zkp_nb.verification.disclosure.small_groups import FEW_ROWS
 
-MAX_PROBES: Final = 120
+MAX_TRIALS: Final = 600
+
+
+class Comparison(NamedTuple):
+    """An answer among the earlier publications.
+
+    Attributes:
+        footprint: what the project keeps if the answer is published now. Only a covered answer keeps its splits.
+    """
+
+    findings: tuple[ReviewFinding, ...]
+    is_covered: bool
+    footprint: Footprint
 
 
 class ReviewedQuestion(NamedTuple):
-    """The figures of an answer with all findings, and what the project keeps of them."""
+    """The figures of an answer, with the findings that need no other publication.
+
+    Attributes:
+        gap: why no cells can cover it, if that is so.
+    """
 
     evaluation: Evaluation
     review: Review
     footprint: Footprint
+    gap: Gap | None
 
-
-class _NamedProbe(NamedTuple):
-    result: str
-    probe: Probe
+    def compared_with(self, earlier: Iterable[tuple[str, Footprint]]) -> Comparison:
+        """All its findings, given the footprints of other publications, each with the words that name it."""
+        earlier = list(earlier)
+        if self.gap:
+            is_covered = False
+            of_cells = [self.gap.finding()]
+        else:
+            risks = cell_risks(self.footprint, (footprint for _, footprint in earlier))
+            is_covered = not risks.small
+            is_first = not is_covered and bool(cell_risks(self.footprint, ()).small)
+            of_cells = list(risk_findings(risks, is_alone=is_first))
+        combined = cumulative_findings(self.footprint, earlier, is_strict=True)
+        footprint = self.footprint if is_covered else replace(self.footprint, splits=())
+        return Comparison((*of_cells, *self.review.findings, *combined), is_covered, footprint)
 
 
 def review_question(
-    question: Method, tables: Tables, people: Mapping[str, People], earlier: Iterable[tuple[str, Footprint]]
+    question: Method, article: Method, tables: Tables, people: Mapping[str, People]
 ) -> ReviewedQuestion:
     """Reviews a question that is within the limits. Nothing is proven.
 
     Raises:
         MethodError: it has no answer on these tables, or it is too large for them.
     """
-    probes = _named_probes(question, tables)
+    terms = Terms({name: bound.table.names for name, bound in tables.items()})
+    plans = _plans_by_result(question, tables)
+    results: dict[op.Aggregate, str] = {}
+    for result, plan in plans:
+        for aggregate in first_aggregates(plan, terms):
+            results.setdefault(aggregate, result)
     recorder = Recorder(question, tables, people)
-    # The probes come first, since they bound the number of groups that the later steps get.
-    of_steps = list(_review_probes(question, tables, people, probes, recorder))
+    # The first aggregates come first, since they bound the number of groups that the later steps get.
+    of_steps = list(_review_first_aggregates(question, tables, people, results, recorder))
     evaluation = traced_evaluation(question, tables)
     reviewer = Reviewer(evaluation, list(question.outputs), people)
     review = reviewer.review()
@@ -66,81 +113,134 @@ def review_question(
             check_limit(len(review.results[output].cells), MAX_GROUPS, "rows in its answer")
             if figures := reviewer.figures_of(output):
                 recorder.add_output(result, figures, reviewer.tracer)
-    footprint = recorder.footprint()
+
+    splitting = _Splitting(tables, people, terms, Vocabulary(article), recorder, reviewer.tracer)
+    causes = []
+    if needed_consents(question, article, terms.schemas):
+        causes.append("it has steps that needed your consent")
+    for aggregate, result in results.items():
+        if measure := uncovered_measure(aggregate):
+            causes.append(f"{fence(result)} has {measure}, which does not follow from counts and sums")
+        if not splitting.add(aggregate, result):
+            causes.append(f"the rows of {fence(result)} cannot be split into cells")
+    for result, plan in plans:
+        if orders_by_appearance(plan, terms, tables):
+            causes.append(f"{fence(result)} orders groups by their first row in the file")
+    footprint = replace(recorder.footprint(), splits=splitting.splits)
+    gap = None
+    if causes and (count := footprint.count_people()):
+        gap = Gap(causes[0], count)
     findings = {finding.name: finding for finding in reversed((*review.findings, *of_steps))}
-    combined = cumulative_findings(footprint, earlier, is_strict=True)
-    every = (*reversed(findings.values()), *combined)
-    return ReviewedQuestion(evaluation, replace(review, findings=every), footprint)
+    return ReviewedQuestion(
+        evaluation, replace(review, findings=tuple(reversed(findings.values()))), footprint, gap
+    )
 
 
-def _named_probes(question: Method, tables: Tables) -> dict[str, _NamedProbe]:
+class _Splitting:
+    """Collects the splits of the first aggregates, and records their trials for the comparison with other figures."""
+
+    def __init__(
+        self,
+        tables: Tables,
+        people: Mapping[str, People],
+        terms: Terms,
+        vocabulary: Vocabulary,
+        recorder: Recorder,
+        tracer: Tracer,
+    ) -> None:
+        self._tables = tables
+        self._terms = terms
+        self._vocabulary = vocabulary
+        self._recorder = recorder
+        self._tracer = tracer
+        rows = {name: tracer.source_rows(name, len(people[name].numbers)) for name in people}
+        self._numbers = {name: origins.sets for name, origins in rows.items() if origins is not CONSTANT}
+        self._trial_count = 0
+        self.splits: list[Split] = []
+
+    def add(self, aggregate: op.Aggregate, result: str) -> bool:
+        """Returns whether its rows can be split."""
+        keys = [key.expr for key in aggregate.keys]
+        measures = [
+            measure
+            if measure.function in ("sum", "avg")
+            else measure.model_copy(update={"function": "count"})
+            for measure in aggregate.measures
+        ]
+        try:
+            parts = unfiltered(aggregate.input, self._terms)
+            splitters = [Splitter(rows, keys, measures, self._vocabulary) for rows in parts]
+            for splitter in splitters:
+                splitter.evaluate(self._tables)
+        except ProvingInterrupted:
+            raise
+        except ZkpError:
+            return False
+        for splitter in splitters:
+            for source in splitter.sources:
+                if source in self._numbers:
+                    self.splits.append(splitter.split(source, len(self._numbers[source])))
+                    self._record_trials(splitter, source, result)
+        return True
+
+    def _record_trials(self, splitter: Splitter, source: str, result: str) -> None:
+        trials = dict.fromkeys(splitter.trials(source))
+        self._trial_count += len(trials)
+        check_limit(self._trial_count, MAX_TRIALS, "combinations of aggregates and conditions")
+        for column in dict.fromkeys(trial.column for trial in trials):
+            self._recorder.add_sources(self._tracer, TESTS + column)
+        for trial in trials:
+            for rows in splitter.rows_of(trial, source):
+                self._recorder.add_rows(
+                    self._numbers[source][rows], self._tracer, TESTS + trial.column, result
+                )
+
+
+def _plans_by_result(question: Method, tables: Tables) -> Sequence[tuple[str, op.Plan]]:
+    """The plan of each output, with its categories filled in and without its checks."""
     plans = {}
     for output, plan in instantiate_outputs(question.outputs, tables).items():
         if isinstance(plan, ZkpError):
             raise _no_answer(plan.what)
         plans[output] = plan
     check_size(list(plans.values()))
-    terms = Terms({name: bound.table.names for name, bound in tables.items()})
-    results: dict[Probe, str] = {}
-    for result, outputs in outputs_by_result(question).items():
-        for probe in (probe for output in outputs for probe in probes_of(plans[output], terms)):
-            results.setdefault(probe, result)
-    check_limit(len(results), MAX_PROBES, "combinations of aggregates and conditions")
-    numbered = enumerate(sorted(results, key=lambda probe: not probe.is_step), 1)
-    return {
-        f"{results[probe]}, step {number}": _NamedProbe(results[probe], probe) for number, probe in numbered
-    }
+    results = outputs_by_result(question)
+    return [(result, without_checks(plans[output])) for result in results for output in results[result]]
 
 
-def _review_probes(
+def _review_first_aggregates(
     question: Method,
     tables: Tables,
     people: Mapping[str, People],
-    probes: Mapping[str, _NamedProbe],
+    results: Mapping[op.Aggregate, str],
     recorder: Recorder,
 ) -> Iterator[ReviewFinding]:
-    """Yields the findings on the first aggregates, and records all probes."""
-    outputs = {name: Template(plan=own.probe.plan) for name, own in probes.items()}
-    method = question.model_copy(update={"outputs": outputs, "notebook": None, "files": ()})
+    """Yields the findings on the first aggregates, and records them with the figures that they imply."""
+    shown = {}
+    implied = {}
+    owners = {}
+    for number, (aggregate, result) in enumerate(results.items(), 1):
+        name = f"{result}, step {number}"
+        shown[name] = Template(plan=shown_table(aggregate))
+        implied[f"{name}, implied"] = Template(plan=implied_table(aggregate))
+        owners[name] = owners[f"{name}, implied"] = result
+    method = question.model_copy(update={"outputs": shown | implied, "notebook": None, "files": ()})
     evaluation = traced_evaluation(method, tables)
-    evaluated = evaluation.evaluated(outputs)
-    steps = [name for name, own in probes.items() if own.probe.is_step]
-    for name in steps:
+    evaluated = evaluation.evaluated(method.outputs)
+    for name in shown:
         if not isinstance(step := evaluated[name], ZkpError):
             check_limit(len(step.result.cells), MAX_GROUPS, "groups")
-    reviewer = Reviewer(evaluation, steps, people)
+    reviewer = Reviewer(evaluation, list(shown), people)
     for finding in reviewer.review().findings:
         kind = "unreviewed" if finding.kind == "condition" else finding.kind
-        yield replace(finding, kind=kind, result=probes[finding.result].result, others=())
-    for name, (result, probe) in probes.items():
-        figures = reviewer.figures_of(name) if probe.is_step else reviewer.trace(evaluated[name])
+        yield replace(finding, kind=kind, result=owners[finding.result], others=())
+    for name, result in owners.items():
+        figures = reviewer.figures_of(name) if name in shown else reviewer.trace(evaluated[name])
         if figures is None:
             yield unreviewed_finding(result, (), is_suspect=False)
-        elif probe.finds_exceptions:
-            if figures.result.cells and _is_about_people(probe, people):
-                sentence = f"{fence(result)} adds up a range in which all but one or two values are equal."
-                yield ReviewFinding("small-group", result, sentence)
-        elif probe.tested:
-            recorder.add_sources(reviewer.tracer, TESTS + probe.tested)
-            recorder.add_output(result, figures, reviewer.tracer, family=TESTS + probe.tested)
         else:
             # A small group has its own finding. Recorded as known, it would hide a later one.
             recorder.add_output(result, figures, reviewer.tracer, figures.people >= FEW_ROWS)
-            if probe.is_step and _has_figure_of_nobody(figures) and _is_about_people(probe, people):
-                sentence = (
-                    f"{fence(result)} has a figure about nobody, which tells something about everyone else."
-                )
-                yield ReviewFinding("small-group", result, sentence)
-
-
-def _has_figure_of_nobody(figures: Figures) -> bool:
-    """Whether a first aggregate has no rows, or a measure to which nobody of any group contributes."""
-    is_empty = (figures.is_blank | figures.is_of_nobody).all(axis=0)
-    return bool(is_empty.any() or not figures.row_people.any())
-
-
-def _is_about_people(probe: Probe, people: Mapping[str, People]) -> bool:
-    return any((people[table].numbers >= 0).any() for table in Template(plan=probe.plan).sources)
 
 
 def _no_answer(why: str) -> MethodError:

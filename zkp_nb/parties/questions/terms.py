@@ -114,7 +114,9 @@ class Terms:
 
     def _relation(self, operator: op.Plan) -> Relation:
         if isinstance(operator, op.Scan):
-            terms = {name: source_column(operator.table, name) for name in self.schemas[operator.table]}
+            terms: dict[str, Expr] = {
+                name: source_column(operator.table, name) for name in self.schemas[operator.table]
+            }
             return Relation(terms if operator.position is None else terms | {operator.position: POSITION})
         first, *others = map(self.relation, op.inputs_of(operator))
         match operator:
@@ -267,7 +269,7 @@ def grouping_plans(template: Template) -> list[op.Plan]:
     return [*(op.Aggregate(input=rows.input, keys=rows.columns) for rows in rules), template.plan]
 
 
-def source_column(table: str, column: str) -> Expr:
+def source_column(table: str, column: str) -> Column:
     """The term of a column of a source."""
     return Column(name=f"{table}{_MARK}{column}")
 

@@ -6,4 +6,6 @@ rows are behind each figure. A later review needs no earlier data file: it match
 whether some combination of old and new figures rests on one person.
 
 Figures that can be added or subtracted form a *family*: all counts, or all statistics of one column.
+
+That linear test can be defeated, so it is no guarantee. `cells` has the rule that gives one, for answers alone.
 """

@@ -13,9 +13,9 @@ import numpy as np
 from zkp_nb.circuits.naming import fence
 from zkp_nb.circuits.plans.integers import Places
 from zkp_nb.circuits.wording import first_few, listed
-from zkp_nb.methods.checks.cumulative.footprint import NO_AMOUNTS, Amounts, Figure, Footprint
+from zkp_nb.formats.cells.vectors import Mask
+from zkp_nb.methods.checks.cumulative.footprint import NO_AMOUNTS, TESTS, Amounts, Figure, Footprint
 from zkp_nb.methods.checks.cumulative.isolation import new_isolations
-from zkp_nb.methods.checks.cumulative.recording import TESTS
 from zkp_nb.methods.checks.cumulative.row_keys import Keys, Population, classes_of
 from zkp_nb.methods.checks.review.findings import ReviewFinding
 from zkp_nb.methods.checks.review.influence import Floats
@@ -25,16 +25,23 @@ _MAX_CELLS: Final = 20_000_000
 _MAX_WORK: Final = 10**10
 """The size of a matrix, times its shorter side. That takes a few seconds."""
 
+_UNIT_TOLERANCE: Final = 1e-5
+"""Amounts have single precision, and the factor between two units is estimated from them."""
+
 
 class _TooLarge(Exception):
     """A family has too many figures to be compared."""
 
 
 class _Placed(NamedTuple):
-    """A footprint with its arrays over the rows of a population. Its last class is that of rows which it lacks."""
+    """A footprint with its arrays over the rows of a population. Its last class is that of rows which it lacks.
+
+    Attributes:
+        classes: an array for each of its sources, since two similar files have rows in common.
+    """
 
     title: str
-    classes: Places
+    classes: Sequence[Places]
     class_count: int
     amounts: Sequence[Amounts]
     figures: Sequence[Figure]
@@ -99,22 +106,45 @@ def _place(new: Footprint, earlier: Iterable[tuple[str, Footprint]]) -> tuple[Pl
     population = Population([source.rows for source in new.sources.values()])
     related = []
     for title, footprint in earlier:
-        rows = np.concatenate([population.place(source.rows) for source in footprint.sources.values()])
-        if (rows >= 0).any():
-            related.append((title, footprint, rows))
-    placed = []
+        places = [population.place(source.rows) for source in footprint.sources.values()]
+        if any((rows >= 0).any() for rows in places):
+            related.append((title, footprint, places))
+    related.append(("", new, population.places))
     count = len(population.people)
-    for title, footprint, rows in (*related, ("", new, np.arange(len(new.classes)))):
-        absent = int(footprint.classes.max()) + 1
-        # The row -1 is one past the population, and is dropped. Of two readings of a file, the first one counts.
+    return population.people, [
+        _spread(title, footprint, places, count) for title, footprint, places in related
+    ]
+
+
+def _spread(title: str, footprint: Footprint, places: Sequence[Places], count: int) -> _Placed:
+    """Spreads a footprint over a population of so many rows, given the place of each row of each source, or -1."""
+    absent = int(footprint.classes.max()) + 1
+    ends = np.cumsum([len(rows) for rows in places])
+    spans = [slice(end - len(rows), end) for rows, end in zip(places, ends, strict=True)]
+    layers = []
+    has_class = np.zeros((len(places), absent), np.bool_)
+    for number, (rows, span) in enumerate(zip(places, spans, strict=True)):
+        # The row -1 is one past the population, and is dropped.
         classes = np.full(count + 1, absent)
-        classes[rows[::-1]] = footprint.classes[::-1]
-        amounts = np.zeros((len(footprint.amounts), count + 1), np.float32)
-        for spread, own in zip(amounts, footprint.amounts, strict=True):
-            is_known = ~np.isnan(own)
-            spread[rows[is_known]] = own[is_known]
-        placed.append(_Placed(title, classes[:-1], absent + 1, list(amounts[:, :-1]), footprint.figures))
-    return population.people, placed
+        classes[rows] = footprint.classes[span]
+        layers.append(classes[:-1])
+        has_class[number, footprint.classes[span]] = True
+    # Two sources can add different amounts for one row, so a figure takes those of the sources that it reads.
+    numbers: dict[tuple[int, tuple[int, ...]], int] = {}
+    figures = []
+    for figure in footprint.figures:
+        if figure.amounts == NO_AMOUNTS:
+            figures.append(figure)
+            continue
+        sources = tuple(np.flatnonzero(has_class[:, figure.classes].any(axis=1)).tolist())
+        figures.append(figure._replace(amounts=numbers.setdefault((figure.amounts, sources), len(numbers))))
+    amounts = np.zeros((len(numbers), count + 1), np.float32)
+    for spread, (stored, sources) in zip(amounts, numbers, strict=True):
+        for source in sources:
+            known = footprint.amounts[stored][spans[source]]
+            is_known = ~np.isnan(known)
+            spread[places[source][is_known]] = known[is_known]
+    return _Placed(title, layers, absent + 1, list(amounts[:, :-1]), figures)
 
 
 class _Audit:
@@ -165,7 +195,7 @@ class _Audit:
             if variant is None:
                 variant = np.full(len(amounts), len(distinct))
                 for number, (other, _) in reversed(list(enumerate(distinct))):
-                    variant[other == amounts] = number
+                    variant[_are_alike(amounts, other)] = number
                 variant[amounts == 0] = -1
                 distinct.append((amounts, variant))
             variants[source, place] = variant
@@ -180,7 +210,8 @@ class _Audit:
             by_class[source][figure.classes] += self._factor() * figure.weights.astype(np.uint64)
         signatures = np.zeros(len(self._people), np.uint64)
         for source, own in by_class.items():
-            signatures += own[self._placed[source].classes]
+            for classes in self._placed[source].classes:
+                signatures += own[classes]
         for variant in {id(own): own for own in self._variants.values()}.values():
             signatures += self._factor() * (variant + 1).astype(np.uint64)
         return signatures
@@ -214,13 +245,16 @@ class _Audit:
         width = atom_count * max((int(variant.max()) + 1 for variant in variants.values()), default=1)
         if len(self._members) * width > 10 * _MAX_CELLS:
             raise _TooLarge
-        classes = [footprint.classes[self._representatives] for footprint in self._placed]
+        classes = [
+            np.array([layer[self._representatives] for layer in footprint.classes])
+            for footprint in self._placed
+        ]
         distinct: dict[bytes, _Member] = {}
         for member in self._members:
             source, figure = member
             weights = np.zeros(self._placed[source].class_count)
             weights[figure.classes] = figure.weights
-            row = weights[classes[source]]
+            row = weights[classes[source]].sum(axis=0)
             if variants:
                 variant = variants[source, figure.amounts]
                 atoms = np.flatnonzero(variant >= 0)
@@ -231,6 +265,25 @@ class _Audit:
             if len(distinct) * width > _MAX_CELLS:
                 raise _TooLarge
         return list(distinct.values()), np.frombuffer(b"".join(distinct)).reshape(len(distinct), width)
+
+
+def _are_alike(amounts: Amounts, others: Amounts) -> Mask:
+    """The rows that add the same to two sums. If most rows do so in another unit, that unit counts."""
+    are_equal: Mask = amounts == others
+    is_shared = (amounts != 0) & (others != 0) & np.isfinite(amounts) & np.isfinite(others)
+    ours = amounts[is_shared].astype(np.float64)
+    theirs = others[is_shared].astype(np.float64)
+    steps = np.diff(theirs)
+    if 2 * are_equal[is_shared].sum() >= len(ours) or not steps.any():
+        return are_equal
+    factor = np.median(np.diff(ours)[steps != 0] / steps[steps != 0])
+    shift = np.median(ours - factor * theirs)
+    is_converted = np.isclose(ours, factor * theirs + shift, _UNIT_TOLERANCE, _UNIT_TOLERANCE * abs(shift))
+    if factor == 0 or 2 * is_converted.sum() < len(ours):
+        return are_equal
+    are_alike = np.zeros(len(amounts), np.bool_)
+    are_alike[is_shared] = is_converted
+    return are_alike
 
 
 def _difference(result: str, exposure: _Exposure) -> ReviewFinding:

@@ -16,10 +16,14 @@ import numpy.typing as npt
 from zkp_nb.circuits.plans.integers import Places
 from zkp_nb.formats.documents import Frozen
 from zkp_nb.methods.checks.cumulative.row_keys import TableRows
+from zkp_nb.methods.checks.cumulative.splits import Split, split_arrays, splits_in
 
 Amounts: TypeAlias = npt.NDArray[np.float32]
 
 NO_AMOUNTS: Final = -1
+
+TESTS: Final = "test of "
+"""Begins the family of a column's *trials*: the sets of rows of which a count or a rate says how many pass a test."""
 
 
 class Figure(NamedTuple):
@@ -36,6 +40,11 @@ class Figure(NamedTuple):
     classes: Places
     weights: Places
     amounts: int = NO_AMOUNTS
+
+    @property
+    def is_trial(self) -> bool:
+        """Whether it only stands for the rows on which a column was tested."""
+        return all(family.startswith(TESTS) for family in self.families)
 
 
 class SourceRows(NamedTuple):
@@ -61,12 +70,22 @@ class Footprint:
     Attributes:
         classes: of each row. The rows of one class are in the same figures.
         amounts: arrays with a number for each row, of which several figures can share one.
+        splits: how it tells rows apart, if it is a covered answer.
     """
 
     sources: Mapping[str, SourceRows]
     classes: Places
     amounts: Sequence[Amounts]
     figures: Sequence[Figure]
+    splits: Sequence[Split] = ()
+
+    def count_people(self) -> int:
+        """The number of people in the figures of its results, or in its sources if no figure was traced."""
+        people = np.concatenate([source.rows.people for source in self.sources.values()])
+        shown = [figure.classes for figure in self.figures if figure.result and not figure.is_trial]
+        if shown:
+            people = people[np.isin(self.classes, np.concatenate(shown))]
+        return len(np.unique(people[people >= 0]))
 
     def to_bytes(self) -> bytes:
         """Its file, an archive of numpy arrays."""
@@ -85,6 +104,7 @@ class Footprint:
         arrays |= {f"amounts {number}": amounts for number, amounts in enumerate(self.amounts)}
         for number, source in enumerate(self.sources.values()):
             arrays |= {f"{field} {number}": array for field, array in source.rows._asdict().items()}
+        arrays |= split_arrays(self.splits)
         file = BytesIO()
         np.savez(file, **arrays)  # type: ignore[arg-type]
         return file.getvalue()
@@ -113,4 +133,4 @@ class Footprint:
             for (result, families, _, amounts), (start, end) in zip(index.figures, spans, strict=True)
         ]
         amounts = [arrays[f"amounts {number}"].astype(np.float32) for number in range(index.amounts)]
-        return cls(sources, arrays["classes"].astype(np.int64), amounts, figures)
+        return cls(sources, arrays["classes"].astype(np.int64), amounts, figures, splits_in(arrays))

@@ -12,19 +12,27 @@ from zkp_nb.circuits.plans.integers import Places
 from zkp_nb.formats.cells.vectors import Mask
 from zkp_nb.formats.methods.document import Method
 from zkp_nb.formats.methods.left_out import outputs_by_result
-from zkp_nb.methods.checks.cumulative.footprint import NO_AMOUNTS, Amounts, Figure, Footprint, SourceRows
+from zkp_nb.formats.plan import operators as op
+from zkp_nb.methods.checks.cumulative.footprint import (
+    NO_AMOUNTS,
+    TESTS,
+    Amounts,
+    Figure,
+    Footprint,
+    SourceRows,
+)
 from zkp_nb.methods.checks.cumulative.row_keys import TableRows, classes_of
 from zkp_nb.methods.checks.review.figures import Figures
+from zkp_nb.methods.checks.review.groups import Groups
 from zkp_nb.methods.checks.review.influence import Summands, Total
 from zkp_nb.methods.checks.review.origins import COLUMN_BITS, CONSTANT, COUNT, is_statistic
 from zkp_nb.methods.checks.review.people import People
 from zkp_nb.methods.checks.review.reviewing import Reviewer
 from zkp_nb.methods.checks.review.steps import Tracer
-from zkp_nb.proving.evaluation.plans import Tables
+from zkp_nb.methods.checks.review.witness import TracedLowering, key_codes, magnitudes
+from zkp_nb.proving.evaluation.plans import LoweredPlan, Tables
 
 COUNTS: Final = "count"
-TESTS: Final = "test of "
-"""Begins the family of the sets of rows on which a column was tested; see `parties.questions.probes`."""
 
 _VALUES: Final = "values of "
 _FITS: Final = "regression"
@@ -57,19 +65,12 @@ class Recorder:
         for source in self._people:
             self.add_rows(tracer.sets.rows_in(tracer.all_rows(source)), tracer, family)
 
-    def add_rows(self, rows: Places, tracer: Tracer, family: str = COUNTS) -> None:
-        """Adds a number of rows that belongs to no result, and so gets no finding."""
-        self._add(tracer, _Pending("", (family,), rows))
+    def add_rows(self, rows: Places, tracer: Tracer, family: str = COUNTS, result: str = "") -> None:
+        """Adds a number of rows. Without a result, it gets no finding."""
+        self._add(tracer, _Pending(result, (family,), rows))
 
-    def add_output(
-        self, result: str, figures: Figures, tracer: Tracer, cells: Mask | None = None, family: str = ""
-    ) -> None:
-        """Adds the statistics of an output.
-
-        Args:
-            cells: which of them; by default all.
-            family: by default it follows from the columns that a figure measures.
-        """
+    def add_output(self, result: str, figures: Figures, tracer: Tracer, cells: Mask | None = None) -> None:
+        """Adds the statistics of an output, or those in some of its cells."""
         is_wanted = is_statistic(figures.origins) & (figures.people > 0) & (True if cells is None else cells)
         pairs = zip(
             figures.origins.sets[is_wanted].tolist(), figures.origins.topics[is_wanted].tolist(), strict=True
@@ -82,8 +83,22 @@ class Recorder:
                 if total.summands not in totals:
                     totals[total.summands] = _by_group(total.summands)
                 figure = self._with_amounts(figure, *totals[total.summands][total.group])
-            families = (family,) if family else _families(topic, bits, is_total=figure.amounts != NO_AMOUNTS)
+            families = _families(topic, bits, is_total=figure.amounts != NO_AMOUNTS)
             self._add(tracer, figure._replace(families=families))
+
+    def add_trials(self, result: str, figures: Figures, tracer: Tracer, lowered: LoweredPlan | None) -> None:
+        """Adds the rows over which an output sums a column of 0 and 1. The tracer keeps only the rows that add 1."""
+        assert lowered
+        assert isinstance(lowered.lowering, TracedLowering)
+        shown = {tracer.sets.without_note(number) for number in np.unique(figures.origins.sets).tolist()}
+        bits = dict(self._column_bits(tracer))
+        for groups, measure in _sums_of_flags(lowered.plan, lowered.lowering, tracer):
+            counted = groups.measure(measure).sets.tolist()
+            rates = groups.measure(measure.model_copy(update={"function": "avg"})).spread(len(counted))
+            for ones, rows, topic in zip(counted, rates.sets.tolist(), rates.topics.tolist(), strict=True):
+                if tracer.sets.without_note(ones) in shown and topic > COUNT:
+                    families = _families(topic, bits, is_total=False)
+                    self._add(tracer, _Pending(result, families, tracer.sets.rows_in(rows)))
 
     def footprint(self) -> Footprint:
         """The footprint of all that was added."""
@@ -159,9 +174,28 @@ def article_footprint(
     for rows in counted:
         recorder.add_rows(rows, reviewer.tracer)
     for result, outputs in outputs_by_result(method).items():
-        for figures in filter(None, map(reviewer.figures_of, outputs)):
-            recorder.add_output(result, figures, reviewer.tracer)
+        for output in outputs:
+            if figures := reviewer.figures_of(output):
+                recorder.add_output(result, figures, reviewer.tracer)
+                recorder.add_trials(result, figures, reviewer.tracer, reviewer.evaluated[output].lowered)
     return recorder.footprint()
+
+
+def _sums_of_flags(
+    plan: op.Plan, lowering: TracedLowering, tracer: Tracer
+) -> Iterator[tuple[Groups, op.Measure]]:
+    """Yields each sum of 0 and 1 that an evaluated plan computes, with its groups."""
+    for operator in op.operators_of(plan):
+        if not (isinstance(operator, op.Aggregate) and operator in lowering.relations):
+            continue
+        for measure in operator.measures:
+            if measure.function != "sum" or measure.name not in lowering.relations[operator].columns:
+                continue
+            assert measure.arg
+            rows = tracer.step(lowering, operator.input)
+            if np.isin(magnitudes(rows.relation, measure.arg), (0, 1)).all():
+                (codes,) = key_codes((rows.relation, [key.expr for key in operator.keys]))
+                yield Groups(rows, codes), measure
 
 
 def _by_group(summands: Summands) -> list[tuple[Places, Amounts]]:

@@ -2,7 +2,7 @@
 
 from __future__ import annotations
 
-from collections.abc import Sequence
+from collections.abc import Callable, Sequence
 from hashlib import sha256
 from typing import Final, NamedTuple, TypeAlias
 
@@ -44,7 +44,7 @@ class TableRows(NamedTuple):
         for column in table.columns if (people >= 0).any() else ():
             cells = _cell_keys(column)
             keys += cells
-            heads.append(int(_mix(cells[:_HEAD_ROWS].cumsum()).sum()))
+            heads.append(int(mix(cells[:_HEAD_ROWS].cumsum()).sum()))
         return cls(keys, np.array(heads, np.uint64), people)
 
 
@@ -53,27 +53,43 @@ class Population:
 
     Attributes:
         people: the person of each row so far. The rows of the given tables come first, in their order.
+        places: the number of each row of the given tables. Similar ones share the numbers of their equal rows.
     """
 
     def __init__(self, tables: Sequence[TableRows]) -> None:
         self.people: Places = np.concatenate([table.people for table in tables])
-        ends = np.cumsum([len(table.keys) for table in tables])
-        self._known = [
-            (table, np.arange(end - len(table.keys), end)) for table, end in zip(tables, ends, strict=True)
-        ]
+        self.places: list[Places] = []
+        self._known: list[tuple[TableRows, Places]] = []
+        start = 0
+        for table in tables:
+            places = np.arange(start, start + len(table.keys))
+            if match := self._match(table, [_equal_rows]):
+                partners, rows = match
+                places = np.where(partners >= 0, rows[partners], places)
+            self.places.append(places)
+            self._known.append((table, places))
+            start += len(table.keys)
 
     def place(self, table: TableRows) -> Places:
         """Returns the number of each row of an earlier table, or -1 for all if it shares no rows with the others."""
-        comparable = [(known, rows) for known, rows in self._known if len(known.heads) and len(table.heads)]
-        for known, rows in comparable:
-            if np.array_equal(known.keys, table.keys):
+        for known, rows in self._known:
+            if len(known.heads) and np.array_equal(known.keys, table.keys):
                 return rows
-        for match in (_equal_rows, _rows_in_place) if comparable else ():
-            candidates = ((match(table, known), rows) for known, rows in comparable)
-            partners, rows = max(candidates, key=lambda own: (own[0] >= 0).sum())
-            if 2 * (partners >= 0).sum() >= min(len(partners), len(rows)):
-                return self._add(table, partners, rows)
+        if match := self._match(table, [_equal_rows, _rows_in_place]):
+            return self._add(table, *match)
         return np.full(len(table.keys), -1)
+
+    def _match(
+        self, table: TableRows, ways: Sequence[Callable[[TableRows, TableRows], Places]]
+    ) -> tuple[Places, Places] | None:
+        """The partner of each row in the most similar known table, or -1, and the numbers of that table's rows."""
+        comparable = [(known, rows) for known, rows in self._known if len(known.heads) and len(table.heads)]
+        for find_partners in ways if comparable else ():
+            candidates = ((find_partners(table, known), rows) for known, rows in comparable)
+            partners, rows = max(candidates, key=lambda candidate: (candidate[0] >= 0).sum())
+            if 2 * (partners >= 0).sum() >= min(len(partners), len(rows)):
+                return partners, rows
+        return None
 
     def _add(self, table: TableRows, partners: Places, rows: Places) -> Places:
         """Adds the rows without a partner, which were corrected or removed since."""
@@ -101,7 +117,7 @@ def classes_of(keys: Keys) -> tuple[Places, Places]:
     return classes, representatives
 
 
-def _mix(numbers: Keys) -> Keys:
+def mix(numbers: Keys) -> Keys:
     """A hash of each number."""
     for _ in range(2):
         numbers = (numbers ^ (numbers >> np.uint64(32))) * _ODD
@@ -120,7 +136,7 @@ def _cell_keys(column: Column) -> Keys:
         cells = cells * (UNITS["ns"] // UNITS[type_.unit])
     words = cells.view(np.uint64) if cells.itemsize == 8 else cells.astype(np.uint64)
     name = np.frombuffer(sha256(column.name.encode(errors="replace")).digest()[:8], np.uint64)
-    keys = _mix(words ^ name)
+    keys = mix(words ^ name)
     return keys if column.null is None else np.where(column.null, name, keys)
 
 

@@ -1,0 +1,195 @@
+"""Which answers the guarantee covers, and what the author is told about the others."""
+
+import random
+
+import numpy as np
+import pandas as pd
+import pytest
+
+from tests.questions.tables import ARTICLE, Desk, method_of, published_desk, staff_table
+from zkp_nb.formats.methods.template import Template
+from zkp_nb.formats.plan import operators as op
+from zkp_nb.formats.plan.expressions import Column
+
+SLOW = pytest.mark.slow("methods")
+
+
+def test_many_sums_of_which_no_combination_isolates_anybody():
+    """Each team has 39 equations for 40 people, and only one solution in whole numbers."""
+    rng = random.Random(1)
+    staff = pd.DataFrame(
+        {"team": "abc"[row % 3], "age": 20 + row // 3, "pay": rng.randrange(24_000, 70_000)}
+        for row in range(120)
+    )
+    desk = published_desk(staff, ["SELECT team, sum(pay) s, avg(age) a FROM staff GROUP BY team"])
+    halves = (tuple(rng.sample(range(20, 60), 20)) for _ in range(38))
+    sums = ", ".join(f"sum(pay) FILTER (age IN {ages}) s{number}" for number, ages in enumerate(halves))
+    assert desk.answer(f"SELECT team, {sums} FROM staff GROUP BY team") == [
+        "The answer is not covered: its tests and groups put 120 people into cells of fewer than ten."
+    ]
+
+
+@pytest.mark.parametrize(
+    ("measure", "cause"),
+    [
+        ("median(pay)", "a median"),
+        ("stddev(pay)", "a variance"),
+        ("count(DISTINCT shift)", "a figure of distinct"),
+    ],
+)
+def test_what_does_not_follow_from_counts_and_sums(measure, cause):
+    (finding,) = published_desk().answer(f"SELECT {measure} x FROM staff WHERE sex = 'F'")
+    assert f"not covered: `line_1` has {cause}" in finding
+    assert "the 60 people" in finding
+
+
+def test_a_step_that_needs_consent_is_not_covered():
+    desk = published_desk()
+    (finding,) = desk.review(desk.question("SELECT religion, count(*) n FROM staff GROUP BY religion"))
+    assert "not covered: it has steps that needed your consent" in finding
+
+
+@pytest.mark.parametrize(
+    ("column", "order", "is_covered"),
+    [("is_ill", ["first"], False), ("is_ill", ["n", "first"], True), ("sex", ["n", "first"], False)],
+    ids=["first appearance", "no tie", "a tie"],
+)
+def test_the_order_of_first_appearance(column, order, is_covered):
+    desk = published_desk()
+    key = op.Named(name=column, expr=Column(name=column))
+    measures = (
+        op.Measure(name="n", function="count"),
+        op.Measure(name="first", function="min", arg=Column(name="place")),
+    )
+    groups = op.Aggregate(input=op.Scan(table="staff", position="place"), keys=(key,), measures=measures)
+    ordered = op.Sort(input=groups, keys=tuple(op.SortKey(expr=Column(name=name)) for name in order))
+    template = Template(plan=op.Project(input=ordered, columns=(key,)))
+    kinds = {"staff": {column: "int" if column == "is_ill" else "text"}}
+    findings = desk.review(method_of({"line_1": template}, kinds, desk.article.reference))
+    assert desk.is_covered == is_covered
+    assert any("by their first row" in finding for finding in findings) != is_covered
+
+
+def test_a_list_splits_cells_by_each_of_its_items():
+    staff = staff_table()
+    staff.loc[staff.age < 30, "age"] = 25
+    (finding,) = published_desk(staff).answer("SELECT avg(pay) a FROM staff WHERE age IN (25, 44)")
+    assert "put one person into cells" in finding
+
+
+def test_rows_that_every_answer_filters_out_make_no_small_cells():
+    staff = staff_table()
+    staff.loc[:11, "hours"] = 999
+    desk = published_desk(staff, [query.replace("GROUP", "WHERE hours < 999 GROUP") for query in ARTICLE])
+    assert desk.answer("SELECT shift, avg(age) a FROM staff WHERE hours < 999 GROUP BY shift") == []
+    assert "not covered" in desk.answer("SELECT avg(age) a FROM staff")[0]
+
+
+def test_a_cell_needs_ten_people_with_a_value():
+    staff = staff_table()
+    staff["pay"] = staff.pay.mask((staff["shift"] == "day") & (staff.index >= 27))
+    findings = published_desk(staff).answer("SELECT shift, sum(pay) / count(*) a FROM staff GROUP BY shift")
+    assert "put 9 people into cells" in findings[0]
+
+
+@pytest.mark.parametrize(
+    "query",
+    [
+        "SELECT count(*) n FROM staff WHERE is_ill = 1 AND shift IN ('day', 'night')",
+        "SELECT sum(is_ill) FILTER (shift = 'day' OR shift = 'night') n FROM staff",
+    ],
+)
+def test_a_uniform_cell_within_a_large_figure(query):
+    staff = staff_table()
+    staff.loc[staff["shift"] == "day", "is_ill"] = 0
+    desk = published_desk(
+        staff, ["SELECT avg(is_ill) a FROM staff", "SELECT shift FROM staff GROUP BY shift"]
+    )
+    (finding,) = desk.answer(query)
+    assert desk.is_covered
+    assert "everybody or nobody" in finding
+
+
+def test_a_dominated_cell_within_a_large_figure():
+    staff = staff_table()
+    staff["bonus"] = np.where(staff["shift"] == "day", staff.index % 5, staff.pay)
+    staff.loc[0, "bonus"] = 20_000
+    desk = published_desk(staff, ["SELECT avg(bonus) a FROM staff", "SELECT shift FROM staff GROUP BY shift"])
+    (finding,) = desk.answer("SELECT sum(bonus) s FROM staff WHERE shift IN ('day', 'night')")
+    assert "dominate" in finding
+
+
+@pytest.mark.parametrize(
+    "rows",
+    [
+        "(SELECT * FROM staff UNION ALL SELECT * FROM others)",
+        "(SELECT *, row_number() OVER (PARTITION BY name ORDER BY pay) place FROM staff QUALIFY place = 1)",
+    ],
+    ids=["union", "window"],
+)
+def test_the_articles_own_steps_are_split_too(rows):
+    others = staff_table(240).tail(120).assign(age=lambda staff: staff.age.replace(44, 45))
+    desk = Desk({"staff": staff_table(), "others": others})
+    desk.publish(f"SELECT sex, avg(pay) p, avg(age) a FROM {rows} GROUP BY sex")
+    assert desk.answer(f"SELECT sum(pay) s FROM {rows} WHERE age >= 44 AND sex <> 'X'") == []
+    assert (
+        "put one person into cells"
+        in desk.answer(f"SELECT sum(pay) s FROM {rows} WHERE age >= 45 AND sex <> 'X'")[0]
+    )
+
+
+STOPS = "FROM stops LEFT JOIN districts USING (district_id) WHERE age IS NOT NULL AND minutes < 999"
+NIGHT = "(hour(time) >= 21 OR hour(time) < 5)"
+RATE = "avg(CASE WHEN searched = 'Y' THEN 1 ELSE 0 END) rate"
+HITS = "avg(CASE WHEN found = 'Y' THEN 1 ELSE 0 END) hits"
+ORDINARY = [
+    f"SELECT race, {RATE} {STOPS} AND NOT {NIGHT} GROUP BY race",
+    f"SELECT race, {RATE} {STOPS} AND district = 'Downtown' GROUP BY race",
+    f"SELECT race, {RATE} {STOPS} AND sex = 'M' GROUP BY race",
+    f"SELECT race, {RATE} {STOPS} AND age >= 25 GROUP BY race",
+    f"SELECT race, {RATE} {STOPS} AND violation = 'Speeding' GROUP BY race",
+    f"SELECT race, {RATE} {STOPS} AND month(time) <= 6 GROUP BY race",
+    f"SELECT race, {HITS} {STOPS} AND searched = 'Y' AND {NIGHT} GROUP BY race",
+    f"SELECT sex, avg(minutes) a {STOPS} AND searched = 'Y' GROUP BY sex",
+    f"SELECT {NIGHT} night, {RATE} {STOPS} GROUP BY 1",
+    f"SELECT district, sex, count(*) n {STOPS} GROUP BY district, sex",
+]
+
+
+def traffic_stops(rows=20_000):
+    rng = np.random.default_rng(0)
+    race = rng.choice(
+        ["White", "Black", "Hispanic", "Asian", "Other"], rows, p=[0.46, 0.26, 0.19, 0.06, 0.03]
+    )
+    is_searched = rng.random(rows) < 0.07 + 0.08 * (race == "Black")
+    stops = {
+        "time": pd.Timestamp("2026-01-01") + pd.to_timedelta(rng.integers(0, 334 * 1440, rows), unit="m"),
+        "district_id": rng.integers(0, 8, rows),
+        "race": race,
+        "sex": rng.choice(["M", "F"], rows),
+        "age": np.where(rng.random(rows) < 0.015, np.nan, rng.integers(16, 80, rows)),
+        "violation": rng.choice(["Speeding", "Red light", "Tail light", "Registration", "Other"], rows),
+        "searched": np.where(is_searched, "Y", "N"),
+        "found": np.where(is_searched & (rng.random(rows) < 0.25), "Y", "N"),
+        "minutes": np.where(rng.random(rows) < 0.004, 999, rng.integers(2, 40, rows)),
+    }
+    districts = {
+        "district_id": range(8),
+        "district": ["Downtown", *(f"District {number}" for number in range(7))],
+    }
+    return {"stops": pd.DataFrame(stops), "districts": pd.DataFrame(districts)}
+
+
+@SLOW
+def test_most_ordinary_questions_are_covered_when_each_is_asked_first():
+    desk = Desk(traffic_stops())
+    keys = ["race", "district", "sex", "violation", "month(time)", NIGHT]
+    desk.publish(
+        *(f"SELECT {key} k, {RATE}, {HITS}, avg(age) a, avg(minutes) m {STOPS} GROUP BY 1" for key in keys)
+    )
+    covered = 0
+    for query in ORDINARY:
+        del desk.footprints[1:]
+        desk.answer(query)
+        covered += desk.is_covered
+    assert covered >= 8

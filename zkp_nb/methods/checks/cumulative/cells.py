@@ -1,0 +1,272 @@
+"""Decides whether an answer is covered, by the partitioning of Chin and Özsoyoğlu.
+
+Two rows share a *cell* if each test and key of the answer, and of all covered answers before it, treats them alike.
+These answers follow from each cell's count and sums, so together they tell at most that one table.
+
+A row that all of them filter out is in no figure, but its absence can tell. If `age >= 44 AND ill` and
+`age >= 45 AND ill` count the same rows, whoever is 44 is not ill. So the cell of such a row consists of all rows that
+are like it in the columns that do not reject it: here, of everyone who is 44.
+"""
+
+from __future__ import annotations
+
+import os
+from collections.abc import Iterable, Sequence
+from dataclasses import dataclass
+from typing import Final, NamedTuple
+
+import numpy as np
+import pandas as pd
+
+from zkp_nb.circuits.plans.integers import Places
+from zkp_nb.formats.cells.vectors import Mask
+from zkp_nb.methods.checks.cumulative.footprint import Footprint
+from zkp_nb.methods.checks.cumulative.row_keys import Keys, Population, classes_of, mix
+from zkp_nb.methods.checks.cumulative.splits import FOREIGN, PARTNER, Columns, Split, Sum
+from zkp_nb.methods.checks.review.groups import DOMINANCE
+from zkp_nb.methods.checks.review.influence import Floats
+from zkp_nb.verification.disclosure.small_groups import FEW_ROWS
+
+_MAX_REJECTIONS: Final = 64
+"""The most combinations of rejecting filters. Beyond it, rejected rows are split like any other, which is stricter."""
+
+_USUAL_SHARE: Final = 0.9
+"""That everyone in a group passes a test tells little if this share of all rows do, as with `minutes < 999`."""
+
+
+class Risks(NamedTuple):
+    """The numbers of people whom the table of all cells puts at risk.
+
+    Attributes:
+        small: they are in cells of fewer than ten people, so the answer is not covered.
+        uniform: their whole group has one value, or lies on one side of a test.
+        dominant: one or two of them make nearly all of a cell's sum.
+        exceptional: in a range of a summed value, they are the only one or two who differ.
+    """
+
+    small: int = 0
+    uniform: int = 0
+    dominant: int = 0
+    exceptional: int = 0
+
+
+@dataclass
+class _Tested:
+    """The `Tests` of all splits on the same columns. The outcome is 0 in the rows that none of them reads."""
+
+    outcomes: Keys
+    values: Keys
+    rejections: Places
+
+
+def cell_risks(new: Footprint, earlier: Iterable[Footprint]) -> Risks:
+    """The risks of the cells that the splits of an answer make with those of earlier answers about the same rows."""
+    population = Population([source.rows for source in new.sources.values()])
+    places = dict(zip(new.sources, population.places, strict=True))
+    placed = [(split, places[split.source]) for split in new.splits]
+    if not placed:
+        return Risks()
+    for footprint in earlier:
+        for name in dict.fromkeys(split.source for split in footprint.splits):
+            rows = population.place(footprint.sources[name].rows)
+            if (rows >= 0).any():
+                placed += [(split, rows) for split in footprint.splits if split.source == name]
+    return _Cells(population.people, placed).risks()
+
+
+class _Cells:
+    """The rows of people that some splits read.
+
+    Args:
+        placed: each split, with the place in `people` of each row of its source.
+    """
+
+    def __init__(self, people: Places, placed: Sequence[tuple[Split, Places]]) -> None:
+        self._random = np.random.default_rng(int.from_bytes(os.urandom(16)))
+        is_kept = np.zeros(len(people), np.bool_)
+        for split, rows in placed:
+            is_kept[rows[split.is_read]] = True
+        is_kept &= people >= 0
+        self._people = people[is_kept]
+        self._readers = np.zeros(len(self._people), np.uint64)
+        self._reader_counts = np.zeros(len(self._people), np.int64)
+        self._tested: dict[Columns, _Tested] = {}
+        self._sums: dict[str, Sum] = {}
+        numbers = is_kept.cumsum() - 1
+        for split, rows in placed:
+            is_read = split.is_read & is_kept[rows]
+            self._add(split, is_read, numbers[rows[is_read]])
+        self._is_rejected = {
+            columns: tested.rejections == self._reader_counts for columns, tested in self._tested.items()
+        }
+        if len(self._rejections()[1]) > _MAX_REJECTIONS:
+            self._is_rejected = dict.fromkeys(self._tested, self._no_rows())
+
+    def risks(self) -> Risks:
+        """Counts the people at risk. If some cells are small, it looks no further."""
+        is_used = self._is_passing(self._tested)
+        is_small = self._no_rows()
+        is_uniform = self._no_rows()
+        rejections, examples = self._rejections()
+        for number, example in enumerate(examples):
+            passed = [columns for columns in self._tested if not self._is_rejected[columns][example]]
+            cells = self._groups(passed)
+            is_member = _has_any(cells, rejections == number)
+            is_small |= is_member & (self._sizes(cells, is_member) < FEW_ROWS)
+            is_uniform |= is_member & ~_has_any(cells, is_used)
+        cells = self._groups(self._tested)
+        for total in self._sums.values():
+            has_value = is_used & ~np.isnan(total.amounts)
+            is_small |= has_value & (self._sizes(cells, has_value) < FEW_ROWS)
+        if is_small.any():
+            return Risks(small=self._count(is_small))
+
+        for columns in self._tested:
+            is_uniform |= self._uniform_tests(columns)
+        is_dominant = self._no_rows()
+        is_exceptional = self._no_rows()
+        for total in self._sums.values():
+            is_uniform |= self._uniform_sum(total)
+            has_value = is_used & ~np.isnan(total.amounts)
+            if _is_indicator(total.amounts):
+                continue
+            is_dominant |= self._dominant(cells, total.amounts, has_value)
+            if total.columns in self._tested:
+                differs = _differs_from_mode(cells, total.amounts, has_value)
+                is_exceptional |= differs & (self._sizes(cells, differs) <= 2)
+        return Risks(0, self._count(is_uniform), self._count(is_dominant), self._count(is_exceptional))
+
+    def _add(self, split: Split, is_read: Mask, rows: Places) -> None:
+        count = len(self._people)
+        self._readers[rows] += self._salt()
+        self._reader_counts[rows] += 1
+        for columns, tests in split.tests.items():
+            if columns not in self._tested:
+                blank = np.zeros(count, np.uint64)
+                self._tested[columns] = _Tested(blank, blank.copy(), np.zeros(count, np.int64))
+            tested = self._tested[columns]
+            tested.outcomes[rows] += self._hashed(tests.outcomes[is_read])
+            tested.values[rows] += self._hashed(tests.values[is_read])
+            tested.rejections[rows] += tests.is_rejected[is_read]
+        for name, total in split.sums.items():
+            merged = self._sums.setdefault(name, Sum(total.columns, np.full(count, np.nan)))
+            known = merged.amounts[rows]
+            merged.amounts[rows] = np.where(np.isnan(known), total.amounts[is_read], known)
+
+    def _uniform_tests(self, columns: Columns) -> Mask:
+        """The rows of the groups in which everyone has the same value, or the same unusual outcome."""
+        tested = self._tested[columns]
+        groups, is_exposed = self._known_groups(columns)
+        is_exposed &= tested.outcomes != 0
+        tables = self._groups(())
+        outcomes = self._groups([columns])
+        is_unusual = np.bincount(outcomes)[outcomes] < _USUAL_SHARE * np.bincount(tables)[tables]
+        is_varied = ~_is_constant(tables, tested.values, ~self._no_rows())
+        is_uniform = is_unusual & _is_constant(groups, tested.outcomes, is_exposed)
+        is_uniform |= is_varied & _is_constant(groups, tested.values, is_exposed)
+        return is_uniform & is_exposed
+
+    def _uniform_sum(self, total: Sum) -> Mask:
+        """The rows of the groups in which nobody has a value, or at most one person differs from the others."""
+        groups, is_exposed = self._known_groups(total.columns)
+        has_value = ~np.isnan(total.amounts)
+        is_exposed &= _has_any(self._groups(()), has_value)
+        if len(pd.unique(total.amounts[has_value])) == 1:
+            return is_exposed & ~_has_any(groups, is_exposed & has_value)
+        differs = _differs_from_mode(groups, total.amounts, is_exposed & has_value)
+        return is_exposed & (self._sizes(groups, differs) <= 1)
+
+    def _known_groups(self, secret: Columns) -> tuple[Places, Mask]:
+        """The groups that an asker who knows all other columns can tell apart, and the rows that those do not reject.
+
+        Exchanging the secret values within a group changes no count, and no sum of them. So the asker cannot tell
+        whose value is which, unless all are equal.
+        """
+        known = [columns for columns in self._tested if _are_independent(columns, secret)]
+        keys = self._keys(known)
+        for total in self._sums.values():
+            if _are_independent(total.columns, secret) and _is_indicator(total.amounts):
+                keys += self._salt() * (total.amounts == 1)
+        return classes_of(keys)[0], self._is_passing(known)
+
+    def _dominant(self, cells: Places, amounts: Floats, has_value: Mask) -> Mask:
+        rows = pd.DataFrame({"cell": cells, "person": self._people, "amount": np.abs(amounts)})[has_value]
+        shares = rows.groupby(["cell", "person"], as_index=False).sum().sort_values("amount")
+        largest = shares.groupby("cell").tail(2)
+        totals = np.bincount(shares.cell, shares.amount, len(cells))
+        of_largest = np.bincount(largest.cell, largest.amount, len(cells))
+        is_dominated = (totals > 0) & (of_largest >= DOMINANCE * totals)
+        people = largest.person[is_dominated[largest.cell] & (largest.amount > 0)]
+        return np.isin(self._people, people)
+
+    def _rejections(self) -> tuple[Places, Places]:
+        """Numbers the rows by the columns that reject them, and gives one row for each number."""
+        keys = np.zeros(len(self._people), np.uint64)
+        for is_rejected in self._is_rejected.values():
+            keys += self._salt() * is_rejected
+        return classes_of(keys)
+
+    def _is_passing(self, tested: Iterable[Columns]) -> Mask:
+        is_rejected = self._no_rows()
+        for columns in tested:
+            is_rejected |= self._is_rejected[columns]
+        return ~is_rejected
+
+    def _groups(self, tested: Iterable[Columns]) -> Places:
+        return classes_of(self._keys(tested))[0]
+
+    def _keys(self, tested: Iterable[Columns]) -> Keys:
+        keys = self._readers.copy()
+        for columns in tested:
+            keys += self._tested[columns].outcomes
+        return keys
+
+    def _sizes(self, groups: Places, is_counted: Mask) -> Places:
+        """For each row, the number of people who have a counted row in its group."""
+        span = int(self._people.max(initial=0)) + 1
+        pairs = pd.unique(groups[is_counted] * span + self._people[is_counted])
+        return np.bincount(pairs // span, minlength=len(groups))[groups]
+
+    def _count(self, rows: Mask) -> int:
+        return len(pd.unique(self._people[rows]))
+
+    def _no_rows(self) -> Mask:
+        return np.zeros(len(self._people), np.bool_)
+
+    def _hashed(self, codes: Places) -> Keys:
+        return mix(codes.astype(np.uint64) + self._salt())
+
+    def _salt(self) -> Keys:
+        return self._random.integers(2**64, size=1, dtype=np.uint64)
+
+
+def _are_independent(known: Columns, secret: Columns) -> bool:
+    """Whether someone can know some columns without knowing others. A partner's value shows that there is a partner."""
+    if any(name.endswith(PARTNER) for name in secret) and any(FOREIGN in name for name in known):
+        return False
+    return set(known).isdisjoint(secret)
+
+
+def _is_indicator(amounts: Floats) -> bool:
+    return bool(((amounts == 0) | (amounts == 1) | np.isnan(amounts)).all())
+
+
+def _has_any(groups: Places, mask: Mask) -> Mask:
+    """For each row, whether its group has one of some rows."""
+    return np.asarray(np.bincount(groups[mask], minlength=len(groups))[groups] > 0)
+
+
+def _is_constant(groups: Places, keys: Keys, mask: Mask) -> Mask:
+    """For each row, whether some rows of its group all have one key."""
+    examples = np.zeros(len(groups), np.uint64)
+    examples[groups[mask]] = keys[mask]
+    return ~_has_any(groups, mask & (keys != examples[groups]))
+
+
+def _differs_from_mode(groups: Places, amounts: Floats, mask: Mask) -> Mask:
+    """Those of some rows that lack the commonest amount of their group."""
+    pairs, examples = classes_of(groups[mask].astype(np.uint64) + mix(amounts[mask].view(np.uint64)))
+    ascending = examples[np.argsort(np.bincount(pairs))]
+    modes = np.full(len(groups), np.nan)
+    modes[groups[mask][ascending]] = amounts[mask][ascending]
+    return np.asarray(mask & (amounts != modes[groups]))

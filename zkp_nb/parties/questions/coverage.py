@@ -1,0 +1,63 @@
+"""Tells the author whether the guarantee for answers covers one, and whom it puts at risk."""
+
+from __future__ import annotations
+
+from collections.abc import Iterator
+from typing import Final, NamedTuple
+
+from zkp_nb.methods.checks.cumulative.cells import Risks
+from zkp_nb.methods.checks.review import ReviewFinding
+
+GUARANTEE: Final = (
+    "It and all earlier covered answers follow from the counts and sums of cells of at least ten people."
+)
+
+_ANSWER: Final = "answer"
+"""Stands for the result of a finding, since all results share the cells."""
+
+
+class Gap(NamedTuple):
+    """Why an answer does not follow from any cells, and the number of people in its figures."""
+
+    cause: str
+    people: int
+
+    def finding(self) -> ReviewFinding:
+        """The finding that says so."""
+        sentence = (
+            f"The answer is not covered: {self.cause}, so the guarantee does not protect "
+            f"the {_people_text(self.people)} in its figures."
+        )
+        return ReviewFinding("unreviewed", _ANSWER, sentence)
+
+
+def risk_findings(risks: Risks, *, is_alone: bool) -> Iterator[ReviewFinding]:
+    """Yields a finding for each risk of the cells.
+
+    Args:
+        is_alone: there would be small cells without the earlier answers too.
+    """
+    if risks.small:
+        tests = "its tests and groups" if is_alone else "with those of earlier answers, its tests and groups"
+        sentence = f"The answer is not covered: {tests} put {_people_text(risks.small)} into cells of fewer than ten."
+        yield ReviewFinding("small-group", _ANSWER, sentence)
+    if risks.uniform:
+        sentence = (
+            "The cells have groups in which everybody or nobody has some value, or all but one do, "
+            f"which can tell about {_people_text(risks.uniform)}."
+        )
+        yield ReviewFinding("small-group", _ANSWER, sentence)
+    if risks.exceptional:
+        sentence = (
+            "The cells add up a range in which all but one or two values are equal, "
+            f"which can tell about {_people_text(risks.exceptional)}."
+        )
+        yield ReviewFinding("small-group", _ANSWER, sentence)
+    if risks.dominant:
+        people = _people_text(risks.dominant)
+        sentence = f"The cells have sums that one or two people dominate, which can tell about {people}."
+        yield ReviewFinding("extreme", _ANSWER, sentence)
+
+
+def _people_text(count: int) -> str:
+    return "one person" if count == 1 else f"{count:,} people"
