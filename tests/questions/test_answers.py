@@ -43,6 +43,7 @@ from zkp_nb.verification.register.fetching import fetch_file
 from zkp_nb.verification.register.links import parse_link
 from zkp_nb.verification.shown_text import figure_texts, notebook_lines
 from zkp_nb.views.markup import to_html
+from zkp_nb.views.page.result_page import write_result_page
 from zkp_nb.views.verdicts import audit_view, story_view
 
 STAFF = staff_table()
@@ -151,6 +152,42 @@ def test_an_answers_page_says_whose_words_it_shows(story):
     assert "<h1>Question: Day shifts only</h1>" in page
     assert "The title and the text are the asker" in page
     assert "the asker" not in to_html(story_view(check(story.article.path, story.id)))
+
+
+def test_an_answers_steps_and_constants_are_the_askers(story):
+    for question, steps in (None, "are the asker"), (story.question.path, "are yours"):
+        audit = check(story.answer.result, story.id, question=question)
+        shown = to_html(audit_view(audit)) + " ".join(notebook_lines(audit._shown, "Draft"))
+        assert steps in shown
+        for claim in "The author wrote", "is the author's", "is the author&#x27;s":
+            assert claim not in shown.replace("is the author&#x27;s own key", "")
+    code = "print(staff.pay.sum())\nprint(staff.assign(gap=0.31).gap.mean())\nprint('We admit it')"
+    preview = " ".join(reviewed(asked(story.article, "typed.py", code).path).lines())
+    assert "the asker typed" in preview or "Typed by the asker" in preview
+    assert "author typed" not in preview
+
+
+def test_only_an_articles_page_says_how_to_ask(story):
+    assert "zkp agree --about" in to_html(story_view(check(story.article.path, story.id)))
+    assert "--about" not in to_html(story_view(check(story.answer.result, story.id)))
+
+
+def test_no_name_of_the_compiler_is_called_the_askers(story):
+    code = "print(staff.groupby('sex').pay.mean())\nprint(pd.crosstab(staff.sex, staff['shift']))"
+    assert reviewed(asked(story.article, "names.py", code).path).unseen_text == []
+
+
+def test_a_saved_page_can_be_asked_about(story, tmp_path, monkeypatch):
+    monkeypatch.setattr("zkp_nb.views.page.writing.verifier_parts", dict)  # Packing them is slow.
+    page = write_result_page(tmp_path / "story.html", story.article.path, story.id)
+    assert Article.read(page).records == story.article.records
+    text = page.read_text(encoding="utf-8")
+    page.write_text(text.replace("data-result=", "data-other="), encoding="utf-8")
+    with pytest.raises(MethodError, match="holds no result"):
+        Article.read(page)
+    page.write_text(text.replace(">UEsD", ">UEs"), encoding="utf-8")
+    with pytest.raises(ZkpError, match=r"story\.html"):
+        Article.read(page)
 
 
 def test_a_query_in_another_encoding_is_named(story):
@@ -429,7 +466,7 @@ def test_a_filed_answer_is_current_only_while_its_article_is(tmp_path, monkeypat
             shown = server.anyone.get(page).text
             assert "about an article that is not current" in shown
 
-        question = asked(Article.read(second.result), "again.py", DAYS)
+        question = asked(Article.read(first.link), "again.py", DAYS)
         later = publish_answer(reviewed(question.path))
         assert "answer's link" in failures(check(later.result, first.method.agreement_id))[0]
         code, shown = run(capsys, "check", later.link, "--method", first.method.agreement_id)

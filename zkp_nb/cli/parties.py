@@ -36,9 +36,9 @@ _OF_AUDIT: Final = ("policy", "report", "verifier", "as_json")
 )
 @click.option(
     "--about",
-    type=data_file,
-    metavar="RESULT",
-    help="Write SCRIPT as a question to this publication's author. Without SCRIPT, list its tables and columns.",
+    metavar="STORY",
+    help="Write SCRIPT as a question about this publication: its link, its page or its result file. "
+    "Without SCRIPT, list its tables and columns.",
 )
 @click.option(
     "--setup", metavar="public|FILE", help="Use the public setup, or that of a ceremony or an agreement."
@@ -51,7 +51,7 @@ _OF_AUDIT: Final = ("policy", "report", "verifier", "as_json")
 @click.option("--out", type=data_file, metavar="FILE", help="Default: SCRIPT's name with .agreement.")
 @details_option
 def agree(
-    script: str | None, arguments: Sequence[str], by: str | None, about: Path | None,
+    script: str | None, arguments: Sequence[str], by: str | None, about: str | None,
     setup: str | None, rows: int | None, out: Path | None,
     name: str | None, custodians: Sequence[str], organisation: str, period: str, rule: str | None,
     publish: Sequence[str], variables: Sequence[str], renames: Sequence[str], no_check: bool, force: bool, quiet: bool,

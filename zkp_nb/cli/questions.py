@@ -1,4 +1,4 @@
-"""`zkp agree QUESTION --about RESULT` and `zkp prove FILE.question`."""
+"""`zkp agree QUESTION --about STORY` and `zkp prove FILE.question`."""
 
 from __future__ import annotations
 
@@ -22,7 +22,7 @@ def require_only(names: Collection[str]) -> None:
 
 def ask_question(
     script: str | None,
-    result: Path,
+    result: str,
     name: str | None,
     out: Path | None,
     *,

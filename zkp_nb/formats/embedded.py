@@ -21,6 +21,8 @@ _MAX_RECEIPTS: Final = MAX_HTML_BYTES // 1024  # No receipt is shorter in base64
 _EMBEDDED: Final = re.compile(rb' data-receipt="([^"]*)"(?:>| href="data:[^,"]*,)([^<"]*)')
 """The content of a script element in a page, or the address of a download link in a report."""
 
+_RESULT: Final = re.compile(rb'<script type="text/plain" data-result="[^"]*">([^<]*)')
+
 _CHECKSUM: Final = b"<!-- zkp-nb sha256 "
 
 
@@ -84,6 +86,12 @@ def refuse_result_page(path: str | PathLike[str], error: type[ZkpError] = Receip
             todo='Open it in a browser, and click "Enter your own id, or save the result file". '
             "Save that file and check it.",
         )
+
+
+def embedded_result(path: str | PathLike[str]) -> bytes | None:
+    """Returns the result file in the page of a published result, if it has one. Nothing of it is verified."""
+    match = _RESULT.search(beginning(path, MAX_HTML_BYTES, "The page"))
+    return _decode_or_empty(match[1]) if match else None
 
 
 def embedded_method(path: str | PathLike[str]) -> bytes | None:

@@ -23,6 +23,7 @@ from zkp_nb.formats.methods.notebook import (
     ValuePart,
     iteration_column,
 )
+from zkp_nb.formats.methods.questions import writer_of
 from zkp_nb.formats.records import DatasetRecord
 from zkp_nb.verification.output_files.grid import Published
 from zkp_nb.verification.output_files.proven_digits import ProvenDigits
@@ -61,6 +62,7 @@ class Passage:
         kept: set if it is an output that the author publishes as their own words.
         flow: of the whole method.
         number: its place among the outputs that have proven figures, from 1.
+        writer: who wrote its text and typed its constants; see `writer_of`.
     """
 
     names: list[str]
@@ -78,6 +80,7 @@ class Passage:
     kept: KeptOutput | None = None
     flow: RowFlow | None = field(default=None, repr=False, compare=False)
     number: int = 0
+    writer: str = "author"
 
     @property
     def rests_on(self) -> str:
@@ -105,6 +108,7 @@ class ShownNotebook(NamedTuple):
     others: Sequence[Passage]
     left_out: Mapping[str, Gap] = {}
     flow: RowFlow | None = None
+    writer: str = "author"
 
     def passages(self) -> Iterator[Passage]:
         """Yields all outputs, in their order."""
@@ -163,11 +167,12 @@ def notebook_with(
     left_out = method.left_out if isinstance(method, NarrowedMethod) else {}
     for passage in (passage for cell in cells for passage in cell.passages):
         passage.left_out = left_out.get(passage.names[0])
-    notebook = ShownNotebook(cells, others, left_out, flow)
+    notebook = ShownNotebook(cells, others, left_out, flow, writer_of(method))
     numbers = count(1)
     number = picture = 0
     for passage in notebook.passages():
         passage.flow = flow
+        passage.writer = notebook.writer
         previous, picture = picture, _picture_of(passage, picture)
         if passage.outputs:
             number = number if picture and picture == previous else next(numbers)

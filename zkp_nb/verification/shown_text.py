@@ -41,12 +41,12 @@ PROVEN: Final = "✓ Proven"
 """The analyst's mark. Only a reader's check confirms."""
 
 PREPARED: Final = "◐ From prepared data"
-TYPED: Final = "Typed by the author"
+TYPED: Final = "Typed by the"
+"""Begins the mark of constants."""
 
 _MARKS: Final = {
     "withheld": "– Withheld",
     "unconfirmed": "– Not proven",
-    "constant": "Author's text, not checked",
 }
 _GUILLEMETS: Final = re.compile("[«»‹›≪≫《》⟪⟫⪡⪢❮❯]")
 _COLOURS: Final = re.compile(r"\x1b\[[0-9;]*m")
@@ -71,9 +71,11 @@ def mark_of(passage: Passage, verdict: str) -> str:
     if passage.kept:
         return "Author's output, not checked"
     if passage.is_typed and verdict != UNCONFIRMED:
-        return TYPED
+        return f"{TYPED} {passage.writer}"
     if passage.prepared and verdict != UNCONFIRMED:
         return f"{PREPARED}, draft" if verdict == DRAFT else PREPARED
+    if passage.status == "constant":
+        return f"{passage.writer.title()}'s text, not checked"
     return _MARKS.get(passage.status, verdict)
 
 
@@ -93,7 +95,9 @@ def remark_of(passage: Passage) -> str:
     remarks = []
     if passage.typed:
         names = _column_names(passage.typed)
-        remarks.append(f"Constants that the author typed, and that do not depend on the data: {names}.")
+        remarks.append(
+            f"Constants that the {passage.writer} typed, and that do not depend on the data: {names}."
+        )
     if passage.partly_typed:
         names = _column_names(passage.partly_typed)
         remarks.append(
@@ -187,7 +191,7 @@ def _unbracketed(text: str) -> str:
 
 def notebook_lines(shown: ShownNotebook, verdict: str) -> Iterator[str]:
     """Yields the results for a terminal, without the Markdown and the code."""
-    yield 'In a line that starts with ">", only the «figures» are proven. The rest is the author\'s text.'
+    yield f'In a line that starts with ">", only the «figures» are proven. The rest is the {shown.writer}\'s text.'
     yield "A figure means only what the method defines. zkp check --report FILE writes the definitions."
     yield ""
     for passage in shown.passages():

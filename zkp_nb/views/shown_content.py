@@ -29,7 +29,7 @@ _MAX_LEVELLED: Final = 50
 """Subplots of one figure whose titles are measured."""
 
 _BLANKS: Final = "Some values of its table are blank. They are not drawn, and need not be 0."
-_TYPED_LINE: Final = "A dotted line across the chart is at a value that the author typed. No proof covers it."
+_TYPED_LINE: Final = "A dotted line across the chart is at a value that the {} typed. No proof covers it."
 
 
 @dataclass
@@ -41,9 +41,10 @@ class _Plot:
 
 
 class ContentView:
-    """Draws the passages of one notebook."""
+    """Draws the passages of one notebook, whose charts the `writer` has made."""
 
-    def __init__(self) -> None:
+    def __init__(self, writer: str = "author") -> None:
+        self._writer = writer
         self._room = _MAX_DRAWING
         self._scales = SharedScales()
 
@@ -101,11 +102,13 @@ class ContentView:
         self._room -= cost
         images = chart_images(self._scales.applied_to(chart), headroom)
         if not images:
-            return [], ["These values cannot be drawn as the author's chart, so here is their table."]
-        return images, list(_notes_on(chart))
+            return [], [
+                f"These values cannot be drawn as the {self._writer}'s chart, so here is their table."
+            ]
+        return images, list(_notes_on(chart, self._writer))
 
 
-def _notes_on(chart: ShownChart) -> Iterator[str]:
+def _notes_on(chart: ShownChart, writer: str) -> Iterator[str]:
     omitted = ", ".join(chart.description.omitted)
     if chart.description.mark == "line":
         omitted = omitted.replace("error bars", "error bands or bars")
@@ -115,7 +118,7 @@ def _notes_on(chart: ShownChart) -> Iterator[str]:
         yield _BLANKS
     has_axes = chart.description.mark not in ("pie", "heatmap")
     if has_axes and any(line.is_typed and not is_baseline(chart, line) for line in chart.lines):
-        yield _TYPED_LINE
+        yield _TYPED_LINE.format(writer)
 
 
 def _joined(passages: Iterable[Passage]) -> list[Passage]:

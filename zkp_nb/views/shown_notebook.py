@@ -17,6 +17,7 @@ from zkp_nb.formats.methods.explanation.sentences import Sentence, foreign_condi
 from zkp_nb.formats.methods.explanation.shown_results import result_line
 from zkp_nb.formats.methods.explanation.terms import NoWording, limited_work
 from zkp_nb.formats.methods.pictures import PICTURE_SCHEME
+from zkp_nb.formats.methods.questions import writer_of
 from zkp_nb.verification.prepared import PreparedSource, prepared_results
 from zkp_nb.verification.row_flow import source_action
 from zkp_nb.verification.shown_cells import Passage, ShownCell, ShownNotebook
@@ -56,7 +57,7 @@ class NotebookView:
         self._steps = method.steps
         results = method.notebook.results() if method.notebook else ()
         self._sentences = {result.name: result for result in results if result.values}
-        self._content = ContentView()
+        self._content = ContentView(writer_of(method))
         self._pictures = PictureViews(method.notebook.pictures if method.notebook else ())
         self._markdown_size = 0
         self._defined: set[str] = set()
@@ -88,7 +89,8 @@ class NotebookView:
             return folded("How to read the definitions", conventions)
         words = (
             "Proofs cover the highlighted figures, and the tables and charts under a mark. All other text, with titles "
-            "and column names, is the author's and is not checked. A result's definition says what was computed."
+            f"and column names, is the {writer_of(self._method)}'s and is not checked. "
+            "A result's definition says what was computed."
         )
         tally = tally_sentence(notebook, left_out, prepared_results(self._method))
         return element(
@@ -112,7 +114,7 @@ class NotebookView:
         """Returns one output with its mark and its definition."""
         mark = mark_of(passage, self.verdict)
         status = {UNCONFIRMED: "unconfirmed", DRAFT: "draft"}.get(mark, passage.status)
-        if mark == TYPED:
+        if mark.startswith(TYPED):
             status = "typed"
         elif passage.prepared and status != "unconfirmed":
             status = "prepared"

@@ -7,6 +7,7 @@ from collections.abc import Sequence
 from zkp_nb.circuits.naming import fence
 from zkp_nb.circuits.wording import listed, rows_text, value_text
 from zkp_nb.formats.methods.headline import headline_of
+from zkp_nb.formats.methods.questions import can_be_asked_about
 from zkp_nb.verification.auditing import Audit
 from zkp_nb.verification.auditing.findings import Unconfirmed
 from zkp_nb.verification.auditing.verdicts import SHAPES, Medium, Words, unconfirmed_sentence, with_senders_id
@@ -65,7 +66,32 @@ def story_view(audit: Audit) -> Element:
             element("div", element("h1", headline_of(audit.method)), class_="zkp-author"),
             element("p", "The title and the text are the asker's words.", class_="zkp-quiet"),
         ]
-    return element("div", subject_line(audit), heading, values, class_="zkp-story")
+    asking = _how_to_ask() if audit.method and can_be_asked_about(audit.method) else None
+    return element("div", subject_line(audit), heading, values, asking, class_="zkp-story")
+
+
+def _how_to_ask() -> Element:
+    steps = [
+        [
+            "Install the Python package zkp-nb, and list the tables and columns with ",
+            element("code", "zkp agree --about STORY"),
+            ". STORY is the link to this story, its saved page, or its result file.",
+        ],
+        [
+            "Write a script in pandas, polars or SQL that prints counts, sums or means. "
+            "You need no data. Compile it with ",
+            element("code", "zkp agree mine.py --about STORY"),
+            ".",
+        ],
+        [
+            "Send the file ",
+            element("code", "mine.question"),
+            " to the author, who can answer it or decline. An answer is proven on the same data as this story.",
+        ],
+    ]
+    return folded(
+        "Ask your own question about these data", element("ol", (element("li", step) for step in steps))
+    )
 
 
 def slip_view(slip: Slip, missing: Sequence[Unconfirmed], medium: Medium) -> Content:

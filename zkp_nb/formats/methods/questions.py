@@ -21,6 +21,17 @@ def is_question(method: Method) -> bool:
     return bool(method.about) and method.setup is None
 
 
+def can_be_asked_about(method: Method) -> bool:
+    """Whether it is an author's article whose project has kept the datasets."""
+    has_datasets = all(source.dataset for source in method.sources.values())
+    return method.author_vouches and not method.about and bool(method.sources) and has_datasets
+
+
+def writer_of(method: Method) -> str:
+    """The word for the person who wrote its steps and its text."""
+    return "asker" if method.about else "author"
+
+
 def question_of(method: Method) -> Method:
     """The question that a method answers. Any other field of the method is the author's."""
     sources = {name: source.model_copy(update={"signed_by": ()}) for name, source in method.sources.items()}

@@ -12,11 +12,15 @@ from zkp_nb.circuits.wording import rows_text
 from zkp_nb.errors import MethodError
 from zkp_nb.formats.bundles import open_bundle
 from zkp_nb.formats.datasets import DatasetRecord
+from zkp_nb.formats.embedded import embedded_result, is_html
 from zkp_nb.formats.methods.document import Method, file_stem, type_family
 from zkp_nb.formats.plan.expression_text import identifier
 from zkp_nb.parties.questions.terms import Vocabulary, term_text
 from zkp_nb.util.commands import shell_command
 from zkp_nb.util.reasons import Reason
+from zkp_nb.verification.editions.following import fetch_linked
+from zkp_nb.verification.register.fetching import fetch_file
+from zkp_nb.verification.register.links import is_link, parse_link
 from zkp_nb.verification.result_check import check_result
 
 
@@ -25,27 +29,34 @@ class Article:
     """An author's publication that can be asked about.
 
     Attributes:
+        path: its result file, its page, or its link.
         records: the public record of each source.
     """
 
-    path: Path
+    path: Path | str
     method: Method
     records: Mapping[str, DatasetRecord]
 
     @classmethod
-    def read(cls, path: str | os.PathLike[str]) -> Article:
-        """Checks a result offline. Raises `ZkpError` if it is invalid, or if no question about it has an answer."""
-        with open_bundle(path, "result") as bundle:
+    def read(cls, given: str | os.PathLike[str]) -> Article:
+        """Checks a result file, the result in a saved page, or the newest edition at a link.
+
+        Raises:
+            ZkpError: it is invalid or cannot be fetched, or no question about it has an answer.
+        """
+        name = os.fspath(given)
+        result = _result_in(name)
+        with open_bundle(result, "result", name=name) as bundle:
             method = Method.in_bundle(bundle)
-        _require_answerable(method, os.fspath(path))
-        audit = check_result(path, online=False)
+        _require_answerable(method, name)
+        audit = check_result(result, online=False)
         if audit.status == "failed":
             failure = next(finding for finding in audit.failures if finding.status == "failed")
             raise MethodError(
-                f"{os.fspath(path)} fails its check.", why=failure.detail, todo="Ask its author for it again."
+                f"{name} fails its check.", why=failure.detail, todo="Ask its author for it again."
             )
         records = {name: audit.trace.records[source.dataset] for name, source in method.sources.items()}
-        return cls(Path(path), method, records)
+        return cls(name if is_link(name) else Path(name), method, records)
 
     def families(self, table: str) -> dict[str, str]:
         """The type of each column of a table, as a method names it."""
@@ -85,6 +96,23 @@ class Article:
         yield ""
         yield "Filter, group and aggregate the article's columns and formulas, and print the result. Then run:"
         yield f"  {shell_command('zkp', 'agree', 'question.py', '--about', self.path)}"
+
+
+def _result_in(name: str) -> str | bytes:
+    """The result file that a link or a page leads to. Any other name is that of the file itself."""
+    if is_link(name):
+        link = parse_link(name)
+        return fetch_linked(link, link.agreement_id, fetch_file)[0]
+    if not is_html(name):
+        return name
+    result = embedded_result(name)
+    if result is None:
+        raise MethodError(
+            f"{name} holds no result.",
+            why="It may be a report, or a page that fetches its result from a register.",
+            todo="Give the story's link in quotes, the page that its author wrote, or its result file.",
+        )
+    return result
 
 
 def _require_answerable(method: Method, name: str) -> None:

@@ -6,6 +6,7 @@ a column that does not exist, the heading of a CSV file, or the name of an inter
 
 from __future__ import annotations
 
+import re
 from collections.abc import Iterable, Iterator, Mapping
 from typing import Final, Literal, get_origin
 
@@ -22,6 +23,12 @@ _FORMAT_FIELDS: Final = frozenset({"colour", "omitted", "paint", "roles", "spec"
 
 _USUAL_WORDS: Final = LAYOUT_COLUMNS | {"true", "false", "int", "float", "value"}
 
+_STEMS: Final = "|".join([
+    "avg", "category", "cell", "count", "first", "last", "len", "line", "max", "mean", "min", "proportion", "quantile",
+    "row", "row_position", "row_rank", "size", "sum", "sum_count", "var_pop", "var_samp",
+])  # fmt: skip
+"""From these, a column's name and a counter, the compiler makes up names such as `avg_pay` and `row_rank_2`."""
+
 
 def unseen_text_sentences(question: Method, preview: Iterable[str]) -> list[str]:
     """A sentence with each text of a question that is not in these lines, if there is any."""
@@ -32,10 +39,23 @@ def unseen_text_sentences(question: Method, preview: Iterable[str]) -> list[str]
     texts = dict.fromkeys(
         text.strip() for text in _texts_in((question.notebook, question.files, question.outputs))
     )
-    unseen = [fence(text) for text in texts if text not in known and text not in seen]
+    made_up = _made_up_names(columns)
+    unseen = []
+    for text in texts:
+        # The compiler names the count of a label after it, and the label is listed by itself.
+        is_label_count = text.startswith("rows of ") and text.removeprefix("rows of ") in texts
+        if not (text in known or text in seen or is_label_count or made_up.fullmatch(text)):
+            unseen.append(fence(text))
     if not unseen:
         return []
     return [f"Readers can also find these names and words of the asker's in the answer: {', '.join(unseen)}."]
+
+
+def _made_up_names(columns: Iterable[str]) -> re.Pattern[str]:
+    """Matches the compiler's own names and small numbers. An asker could write them, but say nothing with them."""
+    column = "|".join(map(re.escape, columns))
+    mention = rf"(?:{column})|\{{(?:{column})\}}|\((?:{column})\)"
+    return re.compile(rf"(?:(?:{_STEMS})[_ ]?)?(?:{mention})?(?:_?[0-9]{{1,3}})?")
 
 
 def _texts_in(value: object) -> Iterator[str]:

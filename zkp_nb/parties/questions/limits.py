@@ -31,7 +31,7 @@ MAX_GROWTH: Final = 4
 """No step may have more than so many times the rows of the sources, or of `_SMALL_TABLE`."""
 
 _SMALL_TABLE: Final = 10_000
-_ASK_AGAIN: Final = "Its asker must write it with `zkp agree QUESTION --about RESULT`."
+_ASK_AGAIN: Final = "Its asker must write it with `zkp agree QUESTION --about STORY`."
 
 
 def read_question(path: str | os.PathLike[str]) -> Method:

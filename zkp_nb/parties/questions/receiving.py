@@ -128,7 +128,7 @@ def receive(path: Path, question: Method, project: Path | None = None) -> Receiv
 def _foreign_table(name: str) -> MethodError:
     return MethodError(
         f"The table {fence(name)} of the question is not as the article has it.",
-        todo="Its asker must write it with `zkp agree QUESTION --about RESULT`.",
+        todo="Its asker must write it with `zkp agree QUESTION --about STORY`.",
     )
 
 

@@ -321,6 +321,13 @@ def _method_risk(audit: Audit) -> Risk:
         return Risk(
             "Method", True, f"The author could have written {name} to suit the result: it is not confirmed."
         )
+    if audit.method.about and audit._is_own_question:
+        return Risk("Method", False, f"The steps of {name} are yours, and the author could not change them.")
+    if audit.method.about:
+        sentence = (
+            f"The steps of {name} are the asker's. The asker may be the author, who chooses what to answer."
+        )
+        return Risk("Method", True, sentence)
     if audit.method.author_vouches:
         return Risk(
             "Method", True, f"The author wrote {name} with the data at hand, and could suit it to them."

@@ -171,7 +171,10 @@ def _raw_sections(method: Method, as_steps: bool) -> Iterator[Section]:
             yield _section(heading, map(str.lstrip, tables))
     if method.notebook:
         yield from (
-            _section(*section) for section in notebook_sections(method.notebook, with_sources=as_steps)
+            _section(*section)
+            for section in notebook_sections(
+                method.notebook, with_sources=as_steps, is_asked=bool(method.about)
+            )
         )
 
 

@@ -12,6 +12,7 @@ from zkp_nb.formats.plan.expression_text import identifier
 from zkp_nb.util.text import printable
 
 SHOWN_HEADING: Final = "Shown results. Text in quotes is the author's, and is not proven:"
+_ASKED_HEADING: Final = "Shown results. Text in quotes is the asker's, and is not proven:"
 _WITHHELD_HEADING: Final = "Withheld results, which readers do not get:"
 _UNCONFIRMED_HEADING: Final = "Results that cannot be confirmed, which readers do not get:"
 LEFT_OUT_HEADINGS: Final = frozenset({_WITHHELD_HEADING, _UNCONFIRMED_HEADING})
@@ -32,12 +33,15 @@ def without_ticks(text: str) -> str:
     return _TICKS.sub("(tick)", text)
 
 
-def notebook_sections(notebook: Notebook, *, with_sources: bool) -> Iterator[tuple[str, list[str]]]:
+def notebook_sections(
+    notebook: Notebook, *, with_sources: bool, is_asked: bool = False
+) -> Iterator[tuple[str, list[str]]]:
     """Yields headings with their lines. The results that are left out come last, where they stay on the screen."""
     results = [*notebook.results()]
+    shown = _ASKED_HEADING if is_asked else SHOWN_HEADING
     sections = {
         "The author's text, which every reader gets:": [*_source_lines(notebook, with_sources)],
-        SHOWN_HEADING: [result_line(result) for result in results if result.parts or result.outputs],
+        shown: [result_line(result) for result in results if result.parts or result.outputs],
         _WITHHELD_HEADING: [_reason_line(result) for result in results if result.status == "withheld"],
         _UNCONFIRMED_HEADING: [_reason_line(result) for result in results if result.status == "unconfirmed"],
     }
