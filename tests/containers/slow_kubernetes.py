@@ -127,7 +127,8 @@ def test_an_update_can_follow_a_rollback_to_another_kind_of_probe(folder):
     updated = template()
     earlier = template()
     earlier["spec"]["containers"][0]["livenessProbe"] = {"tcpSocket": {"port": 8008}}
-    script = 'for part in scripts/deploy/*.sh; do source "$part"; done; declare -A saved=([$0]=$1); restore_object "$0"'
+    script = 'for part in scripts/deploy/{options,kubernetes*}.sh; do source "$part"; done'
+    script += '; declare -A saved=([$0]=$1); restore_object "$0"'
     run("bash", "-ec", script, "statefulset/postgres", json.dumps(earlier), cwd=ROOT, env=environment(folder))
     assert template() != updated
     kubectl(folder, "apply", "-f", manifest)
