@@ -13,7 +13,9 @@ import psycopg
 from tests.server.conftest import token
 from zkp_nb.ledger.remote import RemoteLedger
 from zkp_nb.proving import LocalProver, Prover
+from zkp_nb.server.cluster.coordination import Coordination
 from zkp_nb.server.deploy.local.cluster import LocalCluster
+from zkp_nb.server.settings import ClusterSection
 from zkp_nb.verification.known import KnownLogs
 
 PUBLIC_NAME = "zkp-ledger"
@@ -58,6 +60,17 @@ def database(cluster: LocalCluster, machine: str) -> closing[psycopg.Connection]
             user="zkp_ledger", password=cluster.secrets["database_password"], autocommit=True,
         )
     )  # fmt: skip
+
+
+def patroni_keys(cluster: LocalCluster, machine: str) -> Coordination:
+    certificate = cluster.folder / machine / "node.pem"
+    settings = ClusterSection(
+        etcd_endpoints=[cluster.url_of(machine, "etcd")],
+        etcd_authority=cluster.authority,
+        etcd_certificate=certificate,
+        etcd_private_key=certificate,
+    )
+    return Coordination(settings, "/service/zkp-ledger/")
 
 
 def wal_receivers(cluster: LocalCluster, machines: list[str]) -> list[psutil.Process]:

@@ -7,24 +7,12 @@ import signal
 
 import pytest
 
-from tests.deploy.cluster import REGIONS, database, until, wal_receivers
+from tests.deploy.cluster import REGIONS, database, patroni_keys, until, wal_receivers
 from tests.deploy.test_lost_etcd import append, logged_names, own_cluster  # noqa: F401
 from zkp_nb.server.cluster.coordination import Coordination
 from zkp_nb.server.deploy.local.cluster import LocalCluster
 from zkp_nb.server.deploy.local.parts import kill_part
 from zkp_nb.server.deploy.local.service import signal_all
-from zkp_nb.server.settings import ClusterSection
-
-
-def patroni_keys(cluster: LocalCluster, machine: str) -> Coordination:
-    certificate = cluster.folder / machine / "node.pem"
-    settings = ClusterSection(
-        etcd_endpoints=[cluster.url_of(machine, "etcd")],
-        etcd_authority=cluster.authority,
-        etcd_certificate=certificate,
-        etcd_private_key=certificate,
-    )
-    return Coordination(settings, "/service/zkp-ledger/")
 
 
 def upgrade(cluster: LocalCluster, etcd: Coordination, standby: str) -> None:

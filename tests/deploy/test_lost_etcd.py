@@ -15,13 +15,12 @@ import psycopg
 import pytest
 import yaml
 
-from tests.deploy.cluster import PATIENCE, REGIONS, database, lasting_token, until
+from tests.deploy.cluster import PATIENCE, REGIONS, database, lasting_token, patroni_keys, until
 from tests.deploy.conftest import new_cluster
 from tests.deploy.network import Network
 from tests.server.conftest import bearer, body_of, make_record
 from zkp_nb.errors import ZkpError
 from zkp_nb.ledger import DatasetEntry
-from zkp_nb.server.deploy.database_server import DatabaseServer
 from zkp_nb.server.deploy.local import layout, programs
 from zkp_nb.server.deploy.local.cluster import LocalCluster
 from zkp_nb.server.deploy.local.parts import kill_part
@@ -235,8 +234,8 @@ def test_a_primary_that_was_alone_loses_its_disk(own_cluster: LocalCluster) -> N
     for name, standby in zip(("first", "second"), standbys, strict=True):
         append(cluster, name).raise_for_status()
         cluster.services[standby]["patroni"].stop()
-    server = DatabaseServer(cluster.folder / primary / "patroni.yml")
-    until(lambda: b'"sync_standby":null' in server.patroni.get("sync").value, "a standby is still named")
+    etcd = patroni_keys(cluster, primary)
+    until(lambda: b'"sync_standby":null' in etcd.get("sync").value, "a standby is still named")
     kill_part(cluster, primary)
     shutil.rmtree(cluster.folder / primary / layout.DATA)
     cluster.start()
