@@ -185,7 +185,7 @@ async def test_a_connection_of_before_a_takeover_is_given_to_nobody(
         with pool.connection() as before:
             before.execute("SELECT 1")
         monkeypatch.setattr(database, "_TIMELINE", "SELECT '0000000B'")
-        pool._check.__self__._newest = 11
+        database._PRIMARIES[pool]._newest = 11
         with pool.connection(timeout=5) as after:
             assert after is not before
             assert after.execute("SELECT 1").fetchone() == (1,)
