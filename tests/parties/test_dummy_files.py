@@ -155,9 +155,10 @@ def test_a_first_row_with_an_address_is_not_copied():
 
 
 @pytest.mark.parametrize("row", ["Secret{0},E10{1:02}", "{2} {3},Secret{0}"], ids=["id", "name"])
-def test_a_first_row_that_may_also_be_a_header_gets_a_warning(row):
+def test_a_first_row_that_may_also_be_a_header_is_made_up(row):
     write_without_header(row)
-    assert "--header-rows 0" in str(zkp.make_dummy_files("staff.csv"))
+    assert "--header-rows 1" in str(zkp.make_dummy_files("staff.csv"))
+    assert "Secret" not in Path("dummy/staff.csv").read_text()
 
 
 @pytest.mark.parametrize(("header", "is_doubted"), [("Full Name,Team", True), ("name,team", False)])

@@ -12,7 +12,7 @@ import gzip
 import io
 import json
 from collections.abc import Callable, Hashable, Sequence
-from dataclasses import dataclass, field
+from dataclasses import dataclass, field, replace
 from itertools import zip_longest
 from pathlib import Path
 from typing import Any, Final, NamedTuple, TypeAlias
@@ -25,7 +25,7 @@ from pyarrow import feather
 from python_calamine import CalamineError, CalamineWorkbook, SheetTypeEnum
 
 from zkp_nb.errors import TableError
-from zkp_nb.parties.dummies.headers import is_like_its_rows, require_header
+from zkp_nb.parties.dummies.headers import continues_its_rows, is_like_its_rows, require_header
 from zkp_nb.table.files import reading_errors
 from zkp_nb.table.readers import delimited, encoding, layout
 from zkp_nb.table.readers.options import DataFile, Reading
@@ -45,6 +45,7 @@ class Sheet:
         above, below: the rows around the data, in which only the headings are real.
         limits: the largest integer that the type of a column holds, if it has one.
         has_doubtful_header: the row that was taken for the header could be data.
+        is_header_made_up: the first row was taken for data, although nobody said so.
     """
 
     columns: dict[str, Cells] = field(repr=False)
@@ -53,6 +54,7 @@ class Sheet:
     below: Sequence[Sequence[Hashable]] = ()
     limits: dict[str, int] = field(default_factory=dict)
     has_doubtful_header: bool = False
+    is_header_made_up: bool = False
 
     @property
     def n_rows(self) -> int:
@@ -169,6 +171,8 @@ def _sheet_of(file: DataFile, rows: Sequence[Sequence[Hashable]], name: str = ""
     is_doubtful = False
     if file.header_rows is None:
         require_header(file, header, _head_of(body))
+        if continues_its_rows(header, _head_of(body)):
+            return replace(_sheet_of(replace(file, header_rows=0), rows, name), is_header_made_up=True)
         is_doubtful = is_like_its_rows(header, _head_of(body))
     columns: dict[str, Cells] = {}
     for place, (heading, *cells) in enumerate(zip_longest(header, *body, fillvalue=""), 1):

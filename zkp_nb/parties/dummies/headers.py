@@ -28,10 +28,13 @@ def require_header(file: DataFile, header: layout.Row, body: Sequence[layout.Row
 
 
 def is_like_its_rows(header: layout.Row, body: Sequence[layout.Row]) -> bool:
-    """Whether nothing marks the row as a header, or one of its cells seems to continue its column."""
-    columns = list(_columns(header, body))
-    is_spelled_alike = all(shape_of(heading) in map(shape_of, cells) for heading, cells in columns)
-    return is_spelled_alike or any(_continues(heading, cells) for heading, cells in columns)
+    """Whether nothing marks the row as a header."""
+    return all(shape_of(heading) in map(shape_of, cells) for heading, cells in _columns(header, body))
+
+
+def continues_its_rows(header: layout.Row, body: Sequence[layout.Row]) -> bool:
+    """Whether one of the row's cells seems to continue its column, so that the row is probably somebody's."""
+    return any(_continues(heading, cells) for heading, cells in _columns(header, body))
 
 
 def _columns(header: layout.Row, body: Sequence[layout.Row]) -> Iterator[tuple[str, list[str]]]:

@@ -105,6 +105,12 @@ def make_dummy_files(
             for name, sheet in sheets.items()
             if sheet.has_doubtful_header
         ),
+        *(
+            f"The first row of {fence(name)} continues the rows below it, so it is made up like them. "
+            "If it holds the column names, run again with --header-rows 1 (header_rows=1 in a DataFile)."
+            for name, sheet in sheets.items()
+            if sheet.is_header_made_up
+        ),
         *_category_lines(models),
         *(
             f"The sheet {fence(sheet.name)} of {target.name} does not look like a table, and is left empty."
