@@ -17,6 +17,7 @@ from zkp_nb.methods.assembly.assembling import ScriptRefused
 from zkp_nb.methods.checks.cumulative.footprint import Footprint
 from zkp_nb.methods.checks.rehearsal import CircuitSize, rehearse_for_proof
 from zkp_nb.methods.checks.review import Review
+from zkp_nb.methods.checks.review.warnings import warning_sentences
 from zkp_nb.methods.evaluation.outputs import Evaluation
 from zkp_nb.methods.marks.finishing import MarkedNotebook
 from zkp_nb.methods.marks.mark import tally
@@ -116,7 +117,7 @@ class Publication:
     def warnings(self) -> list[str]:
         """What the author accepts by publishing."""
         sentences = [finding.summary() for findings in self.file_findings.values() for finding in findings]
-        sentences += map(str, self.review.findings)
+        sentences += warning_sentences(self.review.findings)
         sentences += naming_warnings(self.method, self.marked)
         kept_rows = (mark.cell for mark in self.marked.marks if mark.state == "kept" and mark.detail)
         sentences += (
@@ -133,7 +134,9 @@ class Publication:
     @property
     def needs_acceptance(self) -> bool:
         """Whether some warning stops a command that cannot ask."""
-        advice = {str(finding) for finding in self.review.findings if finding._is_advisory}
+        if not all(finding._is_advisory for finding in self.review.findings):
+            return True
+        advice = set(warning_sentences(self.review.findings))
         advice.update(naming_warnings(self.method, self.marked, only_advisory=True))
         return not advice.issuperset(self.warnings)
 

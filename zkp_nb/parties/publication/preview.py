@@ -5,6 +5,7 @@ from __future__ import annotations
 from collections.abc import Collection
 from pathlib import Path
 
+from zkp_nb.methods.checks.review.warnings import new_findings
 from zkp_nb.methods.evaluation.published import published_tables, published_values
 from zkp_nb.methods.marks.mark import Mark, tally
 from zkp_nb.parties.publication.disclosure import beside_article_sentences
@@ -71,7 +72,9 @@ def _annotations(publication: Publication, without: Collection[str]) -> dict[str
             continue
         outputs = marked.written_outputs.get(mark.name, ())
         names = (mark.name, *outputs)
-        findings = [str(finding) for finding in publication.review.findings if finding.result in names]
+        findings = [
+            str(finding) for finding in new_findings(publication.review.findings) if finding.result in names
+        ]
         notes = [] if mark.is_published or mark.name in without else [mark.explanation]
         annotation = Annotation(mark.name, findings, [*filter(None, notes)], _switch_of(mark, without))
         annotations |= dict.fromkeys(names, annotation)

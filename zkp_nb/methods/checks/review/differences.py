@@ -6,6 +6,7 @@ from collections import defaultdict
 from collections.abc import Callable, Iterator, Mapping
 from functools import cache
 from itertools import product
+from typing import NamedTuple
 
 import numpy as np
 
@@ -13,6 +14,13 @@ from zkp_nb.methods.checks.review.figures import Figures
 from zkp_nb.methods.checks.review.influence import Total
 from zkp_nb.methods.checks.review.origins import COUNT, is_statistic
 from zkp_nb.methods.checks.review.row_sets import RowSets, differ_by_one_person
+
+
+class Subtraction(NamedTuple):
+    """Two figures of one topic, by the numbers of their sets of rows."""
+
+    topic: int
+    sets: frozenset[int]
 
 
 def close_pairs(
@@ -23,7 +31,23 @@ def close_pairs(
     compares_counts: bool,
     across_readings: bool = False,
 ) -> set[frozenset[str]]:
-    """The pairs of outputs that have such figures, and the single outputs that have both.
+    """The pairs of outputs that have such figures, and the single outputs that have both."""
+    return set(
+        close_figures(
+            outputs, sets, threshold, compares_counts=compares_counts, across_readings=across_readings
+        )
+    )
+
+
+def close_figures(
+    outputs: Mapping[str, Figures],
+    sets: RowSets,
+    threshold: int,
+    *,
+    compares_counts: bool,
+    across_readings: bool = False,
+) -> dict[frozenset[str], set[Subtraction]]:
+    """As `close_pairs`, with the figures of each pair.
 
     A figure of fewer people than the threshold is skipped, since it is a finding by itself.
 
@@ -41,7 +65,7 @@ def close_pairs(
     for (topic, number), people in zip(holders, sizes.tolist(), strict=True):
         by_size[topic, people].append(number)
 
-    pairs: set[frozenset[str]] = set()
+    pairs: dict[frozenset[str], set[Subtraction]] = {}
     for (topic, people), numbers in by_size.items():
         near = [*numbers, *by_size.get((topic, people + 1), ())]
         if people < threshold or len(near) < 2:
@@ -49,7 +73,9 @@ def close_pairs(
         fingerprints = sets.fingerprints(near)
         for number, fingerprint in zip(numbers, fingerprints, strict=False):
             for other in np.flatnonzero(differ_by_one_person(fingerprint, fingerprints)).tolist():
-                pairs.update(map(frozenset, product(holders[topic, number], holders[topic, near[other]])))
+                subtraction = Subtraction(topic, frozenset([number, near[other]]))
+                for pair in map(frozenset, product(holders[topic, number], holders[topic, near[other]])):
+                    pairs.setdefault(pair, set()).add(subtraction)
     return pairs
 
 

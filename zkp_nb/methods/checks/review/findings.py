@@ -2,7 +2,8 @@
 
 from __future__ import annotations
 
-from collections.abc import Callable, Collection, Iterable, Iterator, Sequence
+import sys
+from collections.abc import Callable, Collection, Hashable, Iterable, Iterator, Sequence
 from dataclasses import dataclass, field
 from itertools import islice
 from typing import Final, Literal, TypeAlias
@@ -31,6 +32,9 @@ class ReviewFinding:
         places: the first of the figures, with their labels.
         others: for a difference, the results that have the other figure.
         _is_advisory: it never makes a command fail, since programs that publish such a result must keep working.
+        _subject: the numbers of the people whom it is about, or for an extreme its columns. Empty if unknown.
+        _fewest_people: behind one of its figures.
+        _subtractions: for a difference, each pair of figures, by what they measure and by their rows.
     """
 
     kind: Kind
@@ -39,6 +43,9 @@ class ReviewFinding:
     places: tuple[str, ...] = field(default=(), repr=False)
     others: tuple[str, ...] = field(default=(), repr=False)
     _is_advisory: bool = field(default=False, repr=False)
+    _subject: frozenset[int] = field(default=frozenset(), repr=False, compare=False)
+    _fewest_people: int = field(default=sys.maxsize, repr=False, compare=False)
+    _subtractions: frozenset[Hashable] = field(default=frozenset(), repr=False, compare=False)
 
     @property
     def name(self) -> str:

@@ -15,7 +15,7 @@ from zkp_nb.circuits.plans.ordering import Order
 from zkp_nb.formats.cells.vectors import Mask
 from zkp_nb.formats.plan import operators as op
 from zkp_nb.formats.plan.expressions import Call, Expr
-from zkp_nb.methods.checks.review.influence import Note, Summands, Total, Unanimous
+from zkp_nb.methods.checks.review.influence import Note, RareTime, Summands, Total, Unanimous
 from zkp_nb.methods.checks.review.origins import (
     COUNT,
     FROM_DATES,
@@ -193,7 +193,10 @@ class Groups:
         return replace(origins, sets=sets)
 
     def _without_date_ranges(self, extreme: Origins, expr: Expr, has_value: Mask) -> Origins:
-        """The first and the last date of a large group label the period that it covers, and describe nobody."""
+        """The first and the last date of a large group label the period that it covers, and describe nobody.
+
+        A time of day may still be one person's, so it gets a note.
+        """
         kind = self._relation.value(expr).kind
         if kind not in ("time", "text") or self._sets.counts_candidates:
             return extreme
@@ -203,6 +206,8 @@ class Groups:
             return extreme
         whole = self._unite(self._origins(expr), has_value)
         is_range = is_range & (self._sets.count_people(whole.sets) >= FEW_ROWS)
+        is_rare = is_range & (self._sets.count_people(extreme.sets) < FEW_ROWS)
+        whole = self._with_notes(whole, dict.fromkeys(np.flatnonzero(is_rare).tolist(), RareTime()))
         return replace(whole, roles=np.array([Role.LABEL])).where(is_range, extreme)
 
     def _is_dominated(self, sets: Places, amounts: npt.NDArray[np.float64]) -> Mask:

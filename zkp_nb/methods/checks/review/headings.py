@@ -41,6 +41,9 @@ _ROLE: Final = re.compile(
     rf"(.* )?({_PEOPLE}|agent|chair|chief|contact|director|doctor|head|lead|leader|manager|nurse|officer|owner|"
     r"principal|representative|supervisor|teacher|by)( name)?"
 )
+_POST: Final = re.compile(r"(.* )?(job|post|position|role|title)( (title|name))?")
+_PAY: Final = re.compile(r"\b(pay|salary|wages?|earnings|bonus|compensation|remuneration|income)\b")
+_LABEL: Final = re.compile(r"(.* )?(label|description|desc|meaning|text|caption)")
 _LIFE_DATE: Final = re.compile(r"birth|death|\b(born|died|dob|dod)\b")
 _WORD: Final = re.compile(r"[A-Z]+(?![a-z])|[A-Z]?[^\W_A-Z]+")
 
@@ -54,6 +57,21 @@ def classify_heading(heading: str) -> Heading:
 def is_role(heading: str) -> bool:
     """Whether the column says who holds some role, as `store_manager` and `Approved by` do."""
     return bool(_ROLE.fullmatch(_words_of(heading)))
+
+
+def is_post(heading: str) -> bool:
+    """Whether the column names posts, as `job_title` does."""
+    return bool(_POST.fullmatch(_words_of(heading)))
+
+
+def is_pay(heading: str) -> bool:
+    """Whether the column has what somebody earns."""
+    return bool(_PAY.search(_words_of(heading)))
+
+
+def is_label(heading: str) -> bool:
+    """Whether the column explains a code, as `shift_label` does."""
+    return bool(_LABEL.fullmatch(_words_of(heading)))
 
 
 def is_life_date(heading: str) -> bool:

@@ -2,17 +2,20 @@
 
 from __future__ import annotations
 
+import re
 from collections.abc import Collection, Iterable, Iterator, Mapping
 from functools import cached_property
-from typing import NamedTuple
+from typing import Final, NamedTuple
 
 import numpy as np
 
 from zkp_nb.formats.cells.vectors import Mask
 from zkp_nb.methods.checks.review.figures import Figures
-from zkp_nb.methods.checks.review.influence import ExactFit, Unanimous
+from zkp_nb.methods.checks.review.influence import ExactFit, RareTime, Unanimous
 from zkp_nb.methods.checks.review.origins import COUNT, is_statistic
 from zkp_nb.methods.checks.review.row_sets import EMPTY, RowSets
+
+_TIME_OF_DAY: Final = re.compile(r"[T ](?!00:00(?!:(?!00)))[0-9]{1,2}:[0-9]{2}")
 
 
 class Inference(NamedTuple):
@@ -57,6 +60,7 @@ class Inferences:
                 "a rate that tells the value of everyone in a group, or of all but one",
                 self._unanimous(figures),
             ),
+            Inference("a first or last time that is one person's, to the minute", self._rare_times(figures)),
         ]
         return (inference for inference in inferences if inference.cells.any())
 
@@ -67,6 +71,13 @@ class Inferences:
             if isinstance(note := self._sets.notes.get(number), ExactFit) and note.people < self._threshold
         ]
         return np.isin(figures.origins.sets, numbers)
+
+    def _rare_times(self, figures: Figures) -> Mask:
+        is_rare = np.zeros_like(figures.is_blank)
+        for row, column in np.argwhere(figures.origins.sets >= self._sets.row_count).tolist():
+            if isinstance(self._sets.notes.get(int(figures.origins.sets[row, column])), RareTime):
+                is_rare[row, column] = bool(_TIME_OF_DAY.search(str(figures.result.cells[row][column])))
+        return is_rare
 
     def _unanimous(self, figures: Figures) -> Mask:
         is_unanimous = np.zeros_like(figures.is_blank)

@@ -105,7 +105,11 @@ class ExactFit(NamedTuple):
     people: int
 
 
-Note: TypeAlias = Total | Unanimous | ExactFit
+class RareTime(NamedTuple):
+    """The first or the last time of a large group, which only a few people have."""
+
+
+Note: TypeAlias = Total | Unanimous | ExactFit | RareTime
 
 
 def exactly_fitted_rows(design: Floats, person_of_row: Places, most: int) -> Mask:

@@ -5,8 +5,11 @@ The custodian's word comes first. Otherwise the first of these that applies is a
 1. A column with a heading such as `employee_id` or `name`, or with e-mail addresses, identifies the person.
 2. So does a column whose values each occur once in most periods, as in a monthly payroll.
 3. So does a column that holds the people of another source.
-4. A list of groups, such as regions, is not about people, unless it names one for each group, such as its manager.
+4. A list of groups, such as regions, is not about people, unless it names one for each group, such as its manager, or
+   gives the pay of each post.
 5. Each row is one person.
+
+Before all these, a code book is not about people. It only gives a label to each code of a far larger table.
 """
 
 from __future__ import annotations
@@ -26,7 +29,14 @@ from zkp_nb.circuits.wording import first_few, listed
 from zkp_nb.errors import MethodError
 from zkp_nb.formats.cells.columns import Column
 from zkp_nb.formats.cells.vectors import Mask
-from zkp_nb.methods.checks.review.headings import Heading, classify_heading, is_role
+from zkp_nb.methods.checks.review.headings import (
+    Heading,
+    classify_heading,
+    is_label,
+    is_pay,
+    is_post,
+    is_role,
+)
 from zkp_nb.table import Table
 from zkp_nb.table.cell_texts import cell_texts
 
@@ -38,6 +48,7 @@ _MIN_PEOPLE: Final = 4
 
 _MIN_PANEL: Final = 10
 _MIN_ROWS_PER_GROUP: Final = 10
+_MAX_CODE_BOOK_COLUMNS: Final = 3
 _SAMPLE: Final = 50
 _EMAIL: Final = re.compile(r"[^@\s]+@[^@\s]+\.\w+")
 _PLACEHOLDER: Final = re.compile(
@@ -59,7 +70,7 @@ class People:
         name_parts: the columns of which a rare value does, such as surnames.
         sentence: what was given or assumed. It holds no value.
         dates: the columns of dates, also as text.
-        lists_groups: each row is a place or a class, and `column` names the person in charge of it.
+        lists_groups: each row is a place, a class or a post, with one person. `column` names them, if any does.
         original: another source that is the same file and stands for this one, or "".
     """
 
@@ -173,18 +184,30 @@ def find_people(
     for name, columns in profiles.items():
         if key := columns.get(given[name]) if name in given else _person_column([*columns.values()]):
             keys[name] = key
+    code_books = [name for name in profiles if name not in given and _is_code_book(name, profiles, keys)]
+    keys = {name: key for name, key in keys.items() if name not in code_books}
     for name, columns in profiles.items():
-        if name not in (*given, *keys) and (key := _reference_to(keys.values(), columns.values())):
+        if name not in (*given, *keys, *code_books) and (
+            key := _reference_to(keys.values(), columns.values())
+        ):
             keys[name] = key
 
     in_charge: dict[str, _Profile] = {}
     for name, columns in profiles.items():
         if (
-            name not in (*given, *keys)
+            name not in (*given, *keys, *code_books)
             and _lists_groups(name, profiles)
             and (key := _person_in_charge(columns.values()))
         ):
             in_charge[name] = key
+
+    posts = [
+        name
+        for name in profiles
+        if name not in (*given, *keys, *in_charge)
+        and _lists_groups(name, profiles)
+        and _lists_posts(profiles[name])
+    ]
 
     # A reading that has the person's column stands for the others.
     originals = _originals({name: tables[name] for name in (*keys, *tables)})
@@ -200,7 +223,11 @@ def find_people(
             clause = f"each {fence(key.column.name)} in {fence(name)} is a person"
             if key.is_placeholder.any():
                 clause += ", and so is each row that has a placeholder there"
-        elif given[name] == NO_PEOPLE if name in given else _lists_groups(name, profiles):
+        elif name in posts:
+            clause = f"each post in {fence(name)} has one holder"
+        elif (
+            given[name] == NO_PEOPLE if name in given else name in code_books or _lists_groups(name, profiles)
+        ):
             numbers[:] = -1
             clause = f"{fence(name)} is not about people"
         else:
@@ -214,7 +241,7 @@ def find_people(
             parts,
             sentence,
             dates=frozenset(heading for heading, profile in profiles[name].items() if profile.has_dates()),
-            lists_groups=name in in_charge,
+            lists_groups=name in (*in_charge, *posts),
             original=originals.get(name, ""),
         )
         start += table.n_rows
@@ -311,6 +338,56 @@ def _lists_groups(name: str, profiles: Mapping[str, Mapping[str, _Profile]]) -> 
         if (key is columns[0] and key.count >= _MIN_PEOPLE) or any(other.refers_to(key) for other in larger):
             return True
     return False
+
+
+def _lists_posts(columns: Mapping[str, _Profile]) -> bool:
+    """Whether a list of groups has a row for each post, with its pay."""
+    has_posts = any(
+        is_post(name) and profile.count == profile.column.rows for name, profile in columns.items()
+    )
+    return has_posts and any(map(is_pay, columns))
+
+
+def _is_code_book(
+    name: str, profiles: Mapping[str, Mapping[str, _Profile]], keys: Mapping[str, _Profile]
+) -> bool:
+    """Whether a table only has a label for each code that many rows of another table have.
+
+    Args:
+        keys: the column that identifies a person, for the tables that have one.
+    """
+    columns = list(profiles[name].values())
+    if not 2 <= len(columns) <= _MAX_CODE_BOOK_COLUMNS:
+        return False
+    code, *labels = columns
+    if code.count < code.column.rows or any(map(_may_name_people, columns)):
+        return False
+    if not all(label.is_text for label in labels):
+        return False
+    for source, others in profiles.items():
+        # Without known people in the larger table, its codes may stand for people, as those of patients do.
+        people = keys[source].count if source in keys else 0
+        if all(is_label(label.column.name) for label in labels):
+            people = people or next(iter(others.values())).column.rows
+        references = (
+            other for other in others.values() if other.refers_to(code) and not _may_name_people(other)
+        )
+        if source != name and people >= _MIN_ROWS_PER_GROUP * code.count and any(references):
+            return True
+    return False
+
+
+def _may_name_people(profile: _Profile) -> bool:
+    """Whether its heading or its values suggest people. The headings `id` and `name` fit anything."""
+    heading = profile.column.name
+    if heading.casefold() not in ("id", "name"):
+        stem = re.sub(r"(?i)[\W_]*(id|code|no|number)$", "", heading)
+        if profile.heading in (Heading.PERSON, Heading.NAME_PART) or is_role(stem):
+            return True
+    has_full_names = profile.looks_like(_FULL_NAME) and _is_majority(
+        [text.istitle() for text in profile.sample]
+    )
+    return profile.looks_like(_EMAIL) or (has_full_names and not is_label(heading))
 
 
 def _person_in_charge(columns: Iterable[_Profile]) -> _Profile | None:

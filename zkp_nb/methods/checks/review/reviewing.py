@@ -4,14 +4,14 @@ from __future__ import annotations
 
 from collections.abc import Collection, Iterable, Iterator, Mapping, Sequence
 from dataclasses import dataclass, field, replace
-from functools import partial
-from itertools import product
+from functools import cache, partial
+from itertools import filterfalse, product
 
 from zkp_nb.circuits.naming import fence
 from zkp_nb.errors import StatementError, ZkpError
 from zkp_nb.formats.methods.document import Method
 from zkp_nb.formats.methods.left_out import outputs_by_result
-from zkp_nb.methods.checks.review.differences import close_pairs, close_totals, shifted_totals
+from zkp_nb.methods.checks.review.differences import Subtraction, close_figures, close_totals, shifted_totals
 from zkp_nb.methods.checks.review.figures import Figures, SmallFigure, trace_figures
 from zkp_nb.methods.checks.review.findings import (
     ReviewFinding,
@@ -25,6 +25,7 @@ from zkp_nb.methods.checks.review.inferences import Inferences
 from zkp_nb.methods.checks.review.people import People, find_people
 from zkp_nb.methods.checks.review.row_sets import EMPTY
 from zkp_nb.methods.checks.review.steps import Tracer
+from zkp_nb.methods.checks.review.subjects import counts_empty_cells, with_subject, with_subtractions
 from zkp_nb.methods.checks.review.witness import TracedLowering
 from zkp_nb.methods.evaluation.library_checks import library_errors
 from zkp_nb.methods.evaluation.outputs import Evaluated, Evaluation
@@ -117,11 +118,13 @@ class Reviewer:
         traced = {name: figures for name in evaluated if (figures := self._figures.get(name))}
         sets = self._tracer.sets
         rounds_counts = self._method.rule and self._method.rule.base > 1
-        find_pairs = partial(close_pairs, traced, sets, self._threshold, compares_counts=not rounds_counts)
-        pairs = find_pairs()
-        all_pairs = pairs | close_totals(traced, sets, self._threshold)
+        find_pairs = partial(close_figures, traced, sets, self._threshold, compares_counts=not rounds_counts)
+        all_close = find_pairs()
+        pairs = self._without_empty_cells(all_close)
+        further_pairs = close_totals(traced, sets, self._threshold)
         if sets.originals is not None:
-            all_pairs |= find_pairs(across_readings=True)
+            further_pairs.update(find_pairs(across_readings=True).keys() - all_close.keys())
+        all_pairs = further_pairs.union(pairs)
         shifted = shifted_totals(traced, sets, self._threshold)
         inferences = Inferences(traced, sets, self._threshold, has_rule=bool(self._method.rule))
         shown = self._method.notebook.results() if self._method.notebook else ()
@@ -145,14 +148,20 @@ class Reviewer:
             compared = earlier if "small-group" in kinds else earlier | {result: outputs}
             others = _paired_results(outputs, compared, all_pairs)
             # The total that has the extreme gets the finding, even if the plain one comes later.
-            others += [
+            rescaled = [
                 other
                 for other, theirs in results.items()
                 if other not in others and not shifted.isdisjoint(product(outputs, theirs))
             ]
-            if others:
+            if others or rescaled:
                 is_advisory = self._lists_groups(outputs) or not _paired_results(outputs, compared, pairs)
-                findings.append(difference_finding(result, others, is_advisory=is_advisory))
+                finding = difference_finding(result, others + rescaled, is_advisory=is_advisory)
+                # The other differences do not say whom they reveal.
+                if not (rescaled or _paired_results(outputs, compared, further_pairs)):
+                    theirs = [name for other in others for name in compared[other]]
+                    paired = (pairs.get(frozenset(pair), ()) for pair in product(outputs, theirs))
+                    finding = with_subtractions(finding, set().union(*paired), sets)
+                findings.append(finding)
             earlier[result] = outputs
         return Review(
             tuple(findings),
@@ -185,6 +194,15 @@ class Reviewer:
             return trace_figures(self._tracer, evaluated.lowered, evaluated.result)
         except (StatementError, RecursionError):
             return None
+
+    def _without_empty_cells(
+        self, pairs: Mapping[frozenset[str], set[Subtraction]]
+    ) -> dict[frozenset[str], set[Subtraction]]:
+        """The pairs whose difference tells more than that a cell is empty."""
+        tables = {name: table for name, table in self._tables.items() if name in self._people}
+        is_harmless = cache(partial(counts_empty_cells, tracer=self._tracer, tables=tables))
+        telling = {pair: set(filterfalse(is_harmless, subtractions)) for pair, subtractions in pairs.items()}
+        return {pair: subtractions for pair, subtractions in telling.items() if subtractions}
 
     def _missing_sources(self, outputs: Iterable[str]) -> list[str]:
         sources = (source for name in outputs for source in self._method.outputs[name].sources)
@@ -244,7 +262,10 @@ class Reviewer:
         elif len(tables) < len(outputs) or not all(headings):
             yield unreviewed_finding(result, self._missing_sources(outputs), is_suspect=is_suspect)
         else:
-            yield from figure_findings(result, tables, self._threshold, self._empty_cells(outputs, traced))
+            for finding in figure_findings(
+                result, tables, self._threshold, self._empty_cells(outputs, traced)
+            ):
+                yield with_subject(finding, tables, self._tracer.sets, self._threshold)
 
     def _empty_cells(self, outputs: Sequence[str], traced: Mapping[str, Figures]) -> Iterator[str]:
         """Yields their places. An output rule has its own terms for them."""

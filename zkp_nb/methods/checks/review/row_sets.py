@@ -92,6 +92,10 @@ class RowSets:
         """The only person in each of these sets."""
         return self._person_of_row[self.first_rows(sets)]
 
+    def people_among(self, rows: Places) -> frozenset[int]:
+        """The numbers of the people who have some of these rows."""
+        return frozenset(self._person_of_row[rows].tolist())
+
     def first_rows(self, sets: Places) -> Places:
         """The first row of each of these sets, none of which is empty."""
         rows = sets.copy()
