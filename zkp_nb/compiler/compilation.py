@@ -21,6 +21,7 @@ OMITTED_LINE = "(a line that is not confirmed)"
 ProblemCode: TypeAlias = Literal[
     "",
     "changed-twin",
+    "clock",
     "invalid-python",
     "missing-file",
     "needs-public-file",
@@ -119,11 +120,30 @@ class CompiledOutput:
 
 
 class ShownSite(NamedTuple):
-    """Where something is shown: the top-level statement that is running, and the line of the call."""
+    """Where something is shown: the top-level statement that is running, and the line of the call.
+
+    Attributes:
+        is_chart_input: the call does not show it, but gets it to draw an unsupported chart.
+    """
 
     statement: Location
     location: Location
     kind: Kind
+    is_chart_input: bool = False
+
+
+class ChartInput(NamedTuple):
+    """The table that an unsupported chart starts from.
+
+    Attributes:
+        function: the name of the function that gets it.
+        columns: those that the chart uses, after the named levels of the index have become columns.
+        is_certain: the chart is known to use all these rows and columns.
+    """
+
+    function: str
+    columns: tuple[object, ...]
+    is_certain: bool
 
 
 Origin: TypeAlias = Literal["default", "typed", "table", "data"]
@@ -186,6 +206,8 @@ class CompiledResult:
         styling: that of an author's chart.
         line: set if it is the reference line of an author's chart.
         dropped_parts: what its tables have in the notebook, and readers do not get, such as "`style.bar`".
+        chart_input: set if it is a table that stands for an unsupported chart.
+        shows_only_time: it has no figure of the data, and only the clock keeps it from being fixed text.
     """
 
     result: ShownResult
@@ -204,6 +226,8 @@ class CompiledResult:
     styling: Styling | None = None
     line: LineCall | None = None
     dropped_parts: tuple[str, ...] = ()
+    chart_input: ChartInput | None = None
+    shows_only_time: bool = False
 
 
 @dataclass(frozen=True)

@@ -27,6 +27,7 @@ _PLAIN_OBJECTS: Final = (
     "integer",
     "floating",
     "mixed-integer-float",
+    "decimal",
     "date",
     "datetime",
 )
@@ -158,10 +159,17 @@ def _storable(column: Cells) -> Cells | None:
         return column if _storable(pd.Series(dtype.categories)) is not None else None
     if isinstance(dtype, pd.SparseDtype):
         return pd.Series(column.to_numpy())
+    if isinstance(dtype, pd.ArrowDtype) and dtype.kind not in "biufmM":
+        return _storable(pd.Series(column.to_numpy(object, na_value=None)))
     if dtype.kind in "biufmM" or isinstance(dtype, pd.StringDtype):
         return column
-    if isinstance(dtype, np.dtype) and pd.api.types.infer_dtype(column) in _PLAIN_OBJECTS:
+    if not isinstance(dtype, np.dtype):
+        return None
+    if pd.api.types.infer_dtype(column) in _PLAIN_OBJECTS:
         return column
+    # Codes of a workbook are numbers unless one has a letter. A result that can tell differs from the plain run.
+    if set(map(type, column.dropna())) == {int, str}:
+        return column.map(str, na_action="ignore")
     return None
 
 

@@ -53,6 +53,8 @@ class OpenFile(Foreign):
 class TableText(Foreign):
     """The text of some tables, such as that of `json.dumps`. It is unknown, but a file can hold it."""
 
+    is_text = True
+
     def __init__(self, tables: Sequence[tuple[Layout, Value]]) -> None:
         super().__init__(current().reason("The text of a table cannot be computed."), is_display=True)
         self.tables = tables

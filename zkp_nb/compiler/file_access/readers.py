@@ -17,13 +17,14 @@ from zkp_nb.compiler.file_access.files import OpenFile, path_of, unknown_path
 from zkp_nb.compiler.file_access.public_advice import advice_for_constant
 from zkp_nb.compiler.file_access.reading_back import read_back
 from zkp_nb.compiler.libraries.library_calls import LibraryError, in_library
+from zkp_nb.compiler.libraries.unknown_code import derive
 from zkp_nb.compiler.objects.values import Value, is_constant, parts_of, unknowns_in
 from zkp_nb.compiler.session import current
 from zkp_nb.errors import TableError
 from zkp_nb.formats.methods.table_calls import READERS
 from zkp_nb.formats.plan.expressions import Unsupported
 from zkp_nb.frontends.python.libraries import front_end, stand_in
-from zkp_nb.frontends.symbolic import Source, is_version_3
+from zkp_nb.frontends.symbolic import Source, Unknown, is_version_3
 from zkp_nb.table.exports import is_of
 from zkp_nb.table.index import index_columns
 from zkp_nb.table.recorded.libraries import sheet_names
@@ -191,6 +192,8 @@ def _read(reader: str, file: Value, options: dict[str, Value]) -> Value:
     if path is None:
         if advice := advice_for_constant(file):
             return session.unknown("The data decide which file is read.", advice, code="needs-public-file")
+        if isinstance(file, Unknown) and session.script.mode.allows_unproven:
+            return derive([file], parses_text=True)
         return unknown_path(file)
     if isinstance(file, OpenFile) and file.encoding:
         options = {"encoding": file.encoding, **options}

@@ -50,7 +50,9 @@ def write(table: Value, writer: str, /, *args: Value, **options: Value) -> Value
     if file is None and format_ and format_ not in TABLE_FORMATS:
         return TableText([_laid_out(writer, options, table)])
     if file is None or (isinstance(file, Foreign) and file.is_display and file.name in ("stdout", "stderr")):
-        return Foreign(session.reason("The text of a table cannot be computed."), is_display=True)
+        text = Foreign(session.reason("The text of a table cannot be computed."), is_display=True)
+        text.is_text = True
+        return text
     if format_ is None or writer == "sink_ndjson":
         return session.notes.assumptions.append(
             f"{session.location()} writes with `{writer}`, which gives no output."

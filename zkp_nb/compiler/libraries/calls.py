@@ -396,7 +396,7 @@ def _call_on_data(
     if len(others) < len(given) and name in ("add_argument", "option", "argument", "set_defaults"):
         return function(*args, **{key: value for key, value in options.items() if key != "help"})
     if unknowns_in(given) and name not in (*MUTATORS, "write"):
-        return derive(given, None if options else function, is_text=is_text)
+        return derive(given, None if options else function, is_text=is_text, parses_text=not is_text)
     if is_text and name == "format" and not all(map(has_text, given)):
         return unknown_text()
 

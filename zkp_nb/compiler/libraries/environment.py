@@ -12,7 +12,9 @@ from zkp_nb.compiler.session import current
 def from_environment(name: str, real: Value = ABSENT) -> Foreign:
     """The clock or a setting of this machine."""
     reason = current().reason(
-        f"`{name}` differs from run to run.", "Write the value in the script, or pass it as an argument."
+        f"`{name}` differs from run to run.",
+        "Write the value in the script, or pass it as an argument.",
+        code="clock" if name.startswith("time.") or name in ("now", "utcnow", "today") else "",
     )
     return Foreign(reason, real=real, name=name.rpartition(".")[2])
 

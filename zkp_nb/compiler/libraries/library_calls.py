@@ -48,13 +48,17 @@ from zkp_nb.compiler.objects.values import (
 from zkp_nb.compiler.session import current
 from zkp_nb.errors import ZkpError
 from zkp_nb.formats.plan.expressions import Unsupported
+from zkp_nb.frontends.pandas.cols import constant
+from zkp_nb.frontends.pandas.conditions import require_ascending
 from zkp_nb.frontends.pandas.construction import Blank, Transposed
 from zkp_nb.frontends.pandas.groupby import GroupBy
+from zkp_nb.frontends.pandas.index import NamedByData
 from zkp_nb.frontends.pandas.loops import Turns
 from zkp_nb.frontends.pandas.scalars import Row, Scalar
+from zkp_nb.frontends.pandas.series import Series
 from zkp_nb.frontends.pandas.table import Level, Table, is_columns
 from zkp_nb.frontends.polars import expressions
-from zkp_nb.frontends.symbolic import Symbolic, Unknown
+from zkp_nb.frontends.symbolic import Symbolic, Unknown, is_version_3
 from zkp_nb.util.reason_kinds import unsupported_call
 from zkp_nb.util.reasons import Reason
 
@@ -284,6 +288,33 @@ def _frame_of_dictionary(table: Value, orient: str = "columns", columns: Value =
     return table.to_frame(*columns or [0])
 
 
+def _side_by_side(tables: Value) -> Value:
+    """`concat(axis=1)` of a series for each group, with the group's key for its name. It is a pivot of their stack."""
+
+    def with_name_as_level(named: Value) -> Value:
+        if not isinstance(named, NamedByData) or any(
+            level.col.kind == "time" for level in named.series.levels
+        ):
+            raise Unsupported(
+                "The number of tables depends on the data, so they can only be stacked.",
+                todo="Give each series its group's key as its name, or call `concat` without options, and `pivot`.",
+            )
+        return named.series.called(None).but(levels=[*named.series.levels, Level(None, named.name.col)])
+
+    flow.leave_if(negate(has_items(tables)), ValueError("No objects to concatenate"))
+    parts = tables_of_list(map_entries(tables, with_name_as_level))
+    if len(parts) != 1:
+        raise Unsupported("The series come from several loops.", todo="Stack them, and then call `pivot`.")
+    (stack,) = parts
+    # The columns of a pivot are sorted, while pandas keeps the order of the list.
+    stack = stack.kept(require_ascending(stack, stack.levels[-1].col, constant(True)))
+    labels = list(range(len(stack.levels) - 1))
+    places = stack.as_type(Series, cols=[stack.places()])
+    first_places = places.groupby(level=labels, dropna=False, observed=True).transform("min")
+    wide = stack.but(levels=[Level("first place", first_places.col), *stack.levels]).unstack()
+    return wide.droplevel(0)
+
+
 def _concat(concat: Value, tables: Value, args: Sequence[Value], options: Mapping[str, Value]) -> Value:
     """`concat` of tables whose number depends on the data. None for any other."""
     if isinstance(tables, dict) and is_open(tables):
@@ -301,6 +332,8 @@ def _concat(concat: Value, tables: Value, args: Sequence[Value], options: Mappin
         )
     if not is_open(tables) and not isinstance(tables[0], Growing):
         return None
+    if not args and options.keys() == {"axis"} and is_columns(options["axis"]) and not is_version_3():
+        return _side_by_side(tables)
     is_stacking = options.get("how", "vertical").startswith(("vertical", "diagonal"))
     if (
         args

@@ -39,7 +39,9 @@ _DISPLAY: Final = _any_of(r"""
     loguru structlog warnings traceback pprint rich tabulate colorama termcolor tqdm gc time/sleep sys/std(out|err)
     pandas/(options|plotting|reset_option) polars/Config numpy/(set_printoptions|seterr|errstate)
     (click|typer)/s?echo \w+/__version__""")
-_ENVIRONMENT: Final = _any_of(r"time/(time|strftime) sys/(version|executable)")
+_ENVIRONMENT: Final = _any_of(
+    r"time/(time|strftime|perf_counter|process_time|monotonic) sys/(version|executable)"
+)
 _IMPURE: Final = _any_of(r"""
     numpy/(random|load\w*|save\w*|genfromtxt|from(file|regex)|memmap|empty\w*|lib|ctypeslib|testing) os/path/get\w+
     pandas/(io|eval|testing|to_pickle|Excel\w+|HDFStore|api/extensions) (click|typer)/(prompt|confirm|edit|launch)""")

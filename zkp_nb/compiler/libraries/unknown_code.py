@@ -144,6 +144,7 @@ def derive(
     name: str = "",
     is_part: bool = False,
     is_text: bool = False,
+    parses_text: bool = False,
 ) -> Foreign:
     """The result of an operation with an unknown operand.
 
@@ -151,21 +152,27 @@ def derive(
         compute: the operation, if it has no side effects. It is run on values of the environment.
         is_part: the result may be, or hold, an object that an operand holds.
         is_text: the operation only formats its operands, which is taken not to raise.
+        parses_text: it may turn a text back into data, as `json.loads` does.
     """
     unknowns = unknowns_in(operands)
     foreign = [unknown for unknown in unknowns if isinstance(unknown, Foreign)]
     aliases = [alias for unknown in foreign for alias in unknown.aliases]
     aliases += [part for part in parts_of(operands) if not isinstance(part, Unknown)][1:] if is_part else []
+    parses_text &= current().script.mode.allows_unproven  # Only then can a plain run supply the data.
+    displays = [
+        unknown for unknown in foreign if unknown.is_display and not (parses_text and unknown.is_text)
+    ]
     result = Foreign(
         current().joint_reason(unknowns),
         only_reads=all(unknown.only_reads for unknown in foreign)
         and not any(map(is_script_function, aliases)),
-        is_display=is_text or any(unknown.is_display for unknown in foreign),
+        is_display=is_text or bool(displays),
         aliases=[*{id(alias): alias for alias in aliases if not is_scalar(alias)}.values()]
         if is_part
         else (),
         name=name,
     )
+    result.is_text = result.is_display and all(unknown.is_text for unknown in displays)
     real = [operand.real if isinstance(operand, Foreign) else operand for operand in operands]
     if compute and is_constant(real) and all(operand is not ABSENT for operand in real):
         with suppress(Exception):
@@ -199,7 +206,9 @@ def call_unknown(function: Unknown, args: Sequence[Value], options: Mapping[str,
     if known.real is not ABSENT and _READS.fullmatch(known.name):
         return derive([known, *args], lambda real, *reals: real(*reals, **options))
     result = derive(
-        [known, *unknowns_in(given)], is_part=known.name in ("get", "pop", "items", "values", "pipe")
+        [known, *unknowns_in(given)],
+        is_part=known.name in ("get", "pop", "items", "values", "pipe"),
+        parses_text=not known.is_display,
     )
     result.is_selection = gives_selection(known.name, given)
     # An estimator with `copy=False` changes what it is given later.

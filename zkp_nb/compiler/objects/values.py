@@ -42,10 +42,12 @@ class Foreign(Unknown):
         aliases: objects that it may be, or be a part of.
         real: its value on this machine, if it comes from the environment. That may only name files.
         dotted_name: its full name, if it is a member of a library that only shows things.
+        is_text: it counts as a display only because it is a text. What a function makes of it may be data again.
         is_selection: it is taken for a mask or several labels, for which `loc` adds no row.
     """
 
     is_selection = False
+    is_text = False
 
     def __init__(
         self, reason: str, *, only_reads: bool = True, is_display: bool = False, aliases: Sequence[Value] = (),

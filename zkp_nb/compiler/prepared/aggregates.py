@@ -27,13 +27,14 @@ class Aggregates:
         self._origins.add(names.changed, behind)
         for name in names.assigned:
             self._origins.by_variable[name] = (
-                frozenset([name]) if _is_aggregate(variables.get(name)) else behind
+                frozenset([name]) if is_aggregate(variables.get(name)) else behind
             )
         candidates = dict.fromkeys([*sorted(behind), *self.by_cell.get(cell, ())])
-        self.by_cell[cell] = [name for name in candidates if _is_aggregate(variables.get(name))]
+        self.by_cell[cell] = [name for name in candidates if is_aggregate(variables.get(name))]
 
 
-def _is_aggregate(value: Value) -> bool:
+def is_aggregate(value: Value) -> bool:
+    """Whether it is a compiled table with a row for each of some groups."""
     if not (isinstance(value, AnyTable) and isinstance(value.rows.members.lineage[-1].step, Groups)):
         return False
     return reach_of(value.rows, cols_of(value)).is_known

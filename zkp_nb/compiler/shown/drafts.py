@@ -182,7 +182,19 @@ def _compile(call: _Placed, name: str, is_reached: Guard) -> CompiledResult:
         unknowns = [
             session.unknown("Its text is too long, or its loops are nested too deeply.", "Show a table.")
         ]
-    return replace(compiled, problems=session.causes[session.joint_reason(unknowns)])
+    problems = session.causes[session.joint_reason(unknowns)]
+    has_figures = any(isinstance(piece, Formatted | Tabulated) for piece in shown.pieces)
+    shows_only_time = not has_figures and all(problem.code == "clock" for problem in problems)
+    return replace(compiled, problems=problems, shows_only_time=shows_only_time and not shown.file)
+
+
+def compile_once(shown: Shown, failures: int, name: str) -> CompiledResult:
+    """Compiles an earlier call that runs once on any data, given how many of the session's failures came before it."""
+    compiled = _compile(_Placed(shown, (), True), name, True)
+    frames = LOG.get().frames
+    for path in compiled.outputs:
+        frames[path] = frames[path]._replace(failures=failures)
+    return compiled
 
 
 def _problems_of(call: _Placed, fields: Sequence[Formatted]) -> Sequence[Problem]:

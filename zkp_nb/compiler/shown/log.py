@@ -11,7 +11,7 @@ from pathlib import Path
 from typing import Final, NamedTuple, TypeAlias
 
 from zkp_nb.compiler.charts.canvas import Canvas, Layer
-from zkp_nb.compiler.compilation import CompiledResult, ShownSite
+from zkp_nb.compiler.compilation import ChartInput, CompiledResult, ShownSite
 from zkp_nb.compiler.session import current
 from zkp_nb.compiler.source.script import Location
 from zkp_nb.formats.methods.notebook import Kind, TablePart
@@ -74,6 +74,14 @@ class ShownFrame(NamedTuple):
     failures: int
 
 
+class NotedTable(NamedTuple):
+    """A table that may have to stand for a chart. `failures` is as in `ShownFrame`."""
+
+    shown: Shown
+    input: ChartInput
+    failures: int
+
+
 @dataclass(eq=False)
 class Log:
     """The state of one run, beside the session's `shown`.
@@ -101,6 +109,7 @@ class Log:
     frames: dict[Path, ShownFrame] = field(default_factory=dict)
     canvas: Canvas = field(default_factory=Canvas)
     charts: dict[int, tuple[Layer, Callable[[], CompiledResult]]] = field(default_factory=dict)
+    chart_inputs: list[NotedTable] = field(default_factory=list)
     names: Counter[str] = field(default_factory=Counter)
     numbers: Iterator[int] = field(default_factory=count)
     loop_numbers: Iterator[int] = field(default_factory=count)

@@ -11,6 +11,7 @@ from zkp_nb.compiler.control_flow.guards import tests_in
 from zkp_nb.compiler.conventions.names import next_name
 from zkp_nb.compiler.outputs import Draft, draft_outputs, draft_table
 from zkp_nb.compiler.session import current
+from zkp_nb.compiler.shown.chart_inputs import show_chart_inputs
 from zkp_nb.compiler.shown.log import LOG
 from zkp_nb.compiler.source.script import Location
 from zkp_nb.formats.methods.notebook import ShownResult
@@ -26,6 +27,7 @@ def draft_shown(wanted: Container[Path] | None = None) -> tuple[list[CompiledRes
     """
     session = current()
     log = LOG.get()
+    show_chart_inputs()
     drafts = {} if session.problems else draft_outputs()
     table_files = {session.disk.layouts[path].file for path, draft in drafts.items() if draft.plan}
     results = []

@@ -39,6 +39,7 @@ class ShownOptions(NamedTuple):
         has_rule: an output rule guards every row, and cannot follow the shortening of a long table.
         is_reviewed: a handover will review them on the real data, so only rows by construction are withheld.
         is_version_3: they are compiled as for a method of that version; see `making.stable_sources`.
+        drawn_cells: in these, a table of aggregates may stand for an unsupported chart; see `shown.chart_inputs`.
     """
 
     is_on: bool = False
@@ -48,6 +49,7 @@ class ShownOptions(NamedTuple):
     has_rule: bool = False
     is_reviewed: bool = False
     is_version_3: bool = False
+    drawn_cells: tuple[int, ...] = ()
 
     @staticmethod
     def of(shown: bool, with_code: bool, with_rows: Sequence[str], without: Sequence[str]) -> ShownOptions:

@@ -4,6 +4,7 @@ from __future__ import annotations
 
 import math
 from functools import partial
+from importlib import import_module
 from statistics import NormalDist
 from typing import Final
 
@@ -11,9 +12,14 @@ from zkp_nb.formats.plan.expressions import Unsupported
 from zkp_nb.frontends.equivalents.calls import Data, raise_if
 from zkp_nb.frontends.equivalents.registry import replaces
 from zkp_nb.frontends.equivalents.tools import check_option, divide, np, plan_function, scalar
+from zkp_nb.frontends.pandas.cols import mapped
+from zkp_nb.frontends.symbolic import is_version_3
+from zkp_nb.util.reason_kinds import unsupported_name
 
 _MAX_NUMERATOR: Final = 16
 """The largest first degrees of freedom of an F distribution, if the data decide them."""
+
+_MAX_CHI2_DEGREES: Final = 60
 
 
 def critical_value(alpha: float) -> float:
@@ -99,6 +105,26 @@ def chi2_sf(x: Data, df: Data) -> Data:
 @replaces("scipy.stats.chi2", name="cdf")
 def _chi2_cdf(x: Data, df: Data) -> Data:
     return 1 - chi2_sf(x, df)
+
+
+@replaces("scipy.stats.chi2", name="ppf")
+def _chi2_ppf(q: float, df: Data) -> Data:
+    """Plans have no inverse of this distribution, so it is looked up by the degrees of freedom."""
+    if is_version_3():
+        raise Unsupported(unsupported_name("scipy.stats.chi2.ppf"))
+    _check_probability(q)
+    distribution = import_module("scipy.stats").chi2
+    degrees = scalar(df)
+    counts = range(1, _MAX_CHI2_DEGREES + 1)
+    raise_if((degrees < 1) | (degrees > _MAX_CHI2_DEGREES) | (degrees % 1 != 0), None)
+    quantiles = {count: round(float(distribution.ppf(q, count)), 12) for count in counts}
+    return degrees.each(mapped, quantiles)
+
+
+@replaces("scipy.stats.chi2", name="isf")
+def _chi2_isf(q: float, df: Data) -> Data:
+    _check_probability(q)
+    return _chi2_ppf(1 - q, df)
 
 
 def f_sf(statistic: Data, numerator: Data, denominator: Data) -> Data:

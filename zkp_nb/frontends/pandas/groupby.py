@@ -283,7 +283,9 @@ class GroupBy(Symbolic):
         if not table.rows.is_within(self.whole.rows):
             raise Unsupported("The function makes new rows for each group.")
         found = self._left(table)
-        if not self.group_keys and table.rows == self.whole.rows:
+        # Rows that only stand for an empty group are in no function's result.
+        data = self.whole if is_version_3() else self.inside(self.whole)
+        if not self.group_keys and table.rows == data.rows:
             return found
         first = Col(self.whole.rows.window("min", self.whole.rows.sequence(), self._partition), "int")
         found = found.with_rows(
@@ -291,7 +293,7 @@ class GroupBy(Symbolic):
         )
         if c.is_general() and table.has_index_of(self.whole) and not self.group_keys:
             # pandas restores the original order if no group has lost or moved a row.
-            total = conditions.row_count(self._left(self.whole))
+            total = conditions.row_count(self._left(data))
             number = Col(self.whole.rows.sequence(), "int", False)
             is_in_order = None
             if table.rows.order != self.whole.rows.order:

@@ -14,6 +14,7 @@ from zkp_nb.frontends.numpy.arrays import Array
 from zkp_nb.frontends.pandas import cols as c
 from zkp_nb.frontends.pandas import conversions, times
 from zkp_nb.frontends.pandas.frame import DataFrame
+from zkp_nb.frontends.pandas.scalars import Scalar
 from zkp_nb.frontends.pandas.series import Series
 from zkp_nb.frontends.pandas.table import Level, Table, is_columns, listed
 from zkp_nb.frontends.pandas.values import labels_index, method
@@ -211,8 +212,21 @@ def rename(
     return found if index is None else _relabelled(found, index, level)
 
 
+class NamedByData(Symbolic):
+    """A series whose name is a value of the data, such as its group's key. Only `concat` can use it."""
+
+    def __init__(self, series: Series, name: Scalar) -> None:
+        self.series = series
+        self.name = name
+
+    def attribute(self, name: str) -> Any:
+        raise Unsupported("The labels of columns depend on the data.")
+
+
 @method(Series, names="rename")
 def rename_series(self: Series, index: Any = None, level: Any = None) -> Any:
+    if isinstance(index, Scalar) and c.is_general() and not is_version_3():
+        return NamedByData(self, index)
     return (
         _relabelled(self, index, level)
         if callable(index) or isinstance(index, Mapping)

@@ -12,7 +12,7 @@ from zkp_nb.formats.plan.expressions import NULL, TRUE, Column, Unsupported
 from zkp_nb.frontends.numpy.arrays import Array
 from zkp_nb.frontends.pandas import arithmetic as a
 from zkp_nb.frontends.pandas import cols as c
-from zkp_nb.frontends.pandas import conditions, merging, nearest
+from zkp_nb.frontends.pandas import conditions, merging, nearest, times
 from zkp_nb.frontends.pandas.cols import Col, constant
 from zkp_nb.frontends.pandas.frame import DataFrame
 from zkp_nb.frontends.pandas.index import Index
@@ -24,7 +24,7 @@ from zkp_nb.frontends.pandas.table import Level, Table, is_columns, listed, may_
 from zkp_nb.frontends.pandas.values import labels_index, method
 from zkp_nb.frontends.regression.term_rows import terms_between
 from zkp_nb.frontends.relations.drawing import Draw
-from zkp_nb.frontends.symbolic import CONTEXT, Symbolic, Unknown
+from zkp_nb.frontends.symbolic import CONTEXT, Symbolic, Unknown, is_version_3
 from zkp_nb.util.reasons import Reason
 
 
@@ -76,7 +76,17 @@ def _label_test(col: Col, key: Any) -> Col:
     if isinstance(stop, str) and col.kind == "time":
         upper, stop = "<", (pd.Period(stop) + 1).start_time
     bounds = ((">=", key.start), (upper, stop))
-    return c.logic("and", (a.compare(test, col, constant(it)) for test, it in bounds if it is not None))
+    return c.logic("and", (_bound_test(col, test, bound) for test, bound in bounds if bound is not None))
+
+
+def _bound_test(col: Col, test: str, bound: Any) -> Col:
+    """Compares labels with one end of a slice. A time that `str` has written stands for its whole second or day."""
+    text, time = vars(bound).get("written_time", (None, None)) if isinstance(bound, Scalar) else (None, None)
+    if col.kind != "time" or text is None or text is not bound.col or is_version_3():
+        return a.compare(test, col, constant(bound))
+    unit = "D" if time.is_date else "s"
+    is_whole = a.compare("=", time, times.floor(time, unit))
+    return a.compare(test, times.floor(col, unit), c.require(is_whole, time))
 
 
 def _is_current(self: Table, key: Any, by_place: bool) -> bool:

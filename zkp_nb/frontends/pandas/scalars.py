@@ -32,7 +32,7 @@ from zkp_nb.frontends.python import branches
 from zkp_nb.frontends.relations import combining
 from zkp_nb.frontends.relations.deferred import is_deferred
 from zkp_nb.frontends.relations.rows import ascending
-from zkp_nb.frontends.symbolic import CONTEXT, Result, Symbolic
+from zkp_nb.frontends.symbolic import CONTEXT, Result, Symbolic, is_version_3
 
 _FOLDED: dict[str, Callable[..., Any]] = {
     "+": operator.add,
@@ -186,7 +186,10 @@ class Scalar(Values):
                     branches.raise_if(Scalar(c.logic("and", [c.not_null(col), c.negated(readable)])))
                 return self.each(conversions.cast, builtin).item()
             case "str" | "format", () | (str(),):
-                return Scalar(formatted(col, *args))
+                text = Scalar(formatted(col, *args))
+                if col.kind == "time" and not any(args):
+                    vars(text)["written_time"] = text.col, col
+                return text
             case "len", ():
                 return Scalar(strings.applied("len", c.require_present(col, TypeError)))
             case "min" | "max", (_, *_) if not options:
@@ -534,6 +537,9 @@ class Row(Values):
             return SomeLabels() if flags is None else args[0][flags]
         if args:
             return super().as_argument_of(builtin)
+        # pandas 2 converts a series of one value.
+        if builtin in ("int", "float") and len(self.cols) == 1 and not (c.COPY_ON_WRITE or is_version_3()):
+            return Scalar(self.cols[0]).as_argument_of(builtin)
         if builtin == "sum":
             return Scalar(reduce(a.add, map(c.number, self.cols)))
         if builtin in ("len", "list"):

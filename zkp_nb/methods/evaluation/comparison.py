@@ -210,7 +210,9 @@ def find_mismatches(result: Result, written: Table, tolerance: float = TOLERANCE
 def typed_like_sources(written: Table, tables: Tables) -> Table:
     """An output with the types that it would be committed with."""
     parents = [table.table for table in tables.values()]
-    types = inherited_types(written, parents, {})
+    inherited = inherited_types(written, parents, {})
+    # A count may have the name of the mixed column that it counts.
+    types = {name: type_ for name, type_ in inherited.items() if type_.kind != "mixed"}
     return with_default_encodings(written.aligned(types), {*types}, parents, [])
 
 

@@ -23,6 +23,7 @@ from zkp_nb.methods.checks.review.findings import ReviewFinding
 from zkp_nb.methods.checks.review.prepared_rows import people_with_prepared, repeats_prepared_rows
 from zkp_nb.methods.checks.review.reviewing import Review, Reviewer, people_in
 from zkp_nb.methods.checks.review.row_counts import RowCounts, count_rows
+from zkp_nb.methods.marks.chart_inputs import STANDS_FOR_CHART, remark_on
 from zkp_nb.methods.marks.draft import LEFT_OUT_AS, NotebookDraft
 from zkp_nb.methods.marks.file_faults import find_file_faults
 from zkp_nb.methods.marks.lineage import lineages_of
@@ -255,7 +256,19 @@ def _unaccepted(draft: NotebookDraft, review: Review) -> dict[str, Outcome]:
     advisory = [finding for finding in review.findings if finding._is_advisory and finding.others]
     flagged = {finding.result for finding in advisory}
     on_pairs = [({finding.result}, finding) for finding in advisory if set(finding.others) - flagged]
-    return _withheld(prepared, on_prepared, _UNACCEPTED) or _withheld(results, on_pairs, _UNANSWERED)
+    # The author has seen the chart, but not the table that stands for it.
+    tables = [compiled for compiled in results if compiled.chart_input]
+    unclear = {
+        compiled.result.name: Outcome("withheld", f"{remark_on(compiled)} {_UNANSWERED}")
+        for compiled in results
+        if compiled.chart_input and not compiled.chart_input.is_certain
+    }
+    return (
+        unclear
+        or _withheld(tables, on_prepared, f"{STANDS_FOR_CHART} {_UNANSWERED}")
+        or _withheld(prepared, on_prepared, _UNACCEPTED)
+        or _withheld(results, on_pairs, _UNANSWERED)
+    )
 
 
 def _withheld(

@@ -18,6 +18,7 @@ from zkp_nb.methods.checks.rehearsal import CircuitSize
 from zkp_nb.methods.checks.review import Review
 from zkp_nb.methods.checks.review.row_counts import RowCounts
 from zkp_nb.methods.making.pipeline import Purpose
+from zkp_nb.methods.marks.chart_inputs import as_chart
 from zkp_nb.methods.marks.draft import NotebookDraft
 from zkp_nb.methods.marks.listing import list_cautions, list_marks, with_rows_behind
 from zkp_nb.methods.marks.looks import dress_results
@@ -138,7 +139,8 @@ def _final_method(
     document = draft.document
     results = dress_results(draft).results
     if script.mode.allows_unproven:
-        results = [_with_typed_file_name(compiled, typed) for compiled in results]
+        results = [compiled for compiled in results if not compiled.shows_only_time]
+        results = [_with_typed_file_name(as_chart(compiled), typed) for compiled in results]
         document = own_content.with_numbered_pictures(document, script.folder)
     document.write(Path(script.path))
     notebook = own_content.added_to(notebook_of(script, results))

@@ -16,6 +16,7 @@ from zkp_nb.compiler.shown.effects import parse_statements
 from zkp_nb.compiler.source.script import without_magics
 from zkp_nb.formats.published import output_name
 from zkp_nb.methods.marks.analysis import Analysis
+from zkp_nb.methods.marks.chart_inputs import drawn_cells
 from zkp_nb.methods.marks.checks import PREPARED_ROWS
 from zkp_nb.methods.marks.draft import NotebookDraft
 from zkp_nb.methods.marks.looks import dress_results
@@ -27,6 +28,7 @@ _ZKP_CALL: Final = re.compile(r"%zkp|\bzkp\.\w")
 """The output of such a cell may be our own card or message."""
 
 _ROWS: Final = "It shows rows of the data, which stay private."
+_ONLY_TIME: Final = "It shows the time of your run and no figure of the data, so the article does without it."
 _KEPT_ROWS: Final = "Warning: it may show rows of the data, or single people."
 _OTHER_OUTPUT: Final = (
     "This cell's output is not published, because it comes from a widget, a magic or a library that the compiler "
@@ -50,7 +52,7 @@ def list_marks(draft: NotebookDraft) -> list[Mark]:
         if problem not in draft.selection.problems.values():
             _, line, cell = problem.location
             marks.append(_with_problem(Mark("", cell or 1, line, "value", "unconfirmed"), problem))
-    marks += _mark_other_pictures(draft, {mark.cell for mark in marks if mark.state != "constant"})
+    marks += list(_mark_other_pictures(draft, marks))
     marks += _mark_other_outputs(draft, {mark.cell for mark in marks})
     marks = _with_kept_outputs(draft, marks)
     # Fixed text is mostly a heading for the figures of its cell, and then needs no mark.
@@ -143,18 +145,25 @@ def _has_analysis(code: str) -> bool:
     return bool(unknown_magics) or not all(isinstance(statement, setup) for statement in statements)
 
 
-def _mark_other_pictures(draft: NotebookDraft, marked_cells: set[int]) -> Iterator[Mark]:
+def _mark_other_pictures(draft: NotebookDraft, marks: Sequence[Mark]) -> Iterator[Mark]:
     """The compiler cannot tell that a call of an unknown library draws, but the cell's output can."""
     changes = (compiled.changed_at for compiled in draft.selection.all_results)
-    known = marked_cells | {change.cell for change in changes if change}
+    known = {mark.cell for mark in marks if mark.kind == "chart" or mark.state == "unconfirmed"}
+    known.update(change.cell for change in changes if change)
+    # In a cell without any mark, another kind of picture may be a widget, or only load a library.
+    beside_results = {mark.cell for mark in marks}.intersection(drawn_cells(draft.document))
     for number, cell in draft.document.code_cells.items():
-        if number not in known and any(output.data and output.data.png for output in cell.outputs):
+        has_picture = number in beside_results or any(
+            output.data and output.data.png for output in cell.outputs
+        )
+        if has_picture and number not in known:
             yield Mark("", number, 1, "chart", "unconfirmed", _OTHER_PICTURE)
 
 
 def _mark_result(draft: NotebookDraft, compiled: CompiledResult) -> Mark:
     result = compiled.result
-    statement, location, kind = compiled.site
+    statement, location, kind, is_chart_input = compiled.site
+    kind = "chart" if is_chart_input else kind
     line = location.line if location.cell == statement.cell else statement.line
     mark = Mark(result.name, statement.cell or len(draft.document.code_cells), line, kind, "unconfirmed")
     prepared = [draft.prepared[name] for name in draft.prepared_behind(compiled)]
@@ -174,6 +183,8 @@ def _mark_result(draft: NotebookDraft, compiled: CompiledResult) -> Mark:
         return mark._replace(state="withheld", detail=PREPARED_ROWS if prepared else _ROWS)
     if result.status == "constant":
         return mark._replace(state="constant", detail="It is published as your own words.")
+    if compiled.shows_only_time and draft.script.mode.allows_unproven:
+        return mark._replace(state="withheld", detail=_ONLY_TIME)
     if problem := draft.selection.problems.get(result.name):
         return _with_problem(mark, problem)
     return mark._replace(detail=draft.selection.details.get(result.name, result.reason))

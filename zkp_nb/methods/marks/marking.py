@@ -15,6 +15,7 @@ from zkp_nb.methods.assembly.public_files import read_public_files
 from zkp_nb.methods.making.draft import MakingOptions
 from zkp_nb.methods.making.pipeline import Purpose, make
 from zkp_nb.methods.marks.analysis import extract_analysis
+from zkp_nb.methods.marks.chart_inputs import drawn_cells
 from zkp_nb.methods.marks.draft import NotebookDraft
 from zkp_nb.methods.marks.editing import Editing as Editing
 from zkp_nb.methods.marks.finishing import MarkedNotebook, finish
@@ -62,6 +63,7 @@ def mark_notebook(
     document = read_document(notebook, content)
     if purpose.mode.allows_unproven:
         document = without_hidden_content(document)
+    drawn = drawn_cells(document) if purpose.mode.allows_unproven else ()
     folder = notebook.parent.resolve()
     analysis = extract_analysis(document, frames or {}, folder, purpose.mode)
     with ExitStack() as stack:
@@ -76,7 +78,7 @@ def mark_notebook(
             str(copy),
             folder,
             public=(*public, *analysis.public),
-            shown=(shown or ShownOptions())._replace(is_on=True, is_reviewed=True),
+            shown=(shown or ShownOptions())._replace(is_on=True, is_reviewed=True, drawn_cells=drawn),
             is_copy=True,
             mode=purpose.mode,
         )

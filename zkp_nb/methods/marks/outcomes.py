@@ -21,6 +21,7 @@ from zkp_nb.methods.checks.self_check.charts.comparison import Sighting
 from zkp_nb.methods.checks.self_check.shown import ShownResults
 from zkp_nb.methods.evaluation.outputs import Evaluation
 from zkp_nb.methods.evaluation.published import published_values
+from zkp_nb.methods.marks.chart_inputs import as_chart, remark_on
 from zkp_nb.methods.marks.mark import State
 from zkp_nb.methods.marks.rerun import Comparison, Tie, compare_run, run_again, tie_sentence
 from zkp_nb.methods.marks.saved_files import have_same_table, is_left_by_run
@@ -105,7 +106,9 @@ def compare_results(
     decimals = display_decimals(document)
     for number, cell in document.code_cells.items():
         if cell.outputs:
-            own = [compiled.result for compiled in results if compiled.site.statement.cell == number]
+            own = [
+                as_chart(compiled).result for compiled in results if compiled.site.statement.cell == number
+            ]
             differences, further[number] = _compare_cell(
                 own, cell.outputs, method, evaluation, comparisons, decimals
             )
@@ -153,6 +156,10 @@ def compare_results(
         for compiled in results
         if compiled.outputs
     }
+    for compiled in results:
+        outcome = outcomes.get(compiled.result.name)
+        if outcome and outcome.state == "confirmable" and (remark := remark_on(compiled)):
+            outcomes[compiled.result.name] = outcome._replace(detail=f"{remark} {outcome.detail}".rstrip())
     return outcomes, run, shown.sightings
 
 

@@ -12,7 +12,7 @@ from zkp_nb.compiler.source.script import Location, Script, read_source
 from zkp_nb.errors import ZkpError
 from zkp_nb.formats.methods.document import Method, output_name
 from zkp_nb.methods.checks.self_check.shown import ShownFrames, ShownResults
-from zkp_nb.methods.checks.self_check.shown_frames import NotComparable, ShownDifferently
+from zkp_nb.methods.checks.self_check.shown_frames import DrawnOtherwise, NotComparable, ShownDifferently
 from zkp_nb.methods.evaluation.comparison import Mismatch, find_mismatches, with_text_like
 from zkp_nb.methods.evaluation.outputs import Evaluation
 from zkp_nb.methods.running.runs import Request, Run, Worker
@@ -55,6 +55,11 @@ def run_again(
         is_repeat=True,
         pictured=tuple(pictured),
         rows=rows,
+        chart_inputs=tuple(
+            (compiled.site.location, compiled.chart_input)
+            for compiled in shown.compiled.values()
+            if compiled.chart_input
+        ),
     )
     return worker.run(
         Request(script, files=shown.method.files, shown=request, series="comparison"), TIME_LIMIT
@@ -81,6 +86,9 @@ def compare_run(
                 comparisons[output] = Comparison(failure=str(failure or "the script does not give it"))
         except NotComparable as error:
             comparisons[output] = Comparison(failure=str(error).rstrip("."))
+        except DrawnOtherwise as error:
+            causes = [f"{str(error).rstrip('.')}.", *shown.advice_on(output)]
+            comparisons[output] = Comparison(failure=" ".join(causes).rstrip("."))
         except (ShownDifferently, ZkpError) as error:
             comparisons[output] = Comparison(
                 f"The method differs from plain Python: {str(error).rstrip('.')}."

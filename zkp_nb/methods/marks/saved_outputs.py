@@ -33,6 +33,7 @@ _TOKEN: Final = re.compile(
 )
 _NOISE: Final = re.compile(
     r"\x1b\[[0-9;]*m|[ t]00:00:00(\.0+)?(?![.0-9])|\b(nan|nat|none|null)\b|<na>|\\[nrt]|np\.\w+"
+    r"|(?<=:[0-9]{2}\.[0-9]{4})[0-9]+"  # pandas takes the mean of times in floats, which rounds the last digits.
 )
 _LAYOUT_LINE: Final = re.compile(
     r"dtypes?: |shape: |Index: |Data columns |non-null|memory usage: |rows [x×] |^\W*<|^Text\("

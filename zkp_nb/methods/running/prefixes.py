@@ -62,6 +62,7 @@ def _asked_by_cell(shown: ShownRequest, text: SourceText) -> dict[int, list[str]
     """What a run is to record or to replace in each cell."""
     asked = [(cell, "picture") for cell in shown.pictured]
     asked += ((location.cell, repr(location)) for location in shown.failing)
+    asked += ((location.cell, repr((location, table))) for location, table in shown.chart_inputs)
     if rows := shown.rows:
         lines = site_lines(text.code)
 

@@ -23,7 +23,7 @@ from unittest.mock import patch
 
 import pandas as pd
 
-from zkp_nb.compiler.compilation import ShownSite
+from zkp_nb.compiler.compilation import ChartInput, ShownSite
 from zkp_nb.compiler.conventions.chart_calls import (
     ALTAIR_OUTPUTS,
     CHART_FUNCTIONS,
@@ -270,6 +270,25 @@ class ShownCapture:
 
     def function(self, function: Function, is_discarded: bool) -> Function:
         """What is called in the place of a function."""
+        substitute = self._substitute(function, is_discarded)
+        for location, table in self._request.chart_inputs:
+            if table.function == getattr(function, "__name__", None) and location == self._caller():
+                return partial(self._pass_chart_input, location, table, substitute)
+        return substitute
+
+    def _pass_chart_input(
+        self, location: Location, wanted: ChartInput, draw: Function, /, *args: object, **options: object
+    ) -> object:
+        """Records the table that an unsupported chart starts from, and then makes the call."""
+        for table in (*args, *options.values()):
+            if isinstance(table, pd.DataFrame | pd.Series):
+                frame = table.to_frame() if isinstance(table, pd.Series) else table
+                frame = frame.reset_index(drop=all(name is None for name in frame.index.names))
+                site = ShownSite(self._statement, location, "value", is_chart_input=True)
+                self.run.showings.setdefault(site, []).append(RealShowing.of([frame[list(wanted.columns)]]))
+        return draw(*args, **options)
+
+    def _substitute(self, function: Function, is_discarded: bool) -> Function:
         if isinstance(function, FunctionType) and function.__code__.co_filename in self._sources:
             self._may_have_changed = True
             return function
@@ -301,6 +320,8 @@ class ShownCapture:
 
     def _caller(self) -> Location:
         frame = sys._getframe(2)
+        if frame.f_code.co_filename == __file__ and frame.f_back:
+            frame = frame.f_back
         return self._sources[frame.f_code.co_filename].location(frame.f_lineno)
 
     def _record(self, location: Location, kind: Kind, pieces: Sequence[str | pd.DataFrame]) -> None:

@@ -10,7 +10,7 @@ from typing import TYPE_CHECKING, Final, NamedTuple
 
 import pandas as pd
 
-from zkp_nb.compiler.compilation import ShownSite
+from zkp_nb.compiler.compilation import ChartInput, ShownSite
 from zkp_nb.compiler.conventions.cut_points import CutPoint, RefusedStep, RowsRequest
 from zkp_nb.compiler.source.script import Location
 from zkp_nb.methods.running.drawings.records import Drawing
@@ -32,6 +32,7 @@ class ShownRequest(NamedTuple):
         failing: statements of a notebook that raise. As in Jupyter, each ends only its cell.
         pictured: the cells whose charts to render.
         rows: the values to save as prepared data.
+        chart_inputs: the tables to record as they enter a call on some line.
     """
 
     last: Location
@@ -40,6 +41,7 @@ class ShownRequest(NamedTuple):
     failing: tuple[Location, ...] = ()
     pictured: tuple[int, ...] = ()
     rows: RowsRequest | None = None
+    chart_inputs: tuple[tuple[Location, ChartInput], ...] = ()
 
 
 class RealShowing(NamedTuple):

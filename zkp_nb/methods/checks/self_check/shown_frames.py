@@ -29,6 +29,10 @@ class ShownDifferently(Exception):
     """The script's text is not the method's."""
 
 
+class DrawnOtherwise(ShownDifferently):
+    """The library draws a chart in a form that a method lacks. No figure is known to differ."""
+
+
 class NotComparable(ShownDifferently):
     """On this table, a chart can be shown neither to be the method's nor to differ."""
 

@@ -19,7 +19,7 @@ from zkp_nb.formats.methods.charts import Chart
 from zkp_nb.methods.checks.self_check.charts.labels import find_label, has_words
 from zkp_nb.methods.checks.self_check.charts.pairing import Pair, is_close, pair_points
 from zkp_nb.methods.checks.self_check.charts.styles import check_style
-from zkp_nb.methods.checks.self_check.shown_frames import NotComparable, ShownDifferently
+from zkp_nb.methods.checks.self_check.shown_frames import DrawnOtherwise, NotComparable, ShownDifferently
 from zkp_nb.methods.running.drawings.records import Drawing
 from zkp_nb.proving.evaluation.cells import Cell
 from zkp_nb.verification.output_files import grid
@@ -73,7 +73,7 @@ def drawn_rows(
             raise DrawingFailed(drawing.problem)
         return []
     if drawing.problem:
-        raise ShownDifferently(f"the library's chart cannot be compared, as {drawing.problem}")
+        raise DrawnOtherwise(f"the library's chart cannot be compared, as {drawing.problem}")
     chart = _with_proven_labels(description, table)
     pairs = [*pair_points(chart, drawing)]
     sightings.append(Sighting(chart, drawing, pairs))
@@ -143,20 +143,18 @@ def _with_numbers(chart: ShownChart, table: ChartTable, pairs: Sequence[Pair]) -
 def _check_form(chart: ShownChart, drawing: Drawing, pairs: Sequence[Pair]) -> None:
     description = chart.description
     if drawing.mark != description.mark.replace("histogram", "bar"):
-        raise ShownDifferently(
-            f"the library's mark is {drawing.mark!r}, and the method's {description.mark!r}"
-        )
+        raise DrawnOtherwise(f"the library's mark is {drawing.mark!r}, and the method's {description.mark!r}")
     if drawing.is_horizontal not in (None, description.is_horizontal):
-        raise ShownDifferently("the library measures along the other axis")
+        raise DrawnOtherwise("the library measures along the other axis")
     if description.stacking != "stacked" and any(drawn.base for _, drawn in pairs):
-        raise ShownDifferently("the library's bars do not start at zero")
+        raise DrawnOtherwise("the library's bars do not start at zero")
 
 
 def _check_words(chart: ShownChart, drawing: Drawing, pairs: Sequence[Pair]) -> None:
     description = chart.description
     for title in filter(None, (description.title, description.figure_title)):
         if drawing.titles is not None and not any(has_words(title, drawn) for drawn in drawing.titles):
-            raise ShownDifferently(f"the library's chart does not have the title {title!r}")
+            raise DrawnOtherwise(f"the library's chart does not have the title {title!r}")
     ticks = description.position.names if len(description.position.names) == len(chart.categories) else ()
     legend = description.series.names if len(description.series.names) == len(chart.series) else ()
     for own, drawn in pairs:

@@ -10,22 +10,22 @@ from collections.abc import Sequence
 
 from zkp_nb.methods.checks.self_check.charts.labels import is_label, text_of
 from zkp_nb.methods.checks.self_check.charts.pairing import Pair, is_close
-from zkp_nb.methods.checks.self_check.shown_frames import ShownDifferently
+from zkp_nb.methods.checks.self_check.shown_frames import DrawnOtherwise
 from zkp_nb.methods.running.drawings.records import Drawing
 from zkp_nb.verification.output_files.shown_charts import ShownChart
 
 
 def check_style(chart: ShownChart, drawing: Drawing, pairs: Sequence[Pair], *, is_relabelled: bool) -> None:
-    """Raises `ShownDifferently` unless a reader of the method's chart learns what the library's shows.
+    """Raises `DrawnOtherwise` unless a reader of the method's chart learns what the library's shows.
 
     Args:
         is_relabelled: the script names ticks or series in a known way, for which the description accounts.
     """
     appearance = drawing.appearance
     if appearance.distortion:
-        raise ShownDifferently(f"the library's chart cannot be compared, as {appearance.distortion}")
+        raise DrawnOtherwise(f"the library's chart cannot be compared, as {appearance.distortion}")
     if appearance.is_split and "panel" not in chart.description.roles:
-        raise ShownDifferently("the library draws it on several axes")
+        raise DrawnOtherwise("the library draws it on several axes")
     _check_scales(chart, drawing)
     _check_series(chart, pairs)
     _check_stacks(chart, drawing, pairs)
@@ -47,11 +47,11 @@ def _check_scales(chart: ShownChart, drawing: Drawing) -> None:
             continue
         own = "log" if scales[axis.name].is_log else "linear"
         if axis.scale != own:
-            raise ShownDifferently(
+            raise DrawnOtherwise(
                 f"the library's {axis.name} axis is {axis.scale!r}, and the method's {own!r}"
             )
         if axis.is_inverted != scales[axis.name].is_reversed:
-            raise ShownDifferently(f"the library's {axis.name} axis runs the other way")
+            raise DrawnOtherwise(f"the library's {axis.name} axis runs the other way")
 
 
 def _check_series(chart: ShownChart, pairs: Sequence[Pair]) -> None:
@@ -64,7 +64,7 @@ def _check_series(chart: ShownChart, pairs: Sequence[Pair]) -> None:
         names.setdefault((own.panel, own.series, category), set()).add(text_of(drawn.series))
     is_coloured_by_value = all(drawn.series == drawn.values[:1] for _, drawn in pairs)
     if any(len(group) > 1 for group in names.values()) and not is_coloured_by_value:
-        raise ShownDifferently("the library draws more series than the method")
+        raise DrawnOtherwise("the library draws more series than the method")
 
 
 def _check_stacks(chart: ShownChart, drawing: Drawing, pairs: Sequence[Pair]) -> None:
@@ -72,7 +72,7 @@ def _check_stacks(chart: ShownChart, drawing: Drawing, pairs: Sequence[Pair]) ->
     places = {(own.panel, own.position) for own, _ in pairs}
     series_at_places = {(own.panel, own.position, own.series) for own, _ in pairs}
     if len(series_at_places) > len(places) and drawing.appearance.is_stacked not in (None, is_stacked):
-        raise ShownDifferently("the library stacks its series differently")
+        raise DrawnOtherwise("the library stacks its series differently")
     # The compiler has itself checked a lone series of bars that stands on those of earlier calls.
     if not is_stacked or (chart.description.mark == "bar" and not chart.description.is_wide):
         return
@@ -81,7 +81,7 @@ def _check_stacks(chart: ShownChart, drawing: Drawing, pairs: Sequence[Pair]) ->
         tops[own.panel, own.position].append(drawn.base + drawn.values[0])
     for own, drawn in pairs:
         if not any(is_close(top, drawn.base) for top in tops[own.panel, own.position]):
-            raise ShownDifferently("the library's stacks do not start at zero")
+            raise DrawnOtherwise("the library's stacks do not start at zero")
 
 
 def _check_value_ticks(chart: ShownChart, drawing: Drawing) -> None:
@@ -90,7 +90,7 @@ def _check_value_ticks(chart: ShownChart, drawing: Drawing) -> None:
         return
     value_axis = "x" if description.is_horizontal else "y"
     if any(axis.name == value_axis and axis.has_own_ticks for axis in drawing.appearance.axes):
-        raise ShownDifferently(f"the library's {value_axis} axis has other texts than its numbers")
+        raise DrawnOtherwise(f"the library's {value_axis} axis has other texts than its numbers")
 
 
 def _check_final_labels(chart: ShownChart, pairs: Sequence[Pair]) -> None:
@@ -106,4 +106,4 @@ def _check_final_labels(chart: ShownChart, pairs: Sequence[Pair]) -> None:
             renamings.append((chart.series[own.series], drawn.series_name))
         for label, name in renamings:
             if name and not is_label(label, name):
-                raise ShownDifferently(f"the library's chart calls the label {label!r} {name!r}")
+                raise DrawnOtherwise(f"the library's chart calls the label {label!r} {name!r}")
