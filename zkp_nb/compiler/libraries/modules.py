@@ -63,6 +63,9 @@ _READING: Final = _any_of("""
 """Libraries that change no argument unless they are asked to."""
 
 
+_LATER_EQUIVALENTS: Final = ("scipy.stats.chi2.ppf", "scipy.stats.chi2.isf")
+"""Equivalents that the compiler of version 3 lacks."""
+
 _PYLAB_BUILTINS: Final = ("abs", "bool", "bytes", "max", "min", "pow", "round")
 """`from pylab import *` brings in numpy's functions, but not those with these names."""
 
@@ -107,6 +110,7 @@ class Module(Library):
         # `substitutes` imports helpers from this package. The stand-in for zkp_nb would load the SQL parser for them.
         is_own = path.startswith("zkp_nb.compiler.")
         has_stand_ins = not is_own and (self.name in FRONT_ENDS or has_equivalents(self.name))
+        has_stand_ins &= not (path in _LATER_EQUIVALENTS and is_version_3())
         if has_stand_ins and not find_spec(library := path.partition(".")[0]):
             # Arguments are bound by the real signatures. Without them, one could be misread.
             reason = session.reason(f"`{library}` is not installed.", "Install it with pip.")

@@ -13,8 +13,6 @@ from zkp_nb.frontends.equivalents.calls import Data, raise_if
 from zkp_nb.frontends.equivalents.registry import replaces
 from zkp_nb.frontends.equivalents.tools import check_option, divide, np, plan_function, scalar
 from zkp_nb.frontends.pandas.cols import mapped
-from zkp_nb.frontends.symbolic import is_version_3
-from zkp_nb.util.reason_kinds import unsupported_name
 
 _MAX_NUMERATOR: Final = 16
 """The largest first degrees of freedom of an F distribution, if the data decide them."""
@@ -110,8 +108,6 @@ def _chi2_cdf(x: Data, df: Data) -> Data:
 @replaces("scipy.stats.chi2", name="ppf")
 def _chi2_ppf(q: float, df: Data) -> Data:
     """Plans have no inverse of this distribution, so it is looked up by the degrees of freedom."""
-    if is_version_3():
-        raise Unsupported(unsupported_name("scipy.stats.chi2.ppf"))
     _check_probability(q)
     distribution = import_module("scipy.stats").chi2
     degrees = scalar(df)
