@@ -14,6 +14,15 @@ from zkp_nb.views.page import runtime, writing
 from zkp_nb.views.page.runtime import Runtime, own_files, read_bundle, source_key, tarred, write_bundle
 
 
+def test_the_package_is_compressed_again_only_after_a_change(monkeypatch: pytest.MonkeyPatch) -> None:
+    sources = own_files()
+    built = {runtime._archive_key(sources): b"as it was built"}
+    assert runtime.package_archive(built) == b"as it was built"
+    monkeypatch.setattr(runtime, "own_files", lambda: sources | {"page/zkp_nb/views/card.css": b"edited"})
+    with tarfile.open(fileobj=io.BytesIO(runtime.package_archive(built))) as archive:
+        assert archive.extractfile("page/zkp_nb/views/card.css").read() == b"edited"
+
+
 def test_a_page_is_written_from_the_bundle_and_never_from_stale_bytecode(
     tmp_path: Path, monkeypatch: pytest.MonkeyPatch
 ) -> None:

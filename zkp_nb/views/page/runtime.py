@@ -83,7 +83,7 @@ class Runtime(NamedTuple):
 
     Attributes:
         archive: Pyodide and the libraries, as a .tar.gz.
-        bytecode: of this package's modules, by `source_key`.
+        bytecode: of this package's modules, by `source_key`. It may also hold the `package_archive` of those modules.
     """
 
     archive: bytes
@@ -136,10 +136,29 @@ def assemble(fetch: Callable[[Part], bytes], node: str | None = None) -> Runtime
     stdlib = {
         name.removeprefix("stdlib/"): files.pop(name) for name in [*files] if name.startswith("stdlib/")
     }
-    return Runtime(
-        tarred(files | from_npm | {"python_stdlib.zip": _zipped(stdlib)}),
-        {source_key(name, source): bytecode[name] for name, source in own.items() if name in bytecode},
-    )
+    compiled = {source_key(name, source): bytecode[name] for name, source in own.items() if name in bytecode}
+    compiled[_archive_key(own)] = package_archive(compiled)
+    return Runtime(tarred(files | from_npm | {"python_stdlib.zip": _zipped(stdlib)}), compiled)
+
+
+def package_archive(bytecode: Mapping[str, bytes]) -> bytes:
+    """Returns this package as a .tar.gz, with the bytecode of each module whose source is unchanged.
+
+    Compressing it would take most of the time to write a page, so the archive of the build is used while it is current.
+    """
+    sources = own_files()
+    if archive := bytecode.get(_archive_key(sources)):
+        return archive
+    held = {}
+    for name, source in sources.items():
+        compiled = bytecode.get(source_key(name, source))
+        held |= {name: source} if compiled is None else {f"{name}c": compiled}
+    return tarred(held)
+
+
+def _archive_key(sources: Files) -> str:
+    keys = sorted(source_key(name, source) for name, source in sources.items())
+    return source_key("package.tgz", "\n".join(keys).encode())
 
 
 def _compiled(files: Files, pyodide: Files, node: str) -> Files:
@@ -177,8 +196,11 @@ def read_bundle(path: Path = BUNDLE) -> Runtime | None:
 
 def is_current(runtime: Runtime) -> bool:
     """Whether it has the bytecode of every module of this package, as it is now."""
-    modules = ((name, source) for name, source in own_files().items() if name.endswith(".py"))
-    return all(source_key(*each) in runtime.bytecode for each in modules)
+    sources = own_files()
+    modules = ((name, source) for name, source in sources.items() if name.endswith(".py"))
+    return _archive_key(sources) in runtime.bytecode and all(
+        source_key(*each) in runtime.bytecode for each in modules
+    )
 
 
 def tarred(files: Files) -> bytes:
