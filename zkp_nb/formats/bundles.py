@@ -2,13 +2,14 @@
 
 from __future__ import annotations
 
+import hashlib
 import os
 import re
 import shutil
 import stat
 import unicodedata
 import zlib
-from collections.abc import Iterable, Iterator, Mapping, Sequence
+from collections.abc import Container, Iterable, Iterator, Mapping, Sequence
 from contextlib import ExitStack, contextmanager, suppress
 from io import BufferedReader, BytesIO, FileIO
 from pathlib import Path
@@ -21,7 +22,7 @@ from zkp_nb.errors import ZkpError
 from zkp_nb.formats.documents import Document, first_error_text, is_printable
 from zkp_nb.formats.methods.files import is_plain_name
 
-Kind: TypeAlias = Literal["agreement", "handover", "result"]
+Kind: TypeAlias = Literal["agreement", "handover", "result", "request", "signed"]
 AnyBundle: TypeAlias = str | os.PathLike[str] | bytes
 
 MANIFEST: Final = "bundle.json"
@@ -32,6 +33,10 @@ NOTICE: Final = "CONFIDENTIAL.txt"
 HISTORY: Final = "history.json"
 ARTICLE: Final = "article.method"
 """In the result of an answer, the method of its article."""
+SEAL: Final = "author.signature"
+"""In a result with signed datasets; see `seals`."""
+REQUEST: Final = "request.json"
+REPLY: Final = "reply.json"
 FILES: Final = "files"
 REVIEW: Final = f"{FILES}/review.txt"
 """Of a handover. Earlier releases refuse a further member outside that folder."""
@@ -61,27 +66,33 @@ _MEMBERS: Final[Mapping[Kind, set[str]]] = {
     "agreement": {MANIFEST, METHOD, SETUP},
     "handover": {MANIFEST, METHOD, SETUP, NOTICE},
     "result": {MANIFEST, METHOD},
+    "request": {MANIFEST, REQUEST, NOTICE},
+    "signed": {MANIFEST, REPLY, NOTICE},
 }
+_CONFIDENTIAL_KINDS: Final[tuple[Kind, ...]] = ("handover", "request", "signed")
+_NOUNS: Final[Mapping[Kind, str]] = {"request": "request for a signature", "signed": "reply of a signer"}
 _PURPOSES: Final[Mapping[Kind, str]] = {
     "agreement": "It is an agreement, which the custodian gives to `zkp handover FILE --method`.",
     "handover": "It is a handover, which holds CONFIDENTIAL data. The analyst gives it to `zkp prove`.",
     "result": "It is a result, which a reader gives to `zkp check`. The method inside it confirms nothing.",
+    "request": "It is a request for a signature, which holds CONFIDENTIAL data. Its signer gives it to `zkp sign`.",
+    "signed": "It is a signer's reply, which the author gives to `zkp adopt`.",
 }
 
 
 class BundleError(ZkpError):
-    """An agreement, a handover or a result cannot be read or written."""
+    """A file that one party sends to another cannot be read or written."""
 
 
 class Manifest(Document):
     """What an archive is.
 
     Attributes:
-        tables: of a handover, the path or pattern of each signed file below `FILES`.
+        tables: of a handover or a request, the path or pattern of each signed file below `FILES`.
     """
 
     kind: Kind
-    version: Literal[1, 2]
+    version: Literal[1, 2, 3]
     tables: Annotated[tuple[str, ...], Field(max_length=1024)] = ()
 
 
@@ -105,11 +116,15 @@ class Bundle:
         if fault := name_fault(names) or name_fault(patterns):
             raise BadZipFile(fault)
         kind = self.manifest.kind
-        own = {name for name in names if kind == "agreement" or not name.startswith(f"{FILES}/")}
+        own = {name for name in names if kind in ("agreement", "signed") or not name.startswith(f"{FILES}/")}
         if kind == "result" and self.manifest.version > 1:
             own.discard(HISTORY)
         if kind == "result":
             own.discard(ARTICLE)
+        if kind == "result" and self.manifest.version > 2:
+            own.discard(SEAL)
+        if kind == "signed":
+            own.discard(BASES)
         self._setup_member = BASES if BASES in own and self.manifest.version > 1 else SETUP
         expected = {self._setup_member if name == SETUP else name for name in _MEMBERS[kind]}
         if odd := own ^ expected:
@@ -122,6 +137,14 @@ class Bundle:
                 raise BadZipFile(f"{member} is larger than {limit:,} bytes")
             with self._archive.open(member) as file:
                 return file.read(limit)
+
+    def digest_of(self, member: str) -> str:
+        """The SHA-256 of a member, in hexadecimal."""
+        digest = hashlib.sha256()
+        with _reading(self.name), self._archive.open(member) as file:
+            while chunk := file.read(MAX_READ_BYTES):
+                digest.update(chunk)
+        return digest.hexdigest()
 
     def holds_only_members(self) -> bool:
         """Whether every byte belongs to a member or its headers, so that all programs unpack the same."""
@@ -185,18 +208,21 @@ def open_bundle(source: AnyBundle, *kinds: Kind, name: str = "") -> Iterator[Bun
     """Raises `BundleError` if it is unreadable, unsafe, or of none of the given kinds."""
     name = name or ("The file" if isinstance(source, bytes) else os.fspath(source))
     if is_encrypted(source):
+        kind = bundle_kind(source)
+        advice = "If it is a handover, its analyst gives it to `zkp prove`."
         raise BundleError(
-            f"{name} is encrypted.", todo="If it is a handover, its analyst gives it to `zkp prove`."
+            f"{name} is encrypted.", todo=_PURPOSES[kind] if kind and kind in _NOUNS else advice
         )
     with ExitStack() as opened:
-        with _reading(name):
+        with _reading(name, _NOUNS.get(kinds[0], "") if kinds else ""):
             size = len(source) if isinstance(source, bytes) else os.path.getsize(source)
             stream = opened.enter_context(
                 _ShortReads(BytesIO(source) if isinstance(source, bytes) else FileIO(source))
             )
             bundle = Bundle(opened.enter_context(ZipFile(stream)), size, name)
         if kinds and bundle.manifest.kind not in kinds:
-            raise BundleError(f"{name} is no {kinds[0]}.", why=_PURPOSES[bundle.manifest.kind])
+            noun = _NOUNS.get(kinds[0], kinds[0])
+            raise BundleError(f"{name} is no {noun}.", why=_PURPOSES[bundle.manifest.kind])
         yield bundle
 
 
@@ -211,14 +237,15 @@ def is_encrypted(source: AnyBundle) -> bool:
 
 
 def bundle_kind(source: AnyBundle) -> Kind | None:
-    """What a file is. A damaged one counts by its suffix, so that opening it can say what is wrong."""
+    """What a file is. A damaged or encrypted one counts by its suffix, so that opening it can say what is wrong."""
+    suffix = "" if isinstance(source, bytes) or os.path.isdir(source) else Path(source).suffix
+    by_suffix = next((kind for kind in _MEMBERS if suffix == f".{kind}"), None)
     if is_encrypted(source):
-        return "handover"
+        return by_suffix if by_suffix in _CONFIDENTIAL_KINDS else "handover"
     if isinstance(source, bytes) or os.path.isfile(source):  # Reading a pipe would consume it.
         with suppress(BundleError), open_bundle(source) as bundle:
             return bundle.manifest.kind
-    suffix = "" if isinstance(source, bytes) or os.path.isdir(source) else Path(source).suffix
-    return next((kind for kind in _MEMBERS if suffix == f".{kind}"), None)
+    return by_suffix
 
 
 def bundle_path(path: str | os.PathLike[str], kind: Kind) -> Path:
@@ -232,11 +259,11 @@ def bundle_path(path: str | os.PathLike[str], kind: Kind) -> Path:
 def write_bundle(
     path: Path, kind: Kind, members: Mapping[str, Path | bytes], tables: Sequence[str] = ()
 ) -> None:
-    """Writes an archive atomically, without file times. Only its owner can read a handover."""
-    manifest = Manifest(kind=kind, version=2 if BASES in members else 1, tables=tuple(tables)).canonical()
+    """Writes an archive atomically, without file times. Only its owner can read a confidential one."""
+    manifest = Manifest(kind=kind, version=_least_version(kind, members), tables=tuple(tables)).canonical()
     partial = path.with_name(f".{os.urandom(8).hex()}.tmp")
     try:
-        partial.touch(0o600 if kind == "handover" else 0o666, exist_ok=False)
+        partial.touch(0o600 if kind in _CONFIDENTIAL_KINDS else 0o666, exist_ok=False)
         with ZipFile(partial, "w") as archive:
             archive.writestr(ZipInfo(MANIFEST), manifest)
             for name, content in members.items():
@@ -259,6 +286,12 @@ def write_bundle(
             partial.unlink()
 
 
+def _least_version(kind: Kind, members: Container[str]) -> Literal[1, 2, 3]:
+    if kind in ("request", "signed") or SEAL in members:
+        return 3
+    return 2 if BASES in members else 1
+
+
 def with_history(result: AnyBundle, history: bytes | None) -> bytes:
     """A result with this history of its ledger in place of its own, or with none."""
     with open_bundle(result, "result") as bundle:
@@ -276,7 +309,9 @@ def with_history(result: AnyBundle, history: bytes | None) -> bytes:
 def _packed_result(members: Mapping[str, bytes], *, compresses: bool) -> bytes:
     packed = BytesIO()
     with ZipFile(packed, "w") as archive:
-        archive.writestr(ZipInfo(MANIFEST), Manifest(kind="result", version=2).canonical())
+        archive.writestr(
+            ZipInfo(MANIFEST), Manifest(kind="result", version=3 if SEAL in members else 2).canonical()
+        )
         for name, content in members.items():
             is_deflated = compresses and _may_be_deflated(name, len(content))
             archive.writestr(ZipInfo(name), content, ZIP_DEFLATED if is_deflated else ZIP_STORED)
@@ -321,7 +356,7 @@ def _is_plain_file(member: ZipInfo) -> bool:
 
 
 @contextmanager
-def _reading(name: str) -> Iterator[None]:
+def _reading(name: str, noun: str = "") -> Iterator[None]:
     try:
         yield
     except OSError as error:
@@ -337,7 +372,7 @@ def _reading(name: str) -> Iterator[None]:
         zlib.error,
     ) as error:
         raise BundleError(
-            f"{name} is damaged, or is no agreement, handover or result.",
+            f"{name} is damaged, or is no {noun or 'agreement, handover or result'}.",
             why=first_error_text(error)
             if isinstance(error, ValidationError)
             else f"{str(error)[:300] or 'It ends early'}.",

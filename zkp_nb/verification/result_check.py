@@ -18,6 +18,7 @@ from zkp_nb.formats.bundles import (
     HISTORY,
     MANIFEST,
     METHOD,
+    SEAL,
     AnyBundle,
     Bundle,
     BundleError,
@@ -31,6 +32,7 @@ from zkp_nb.formats.methods.files import with_default_files
 from zkp_nb.formats.methods.ids import AGREED, is_mistyped, reference_of, with_check_digits
 from zkp_nb.formats.methods.left_out import narrowed, unread_sources
 from zkp_nb.formats.receipt import SUFFIX
+from zkp_nb.formats.seals import is_sealed_by, needs_seal
 from zkp_nb.util.files import is_apple_double
 from zkp_nb.util.reasons import edit_parts
 from zkp_nb.util.shared_work import sharing_work
@@ -44,6 +46,7 @@ from zkp_nb.verification.edges import order_edges, read_edges
 from zkp_nb.verification.editions.previous import with_changes
 from zkp_nb.verification.register.carried import carried_history
 from zkp_nb.verification.register.standing import with_standing
+from zkp_nb.verification.signed_datasets import FetchList, fetch_list, with_signers
 from zkp_nb.verification.verdict import Verifier
 
 METHOD_SUFFIXES: Final = (".method", ".agreement")
@@ -52,6 +55,11 @@ _MAX_FOREIGN_MEMBERS: Final = 16
 
 _ENCLOSED: Final = (
     "The method came with the result, so the sender could have chosen its steps, custodians and setup."
+)
+_UNSEALED: Final = Finding(
+    "file",
+    False,
+    "The author has not signed these figures and proofs, so the maker of the setup could have forged them.",
 )
 
 
@@ -64,6 +72,8 @@ def check_result(
     verifier: Verifier = "auto",
     online: bool | None = None,
     question: AnyMethod | None = None,
+    signers: str | Sequence[str] = (),
+    _fetch_list: FetchList | None = None,
 ) -> Audit:
     """Returns the audit of a result. It needs no data, and runs no code of the sender.
 
@@ -79,6 +89,8 @@ def check_result(
             your data folder. True requires an answer, and False never asks.
         question: if the result answers a question about an article, your question or its id. `method` is then the
             article's id.
+        signers: the public keys or the web domains of those whom you trust to sign an author's tables. The check then
+            fails if a result reads a file that none of them has signed. A domain is asked over HTTPS.
 
     Raises:
         BundleError: the file is damaged, or is no result.
@@ -96,14 +108,17 @@ def check_result(
     # 2. contents: the result can be read. Unless the reader gave the method itself, the enclosed one is taken.
     # 3. audit: its receipts and files pass `audit` for that method, which must have the reader's id, if any.
     # 4. members: a result file holds only what the method writes, was not repacked, and encloses that method.
+    #    With signed datasets, it has the author's seal.
     # 5. method: the reader named the method, so that the sender did not choose it. For an answer, they may name its
     #    article, whose key, setup and datasets it must have.
-    # 6. ledger: if the method names one, the result is its current one. It is asked only if 1 to 5 have passed.
+    # 6. signers: each signature on a dataset is valid, and those whom the reader requires have signed every file.
+    # 7. ledger: if the method names one, the result is its current one. It is asked only if 1 to 6 have passed.
     #    An edition must be the successor of the one that it names, with which it is then compared.
-    # 7. completeness: there is a method at all, and a ledger if the reader requires its answer.
+    # 8. completeness: there is a method at all, and a ledger if the reader requires its answer.
 
     # 1. input
     demanded = AuditPolicy() if policy is None else AuditPolicy.read(policy)
+    demanded = demanded._with_dataset_signers([signers] if isinstance(signers, str) else signers)
     paths = _paths_of(result)
     bundle = result if isinstance(result, bytes) else paths[0] if _is_one_bundle(paths) else None
     enclosed = None if bundle is None else read_enclosed(bundle)
@@ -118,7 +133,7 @@ def check_result(
     if bundle is None:
         checked = _audit_files(paths, demanded, given_id, verifier)
     else:
-        checked = _audit_bundle(bundle, demanded, given_id, verifier)
+        checked = _audit_bundle(bundle, demanded, given_id, verifier, enclosed.article if enclosed else None)
 
     # 5. method
     if checked.method and not is_confirmed:
@@ -128,14 +143,18 @@ def check_result(
         checked = replace(checked, findings=(senders, *checked.findings))
     checked = with_article(checked, enclosed, question_id)
 
-    # 6. ledger
+    # 6. signers
+    if bundle is not None:
+        checked = with_signers(checked, _fetch_list or (None if online is False else fetch_list))
+
+    # 7. ledger
     if checked.method and checked.method.ledger:
         sources: Sequence[AnyBundle] = [result] if isinstance(result, bytes) else paths
         histories = (history for history in map(carried_history, sources) if history is not None)
         checked = with_standing(_with_edition_hint(checked, given_id), next(histories, None), online)
         return with_changes(checked, partial(check_result, verifier=verifier, online=False))
 
-    # 7. completeness
+    # 8. completeness
     if online and checked.status == "confirmed":
         raise MethodError("The method names no ledger that could be asked.", todo="Leave out --online.")
     if checked.ok and checked.unconfirmed:
@@ -177,7 +196,9 @@ def _is_one_bundle(paths: Sequence[Path]) -> bool:
     return len(paths) == 1 and bool(bundle_kind(paths[0]))
 
 
-def _audit_bundle(result: AnyBundle, policy: AuditPolicy, given_id: str, verifier: Verifier) -> Audit:
+def _audit_bundle(
+    result: AnyBundle, policy: AuditPolicy, given_id: str, verifier: Verifier, article: Method | None
+) -> Audit:
     # 2. contents
     with open_bundle(result, "result") as bundle, TemporaryDirectory() as scratch:
         policy = policy if policy.method else policy.with_method(Method.in_bundle(bundle))
@@ -196,7 +217,11 @@ def _audit_bundle(result: AnyBundle, policy: AuditPolicy, given_id: str, verifie
         checked = _with_relative_paths(checked, folder)
 
         # 4. members
-        members = _check_members(bundle, narrowed(method, checked.left_out))
+        members = list(_check_members(bundle, narrowed(method, checked.left_out)))
+        if (needs_seal(method, article) or SEAL in bundle.names) and not is_sealed_by(
+            bundle, method._author_key
+        ):
+            members.append(_UNSEALED)
         return replace(checked, findings=(*checked.findings, *members))
 
 
@@ -207,6 +232,8 @@ def _foreign_members(bundle: Bundle, method: Method) -> list[str]:
         agreed.add(Path(HISTORY))
     if method.about:
         agreed.add(Path(ARTICLE))
+    if method._has_signatures or method.about:
+        agreed.add(Path(SEAL))
     for file in with_default_files(method.files, method.outputs):
         path = Path(FILES, file.path)
         agreed |= {path, *(Path(f"{table}{SUFFIX}") for table in file.table_paths(path).values())}

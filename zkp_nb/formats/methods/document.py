@@ -49,13 +49,14 @@ from zkp_nb.formats.plan.conditions import conditions_of
 from zkp_nb.formats.plan.expressions import has_call
 from zkp_nb.formats.plan.sharing import check_extent, from_shared, from_tree, to_shared
 from zkp_nb.formats.published import output_name as output_name
+from zkp_nb.formats.signed_datasets import MAX_SIGNERS, SignerStatement
 from zkp_nb.util.encoding import decode_text
 from zkp_nb.util.files import beginning, save
 from zkp_nb.util.shared_work import shared_by
 from zkp_nb.util.text import printable
 
 SUFFIX: Final = ".method"
-VERSION: Final = 5
+VERSION: Final = 6
 MAX_BYTES: Final = 16 * 1024 * 1024
 MAX_OUTPUTS: Final = 10_000
 MAX_PLANS_BYTES: Final = 3 * 1024 * 1024
@@ -72,9 +73,11 @@ _VERSION_4_FIELDS: Final = ("author_vouches",)
 _Name: TypeAlias = Annotated[str, Field(min_length=1, max_length=180)]
 
 
-def least_version(fields: Mapping[str, object]) -> Literal[2, 3, 4, 5]:
+def least_version(fields: Mapping[str, object]) -> Literal[2, 3, 4, 5, 6]:
     """The earliest version from 2 on that has these fields of a method."""
     sources = fields.get("sources")
+    if isinstance(sources, Mapping) and any(source.signatures for source in sources.values()):
+        return 6
     if isinstance(sources, Mapping) and any(source.prepared or source.dataset for source in sources.values()):
         return 5
     if fields.get("about"):
@@ -139,6 +142,7 @@ class MethodSource(Frozen):
         dtypes: the types that its reader may give a column, where the script could see the difference.
         prepared: the unproven step that made it, if it is no file of the author. From version 5 on.
         dataset: the id of the only table that it may be, however that was read. From version 5 on.
+        signatures: what people other than its author say of that dataset. An audit verifies them. From version 6 on.
     """
 
     columns: Mapping[str, str]
@@ -152,6 +156,9 @@ class MethodSource(Frozen):
     )
     prepared: PreparedStep | None = Field(default=None, exclude_if=lambda step: step is None)
     dataset: str = Field(default="", pattern="^([0-9a-f]{64})?$", exclude_if=lambda dataset: not dataset)
+    signatures: tuple[SignerStatement, ...] = Field(
+        default=(), max_length=MAX_SIGNERS, exclude_if=lambda statements: not statements
+    )
 
     @property
     def has_schema(self) -> bool:
@@ -231,7 +238,7 @@ class Method(Document):
     """
 
     kind: Literal["method"] = "method"
-    version: Literal[1, 2, 3, 4, 5] = 2
+    version: Literal[1, 2, 3, 4, 5, 6] = 2
     name: _Name
     organisation: Label = Field(default="", exclude_if=lambda text: not text)
     period: Label = Field(default="", exclude_if=lambda text: not text)
@@ -308,7 +315,7 @@ class Method(Document):
         return self
 
     def _check_later_fields(self) -> None:
-        """What versions 3 to 5 added appears only where it is allowed."""
+        """What versions 3 to 6 added appears only where it is allowed."""
         for field in _VERSION_3_FIELDS:
             if self.version < 3 and getattr(self, field):
                 raise MethodError(f"A method of version {self.version} has no field `{field}`.")
@@ -422,6 +429,8 @@ class Method(Document):
         names_dataset = any(source.dataset for source in self.sources.values())
         if not self.author_vouches and (names_dataset or (self.setup and self.setup.development)):
             raise MethodError("Only an author's own method can name a dataset or a development setup.")
+        if any(source.signatures and not source.dataset for source in self.sources.values()):
+            raise MethodError("A source with a signature must name its dataset.")
         if self.about and not all(source.dataset for source in self.sources.values()):
             raise MethodError("A question or an answer must name the dataset of each source.")
 
@@ -434,6 +443,11 @@ class Method(Document):
         """The one key that signs all data of an author's own publication; "" for any other method."""
         keys = {key for source in self.sources.values() for key in source.signed_by}
         return keys.pop() if self.author_vouches and len(keys) == 1 else ""
+
+    @property
+    def _has_signatures(self) -> bool:
+        """Whether a source has a signer's statement, valid or not."""
+        return any(source.signatures for source in self.sources.values())
 
     def _prepared_sources(self, outputs: Iterable[str]) -> dict[str, PreparedStep]:
         """The prepared sources that any of these outputs reads, for a value, a filter, a weight or a key."""

@@ -7,7 +7,7 @@ from dataclasses import asdict
 from typing import TYPE_CHECKING, Any
 
 from zkp_nb.formats.methods.questions import question_of
-from zkp_nb.verification.auditing.conclusions import is_authors_draft, outcomes
+from zkp_nb.verification.auditing.conclusions import is_draft, outcomes
 from zkp_nb.verification.auditing.endorsements import Endorsement
 
 if TYPE_CHECKING:
@@ -26,7 +26,7 @@ def audit_json(audit: Audit) -> dict[str, Any]:
         "ok": audit.ok,
         "status": audit.status,
         "verdict": audit.verdict,
-        **({"draft": True} if is_authors_draft(audit.method) else {}),
+        **({"draft": True} if is_draft(audit) else {}),
         "unconfirmed": [*map(asdict, audit.unconfirmed)],
         "policy": audit.policy_name,
         "made_with": audit.trace._provers,
@@ -44,6 +44,11 @@ def audit_json(audit: Audit) -> dict[str, Any]:
         "findings": list(map(_finding_json, audit.findings)),
         "unaccounted": [{"topic": risk.topic, "detail": risk.sentence} for risk in audit.unaccounted],
         "handovers": [statement.model_dump() for statement in audit.handovers.values()],
+        **(
+            {"signed": audit._signed.to_json()}
+            if audit._signed.signatures and audit.status != "failed"
+            else {}
+        ),
         **({"answers": _answered(audit.method)} if audit.method and audit._article else {}),
         **({"left_out": {**audit.left_out}} if audit.left_out else {}),
         **({"ledger": audit.standing.to_json()} if audit.standing else {}),

@@ -18,6 +18,7 @@ from zkp_nb.circuits.wording import count_of, first_few, listed, name_of, quoted
 from zkp_nb.errors import ZkpError
 from zkp_nb.srs import MAX_ROWS, grids_for, most_rows
 from zkp_nb.verification.agreed_setup import accepts_setup
+from zkp_nb.verification.auditing.signed_data import DatasetSignature
 from zkp_nb.verification.edges import ProvenanceEdge
 from zkp_nb.verification.provenance import Table, Trace
 from zkp_nb.verification.signers import TableSigner, table_signers
@@ -129,7 +130,7 @@ def author_vouches(audit: Audit) -> bool:
     if audit.method is None or audit.status == "failed":
         return False
     if audit.method.author_vouches:
-        return True
+        return not audit._signed.is_complete
     files = [receipt.file for receipt in audit.trace.receipts if receipt.file]
     for source in audit.trace.sources:
         signers = table_signers(files, source.id, audit.required_signers.get(source.id, ()))
@@ -148,6 +149,19 @@ def is_authors_draft(method: Method | None) -> bool:
     return method is not None and method.author_vouches and not (method.setup and method.setup.is_public)
 
 
+def is_draft(audit: Audit) -> bool:
+    """Whether the reader cannot rule out that the author made the setup. A signer whom they know rules that out."""
+    return is_authors_draft(audit.method) and not audit._signed.setup_maker
+
+
+def marks_authors_word(audit: Audit) -> bool:
+    """Whether each result must say that the author vouches for its data.
+
+    Once a signer counts, only the results from prepared data can be unsigned, and those have a mark of their own.
+    """
+    return author_vouches(audit) and not audit._signed.signed_results
+
+
 def _has_senders_method(audit: Audit) -> bool:
     """Whether the method, and so the custodians that it names, came only with the result."""
     return audit.method is not None and any(
@@ -157,7 +171,7 @@ def _has_senders_method(audit: Audit) -> bool:
 
 def trace_as_trusted(audit: Audit) -> Trace:
     """The trace for display. A ceremony that an agreement id or a policy confirms is not labelled as untrusted."""
-    if is_authors_draft(audit.method):  # Its id comes from the maker of its setup.
+    if is_draft(audit):  # Its id comes from the maker of its setup.
         return audit.trace
     if any(finding.rule == "setup" and (finding.waived or not finding.ok) for finding in audit.findings):
         return audit.trace
@@ -173,7 +187,14 @@ def trace_as_trusted(audit: Audit) -> Trace:
 def _custodians(audit: Audit, source: Table) -> list[str]:
     if any(finding.rule == "handover" for finding in audit.failures):
         return []
-    return [fence(signer.name) for signer in source_signers(audit, source) if signer.is_custodian]
+    names = [signer.name for signer in source_signers(audit, source) if signer.is_custodian]
+    names += (signature.signer for signature in signatures_on(audit, source) if signature.counts)
+    return list(map(fence, names))
+
+
+def signatures_on(audit: Audit, source: Table) -> list[DatasetSignature]:
+    """The valid statements of signers on a source of an author's publication."""
+    return [signature for signature in audit._signed.signatures if signature.statement.dataset == source.id]
 
 
 def follows_method(audit: Audit) -> bool:
@@ -195,8 +216,9 @@ def proof_gaps(audit: Audit) -> list[str]:
     if assumed := {text for receipt in trace.receipts for text in receipt.verdict.assumptions}:
         gaps.append(f"{count_of(len(assumed), 'assumption')} about column types; `zkp verify` lists them.")
     if sources := [fence(table.name) for table in trace.sources]:
+        voucher = "signer" if is_publication(audit.method) else "custodian"
         gaps.append(
-            f"That the values of {_short_list(sources)} are true and complete: that is the custodian's word."
+            f"That the values of {_short_list(sources)} are true and complete: that is the {voucher}'s word."
             if all(_custodians(audit, table) for table in trace.sources)
             else f"Where {_short_list(sources)} came from, and whether the values are true."
         )
@@ -252,6 +274,13 @@ def _setup_risks(audit: Audit) -> Iterator[Risk]:
             yield Risk(
                 "Setup", False, f"{sentence} The policy trusts {'one of them' if makers[1:] else 'it'}."
             )
+        elif audit._signed.setup_maker:
+            yield Risk("Setup", False, audit._signed.setup_sentence)
+        elif audit.method and audit.method._has_signatures:
+            sentence = (
+                "Unless you know its signer, the author may have made it, and so could forge every proof."
+            )
+            yield Risk("Setup", True, sentence)
         elif is_authors_draft(audit.method):
             yield Risk("Setup", True, "The author made it, and so could forge every proof.")
         elif agreed and agreed.confirms_setup and trust and accepts_setup(agreed.file, trust):
@@ -303,7 +332,8 @@ def _data_risks(audit: Audit) -> Iterator[Risk]:
 
 def _prepared_risks(audit: Audit) -> Iterator[Risk]:
     sources = audit.method.sources.items() if audit.method else ()
-    if prepared := [fence(name) for name, source in sources if source.prepared]:
+    signed = {signature.source for signature in audit._signed.signatures if signature.counts}
+    if prepared := [fence(name) for name, source in sources if source.prepared and name not in signed]:
         sentence = (
             f"The author could have put any values into {_short_list(prepared)}, even if the files are true."
         )

@@ -14,9 +14,10 @@ from zkp_nb.formats.methods.document import Method
 from zkp_nb.formats.methods.left_out import narrowed, outputs_by_result
 from zkp_nb.util.text import printable
 from zkp_nb.verification.auditing.audit_json import audit_json
-from zkp_nb.verification.auditing.conclusions import METHOD_SUBJECT, Risk, is_authors_draft, outcomes
+from zkp_nb.verification.auditing.conclusions import METHOD_SUBJECT, Risk, is_draft, outcomes
 from zkp_nb.verification.auditing.endorsements import Endorsement
 from zkp_nb.verification.auditing.policy import AuditPolicy
+from zkp_nb.verification.auditing.signed_data import SignedData
 from zkp_nb.verification.auditing.verdicts import Conclusion, Verdict, conclude, verdict_words
 from zkp_nb.verification.handovers import coverage_sentence
 from zkp_nb.verification.provenance import Trace
@@ -211,6 +212,7 @@ class Audit:
     changes: Changes | None = None
     _article: Method | None = None
     _is_own_question: bool = False
+    _signed: SignedData = field(default_factory=SignedData)
 
     def __bool__(self) -> bool:
         return self.ok
@@ -315,16 +317,16 @@ class Audit:
 
         if self.status != "confirmed":
             return UNCONFIRMED
-        return DRAFT if is_authors_draft(self.method) else CONFIRMED
+        return DRAFT if is_draft(self) else CONFIRMED
 
     @property
     def is_draft(self) -> bool:
         """Whether its author made the trusted setup, and so could have forged the proofs.
 
-        That holds for an author's own publication without the public setup, and if this machine's development setup is
-        the only reason that the audit fails.
+        That holds for an author's own publication without the public setup or that of a signer whom you gave, and
+        if this machine's development setup is the only reason that the audit fails.
         """
-        return is_authors_draft(self.method) or (bool(self.advice) and len(self.failures) == 1)
+        return is_draft(self) or (bool(self.advice) and len(self.failures) == 1)
 
     @property
     def policy_name(self) -> str:

@@ -34,6 +34,7 @@ from zkp_nb.formats.methods.document import AnyMethod, Method
 from zkp_nb.formats.note import VerifierKey
 from zkp_nb.formats.output_rules.rule import OutputRule, OutputRuleError
 from zkp_nb.formats.parsing import FailFastModel
+from zkp_nb.formats.signed_datasets import parse_signer
 from zkp_nb.util.encoding import decode_text
 from zkp_nb.verification.auditing.claim_names import STATED_AS
 
@@ -102,6 +103,13 @@ def _key_validator(role: str) -> AfterValidator:
         return text.strip()
 
     return AfterValidator(validate)
+
+
+def _parse_signer(text: str) -> str:
+    try:
+        return parse_signer(text)
+    except LedgerError as error:
+        raise ValueError(f"is invalid. {error}") from None
 
 
 def _parse_kind(text: str) -> str:
@@ -257,6 +265,7 @@ class Trusted(_Section):
     contributions: Ids = ()
     logs: Annotated[tuple[Annotated[str, _key_validator("log")], ...], _FILLED, _LIST] = ()
     signers: Signers = ()
+    dataset_signers: Annotated[tuple[Annotated[str, AfterValidator(_parse_signer)], ...], _FILLED, _LIST] = ()
     witnesses: Annotated[tuple[Annotated[str, _key_validator("witness")], ...], _FILLED, _LIST] = ()
     timestamp_authorities: Annotated[tuple[Certificates, ...], _FILLED, _LIST] = ()
     sources: Ids = ()
@@ -523,6 +532,16 @@ class AuditPolicy(_Section):
             tables[name] = own.model_copy(update={"signed_by": own.signed_by or read.signed_by})
         return self.model_copy(
             update={"output_rule": self.output_rule or rule.file.rule, "method": rule, "tables": tables}
+        )
+
+    def _with_dataset_signers(self, signers: Iterable[str]) -> AuditPolicy:
+        """The policy that also trusts these keys and domains. Raises `PolicyError` for one that is neither."""
+        try:
+            known = dict.fromkeys([*self.trust.dataset_signers, *map(parse_signer, signers)])
+        except LedgerError as error:
+            raise PolicyError(error.what, why=error.why, todo=error.todo) from None
+        return self.model_copy(
+            update={"trust": self.trust.model_copy(update={"dataset_signers": tuple(known)})}
         )
 
     @classmethod

@@ -28,7 +28,7 @@ from zkp_nb.srs import known_key
 from zkp_nb.util.reasons import as_reason
 from zkp_nb.util.shared_work import sharing_work
 from zkp_nb.verification.auditing.claims import check_claim
-from zkp_nb.verification.auditing.conclusions import Risk, setup_advice, shuffle_seeds
+from zkp_nb.verification.auditing.conclusions import Risk, is_authors_draft, setup_advice, shuffle_seeds
 from zkp_nb.verification.auditing.custody import check_custody
 from zkp_nb.verification.auditing.endorsements import Endorsement, Endorsements, cosign_times, time_text
 from zkp_nb.verification.auditing.evaluations import check_evaluations
@@ -67,6 +67,22 @@ _NO_LISTS: Final = (str, bytes, ReceiptFile, Mapping)
 
 _SHOWN: Final = 4
 """The maximum number of names that a finding lists."""
+
+
+SIGNERS_NOT_CHECKED: Final = Finding(
+    "signer",
+    False,
+    "You require signed datasets, whose signatures count only in the result file. Give that to `zkp check`.",
+)
+SEAL_NOT_CHECKED: Final = Finding(
+    "signer",
+    False,
+    "A signer may have made the trusted setup, and so could have forged these receipts without the author.",
+    unconfirmed=Unconfirmed(
+        "that the author made the proofs", "Check the .result file, which the author has signed."
+    ),
+)
+"""Receipts alone lack the author's seal. `check_result` removes both findings for a result file."""
 
 
 @sharing_work()
@@ -199,6 +215,11 @@ class _Auditor:
         # 9. custody
         custody = check_custody(self._policy, self._files.values(), self._find_table)
         findings += custody.findings
+        if self._policy.trust.dataset_signers:
+            findings.append(SIGNERS_NOT_CHECKED)
+        agreed = self._policy.method
+        if agreed and agreed.file._has_signatures and is_authors_draft(agreed.file):
+            findings.append(SEAL_NOT_CHECKED)
         demanded = self._policy
         if demanded.method and custody.left_out:
             # From here on, an output that is left out is as foreign to the method as any other table.

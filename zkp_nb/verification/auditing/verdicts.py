@@ -11,7 +11,7 @@ Each status word has one meaning:
 
     Confirmed      The reader's own check passed, for the id that they gave.
     Proven         Someone else's check passed, such as a register's.
-    Draft          The check passed, but the author made the trusted setup.
+    Draft          The check passed, but the author may have made the trusted setup.
     No figures     The check passed, but no result remains.
     Not confirmed  The proofs are valid, but something is open that no proof can settle.
     Failed         A proof is invalid, or something is not as required.
@@ -20,7 +20,7 @@ Each status word has one meaning:
 from __future__ import annotations
 
 from collections.abc import Iterable, Iterator
-from dataclasses import dataclass, replace
+from dataclasses import dataclass, field, replace
 from typing import TYPE_CHECKING, Final, Literal, NamedTuple, TypeAlias
 
 from zkp_nb.circuits.naming import fence
@@ -29,7 +29,8 @@ from zkp_nb.formats.handovers import HandoverStatement
 from zkp_nb.formats.methods.headline import headline_of
 from zkp_nb.formats.methods.left_out import narrowed, outputs_by_result
 from zkp_nb.formats.methods.questions import question_of
-from zkp_nb.verification.auditing.conclusions import author_vouches, is_authors_draft, is_publication
+from zkp_nb.verification.auditing.conclusions import author_vouches, is_draft, is_publication
+from zkp_nb.verification.auditing.signed_data import SignedData
 from zkp_nb.verification.editions.words import edition_label
 from zkp_nb.verification.handovers import accepted_sentence
 from zkp_nb.verification.prepared import prepared_sentence
@@ -59,6 +60,9 @@ SHAPES: Final[dict[Tone, str]] = {
 
 _AUTHOR_MADE_SETUP: Final = "The proofs are valid, but the author could have forged them."
 _AUTHOR_VOUCHES: Final = "The author vouches for the data."
+_MAKER_COULD_FORGE: Final = (
+    "Whoever made the trusted setup, who may be the author, could have forged the proofs."
+)
 _PASSED: Final[dict[Medium, str]] = {"report": "Confirmed by the report's writer", "register": "Proven"}
 
 
@@ -88,6 +92,8 @@ class Conclusion:
         prepared: a sentence on the results that rest on prepared data; "" if there are none.
         edition: its number and the gist of its changes; "" for a first edition.
         answer: sentences on the question that it answers; "" if it is no answer.
+        signed: the signatures on an author's tables.
+        may_be_forged: the custodian is the author, and nothing shows that someone else made the private setup.
     """
 
     verdict: Verdict
@@ -103,6 +109,8 @@ class Conclusion:
     prepared: str = ""
     edition: str = ""
     answer: str = ""
+    signed: SignedData = field(default_factory=SignedData)
+    may_be_forged: bool = False
 
 
 class Note(NamedTuple):
@@ -167,7 +175,17 @@ def conclude(audit: Audit) -> Conclusion:
         prepared=prepared_sentence(narrowed(method, audit.left_out)) if method else "",
         edition=edition_label(method, audit.changes) if method else "",
         answer=_answer_sentence(audit),
+        signed=audit._signed,
+        may_be_forged=_may_be_forged(audit),
     )
+
+
+def _may_be_forged(audit: Audit) -> bool:
+    method = audit.method
+    if method is None or method.setup is None or method.setup.is_public or is_publication(method):
+        return False
+    is_unknown = any(receipt.verdict.origin == "strangers" for receipt in audit.trace.receipts)
+    return is_unknown and author_vouches(audit)
 
 
 def _answer_sentence(audit: Audit) -> str:
@@ -193,7 +211,7 @@ def _verdict_of(audit: Audit) -> Verdict:
 
     if is_empty_method(method) or audit.left_out.keys() >= outputs_by_result(method).keys():
         return "no-figures"
-    return "draft" if is_authors_draft(method) else "confirmed"
+    return "draft" if is_draft(audit) else "confirmed"
 
 
 def verdict_words(conclusion: Conclusion, medium: Medium = "terminal", *, who_has: str = "") -> Words:
@@ -269,9 +287,15 @@ def _line(conclusion: Conclusion, medium: Medium, who_has: str) -> str:
         line = f"{_status_word(conclusion.verdict, medium)}{_as_of(standing)}."
     if conclusion.verdict == "draft":
         return f"{line} {_AUTHOR_MADE_SETUP}"
+    if conclusion.signed.summary and conclusion.verdict == "confirmed":
+        return f"{line} {conclusion.signed.summary}"
     if conclusion.author_vouches and _line_says_who_vouches(conclusion, medium):
-        return f"{line} {_AUTHOR_VOUCHES}"
+        return f"{line} {_authors_word(conclusion)}"
     return line
+
+
+def _authors_word(conclusion: Conclusion) -> str:
+    return f"{_AUTHOR_VOUCHES} {_MAKER_COULD_FORGE}" if conclusion.may_be_forged else _AUTHOR_VOUCHES
 
 
 def _line_says_who_vouches(conclusion: Conclusion, medium: Medium) -> bool:
@@ -304,8 +328,11 @@ def _notes(conclusion: Conclusion, medium: Medium) -> Iterator[Note]:
     statements = conclusion.statements
     if reasons := dict.fromkeys(fence(statement.reason) for statement in statements if statement.reason):
         yield Note(f"The data are a correction: {listed(reasons)}.", "corrected data")
-    if conclusion.author_vouches and not _line_says_who_vouches(conclusion, medium):
-        yield Note(_AUTHOR_VOUCHES)
+    yield from map(Note, conclusion.signed.sentences())
+    is_said = conclusion.signed.summary or _line_says_who_vouches(conclusion, medium)
+    if conclusion.author_vouches and not is_said:
+        yield Note(_authors_word(conclusion))
+    yield Note(conclusion.signed.unknown_signers)
     yield Note(conclusion.prepared, "prepared data")
     yield Note(accepted_sentence(statements, by_author=conclusion.is_publication), "warnings about the data")
 

@@ -20,12 +20,15 @@ class SourceChange(NamedTuple):
         state: "same" if it has the same dataset id. Another id does not show that the values differ.
         rows: its row counts before and after, if both are public.
         is_prepared: an unproven step made it.
+        lost_signers, new_signers: the names in the keys that signed it only before, and only now.
     """
 
     name: str
     state: Literal["same", "new", "added", "removed"]
     rows: tuple[int, int] | None = None
     is_prepared: bool = False
+    lost_signers: tuple[str, ...] = ()
+    new_signers: tuple[str, ...] = ()
 
 
 class Move(NamedTuple):
@@ -84,6 +87,8 @@ class Changes:
         if not self.sources:
             return "not compared"
         data = "same data" if self.has_same_data else "new data"
+        if any(source.lost_signers for source in self.sources):
+            data += ", a signature lost"
         if not self.has_same_steps:
             return f"changed steps, {data}"
         # The code of a prepared step lacks its literals and the functions that it calls.
@@ -95,7 +100,9 @@ class Changes:
         """Yields all differences. Results without any are only counted."""
         if self.withdrawal:
             yield self.withdrawal
-        yield from map(_source_sentence, self.sources)
+        for source in self.sources:
+            yield _source_sentence(source)
+            yield from _signature_sentences(source)
         unchanged = Counter(result.moves is None for result in self.results if _is_unchanged(result))
         yield from (_result_sentence(result) for result in self.results if not _is_unchanged(result))
         for is_uncompared, count in unchanged.items():
@@ -124,6 +131,7 @@ class Changes:
             "same_text": self.has_same_text,
             "sources": [
                 {"name": source.name, "state": source.state, "prepared": source.is_prepared}
+                | ({"lost_signers": list(source.lost_signers)} if source.lost_signers else {})
                 for source in self.sources
             ],
             "results": results,
@@ -150,6 +158,13 @@ def _source_sentence(source: SourceChange) -> str:
             f"{name} is a new dataset, with {count_of(source.rows[1], 'row')} in place of {source.rows[0]:,}."
         )
     return f"{name} is a new dataset. Nothing shows whether its values are the same."
+
+
+def _signature_sentences(source: SourceChange) -> Iterator[str]:
+    for signer in source.lost_signers:
+        yield f"{fence(source.name)} has lost the signature that it had under the name {fence(signer)}."
+    for signer in source.new_signers:
+        yield f"{fence(source.name)} has a new signature under the name {fence(signer)}."
 
 
 def _result_sentence(result: ResultChange) -> str:

@@ -213,13 +213,21 @@ def _source_changes(earlier: Edition, later: Edition, partners: Mapping[str, str
         partner = partners.get(name)
         if partner is None:
             yield SourceChange(name, "added")
-        elif earlier.datasets[partner] == dataset:
-            yield SourceChange(name, "same")
+            continue
+        if earlier.datasets[partner] == dataset:
+            change = SourceChange(name, "same")
         else:
             before, after = earlier.row_count(partner), later.row_count(name)
             rows = None if before is None or after is None else (before, after)
-            yield SourceChange(name, "new", rows, later.method.sources[name].prepared is not None)
+            change = SourceChange(name, "new", rows, later.method.sources[name].prepared is not None)
+        old, new = earlier.method.sources[partner], later.method.sources[name]
+        yield change._replace(lost_signers=_signers_only_in(old, new), new_signers=_signers_only_in(new, old))
     yield from (SourceChange(name, "removed") for name in earlier.datasets if name not in partners.values())
+
+
+def _signers_only_in(source: MethodSource, other: MethodSource) -> tuple[str, ...]:
+    keys = {statement.key for statement in other.signatures}
+    return tuple(statement.key_name for statement in source.signatures if statement.key not in keys)
 
 
 def _moves(earlier: Sequence[Block] | None, later: Sequence[Block] | None) -> tuple[Move, ...] | None:

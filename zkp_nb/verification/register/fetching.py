@@ -44,16 +44,25 @@ def _fetch(address: str, path: str) -> tuple[int, bytes]:
     token = (current_connection().token or "").strip()
     if is_own_server(address) and re.fullmatch("[!-~]+", token):
         asking.add_header("Authorization", f"Bearer {token}")
+    return _send(asking, "The ledger")
+
+
+def fetch_public(url: str) -> tuple[int, bytes]:
+    """Returns the status and the body of a file, without sending any token. Raises as `fetch_history`."""
+    return _send(request.Request(url, headers={"Cache-Control": "no-cache"}), "The site")
+
+
+def _send(asking: request.Request, called: str) -> tuple[int, bytes]:
     try:
-        with _opener(address).open(asking, timeout=_SECONDS) as response:
+        with _opener(asking.full_url).open(asking, timeout=_SECONDS) as response:
             return response.status, _read(response)
     except (OSError, HTTPException, ValueError) as error:
         cause = error.reason if isinstance(error, URLError) else error
         if isinstance(cause, ssl.SSLCertVerificationError):
             raise LedgerError(
-                "The ledger's certificate is not trusted.", todo="Name its authority in SSL_CERT_FILE."
+                f"{called}'s certificate is not trusted.", todo="Name its authority in SSL_CERT_FILE."
             ) from None
-        raise LedgerError("The ledger cannot be reached.") from None
+        raise LedgerError(f"{called} cannot be reached.") from None
 
 
 def is_own_server(address: str) -> bool:
