@@ -15,13 +15,14 @@ from zkp_nb.util.text import printable
 from zkp_nb.verification.auditing import Audit, Endorsement, Finding
 from zkp_nb.verification.auditing.conclusions import (
     Outcome,
-    author_vouches,
     follows_method,
     is_publication,
+    marks_authors_word,
     origin_and_caveat,
     outcomes,
     proof_gaps,
     risks,
+    signatures_on,
     source_signers,
 )
 from zkp_nb.verification.auditing.datasets import dataset_sentence
@@ -118,12 +119,15 @@ def _trusted(audit: Audit) -> Iterator[str]:
     """Yields what the reader of a confirmed result must still trust."""
     signers = (signer for source in audit.trace.sources for signer in source_signers(audit, source))
     custodians = dict.fromkeys(fence(signer.name) for signer in signers if signer.is_custodian)
-    if author_vouches(audit):
+    custodians |= dict.fromkeys(map(fence, audit._signed.shares))
+    if marks_authors_word(audit):
         yield "Data: The proofs cover the calculation. The author could have made up or edited the data."
     elif custodians:
         names = listed(first_few([*custodians], _MAX_SOURCES))
         yield f"Data: The proofs cover the calculation. That the data are true and complete is the word of {names}."
     for risk in risks(audit):
+        if risk.topic == "Setup" and audit._signed.setup_maker:
+            continue  # The verdict's notes have it.
         if risk.topic in ("Setup", "Prepared data") or (
             audit.method and risk.topic == "Method" and risk.is_open
         ):
@@ -240,7 +244,7 @@ def published_values(audit: Audit, *, is_readers_check: bool = True) -> Content:
     Each table is marked unless confirmed, in case it is copied alone. If the reader did not choose the
     agreement, as on a server's page, a notebook's results are marked as proven, and not as confirmed.
     """
-    is_authors_word = author_vouches(audit)
+    is_authors_word = marks_authors_word(audit)
     caution = None
     if is_authors_word and not is_readers_check:
         caution = words_banner(audit.status, verdict_words(audit._conclusion, "register"))
@@ -289,8 +293,13 @@ def data_and_method(audit: Audit) -> Element:
             is_pinned=source.id in audit.policy.pinned_ids,
             dataset=dataset_sentence(audit, source.id),
             repeats_signers=signers == last_signers,
+            is_signed=any(signature.counts for signature in signatures_on(audit, source)),
         )
         sources.append(lines)
+        known = (signature for signature in signatures_on(audit, source) if signature.is_known)
+        sources += (
+            element("p", prose(signature.sentence), key_line(signature.statement.key)) for signature in known
+        )
         last_signers = signers
     if (more := len(trace.sources) - _MAX_SOURCES) > 0:
         sources.append(quiet([f"And {more:,} more, under Who and when."]))

@@ -13,7 +13,7 @@ from zkp_nb.formats.methods.left_out import narrowed
 from zkp_nb.util.files import save
 from zkp_nb.util.shared_work import sharing_work
 from zkp_nb.verification.auditing import Audit
-from zkp_nb.verification.auditing.conclusions import author_vouches
+from zkp_nb.verification.auditing.conclusions import marks_authors_word
 from zkp_nb.verification.shown_cells import Passage, ShownNotebook, fill_notebook
 from zkp_nb.verification.shown_text import passage_lines, safe_line, safe_text
 from zkp_nb.views.author_text import NO_MATH
@@ -83,7 +83,7 @@ def write_confirmed_notebook(audit: Audit, path: str | os.PathLike[str] = "confi
             f"{target} was not written, since the audit has no method with published values.",
             todo="Check the file that `zkp prove` wrote.",
         )
-    view = NotebookView(audit.method, audit._mark, is_authors_word=author_vouches(audit))
+    view = NotebookView(audit.method, audit._mark, is_authors_word=marks_authors_word(audit))
     cells = [
         _markdown_cell(_header(for_others(audit), view, shown)),
         *_cells(shown, view, [*audit.method.outputs]),

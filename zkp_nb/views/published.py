@@ -95,12 +95,14 @@ def source_lines(
     is_pinned: bool = False,
     dataset: str = "",
     repeats_signers: bool = False,
+    is_signed: bool = False,
 ) -> Content:
     """Returns a source, given by its fenced name, with its signers and what each signature is worth.
 
     Args:
         dataset: sentences on its id.
         repeats_signers: the source above it has the same signers.
+        is_signed: a signer whom the reader knows vouches for it.
     """
     about = prose(f"{name}, {rows_text(record)}{', with the id that the policy gives' * is_pinned}. ")
     custodians = [signer for signer in signers if signer.is_custodian]
@@ -109,6 +111,8 @@ def source_lines(
     signatures = list(map(_signature, shown[:_MAX_SIGNERS]))
     if repeats_signers and len(shown) == 1 and shown[0].is_author:
         signatures = ["Also signed with the author's own key."]
+    elif is_signed and len(shown) == 1 and shown[0].is_author:
+        signatures = [["Published by ", element("b", shown[0].name), ".", key_line(shown[0].key)]]
     return element(
         "p",
         about,

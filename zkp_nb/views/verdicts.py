@@ -1,4 +1,4 @@
-"""Draws an audit or a slip for a reader who has just checked it."""
+"""Draws an audit or a slip, for the verifier page and for the file viewer of JupyterLab."""
 
 from __future__ import annotations
 
@@ -32,9 +32,12 @@ from zkp_nb.views.markup import Content, Element, element, folded, prose, table
 from zkp_nb.views.method import method_view
 from zkp_nb.views.published import key_line
 from zkp_nb.views.report import all_published, checks_table, claims_and_results
+from zkp_nb.views.signatures import signatures_view
 
 
-def audit_view(audit: Audit, medium: Medium = "page", answers: Content = None) -> Content:
+def audit_view(
+    audit: Audit, medium: Medium = "page", answers: Content = None, *, can_ask: bool = False
+) -> Content:
     """Returns the verdict, the values with any answers, and their origin. A report's other sections are folded."""
     trace = audit.trace
     sections = {
@@ -48,6 +51,7 @@ def audit_view(audit: Audit, medium: Medium = "page", answers: Content = None) -
     return [
         element("h3", "The result"),
         verdict_banner(audit, medium),
+        signatures_view(audit, can_ask=can_ask),
         changes_view(audit),
         story_view(audit),
         proven_results(trace),

@@ -12,11 +12,12 @@ from typing import Final, NamedTuple
 
 from zkp_nb.circuits.naming import fence
 from zkp_nb.circuits.wording import first_few, listed
-from zkp_nb.errors import MethodError, ZkpError
+from zkp_nb.errors import LedgerError, MethodError, ZkpError
 from zkp_nb.formats.bundles import bundle_kind, open_bundle
 from zkp_nb.formats.embedded import is_html
 from zkp_nb.formats.methods.document import Method
 from zkp_nb.formats.receipt import SUFFIX
+from zkp_nb.formats.signed_datasets import is_key
 from zkp_nb.formats.slips import SUFFIX as SLIP
 from zkp_nb.formats.slips import SlipFile
 from zkp_nb.verification.auditing import Audit, AuditPolicy, PolicyError
@@ -26,6 +27,7 @@ from zkp_nb.verification.editions.following import fetch_story, id_of_edition
 from zkp_nb.verification.editions.previous import Download, history_fetch, with_changes
 from zkp_nb.verification.register.standing import with_standing
 from zkp_nb.verification.result_check import METHOD_SUFFIXES, check_result, parse_id
+from zkp_nb.verification.signed_datasets import FetchList, list_in_response
 from zkp_nb.verification.slips import check_slip
 from zkp_nb.views.cards import warnings
 from zkp_nb.views.editions import answers_view
@@ -45,6 +47,9 @@ class Confirmations(NamedTuple):
     Attributes:
         files: a method, a policy, or both.
         medium: tells whether the id came from the sender after all.
+        signer: the key of a signer of datasets.
+        signer_lists: the HTTP status and the text that each domain gave, which the reader had the page ask.
+        can_ask: the page may contact the sites of signers.
     """
 
     files: Mapping[str, bytes]
@@ -52,6 +57,19 @@ class Confirmations(NamedTuple):
     custodian: str = ""
     log: str = ""
     medium: Medium = "page"
+    signer: str = ""
+    signer_lists: Mapping[str, tuple[int, str]] = {}
+    can_ask: bool = False
+
+    def signer_list(self, domain: str) -> bytes | None:
+        """A `FetchList` that has only the answers which the page got."""
+        status, text = self.signer_lists.get(domain, (0, ""))
+        if not status:
+            raise LedgerError(
+                "It cannot be reached from this page, or does not let other pages read its list.",
+                todo=f"`zkp check --signer {domain}` can ask it.",
+            )
+        return list_in_response(status, text.encode(errors="replace"))
 
 
 def check_files(
@@ -74,9 +92,9 @@ def check_files(
         audit, view = None, list[Content]()
         if paths := _result_paths(files):
             try:
-                audit = _audit(paths, method, policy, download)
+                audit = _audit(paths, method, policy, download, own.signer_list)
                 audit = replace(audit, trace=trace_as_trusted(audit))
-                view.append(audit_view(audit, own.medium, _answers(audit, download)))
+                view.append(audit_view(audit, own.medium, _answers(audit, download), can_ask=own.can_ask))
             except (MethodError, PolicyError):
                 raise
             except ZkpError as error:
@@ -92,14 +110,18 @@ def check_files(
 
 
 def _audit(
-    paths: Sequence[Path], given_id: str | None, policy: AuditPolicy, download: Download | None
+    paths: Sequence[Path],
+    given_id: str | None,
+    policy: AuditPolicy,
+    download: Download | None,
+    fetch_list: FetchList,
 ) -> Audit:
     if download is None:
-        return check_result(paths, given_id, policy, online=False)
+        return check_result(paths, given_id, policy, online=False, _fetch_list=fetch_list)
     if given_id and len(paths) == 1 and bundle_kind(paths[0]) == "result":
         with open_bundle(paths[0], "result") as bundle:
             given_id = id_of_edition(Method.in_bundle(bundle), given_id, "", download)
-    audit = check_result(paths, given_id, policy, online=False)
+    audit = check_result(paths, given_id, policy, online=False, _fetch_list=fetch_list)
     if audit.standing:
         carried = audit.standing.history
         audit = with_standing(
@@ -145,6 +167,9 @@ def _read_confirmations(own: Confirmations) -> tuple[str | None, AuditPolicy]:
     if own.log:
         logs = AuditPolicy.read({"trust": {"logs": own.log}}).trust.logs
         policy = policy.model_copy(update={"trust": policy.trust.model_copy(update={"logs": logs})})
+    if own.signer and not is_key(own.signer):
+        raise PolicyError("That is not a signer's key.", todo="Enter all of it. It has the form name+id+key.")
+    policy = policy._with_dataset_signers(filter(None, [own.signer, *own.signer_lists]))
     return method_id, policy.with_method(methods[0] if methods else None)
 
 

@@ -21,11 +21,12 @@ _MARK_CLASSES: Final = ("zkp-is-unconfirmed", "zkp-verdict")
 
 
 class FirstView(NamedTuple):
-    """The title of a page, the HTML of its story, and whether an author published that alone."""
+    """The title of a page, the HTML of its story, whether an author published that alone, and its signers' sites."""
 
     title: str
     html: str = ""
     is_publication: bool = False
+    signer_domains: tuple[str, ...] = ()
 
 
 def first_view(audit: Audit, *, picture_bytes: float = float("inf")) -> FirstView:
@@ -54,4 +55,6 @@ def first_view(audit: Audit, *, picture_bytes: float = float("inf")) -> FirstVie
 
     by_author = is_publication(audit.method)
     title = headline_of(audit.method) if by_author else report_title(audit)
-    return FirstView(title, to_html(unchecked(story_view(audit))), by_author)
+    return FirstView(
+        title, to_html(unchecked(story_view(audit))), by_author, tuple(audit._signed.claimed_domains)
+    )

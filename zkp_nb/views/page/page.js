@@ -29,6 +29,7 @@ const linkedPath = linked.get("result") ?? (register && new URLSearchParams(loca
 const idField = document.getElementById("method_id");
 let medium = "page"; // or "sent-link" or "sent-page", while the id is the one that came with the result
 let hasNoResult = false; // the linked one cannot be fetched, which the verifier's progress must not hide
+let signerLists = {}; // what each signer's site has answered, once the reader has asked it: [status, text]
 let revision = 0; // of the inputs; an answer to an earlier one is dropped
 
 // A server never sees a link's fragment. Asked for the result by name, it sends the story with the page.
@@ -129,7 +130,8 @@ async function check(current) {
   if (current !== revision || document.body.dataset.ready !== "true") return;
   showProgress("Checking the proofs.", STARTED);
   const size = [...chosen.received.values(), ...chosen.own.values()].reduce((sum, file) => sum + file.size, 0);
-  const entered = { ...Object.fromEntries(fields.map((field) => [field.id, field.value.trim()])), medium };
+  const typed = Object.fromEntries(fields.map((field) => [field.id, field.value.trim()]));
+  const entered = { ...typed, medium, signer_lists: signerLists, can_ask: document.body.dataset.asksSigners === "true" };
   const { answer, error } =
     size > MAX_BYTES
       ? { error: "The files are larger than 512 MiB. Add only the result, or use `zkp audit`." }
@@ -140,9 +142,38 @@ async function check(current) {
   conclude(() => (error === undefined ? draw(answer) : drawError(error)));
 }
 
+// The status is 0 if the site gives no answer that a page may read. A redirect could lead to a file of the author's.
+async function signerListOf(domain) {
+  const options = { cache: "no-store", credentials: "omit", redirect: "error", referrerPolicy: "no-referrer" };
+  try {
+    const response = await fetch(`https://${domain}/.well-known/zkp-signers.json`, { ...options, signal: AbortSignal.timeout(30_000) });
+    return [response.status, await response.text()];
+  } catch {
+    return [0, ""];
+  }
+}
+
+// The story stays in view meanwhile, since its files are the same.
+async function askSigners(button) {
+  const current = ++revision;
+  button.disabled = true;
+  verdict.setAttribute("aria-busy", "true");
+  showProgress("Asking the signer's site.", LOADED);
+  const domains = button.dataset.signerDomains.split(" ");
+  const answers = await Promise.all(domains.map(async (domain) => [domain, await signerListOf(domain)]));
+  if (current !== revision) return;
+  signerLists = { ...signerLists, ...Object.fromEntries(answers) };
+  await (queue = queue.then(() => check(current)));
+  verdict.querySelector(".zkp-banner summary")?.focus();
+}
+verdict.addEventListener("click", ({ target }) => {
+  if (target.matches("#verdict > div > .zkp-signatures button")) askSigners(target);
+});
+
 // Puts the outcome in the place of the first view and of the progress bar.
 function conclude(drawOutcome) {
   const isAsShown = replaceFirstView(preview, verdict, () => {
+    verdict.replaceChildren();
     drawOutcome();
     const lines = [...verdict.querySelectorAll(".zkp-banner > p:first-child, .zkp-banner > details > summary")];
     announce(lines.map((line) => line.textContent).join(" "), true);
@@ -201,6 +232,7 @@ function take(step, files) {
     for (const path of chosen.received.keys()) if (!isSlip(path)) chosen.received.delete(path);
   }
   for (const [path, file] of files) chosen[step].set(path, file);
+  if (step === "received") signerLists = {};
   listFiles(step);
   refresh();
 }

@@ -12,6 +12,7 @@ from pathlib import Path
 from typing import NamedTuple
 
 from zkp_nb.errors import ZkpError
+from zkp_nb.formats.signed_datasets import LIST_PATH
 from zkp_nb.srs import cache_folder
 from zkp_nb.util.files import save
 from zkp_nb.util.version import package_version
@@ -19,20 +20,20 @@ from zkp_nb.views.markup import element, to_html
 from zkp_nb.views.page.first_view import FirstView
 from zkp_nb.views.page.runtime import (
     Part,
-    Runtime,
     assemble,
-    own_files,
+    package_archive,
     parts,
     read_bundle,
-    source_key,
     tarred,
 )
 
 _PRIVACY = "This page works offline, and nothing that you give it leaves your device."
 _SERVED_PRIVACY = (
     "Your files stay on your device. "
-    'This page only asks <a href="./">this register</a> whether a result is current.'
+    'This page only asks <a href="./">this register</a> whether a result is current. '
+    "It contacts a signer's site only if you say so."
 )
+_SIGNED_PRIVACY = f"{_PRIVACY} It contacts a signer's site only if you say so."
 _SERVED_WITHOUT_SCRIPT = ' You can read each result in <a href="./">the register</a>.'
 _OFFLINE_COPY = ' <a href="check-receipts.html" download>Download that copy</a> to use it offline.'
 
@@ -105,7 +106,11 @@ def linking_page_html(linked_parts: Iterable[LinkedPart], view: FirstView | None
 def verifier_parts() -> dict[str, bytes]:
     """Returns the archives that worker.js unpacks, by name."""
     runtime = read_bundle() or assemble(_fetched)
-    return {"runtime": runtime.archive, "zkp_nb": _own_archive(runtime)}
+    return {
+        "runtime": runtime.archive,
+        "zkp_nb": package_archive(runtime.bytecode),
+        "version": _version_archive(),
+    }
 
 
 def _filled_page(held: list[str], view: FirstView | None, agreement_id: str = "", *, is_served: bool) -> str:
@@ -115,8 +120,13 @@ def _filled_page(held: list[str], view: FirstView | None, agreement_id: str = ""
     texts = [here / "worker.js", here / "story.js", static / "receipt.js", static / "graph.js"]
     views = files("zkp_nb.views")
     styles = [views / "card.css", views / "report.css", static / "panel.css", here / "page.css"]
+    # A register's page may get any result. A page on a disk can ask only the signers of the one that it holds.
+    domains = ["*:*"] if is_served else view.signer_domains if view else ()
+    reachable = ["'self'"] if is_served else []
+    reachable += (f"https://{domain}/{LIST_PATH}" for domain in domains)
     filled = {
-        "policy": _policy(script) + ("; connect-src 'self'" if is_served else ""),
+        "policy": _policy(script) + (f"; connect-src {' '.join(reachable)}" if reachable else ""),
+        "asks_signers": str(bool(reachable)).lower(),
         "served": str(is_served).lower(),
         "title": escape(view.title) if view else "Check a result",
         "layout": "article" if view else "form",
@@ -125,7 +135,7 @@ def _filled_page(held: list[str], view: FirstView | None, agreement_id: str = ""
         "preview": view.html if view else "",
         "without_script": _SERVED_WITHOUT_SCRIPT if is_served and not view else "",
         "offline_copy": _OFFLINE_COPY if is_served else "",
-        "privacy": _SERVED_PRIVACY if is_served else _PRIVACY,
+        "privacy": _SERVED_PRIVACY if is_served else _SIGNED_PRIVACY if reachable else _PRIVACY,
         "style": "".join(each.read_text("utf-8") for each in styles),
         "version": package_version(),
         "contents": escape(", ".join(each.name for each in parts())),
@@ -181,11 +191,7 @@ def _fetched(part: Part) -> bytes:
     return answer.content
 
 
-def _own_archive(runtime: Runtime) -> bytes:
-    """This package: each module as bytecode if the runtime has that of its current source."""
+def _version_archive() -> bytes:
     metadata = f"Metadata-Version: 2.1\nName: zkp-nb\nVersion: {package_version()}\n"
     held = {f"page/zkp_nb-{package_version()}.dist-info/METADATA": metadata.encode()}
-    for name, source in own_files().items():
-        bytecode = runtime.bytecode.get(source_key(name, source))
-        held |= {name: source} if bytecode is None else {f"{name}c": bytecode}
     return tarred(held)
