@@ -1,7 +1,7 @@
 // Asks the Jupyter server of this page what a receipt is worth. It checks offline, with the package's own verifier.
 
 import { URLExt } from '@jupyterlab/coreutils';
-import { ServerConnection } from '@jupyterlab/services';
+import { ServerConnection, type Session } from '@jupyterlab/services';
 
 import type { IReceiptView, Markup } from '../../zkp_nb/views/static/receipt.js';
 
@@ -17,6 +17,11 @@ export async function check(receipt: BodyInit): Promise<IReceiptView> {
 /** The same for an `OpenedFile` of zkp_nb/notebook/file_viewer.py. */
 export async function viewFile(file: Record<string, string | null>): Promise<Markup> {
   return (await post('view', JSON.stringify(file))) as Markup;
+}
+
+/** The session for the page of a file, and the file's folder. Its kernel has started outside that folder. */
+export async function startSession(path: string): Promise<{ model: Session.IModel; folder: string }> {
+  return (await post('session', path)) as { model: Session.IModel; folder: string };
 }
 
 async function post(route: string, body: BodyInit): Promise<unknown> {

@@ -31,6 +31,9 @@ class FilePage extends Widget {
       this._addField('result', 'Result file', 'Its path from the folder of the slip');
     }
     this._addField('method_id', 'Agreement id', 'From a party that you trust');
+    if (this._kind === 'result') {
+      this._addField('signer', 'Signer of the data, if you know one', 'Their key or web domain');
+    }
     add(this._form, 'button', 'Check', 'zkp-button');
     this._verdict = add(this.node, 'div', 'Checking…', 'zkp-card');
     this._verdict.setAttribute('aria-live', 'polite');
@@ -74,6 +77,7 @@ class FilePage extends Widget {
         data: data ?? (await this._read(path)),
         method_id: this._entry('method_id'),
         custodian: this._entry('custodian'),
+        signer: this._entry('signer'),
         result: result ? await this._read(PathExt.join(PathExt.dirname(path), result)) : null
       });
       if (turn === this._latest) {

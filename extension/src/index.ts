@@ -11,15 +11,23 @@ import { FilePageFactory, KINDS } from './fileviewer';
 import { showGraphOutputs } from './graphoutput';
 import { Graphs } from './graphs';
 import { graphIcon } from './icon';
+import { KernelPageFactory } from './kernelpage';
 import { marks } from './marks/plugin';
 import { RECEIPT_TYPE } from './output';
 import { GraphPanel } from './panel';
-import { QuestionPageFactory } from './question';
+import { QuestionPage } from './question';
+import { ReplyPage, RequestPage } from './signing';
 import { StatusItem } from './status';
 import { ReceiptPageFactory } from './viewer';
 
 const FILE_TYPE = 'zkp-receipt';
 const SHOW_GRAPH = 'zkp-nb:show-graph';
+/** The suffix of each file whose page has actions, the name of its viewer, and its page. */
+const KERNEL_PAGES = [
+  ['question', 'Question', QuestionPage],
+  ['request', 'Request for a Signature', RequestPage],
+  ['signed', "Signer's Reply", ReplyPage]
+] as const;
 
 const viewer: JupyterFrontEndPlugin<void> = {
   id: 'zkp-nb:viewer',
@@ -37,7 +45,7 @@ const viewer: JupyterFrontEndPlugin<void> = {
       contentType: 'file',
       icon: graphIcon
     });
-    for (const kind of [...KINDS, 'question']) {
+    for (const kind of [...KINDS, ...KERNEL_PAGES.map(([kind]) => kind)]) {
       app.docRegistry.addFileType({
         name: `zkp-${kind}`,
         displayName: `zkp ${kind}`,
@@ -71,10 +79,10 @@ const viewer: JupyterFrontEndPlugin<void> = {
     const types = KINDS.map(kind => `zkp-${kind}`);
     register(FILE_TYPE, new ReceiptPageFactory(options('Receipt', [FILE_TYPE])));
     register('zkp-file', new FilePageFactory(options('zkp Viewer', types), app.serviceManager.contents));
-    register(
-      'zkp-question',
-      new QuestionPageFactory(options('Question', ['zkp-question']), app.serviceManager)
-    );
+    for (const [kind, name, pageClass] of KERNEL_PAGES) {
+      const type = `zkp-${kind}`;
+      register(type, new KernelPageFactory(options(name, [type]), app.serviceManager, pageClass));
+    }
   }
 };
 

@@ -12,6 +12,7 @@ from zkp_nb.errors import MethodError, ZkpError
 from zkp_nb.formats.bundles import bundle_kind, is_encrypted, open_bundle
 from zkp_nb.formats.methods.document import Method
 from zkp_nb.formats.note import VerifierKey
+from zkp_nb.formats.signed_datasets import parse_signer
 from zkp_nb.verification.auditing import Audit, AuditPolicy
 from zkp_nb.verification.auditing.conclusions import METHOD_SUBJECT, trace_as_trusted
 from zkp_nb.verification.auditing.findings import Unconfirmed
@@ -39,6 +40,7 @@ class OpenedFile(BaseModel):
     data: Base64Bytes
     method_id: str = ""
     custodian: str = ""
+    signer: str = ""
     result: Base64Bytes | None = None
 
 
@@ -58,6 +60,8 @@ def _check_entries(file: OpenedFile) -> str | None:
     """Returns the id. Other text must not reach `check_result`, which would take it for a path."""
     if file.custodian:
         VerifierKey.parse(file.custodian, "signer")
+    if file.signer:
+        parse_signer(file.signer)
     if file.result is not None and bundle_kind(file.result) != "result":
         raise ZkpError("The chosen file is damaged, or is no result.", todo="Choose a .result file.")
     if file.kind == "slip" and file.method_id and file.result is None:
@@ -70,7 +74,7 @@ def _check_entries(file: OpenedFile) -> str | None:
 
 def _content(file: OpenedFile, method_id: str | None) -> Content:
     if file.kind == "result":
-        return audit_view(_audit(file.data, method_id), "viewer")
+        return audit_view(_audit(file.data, method_id, file.signer), "viewer")
     if file.kind == "slip":
         audit = None if file.result is None else _audit(file.result, method_id)
         verdict = slip_verdict(file.data, file.custodian, AuditPolicy(), audit, "viewer")
@@ -96,8 +100,8 @@ def _content(file: OpenedFile, method_id: str | None) -> Content:
     ]
 
 
-def _audit(result: bytes, method_id: str | None) -> Audit:
-    audit = check_result(result, method_id)
+def _audit(result: bytes, method_id: str | None, signer: str = "") -> Audit:
+    audit = check_result(result, method_id, signers=signer or ())
     return replace(audit, trace=trace_as_trusted(audit))
 
 

@@ -1,10 +1,11 @@
 """The Jupyter server extension: it verifies receipts for the extension in the browser.
 
 The wheel's own configuration enables it. `POST zkp/verify` takes the bytes of a receipt and responds with
-`zkp_nb.views.receiptview`. `POST zkp/view` does the same for the files of `file_viewer`.
+`zkp_nb.views.receiptview`. `POST zkp/view` does the same for the files of `file_viewer`, and
+`POST zkp/session` starts a kernel.
 Authentication and CSRF protection are those of Jupyter's own handlers.
-It reads only the request body, writes only temporary files, and fetches nothing. The verifier is loaded on the
-first request, in its own thread.
+A check reads only the request body, and writes only temporary files. It contacts only a confirmed result's register,
+and a signer's domain that the reader has entered. The verifier is loaded on the first request, in its own thread.
 """
 
 # Jupyter's and tornado's decorators carry no types.
@@ -14,8 +15,11 @@ from __future__ import annotations
 
 import asyncio
 import json
+import os
 from typing import Any
 
+from jupyter_core.paths import jupyter_runtime_dir
+from jupyter_core.utils import ensure_async
 from jupyter_server.auth.decorator import authorized
 from jupyter_server.base.handlers import APIHandler
 from jupyter_server.utils import url_path_join
@@ -49,6 +53,30 @@ class ViewHandler(APIHandler):
         )
 
 
+class SessionHandler(APIHandler):
+    """Starts the kernel for the page of a file that someone sent; see `parties/file_pages.py`."""
+
+    auth_resource = "sessions"
+
+    @web.authenticated
+    @authorized("write")
+    async def post(self) -> None:
+        """Takes the file's path, and responds with its session and its folder."""
+        path = self.request.body.decode(errors="replace")
+        sessions = self.session_manager
+        if await ensure_async(sessions.session_exists(path=path)):
+            session = await sessions.get_session(path=path)
+        else:
+            # While it starts, Python imports from its working directory, where the sender may have put a module.
+            os.makedirs(jupyter_runtime_dir(), mode=0o700, exist_ok=True)
+            kernel_id = await ensure_async(self.kernel_manager.start_kernel(cwd=jupyter_runtime_dir()))
+            session = await sessions.create_session(
+                path=path, name=os.path.basename(path), type="zkp-file", kernel_id=kernel_id
+            )
+        answer = {"model": session, "folder": self.kernel_manager.cwd_for_path(path)}
+        await self.finish(json.dumps(answer, default=str))
+
+
 def _file_view(request: bytes) -> str:
     from zkp_nb.notebook.file_viewer import OpenedFile, file_view
 
@@ -71,5 +99,5 @@ def _jupyter_server_extension_points() -> list[dict[str, str]]:
 
 def _load_jupyter_server_extension(server: Any) -> None:
     base_url = server.web_app.settings["base_url"]
-    for route, handler in (("verify", VerifyHandler), ("view", ViewHandler)):
+    for route, handler in (("verify", VerifyHandler), ("view", ViewHandler), ("session", SessionHandler)):
         server.web_app.add_handlers(".*$", [(url_path_join(base_url, "zkp", route), handler)])

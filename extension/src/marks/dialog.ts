@@ -18,6 +18,8 @@ interface IReview {
   /** The results that have a warning. */
   readonly flagged: readonly string[];
   readonly setups: readonly (readonly [value: string, label: string])[];
+  /** The story's tables, and whether a signer usually gets each. */
+  readonly tables: readonly (readonly [name: string, isUsual: boolean])[];
 }
 
 interface IOutcome {
@@ -39,6 +41,7 @@ interface IUpdate {
 }
 
 const MAX_REASON = 300;
+const WRITING = ['publish', 'propose', 'request'];
 const DOCKED = 'zkp-publish-docked';
 
 /** Nothing is written until the author has seen the review and pressed a button. */
@@ -114,7 +117,7 @@ export class PublishDialog {
       await this._link.call('comm', 'page'); // Queued cells run first, so their outputs are complete.
       if (this._node.open) {
         const ended = new Promise<void>(resolve => (this._settle = resolve));
-        this._setWriting(action === 'publish' || action === 'propose');
+        this._setWriting(WRITING.includes(action));
         // A JSON string is also a Python string.
         await this._link.call('dialog', `answer("${action}", ${JSON.stringify(JSON.stringify(options()))})`);
         await ended;
@@ -198,7 +201,8 @@ export class PublishDialog {
     }
   }
 
-  private _showReview({ card, author, flagged, setups }: IReview): void {
+  private _showReview(review: IReview): void {
+    const { card, author, flagged, setups } = review;
     this._showCard(card);
     const name = add(add(this._choices, 'label', 'Your public name'), 'input');
     name.value = author;
@@ -217,7 +221,33 @@ export class PublishDialog {
       const without = [...this._without, ...flagged];
       button(this._actions, 'Leave out results with warnings', () => void this._review(without));
     }
+    button(this._actions, 'Ask a signer…', () => this._showRequest(review, choices()));
     button(this._actions, 'Write a proposal instead', () => void this._call('propose', () => ({})));
+  }
+
+  private _showRequest(review: IReview, choices: JSONObject): void {
+    const explanation =
+      'This writes one private file for an editor or an auditor, and publishes nothing. The file holds the DATA: ' +
+      'the whole files of the tables that you choose. Once they have signed, every story on these values shows that.';
+    this._showCard(['p', {}, [explanation]]);
+    const boxes = review.tables.map(([name, isUsual]) => {
+      const label = add(this._choices, 'label', undefined, 'zkp-publish-table');
+      const box = Object.assign(add(label, 'input'), { type: 'checkbox', value: name, checked: isUsual });
+      add(label, 'span', isUsual ? name : `${name} (prepared data)`);
+      return box;
+    });
+    const keyLabel = "The signer's encryption key. Without one, the file is not encrypted";
+    const key = add(add(this._choices, 'label', keyLabel, 'zkp-publish-reason'), 'input');
+    key.placeholder = 'age1…';
+    button(this._actions, 'Write the request', () => {
+      const tables = boxes.filter(box => box.checked).map(box => box.value);
+      if (tables.length > 0) {
+        void this._call('request', () => ({ ...choices, tables, to: key.value }));
+      } else {
+        this._update({ error: 'Choose at least one table.' });
+      }
+    });
+    button(this._actions, 'Back', () => this._showReview(review));
   }
 
   /** Returns the field for the reason, which is disabled for a separate publication. Both outlast a new review. */

@@ -100,6 +100,11 @@ def zkp_marks(magics: _Magics, line: str) -> MarksTable | None:
 @argument("--edition", type=unquoted, metavar="REASON", help="replace the last publication, at its link")
 @argument("--edition-of", type=unquoted, metavar="LINK", help="the publication that --edition replaces")
 @argument("--withdraw", type=unquoted, metavar="REASON", help="withdraw the publication, and do nothing else")
+@argument("--ask-signer", action="store_true", help="write a private file with the data for a signer instead")
+@argument("--to", action="append", default=[], metavar="KEY", help="encrypt that file to the signer's key")
+@argument(
+    "--table", action="append", default=[], type=unquoted, metavar="NAME", help="a table for the signer"
+)
 @argument("--propose", action="store_true", help="write a proposal for a reader and a custodian instead")
 @argument("--notebook", type=unquoted, metavar="FILE", help="the saved notebook; by default this one")
 @argument("--out", type=unquoted, metavar="FILE", help="by default beside the notebook")

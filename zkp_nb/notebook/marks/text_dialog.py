@@ -19,6 +19,7 @@ from zkp_nb.parties.publication.editions import edition_request
 from zkp_nb.parties.publication.preparing import prepare
 from zkp_nb.parties.publication.preview import preview_content
 from zkp_nb.parties.publication.proposing import propose
+from zkp_nb.parties.publication.requesting import write_request
 from zkp_nb.parties.publication.withdrawing import withdraw_publication
 from zkp_nb.progress import progress_bar
 from zkp_nb.proving.project import project_folder
@@ -27,11 +28,13 @@ from zkp_nb.util.text import printable
 
 
 def publish_saved_notebook(shell: Any, given: Namespace) -> None:
-    """Publishes the notebook's file, withdraws it or writes a proposal, with the options of the magic."""
+    """Publishes the notebook's file, withdraws it, or writes a request or a proposal, with the options of the magic."""
     notebook = find_notebook(shell, given.notebook)
     if given.withdraw is not None:
         _withdraw(notebook.path, given)
         return
+    if (given.to or given.table) and not given.ask_signer:
+        raise ZkpError("--to and --table are only for a signer.", todo="Add --ask-signer, or leave them out.")
     edition = edition_request(given.edition, given.edition_of, is_proposal=given.propose)
     out = Path(given.out) if given.out else None
     _say(f"This uses {notebook}.")
@@ -49,6 +52,20 @@ def publish_saved_notebook(shell: Any, given: Namespace) -> None:
             project=project_folder(),
             row_counts=not given.no_row_counts,
         )
+        if given.ask_signer:
+            request = write_request(
+                publication,
+                tables=given.table,
+                to=given.to,
+                by=given.by,
+                setup=given.setup,
+                out=out,
+                progress=progress,
+            )
+            for line in request.lines():
+                _say(line)
+            _offer_downloads(shell, request.path)
+            return
         if given.propose:
             proposal = propose(publication, out=out, progress=progress)
             for line in proposal.lines():

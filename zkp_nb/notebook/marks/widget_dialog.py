@@ -106,6 +106,9 @@ class WidgetDialog:
             choices["reason"] = self._reason.value
         self._call("publish", **choices)
 
+    def _ask_signer(self) -> None:
+        self._call("request", author=self._name.value, setup=self._setup.value)
+
     def _call(self, action: str, **options: object) -> None:
         def act() -> None:
             try:
@@ -164,6 +167,7 @@ class WidgetDialog:
         if review["flagged"]:
             without = [*self._without, *review["flagged"]]
             actions["Leave out results with warnings"] = partial(self._review, without)
+        actions["Ask a signer"] = self._ask_signer
         actions["Write a proposal instead"] = partial(self._call, "propose")
         actions["Review again"] = self._review_saved
         self._offer(actions)

@@ -1,0 +1,99 @@
+"""Serves the pages of a request for a signature and of its reply in JupyterLab; see `extension/src/signing.ts`."""
+
+from __future__ import annotations
+
+from collections.abc import Callable, Sequence
+from pathlib import Path
+from typing import Final
+
+from zkp_nb.errors import ZkpError
+from zkp_nb.ledger.keys import own_signer
+from zkp_nb.parties.file_pages import Reporter, card, paragraphs, run_action, send
+from zkp_nb.parties.publication.adopting import adopt_signatures
+from zkp_nb.parties.publication.author import default_author, ensure_key
+from zkp_nb.parties.signing.inspecting import LASTING, InspectedRequest, inspect_request
+from zkp_nb.parties.signing.records import usual_domain
+from zkp_nb.parties.signing.signing import parse_statement, sign_request
+from zkp_nb.views.markup import element, prose
+from zkp_nb.views.parties import heading
+
+
+class _RequestPage:
+    """Holds the request as it was shown, so that a file which is replaced meanwhile is not signed."""
+
+    def __init__(self) -> None:
+        self._inspected: InspectedRequest | None = None
+
+    def inspect(self, name: str) -> None:
+        self._inspected = None
+        inspected = self._inspected = inspect_request(Path(name).absolute())
+        first, *others = inspected._introduction()
+        signer = own_signer()
+        tables = [
+            {
+                "name": table.name,
+                "card": card(element("p", prose(sentence)) for sentence in table.sentences()),
+            }
+            for table in inspected.tables.values()
+        ]
+        send(
+            request={
+                "card": card(heading("request", first), paragraphs(others, inspected.path.parent)),
+                "tables": tables,
+                "notice": LASTING,
+                "domain": usual_domain(str(signer.key)) if signer else "",
+                "newName": None if signer else default_author(),
+            }
+        )
+
+    def save(self, table: str) -> None:
+        inspected = self._shown()
+        path = inspected.tables[table].save(inspected.path.parent)
+        send(
+            saved=f"Wrote {path.name} beside the request. In a spreadsheet program, import its columns as text."
+        )
+
+    def sign(self, statement: str, tables: Sequence[str], domain: str, name: str) -> None:
+        inspected = self._shown()
+        if not tables:
+            raise ZkpError("No table is chosen.", todo="Tick those that you vouch for.")
+        parse_statement(statement)
+        if own_signer() is None:
+            ensure_key(name.strip() or default_author())
+        reply = sign_request(inspected, statement, tables=tables, domain=domain, progress=Reporter())
+        send(outcome=card(element("h3", "It is signed"), paragraphs(reply.lines(), inspected.path.parent)))
+
+    def _shown(self) -> InspectedRequest:
+        if self._inspected is None:
+            raise ZkpError("This page is out of date.", todo="Close the request, and open it again.")
+        return self._inspected
+
+
+def _check_reply(name: str) -> None:
+    checked = adopt_signatures(name, dry_run=True, progress=Reporter())
+    title = heading("reply", "The signer's setup and commitments match your data.")
+    send(reply=card(title, paragraphs(checked.lines(), Path.cwd())))
+
+
+def _adopt_reply(name: str) -> None:
+    adopted = adopt_signatures(name, progress=Reporter())
+    send(
+        outcome=card(
+            element("h3", "The signature is in your project"), paragraphs(adopted.lines(), Path.cwd())
+        )
+    )
+
+
+_REQUEST_PAGE: Final = _RequestPage()
+_ACTIONS: Final[dict[str, Callable[..., None]]] = {
+    "inspect": _REQUEST_PAGE.inspect,
+    "save": _REQUEST_PAGE.save,
+    "sign": _REQUEST_PAGE.sign,
+    "check": _check_reply,
+    "adopt": _adopt_reply,
+}
+
+
+def respond(action: str, options: str) -> None:
+    """Does one of the pages' actions with options in JSON, and sends the outcome to the page."""
+    run_action(_ACTIONS[action], options)
