@@ -29,6 +29,8 @@ def test_the_demonstration_accepts_what_is_true_and_refuses_every_forgery(
     out = " ".join(capsys.readouterr().out.split())
     delays = load_flights()["dep_delay"][:2000].dropna()
     assert f"Of «{len(delays):,}» flights, «{(delays > 15).mean():.1%}» left late." in out
+    assert "Confirmed. `editor@example.org` signed the data behind all 3 results." in out
+    assert "Draft. The proofs are valid" in out
     assert re.search("Refused, .* The published values are not those of", out)
     cells = json.loads((tmp_path / "confirmed.ipynb").read_bytes())["cells"]
     statuses = [output["metadata"]["zkp"]["status"] for cell in cells for output in cell.get("outputs", ())]

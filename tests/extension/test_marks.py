@@ -11,7 +11,7 @@ import zkp_nb as zkp
 from tests.extension.test_graph_panel import at_work, opened, run_all, written  # noqa: F401
 from zkp_nb.proving.project.publications import draft_setups_folder
 
-TUTORIAL = Path(__file__).parents[2] / "notebooks" / "00-confirm-your-notebook.ipynb"
+TUTORIAL = Path(__file__).parents[2] / "notebooks" / "14-marks.ipynb"
 PATIENCE = 120_000
 CAN = "✓ Can be confirmed"
 CANNOT = "✗ Cannot be confirmed"

@@ -29,10 +29,11 @@ from zkp_nb.cli.verify import page, trace, verify
 @click.command()
 @click.option("--out", type=data_file, help="Keep its files and receipts in this folder, not in zkp-demo.")
 def demo(out: Path | None) -> int:
-    """Confirm an ordinary notebook on real flights.
+    """Sign, publish and confirm a story on real flights.
 
-    It takes a notebook about 6,099 flights through the four steps, and succeeds only if the result is confirmed and
-    a forgery is refused. It writes the confirmed notebook, a report, the agreement and the result.
+    An editor signs a table of 6,099 flights, and a reporter publishes an ordinary notebook on it. The command succeeds
+    only if the story is confirmed with the editor's key, is a draft without it, and a forgery is refused. It writes
+    the result, its page and the confirmed notebook.
 
     It needs the extra `examples`, and does not use your own keys or ledger.
     """
