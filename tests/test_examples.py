@@ -1,7 +1,8 @@
 """Every public name has a `>>>` example, and each example runs in a new project with real proofs.
 
 Examples assume `import pandas as pd` and `import zkp_nb as zkp`. Those of magics run in an IPython shell, and those of
-`connect` get the `url` and `token` of a local server. Those of the four steps get the files of a finished job.
+`connect` get the `url` and `token` of a local server. Those of the four steps get the files of a finished job,
+and those of publishing get the files of a signed story.
 """
 
 from __future__ import annotations
@@ -22,6 +23,7 @@ from traitlets.config import Config
 
 import zkp_nb as zkp
 from tests.parties.conftest import finished_job, job  # noqa: F401
+from tests.signing.conftest import signed_story, story  # noqa: F401
 from zkp_nb.ledger.keys import create_key
 from zkp_nb.notebook import session, shell
 from zkp_nb.notebook.accessors import ZkpAccessor
@@ -123,7 +125,7 @@ def test_example(name: str, request: pytest.FixtureRequest) -> None:
     if any("zkp.handover" in example.source for example in test.examples):
         request.getfixturevalue("monkeypatch").setenv("ZKP_NB_SIGNING_KEY", "signing.key")
         create_key("payroll@example.org")
-    if name in ("create_key", "public_key"):
+    if name in ("create_key", "public_key", "write_signer_list"):
         request.getfixturevalue("monkeypatch").setenv("ZKP_NB_SIGNING_KEY", "signing.key")
     if name in (
         "agree",
@@ -138,6 +140,16 @@ def test_example(name: str, request: pytest.FixtureRequest) -> None:
         "unpublish_results",
     ):
         test.globs.update(vars(request.getfixturevalue("job")))
+    if name in (
+        "publish_notebook",
+        "request_signature",
+        "inspect_request",
+        "sign_request",
+        "adopt_signatures",
+    ):
+        request.getfixturevalue("story")
+    if name == "sign_request":
+        request.getfixturevalue("monkeypatch").setenv("ZKP_NB_SIGNING_KEY", "editor/signing.key")
     if name.endswith("connect"):
         test.globs.update(request.getfixturevalue("server"))
 

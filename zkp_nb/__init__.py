@@ -42,9 +42,14 @@ if TYPE_CHECKING:
     from zkp_nb.parties.handover import make_handover
     from zkp_nb.parties.keys import public_key
     from zkp_nb.parties.methods import make_method
+    from zkp_nb.parties.publication.adopting import adopt_signatures
+    from zkp_nb.parties.publication.api import publish_notebook, request_signature
     from zkp_nb.parties.register import file_result, unpublish_results, withdraw_handover
     from zkp_nb.parties.result import prove_result
     from zkp_nb.parties.setup_file import Setup
+    from zkp_nb.parties.signing.inspecting import inspect_request
+    from zkp_nb.parties.signing.signing import sign_request
+    from zkp_nb.parties.signing.site import write_signer_list
     from zkp_nb.proving.claims import *  # noqa: F403
     from zkp_nb.proving.disclosure.source import RevealedSource
     from zkp_nb.proving.distributed import Distributed
@@ -77,6 +82,12 @@ _HOMES = {
     "Verdict": "zkp_nb.verification.outcome",
     "ZkpError": "zkp_nb.errors",
     "adopt": "zkp_nb.parties.custody.api",
+    "adopt_signatures": "zkp_nb.parties.publication.adopting",
+    "inspect_request": "zkp_nb.parties.signing.inspecting",
+    "publish_notebook": "zkp_nb.parties.publication.api",
+    "request_signature": "zkp_nb.parties.publication.api",
+    "sign_request": "zkp_nb.parties.signing.signing",
+    "write_signer_list": "zkp_nb.parties.signing.site",
     "agree": "zkp_nb.parties.agreement",
     "audit": "zkp_nb.verification.auditing",
     "check_result": "zkp_nb.verification.result_check",
@@ -126,6 +137,7 @@ __all__ = [
     "Verdict",
     "ZkpError",
     "adopt",
+    "adopt_signatures",
     "agree",
     "audit",
     "check_result",
@@ -138,6 +150,7 @@ __all__ = [
     "evaluate",
     "file_result",
     "handover",
+    "inspect_request",
     "load_ipython_extension",
     "make_dummy_files",
     "make_handover",
@@ -146,17 +159,21 @@ __all__ = [
     "of",
     "prove_result",
     "public_key",
+    "publish_notebook",
     "report",
+    "request_signature",
     "reveal",
     "sample_rows",
     "set_disclosure",
     "set_prover",
+    "sign_request",
     "sql",
     "trace",
     "unpublish_results",
     "verify",
     "withdraw_handover",
     "write_confirmed_notebook",
+    "write_signer_list",
 ]
 
 

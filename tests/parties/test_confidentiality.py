@@ -22,7 +22,7 @@ import zkp_nb as zkp
 from tests.parties.conftest import PAYROLL, members_of, party, repack
 from zkp_nb.cli import run
 from zkp_nb.parties.custody.recipients import earlier_recipients, remember_recipients
-from zkp_nb.parties.encryption import open_handover
+from zkp_nb.parties.encryption import open_encrypted
 from zkp_nb.parties.sizes import unpacked_size
 from zkp_nb.util.scratch import LastingFolder, confidential_folder
 
@@ -128,7 +128,7 @@ def test_armor_after_a_blank_line_is_opened_with_a_file_of_mixed_keys(job, tempo
     with pytest.raises(zkp.ZkpError, match="needs an X25519 key"):
         zkp.encryption_key()
     Path("keys.txt").write_text(f"AGE-SECRET-KEY-PQ-1QQQ\n{identity}\n")
-    with open_handover("mailed.handover", temporary) as bundle:
+    with open_encrypted("mailed.handover", "handover", temporary) as bundle:
         assert zkp.Method.in_bundle(bundle).id == job.agreement.method.id
 
 

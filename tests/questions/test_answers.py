@@ -21,9 +21,10 @@ from zkp_nb.formats.bundles import ARTICLE, METHOD, open_bundle, write_bundle
 from zkp_nb.formats.methods.document import Method
 from zkp_nb.formats.methods.notebook import Notebook, NotebookCell
 from zkp_nb.formats.register import Story
+from zkp_nb.parties.custody.committing import commit_tables
 from zkp_nb.parties.publication import publishing
 from zkp_nb.parties.publication.author import ensure_key
-from zkp_nb.parties.publication.committing import commit_tables, with_dataset_ids
+from zkp_nb.parties.publication.datasets import with_dataset_ids
 from zkp_nb.parties.publication.editions import EditionRequest
 from zkp_nb.parties.publication.preparing import prepare
 from zkp_nb.parties.publication.publishing import publish

@@ -51,7 +51,15 @@ a check. A script of `zkp run` may rely on those to flush a file."""
 def cli() -> None:
     """Prove that a published number came by the agreed method from the agreed data, without showing the data.
 
-    To publish your own notebook, run zkp prove NOTEBOOK.ipynb. With other parties, there are four steps:
+    To publish a notebook whose data an editor has signed:
+
+    \b
+    The author:  zkp prove story.ipynb --ask-signer
+    The editor:  zkp sign story.request --statement TEXT
+    The author:  zkp adopt story.signed, and then zkp prove story.ipynb
+    A reader:    zkp check story.result --method ID --signer KEY
+
+    If the reader chooses the method, there are four steps:
 
     \b
     1. The reader:     zkp agree job.py --by NAME --custodian KEY
@@ -59,7 +67,7 @@ def cli() -> None:
     3. The analyst:    zkp prove data.handover
     4. The reader:     zkp check job.result --method job.agreement
 
-    The custodian makes KEY once, with zkp key create NAME.
+    An editor or a custodian makes their KEY once, with zkp key create NAME.
     """
     context = click.get_current_context()
     if context.invoked_subcommand in ("agree", "handover", "prove", "check", "audit"):

@@ -9,11 +9,13 @@ from pathlib import Path
 from typing import TYPE_CHECKING
 
 import click
+from click.core import ParameterSource
 
 from zkp_nb.cli.common import open_project
 from zkp_nb.cli.output import data_file, details_option, project_option, quiet_option, say, tell
 from zkp_nb.cli.parties import unpublish_earlier, withdraw
 from zkp_nb.cli.reading import FileOptions, Source, file_options, table_source
+from zkp_nb.cli.signing import adopt_reply
 
 if TYPE_CHECKING:
     from zkp_nb.cli.handover_output import HandoverPrinter
@@ -262,10 +264,20 @@ def _sign_beside_file(
 @file_options
 @project_option
 def adopt(file: Source, custodian: str | None, reading: FileOptions, folder: Path) -> None:
-    """Adopt the table in FILE from its custodian.
+    """Take over a signer's reply, or a custodian's table.
 
-    The two files of zkp handover must lie beside it. Your receipts about it then carry the custodian's signature.
+    Given a .signed reply to your request, it checks the signer's setup and commitments. Every story that you publish
+    from those values then carries the signature.
+
+    Given a table, the two files of zkp handover must lie beside it. Your receipts about it then carry the custodian's
+    signature.
     """
+    from zkp_nb.formats.bundles import bundle_kind
+
+    if bundle_kind(file) in ("signed", "request"):
+        is_default = click.get_current_context().get_parameter_source("folder") is ParameterSource.DEFAULT
+        adopt_reply(Path(file), custodian, None if is_default else folder)
+        return
     from zkp_nb.parties.custody.handover import adopt_file
     from zkp_nb.verification.handovers import handover_sentence
 

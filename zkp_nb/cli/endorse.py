@@ -4,12 +4,13 @@ from __future__ import annotations
 
 from collections.abc import Sequence
 from pathlib import Path
-from typing import TYPE_CHECKING
+from typing import TYPE_CHECKING, Unpack
 
 import click
 
 from zkp_nb.cli.common import open_project
 from zkp_nb.cli.output import data_file, project_option, say
+from zkp_nb.cli.signing import OPTIONS, RequestOptions, sign_after_asking
 from zkp_nb.errors import LedgerError, ReceiptError, ZkpError
 
 if TYPE_CHECKING:
@@ -44,26 +45,71 @@ def show() -> None:
 
 @key.command()
 def encryption() -> None:
-    """Print the public key to which custodians encrypt handovers for you.
+    """Print the public key to which others encrypt handovers and requests for you.
 
     The first call creates it.
     """
     from zkp_nb.parties.encryption import encryption_key, identity_path
 
     say(encryption_key())
-    say(f"Give that key to the custodian, for zkp handover --to. Keep {identity_path()} secret.", err=True)
+    say(
+        f"Give that key to a custodian or an author, for their --to. Keep {identity_path()} secret.", err=True
+    )
 
 
-@click.command()
-@click.argument("paths", nargs=-1, required=True, metavar="PATH...", type=data_file)
-@click.option("--tables", is_flag=True, help="Also sign the commitments of the tables that they name.")
-def sign(paths: Sequence[Path], tables: bool) -> None:
-    """Add your signature to saved receipts.
+@key.command()
+@click.argument("folder", type=data_file)
+@click.option(
+    "--withdraw", metavar="ID|RESULT", help="Take back your signature on this dataset, or in this result."
+)
+@click.option("--reason", metavar="TEXT", default="", help="Why you take it back. Readers see this.")
+def site(folder: Path, withdraw: str | None, reason: str) -> None:
+    """List your key on your web site, for readers of the tables that you sign.
 
-    Use it for receipts from before you had a key, or to vouch for somebody else's. PATH is a receipt or a folder.
-
-    If any receipt does not verify, none is changed.
+    FOLDER is the root of the site. The file that this writes keeps the keys and withdrawals that it has.
     """
+    from zkp_nb.formats.signed_datasets import LIST_PATH
+    from zkp_nb.parties.signing.site import write_signer_list
+
+    say(f"Wrote {write_signer_list(folder, withdraw=withdraw, reason=reason)}.")
+    say(f"Serve it at https://YOUR-DOMAIN/{LIST_PATH}, without a redirect.")
+    say("A story's page can read it only with the header Access-Control-Allow-Origin: *")
+
+
+@click.command(params=[*OPTIONS])
+@click.argument("paths", nargs=-1, required=True, metavar="PATH...", type=data_file)
+@click.option(
+    "--tables", is_flag=True, help="For receipts: also sign the commitments of the tables that they name."
+)
+def sign(paths: Sequence[Path], tables: bool, **options: Unpack[RequestOptions]) -> int:
+    """Sign an author's tables, or add your signature to saved receipts.
+
+    Given an author's .request, it shows each table and how its file is read. None of the author's code is run. With
+    --statement it signs them, and writes a reply for the author. Every story on those tables then shows your signature.
+
+    Given receipts or their folder, it signs them, as for receipts from before you had a key. If any receipt does not
+    verify, none is changed.
+    """
+    from zkp_nb.formats.bundles import bundle_kind
+
+    kinds = [bundle_kind(path) for path in paths]
+    if "result" in kinds:
+        raise ReceiptError(
+            "A finished result cannot be signed, since it does not show that its data are the ones that you saw.",
+            todo="To vouch for its data, have its author run `zkp prove NOTEBOOK.ipynb --ask-signer`, "
+            "and give that request to `zkp sign`. The story then gets a new edition.",
+        )
+    if any(kinds):
+        if len(paths) > 1 or tables:
+            raise click.UsageError("Give one request. To sign only some of its tables, use --table NAME.")
+        return sign_after_asking(paths[0], options)
+    if given := [name for name, value in options.items() if value]:
+        raise click.UsageError(f"--{given[0]} is only for a .request file. Leave it out.")
+    _sign_receipts(paths, tables=tables)
+    return 0
+
+
+def _sign_receipts(paths: Sequence[Path], *, tables: bool) -> None:
     from zkp_nb.formats.endorsements import Signature
     from zkp_nb.ledger.keys import required_signer
 

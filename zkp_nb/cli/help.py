@@ -4,7 +4,8 @@ from __future__ import annotations
 
 import copy
 import sys
-from typing import Final
+from collections.abc import Mapping, Sequence
+from typing import Any, Final
 
 import click
 
@@ -19,7 +20,7 @@ SECTIONS: Final = {
 
 _MAIN: Final = {
     "Your own work": ("demo", "prove", "run"),
-    "With other parties": ("key", "agree", "handover"),
+    "With other parties": ("key", "sign", "adopt", "agree", "handover"),
     "Check what you were given": ("check", "verify"),
 }
 _LISTS_ALL: Final = "zkp_nb.lists_all_commands"
@@ -45,6 +46,46 @@ class SectionedGroup(click.Group):
             return super().resolve_command(ctx, args)
         except click.UsageError as error:
             raise click.UsageError(f"{error.format_message()}\n{_HINT}", ctx) from None
+
+
+class SectionedCommand(click.Command):
+    """Lists its options by the job that they are for. Those of no section appear only with `--help-all`.
+
+    Args:
+        sections: the flags under each title.
+        others: names the options that are left, for the hint.
+    """
+
+    def __init__(
+        self, *args: Any, sections: Mapping[str, Sequence[str]], others: str, **options: Any
+    ) -> None:
+        super().__init__(*args, **options)
+        self._sections = sections
+        self._others = others
+        help_all = click.Option(
+            ["--help-all"],
+            is_flag=True,
+            is_eager=True,
+            expose_value=False,
+            hidden=True,
+            callback=print_all_commands,
+        )
+        self.params.append(help_all)
+
+    def format_options(self, ctx: click.Context, formatter: click.HelpFormatter) -> None:
+        options = (param for param in self.params if isinstance(param, click.Option) and not param.hidden)
+        left = {option.opts[-1]: option for option in options}
+        sections = {title: [left.pop(flag) for flag in flags] for title, flags in self._sections.items()}
+        if ctx.meta.get(_LISTS_ALL):
+            sections[self._others.capitalize()] = list(left.values())
+        for title, listed in sections.items():
+            with formatter.section(title):
+                formatter.write_dl(
+                    [row for option in listed if (row := option.get_help_record(ctx))], col_max=22
+                )
+        if not ctx.meta.get(_LISTS_ALL):
+            formatter.write_paragraph()
+            formatter.write_text(f"{ctx.command_path} --help-all adds {self._others}.")
 
 
 def commands_by_task(group: click.Group) -> dict[str, list[click.Command]]:

@@ -178,6 +178,14 @@ def write_result(
     help="For an answer: your question, or its id. --method then takes the article's id.",
 )
 @click.option(
+    "--signer",
+    "signers",
+    multiple=True,
+    metavar="KEY|DOMAIN",
+    help="Someone whom you trust to sign an author's data: their public key, or their web domain, which is then "
+    "asked. The check fails if a file is unsigned. May be repeated.",
+)
+@click.option(
     "--online/--offline",
     default=None,
     help="Require an answer from the agreement's ledger, or do not ask it. Default: ask, and without an answer "
@@ -205,6 +213,7 @@ def check(
     result: Source,
     method: str | None,
     question: str | None,
+    signers: Sequence[str],
     policy: Path | None,
     report: Path | None,
     verifier: Verifier,
@@ -227,10 +236,12 @@ def check(
     try:
         if is_link(result):
             content, method = _linked_result(str(result), method, online=online)
-            checked = check_result(content, method, policy, verifier=verifier, online=True, question=question)
+            checked = check_result(
+                content, method, policy, verifier=verifier, online=True, question=question, signers=signers
+            )
         else:
             checked = check_result(
-                result, method, policy, verifier=verifier, online=online, question=question
+                result, method, policy, verifier=verifier, online=online, question=question, signers=signers
             )
     except (PolicyError, MethodError) as error:
         say(f"Error: {error}", err=True)

@@ -6,12 +6,13 @@ from collections.abc import Sequence
 from contextlib import nullcontext
 from functools import partial
 from pathlib import Path
-from typing import TYPE_CHECKING, Unpack
+from typing import TYPE_CHECKING, Final, Unpack
 
 import click
 from click.core import ParameterSource
 
 from zkp_nb.cli.common import open_project, print_receipt, table_name
+from zkp_nb.cli.help import SectionedCommand
 from zkp_nb.cli.output import data_file, details_option, project_option, quiet_option, say, tell
 from zkp_nb.cli.parties import write_result
 from zkp_nb.cli.publishing import OPTIONS, NotebookOptions, publish_notebook, withdraw_notebook
@@ -24,8 +25,21 @@ if TYPE_CHECKING:
     from zkp_nb.receipt import Receipt
 
 
-@click.command(params=[*OPTIONS])
-@click.argument("children", nargs=-1, required=True, metavar="CHILD_FILE...", type=table_source)
+_SECTIONS: Final = {
+    "Publish a notebook": ("--preview", "--without", "--with-code", "--by", "--title", "--setup", "--yes"),
+    "Have its data signed first": ("--ask-signer", "--to", "--table", "--organisation", "--period"),
+    "Correct it": ("--edition", "--edition-of", "--withdraw"),
+    "For any job": ("--out", "--dry-run", "--project", "--quiet"),
+}
+
+
+@click.command(
+    cls=SectionedCommand,
+    params=[*OPTIONS],
+    sections=_SECTIONS,
+    others="rarer options, and those for handovers, claims and reading tables",
+)
+@click.argument("children", nargs=-1, required=True, metavar="FILE...", type=table_source)
 @click.option(
     "--from",
     "parents",
@@ -45,7 +59,7 @@ if TYPE_CHECKING:
 @click.option(
     "--out",
     type=data_file,
-    help="The receipt's path. Default: CHILD_FILE's name with .zkp, in the working directory.",
+    help="The result, request or receipt to write. Default: beside a notebook, or else in the working directory.",
 )
 @click.option(
     "--script",
@@ -60,9 +74,7 @@ if TYPE_CHECKING:
 )
 @file_options
 @limit_options
-@click.option(
-    "--dry-run", is_flag=True, help="Show what the receipt would disclose. Nothing is logged or saved."
-)
+@click.option("--dry-run", is_flag=True, help="Show what would become public. Nothing is logged or saved.")
 @project_option
 @quiet_option
 @details_option
@@ -85,18 +97,16 @@ def prove(
     """Publish a notebook, or prove a handover's result or a table's claims.
 
     Given NOTEBOOK.ipynb, it RUNS the notebook on your data and shows what will become public. It then writes one
-    .result file and a page for readers, who are told that you vouch for the data yourself.
+    .result file and a page for readers.
 
     Given a .question about your publication, it shows the answer and asks whether to publish it. None of the asker's
     code is run.
 
-    Given the .handover file of each custodian, it runs their method and writes one .result file, or --out.
+    Given the .handover file of each custodian, it runs their method and writes one .result file.
 
-    Without a claim, the strongest statement that holds between CHILD_FILE and PARENT_FILE is proven. If none
-    holds, the change is logged as asserted. Several child files are proven to be a split of PARENT_FILE.
-
-    A claim takes constant arguments. It is parsed, and never run as Python. --details lists all that the result or
-    the receipt makes public.
+    Given a table, it proves each --claim, which is parsed and never run as Python. Without one, it proves the strongest
+    statement that holds between the table and --from, or else logs the change as asserted. Several tables are proven
+    to be a split of --from.
     """
     from zkp_nb.formats.bundles import bundle_kind
 

@@ -15,7 +15,7 @@ from zkp_nb.circuits.naming import fence
 from zkp_nb.circuits.wording import count_of, first_few, listed, rows_text
 from zkp_nb.util.commands import shell_word
 from zkp_nb.util.reasons import as_reason
-from zkp_nb.verification.auditing.conclusions import is_authors_draft, is_publication, outcomes, risks
+from zkp_nb.verification.auditing.conclusions import is_draft, is_publication, outcomes, risks
 from zkp_nb.verification.auditing.datasets import dataset_sentence
 from zkp_nb.verification.auditing.findings import _bullet_lines
 from zkp_nb.verification.disclosure.plain_list import disclosure_of, full_sections, summary_items
@@ -207,8 +207,9 @@ def _figure_lines(audit: Audit) -> Iterator[str]:
     if audit._shown:
         yield from notebook_lines(audit._shown, audit._mark)
         return
-    is_draft = audit.status == "confirmed" and is_authors_draft(audit.method)
-    heading = "{} (draft):" if is_draft else _TABLE_VERDICTS[audit.status]
+    heading = (
+        "{} (draft):" if audit.status == "confirmed" and is_draft(audit) else _TABLE_VERDICTS[audit.status]
+    )
     for table in audit._shown_tables.values():
         name = fence(audit._shown_names[table.id])
         yield from _table_lines(heading.format(name), table)
@@ -234,6 +235,8 @@ def _basis_lines(audit: Audit, method: Method) -> Iterator[str]:
     else:
         yield f"Method: {fence(method.name)}. {CUSTOM}"
     whose = "the author's" if by_author else "their custodian's"
+    if audit._signed.signed_results:
+        whose = "their signer's"
     yield f"Trust:  The proofs cover the calculation. That the data are true and complete is {whose} word."
     yield from (f"        {limit}" for limit in _limits_of_trust(audit))
 
@@ -247,7 +250,8 @@ def _edition_lines(audit: Audit) -> Iterator[str]:
 
 def _limits_of_trust(audit: Audit) -> Iterator[str]:
     for finding in audit.findings:
-        if finding.rule == "setup" and finding.ok and not finding.waived:
+        # The verdict says who made the setup if that is a known signer.
+        if finding.rule == "setup" and finding.ok and not (finding.waived or audit._signed.setup_maker):
             yield as_reason(finding.detail).summary
     # The findings cover the setup, the method and the files. Who sent a result does not affect its figures.
     for risk in risks(audit) if audit.status == "confirmed" else audit.custody_risks:
@@ -269,6 +273,11 @@ def next_step_after_check(audit: Audit, *, details: bool, has_report: bool) -> s
             "Next: do not use these figures. Check that you gave the right agreement, "
             "then show the sender the lines marked ✗."
         )
+    if audit.status == "confirmed" and audit._signed.unknown_signers and not audit._signed.signed_results:
+        claimed = (
+            f" The author names {listed(domains)}." if (domains := audit._signed.claimed_domains) else ""
+        )
+        return f"Next: if you trust the signer, add --signer with their web domain or their key.{claimed}"
     options = []
     if not has_report:
         options.append("--report report.html for a page to share")

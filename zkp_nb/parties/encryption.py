@@ -1,9 +1,9 @@
-"""Encrypts a handover to its analyst in the age format, and opens it again."""
+"""Encrypts a confidential file to its recipient in the age format, and opens it again."""
 
 from __future__ import annotations
 
 import os
-from collections.abc import Iterator, Sequence
+from collections.abc import Iterator, Mapping, Sequence
 from contextlib import contextmanager
 from functools import partial
 from pathlib import Path
@@ -12,7 +12,7 @@ from typing import Final
 import pyrage
 from pyrage import x25519
 
-from zkp_nb.formats.bundles import Bundle, BundleError, is_encrypted, open_bundle
+from zkp_nb.formats.bundles import Bundle, BundleError, Kind, is_encrypted, open_bundle
 from zkp_nb.util.encoding import decode_text
 from zkp_nb.util.files import data_folder, write_atomically, write_private
 from zkp_nb.util.locks import file_lock
@@ -20,10 +20,13 @@ from zkp_nb.util.locks import file_lock
 _VARIABLE: Final = "ZKP_NB_ENCRYPTION_KEY"
 _CHUNK_BYTES: Final = 1024 * 1024
 _OTHER_IDENTITIES: Final = ("AGE-SECRET-KEY-PQ-", "AGE-PLUGIN-")
-_ASK_AGAIN: Final = (
-    f"Name the right key file in {_VARIABLE}. Or send the custodian what `zkp key encryption` prints, "
-    "and ask for a handover that is made with `--to` that key."
-)
+_OTHER_WAY: Final[Mapping[Kind, str]] = {
+    "handover": "Or send the custodian what `zkp key encryption` prints, "
+    "and ask for a handover that is made with `--to` that key.",
+    "request": "Or send the author what `zkp key encryption` prints, "
+    "and ask for a request that is made with `--to` that key.",
+    "signed": "A reply opens only for the author who wrote its request. If that key is lost, write a new request.",
+}
 
 
 def identity_path() -> Path:
@@ -52,25 +55,27 @@ def encryption_key() -> str:
     return str(_read_identities(path)[0].to_public())
 
 
-def parse_recipients(keys: str | Sequence[str]) -> list[x25519.Recipient]:
+def parse_recipients(keys: str | Sequence[str], role: str = "analyst") -> list[x25519.Recipient]:
     """Reads public keys. An empty one, as from an unset shell variable, is an error and never means no encryption."""
     try:
         return [x25519.Recipient.from_str(key.strip()) for key in ([keys] if isinstance(keys, str) else keys)]
     except pyrage.RecipientError:
         # The text is not quoted, since it may be a private key.
         raise BundleError(
-            "The analyst's key is mistyped, or is not a public encryption key.",
-            todo="Ask the analyst for the key that `zkp key encryption` prints. It begins with age1.",
+            f"The {role}'s key is mistyped, or is not a public encryption key.",
+            todo=f"Ask the {role} for the key that `zkp key encryption` prints. It begins with age1.",
         ) from None
 
 
-def check_stays_encrypted(target: Path, recipients: Sequence[x25519.Recipient]) -> None:
+def check_stays_encrypted(
+    target: Path, recipients: Sequence[x25519.Recipient], kind: Kind = "handover", role: str = "analyst"
+) -> None:
     """Refuses to put readable data in the place of an encrypted file, which its owner takes to be safe to send."""
     if not recipients and is_encrypted(target):
         raise BundleError(
-            f"{target} is encrypted, but the handover that would replace it is not. Nothing was signed.",
-            todo="Add --to KEY with the analyst's key (to= in Python). "
-            f"For a handover without encryption, delete {target} first.",
+            f"{target} is encrypted, but the {kind} that would replace it is not. Nothing was signed.",
+            todo=f"Add --to KEY with the {role}'s key (to= in Python). "
+            f"For a {kind} without encryption, delete {target} first.",
         )
 
 
@@ -88,19 +93,20 @@ def write_encrypted(plain: Path, target: Path, recipients: list[x25519.Recipient
 
 
 @contextmanager
-def open_handover(path: str | os.PathLike[str], scratch: Path) -> Iterator[Bundle]:
-    """Opens a handover. An encrypted one is first decrypted into the scratch folder."""
-    plain = _decrypt(Path(path), scratch) if is_encrypted(path) else path
-    with open_bundle(plain, "handover", name=os.fspath(path)) as bundle:
+def open_encrypted(path: str | os.PathLike[str], kind: Kind, scratch: Path) -> Iterator[Bundle]:
+    """Opens an archive. If it is encrypted, it is first decrypted into the scratch folder."""
+    plain = _decrypt(Path(path), kind, scratch) if is_encrypted(path) else path
+    with open_bundle(plain, kind, name=os.fspath(path)) as bundle:
         yield bundle
 
 
-def _decrypt(path: Path, scratch: Path) -> Path:
+def _decrypt(path: Path, kind: Kind, scratch: Path) -> Path:
     key_file = identity_path()
+    ask_again = f"Name the right key file in {_VARIABLE}. {_OTHER_WAY[kind]}"
     if not os.path.lexists(key_file):
-        raise BundleError(f"{path} is encrypted, and there is no key in {key_file}.", todo=_ASK_AGAIN)
+        raise BundleError(f"{path} is encrypted, and there is no key in {key_file}.", todo=ask_again)
     identities = _read_identities(key_file)
-    plain = scratch / f"{os.urandom(8).hex()}.handover"
+    plain = scratch / f"{os.urandom(8).hex()}.{kind}"
     try:
         with path.open("rb") as source, plain.open("xb", buffering=_CHUNK_BYTES) as output:
             start = source.read(_CHUNK_BYTES)
@@ -113,12 +119,12 @@ def _decrypt(path: Path, scratch: Path) -> Path:
         if isinstance(error, pyrage.DecryptError):
             raise BundleError(
                 f"{path} is not encrypted to the key in {key_file}, or its beginning is damaged.",
-                todo=_ASK_AGAIN,
+                todo=ask_again,
             ) from None
         raise BundleError(
             f"{path} cannot be decrypted.",
             why=f"{error.strerror or 'It is incomplete, or was changed after it was encrypted'}.",
-            todo="Check that the temporary folder has room, or ask the custodian for the file again.",
+            todo="Check that the temporary folder has room, or ask its sender for the file again.",
         ) from None
     return plain
 

@@ -18,6 +18,7 @@ from zkp_nb.formats.bundles import (
     MAX_READ_BYTES,
     METHOD,
     REVIEW,
+    SEAL,
     SETUP,
     Bundle,
     bundle_path,
@@ -25,12 +26,14 @@ from zkp_nb.formats.bundles import (
 )
 from zkp_nb.formats.handovers import HandoverStatement
 from zkp_nb.formats.methods.document import Method
+from zkp_nb.formats.seals import needs_seal, seal_of
+from zkp_nb.ledger.keys import required_signer
 from zkp_nb.methods.proving.outputs import ProvenOutputs, prove_outputs
 from zkp_nb.methods.proving.resuming import FinishedReceipts
 from zkp_nb.methods.proving.shared_proofs import MIN_OUTPUTS
 from zkp_nb.methods.proving.sources import adopted_frames, handed_over_part, save_unread_sources
 from zkp_nb.parties.custody.handover import adopt_file
-from zkp_nb.parties.encryption import open_handover
+from zkp_nb.parties.encryption import open_encrypted
 from zkp_nb.parties.register import file_result, filed_state
 from zkp_nb.parties.setups import under_setup
 from zkp_nb.parties.sizes import check_unpacked_size
@@ -108,7 +111,9 @@ def prove_result(
     """
     with ExitStack() as stack:
         scratch = stack.enter_context(confidential_folder())
-        bundles = [stack.enter_context(open_handover(path, scratch)) for path in (handover, *others)]
+        bundles = [
+            stack.enter_context(open_encrypted(path, "handover", scratch)) for path in (handover, *others)
+        ]
         method = _common_method(bundles)
         target = bundle_path(out or method.file_stem, "result")
         filed = filed_state(method)
@@ -153,7 +158,10 @@ def prove_signed_files(
         _adopt_sources(project, method, files)
         proven = _prove(project, method, scratch, review, progress)
         unchecked = scratch / target.name
-        write_bundle(unchecked, "result", _members(method, proven, scratch, article))
+        members = _members(method, proven, scratch, article)
+        if needs_seal(method, article):
+            members[SEAL] = seal_of(members, required_signer())
+        write_bundle(unchecked, "result", members)
         checked = without_standing(check_result(unchecked, online=False))
         if failures := [finding for finding in checked.failures if finding.status == "failed"]:
             raise MethodError(_WOULD_FAIL, why=failures[0].detail)

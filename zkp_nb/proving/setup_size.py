@@ -8,6 +8,7 @@ from pathlib import Path
 from typing import Final
 
 from zkp_nb.errors import ProvingInterrupted, SetupError
+from zkp_nb.proving.setup_headers import held_lanes, key_of_bases
 from zkp_nb.srs import lanes_to_send, most_rows, setups_folder, srs_id_of, usable_lanes
 
 _LANES: Final = slice(14, 18)
@@ -35,6 +36,17 @@ def capacity_of(verification_key: bytes) -> int:
 def has_room(rows: int, held_lanes: int, lanes: int, depths: Sequence[int]) -> bool:
     """Whether a setup with these grids, and that many lanes of the deepest, serves tables of up to that many rows."""
     return rows <= most_rows(held_lanes, depths) and lanes_to_send(rows, lanes, depths) <= held_lanes
+
+
+def bases_with_room(folder: Path, rows: int) -> list[Path]:
+    """The files of bases in a folder that are named after their setup and hold that many rows, the smallest first."""
+    files = []
+    for file in folder.glob("*.bases"):
+        with suppress(OSError):
+            key = key_of_bases(file)
+            if srs_id_of(key) == file.stem and has_room(rows, held_lanes(file), *key_grids(key)):
+                files.append((file.stat().st_size, file))
+    return [file for _, file in sorted(files)]
 
 
 def installed_has_room(srs_id: str, rows: int) -> bool:

@@ -35,7 +35,8 @@ def publish_after_asking(
     """Shows what becomes public, and publishes it unless the author declines.
 
     Args:
-        setup: by default the public one if it is installed, or if the author agrees to its download.
+        setup: by default the one of a signature. Without one, it is the public setup if that is installed, or if the
+            author agrees to its download.
         is_confirmed: the author gave `--yes`, so nothing is asked.
         confirm: asks a question; None if nobody could answer.
         prompt: asks for a line of text, after `confirm` has had an answer.
@@ -46,9 +47,9 @@ def publish_after_asking(
     for line in publication.lines(setup, fresh_id=fresh_id):
         say(line)
     ask = None if is_confirmed else confirm
-    say(
-        f"Readers are told that {by or publication.author} vouches for the data. --by NAME changes that name."
-    )
+    signed_setup = None if fresh_id else publication.signed_setup
+    role = "wrote it" if signed_setup and setup in (None, signed_setup) else "vouches for the data"
+    say(f"Readers are told that {by or publication.author} {role}. --by NAME changes that name.")
     if ask and not ask("Publish it?"):
         say("Nothing was published.")
         return None
@@ -57,7 +58,7 @@ def publish_after_asking(
             "Nothing was published, because nobody has accepted the lines marked with !.",
             todo="Add --yes to accept them. --without NAME leaves a result out.",
         )
-    setup = setup or _choose_setup(publication, say, ask)
+    setup = setup or signed_setup or _choose_setup(publication, say, ask)
     edition = edition or _offer_edition(publication, say, ask, prompt)
     with _saying_notes(say), progress_bar() as progress:
         published = publish(

@@ -18,6 +18,7 @@ from zkp_nb.parties.publication.preparing import LINKING, Publication, prepare, 
 from zkp_nb.parties.publication.preview import preview_content
 from zkp_nb.parties.publication.proposing import propose
 from zkp_nb.parties.publication.publishing import publish
+from zkp_nb.parties.publication.requesting import usual_tables, write_request
 from zkp_nb.parties.publication.setups import SetupChoice
 from zkp_nb.parties.publication.withdrawing import withdraw_publication
 from zkp_nb.progress import REDRAW_S
@@ -29,6 +30,11 @@ from zkp_nb.views.previewed_article import switch
 
 _FRESH: Final = " fresh"
 """Ends the value of a choice of setup that also asks for fresh ids."""
+
+_UNSIGNED: Final = (
+    "Readers are told that you vouch for the data. "
+    "Ask a signer, such as an editor, to vouch for them too, or write a proposal for a custodian."
+)
 
 _ROW_COUNTS: Final = "row-counts"
 _PRIVATE_CODE: Final = "private-code"
@@ -83,6 +89,7 @@ class Dialog:
             "publish": self._publish,
             "withdraw": self._withdraw,
             "propose": self._propose,
+            "request": self._request,
         }
         try:
             session.send({"progress": ["Starting", 0, 0]})
@@ -123,6 +130,7 @@ class Dialog:
             "card": _review_card(publication, without),
             "author": publication.author,
             "setups": _setup_choices(publication),
+            "tables": [(name, name in usual_tables(publication)) for name in publication.method.sources],
             "flagged": sorted(names & {finding.result for finding in publication.review.findings}),
         }
         return {"review": review}
@@ -159,6 +167,19 @@ class Dialog:
     def _propose(self, session: Session) -> dict[str, object]:
         return self._finish([*propose(self._reviewed(), progress=_Reporter(session)).lines()])
 
+    def _request(
+        self, session: Session, author: str, setup: str, tables: Sequence[str] = (), to: str = ""
+    ) -> dict[str, object]:
+        request = write_request(
+            self._reviewed(),
+            tables=tables,
+            to=to.split(),
+            by=author,
+            setup=cast("SetupChoice", setup.removesuffix(_FRESH)),
+            progress=_Reporter(session),
+        )
+        return self._finish(list(request.lines()))
+
     def _reviewed(self) -> Publication:
         if self._publication is None:
             raise ZkpError("This review is out of date.", todo="Close the dialog, and open it again.")
@@ -184,22 +205,18 @@ def _review_card(publication: Publication, without: Sequence[str]) -> Element:
         bullets(
             [*publication.dataset_sentences(), f"{LINKING} To avoid that, choose a setup with fresh ids."]
         ),
-        quiet(
-            [
-                "Readers are told that you vouch for the data. For an independent custodian, write a proposal.",
-                publication.setup_offer,
-            ]
-        ),
+        None if publication.signed_setup else quiet([_UNSIGNED, publication.setup_offer]),
     )
 
 
 def _setup_choices(publication: Publication) -> list[tuple[str, str]]:
     """The first is the default, which downloads nothing."""
-    draft = ("draft", "Draft: convinces only you")
-    choices = [("public", "Public setup"), draft]
+    labels = {"public": "Public setup", "draft": "Draft: convinces only you"}
     if publication.download_bytes:
-        choices = [
-            draft,
-            ("public", f"Public setup: downloads {ceil(publication.download_bytes / 1e6):,} MB"),
-        ]
-    return choices + [(value + _FRESH, f"{label}, with fresh ids") for value, label in choices]
+        labels["public"] += f": downloads {ceil(publication.download_bytes / 1e6):,} MB"
+    values = sorted(labels, key=lambda value: value != publication.usual_setup())
+    fresh = [(value + _FRESH, f"{labels[value]}, with fresh ids") for value in values]
+    if signed := publication.signed_setup:
+        signed_label = "Public setup, with the signature" if signed == "public" else "The signer's setup"
+        labels = {value: f"{label}, unsigned" for value, label in labels.items()} | {signed: signed_label}
+    return [(value, labels[value]) for value in values] + fresh

@@ -20,7 +20,6 @@ from zkp_nb.proving.project.publications import (
     draft_setups_folder,
     prepared_rows_file,
 )
-from zkp_nb.util.commands import shell_command
 from zkp_nb.util.files import write_private
 from zkp_nb.verification.auditing.conclusions import is_authors_draft
 from zkp_nb.verification.openings import Opening
@@ -68,7 +67,7 @@ class Keeper:
                     is_fresh=self._is_fresh,
                 )
             bases = draft_setups_folder(self._project) / f"{setup.srs_id}.bases"
-            if setup.file and setup.file != bases:
+            if setup.file and setup.file != bases and not setup.is_signers:
                 write_private(bases, setup.file.read_bytes())
 
     def keep_publication(
@@ -98,8 +97,6 @@ class Keeper:
             for name, handover in self._signed.items():
                 write_private(record.opening_path(self._project, name), handover.opening.read_bytes())
             record.save(self._project)
-            if not self._method.about:
-                self.notes += self._editor_lines(record)
 
     def _keep_source(self, name: str, digest: str) -> PublishedSource:
         dataset_id = self._signed[name].dataset.id
@@ -110,16 +107,6 @@ class Keeper:
         place = prepared_rows_file(dataset_id)
         write_private(self._project / place, Path(file).read_bytes())
         return PublishedSource(dataset=dataset_id, file=place, prepared=step)
-
-    def _editor_lines(self, record: PublicationRecord) -> Iterator[str]:
-        yield "To let an editor check the data, give them these private files, and have them run:"
-        for name, source in record.sources.items():
-            table = self._project / source.file
-            opening = record.opening_path(self._project, name)
-            result, table_path, opening_path = map(_short_path, (Path(record.result), table, opening))
-            yield "  " + shell_command(
-                "zkp", "verify", result, "--table", table_path, "--opening", opening_path
-            )
 
     @contextmanager
     def _noting_failure(self) -> Iterator[None]:
@@ -133,7 +120,3 @@ class Keeper:
                 f"no question about it can be answered, and no later review knows its figures. {why} "
                 "To keep it, set ZKP_NB_PROJECT to a new folder that you can write to."
             )
-
-
-def _short_path(path: Path) -> str:
-    return str(path.relative_to(Path.cwd()) if path.is_relative_to(Path.cwd()) else path)

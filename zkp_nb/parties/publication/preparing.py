@@ -33,6 +33,7 @@ from zkp_nb.parties.publication.sources import SourceValues, digest_of, inspect_
 from zkp_nb.progress import Progress
 from zkp_nb.proving.disclosure.policy import Policy
 from zkp_nb.proving.project import is_project, project_folder
+from zkp_nb.proving.project.signatures import read_signatures
 from zkp_nb.proving.public_setup import bytes_to_download
 from zkp_nb.srs import MAX_SMALL_ROWS
 from zkp_nb.util.connection import Connection, current_connection
@@ -89,9 +90,36 @@ class Publication:
             fresh_id=fresh_id,
         )
 
+    @property
+    def signed_setup(self) -> SetupChoice | None:
+        """The choice under which the most sources carry a signature; None if no choice gives one."""
+        if not read_signatures(self.project):
+            return None
+        public, draft = (len(self.dataset_plan(choice).signatures) for choice in ("public", "draft"))
+        if not (public or draft):
+            return None
+        return "public" if public >= draft else "draft"
+
+    def usual_setup(self, *, fresh_id: bool = False) -> SetupChoice:
+        """The choice for an author who makes none. It downloads nothing."""
+        signed_setup = None if fresh_id else self.signed_setup
+        return signed_setup or ("draft" if self.download_bytes else "public")
+
+    @property
+    def largest_table_rows(self) -> int:
+        """The rows of the largest source or witness table."""
+        return _largest_table_rows(self.marked)
+
+    def signature_sentences(self, setup: SetupChoice | None = None, *, fresh_id: bool = False) -> list[str]:
+        """Who has signed the sources, and then why a signature is lost. Empty if the project has none."""
+        if not read_signatures(self.project):
+            return []
+        plan = self.dataset_plan(setup or self.usual_setup(fresh_id=fresh_id), fresh_id=fresh_id)
+        return [*plan.signature_sentences(), *plan.loss_sentences()]
+
     def dataset_sentences(self, setup: SetupChoice | None = None, *, fresh_id: bool = False) -> list[str]:
         """What happens to the id of each source, under the chosen setup or else under both."""
-        if setup:
+        if setup := setup or (None if fresh_id else self.signed_setup):
             sentences = list(self.dataset_plan(setup, fresh_id=fresh_id).sentences())
         else:
             public = list(self.dataset_plan("public", fresh_id=fresh_id).sentences())
@@ -171,6 +199,7 @@ class Publication:
         yield from (f"  - {sentence}" for sentence in self.dataset_sentences(setup, fresh_id=fresh_id))
         if not fresh_id:
             yield f"  - {LINKING} --fresh-id avoids that."
+        yield from self.signature_sentences(setup, fresh_id=fresh_id)
         yield from dict.fromkeys(self.review.assumptions)
         yield from (f"! {sentence}" for sentence in self.warnings)
 
@@ -234,7 +263,7 @@ def prepare(
         footprint=marked.footprint,
         digests=digests,
         file_findings=file_findings,
-        setup_rows=_setup_rows(marked),
+        setup_rows=max(MAX_SMALL_ROWS, _largest_table_rows(marked)),
         connection=connection or current_connection(),
         author=default_author(),
         mark_again=mark,
@@ -270,7 +299,7 @@ def required_method(notebook: Path, marked: MarkedNotebook) -> Method:
     return marked.method
 
 
-def _setup_rows(marked: MarkedNotebook) -> int:
+def _largest_table_rows(marked: MarkedNotebook) -> int:
     """The real data give the exact size, which `agree` can only estimate."""
     sources = (bound.table.n_rows for bound in marked.tables.values())
-    return max(MAX_SMALL_ROWS, *sources, *(circuit.rows for circuit in marked.circuits))
+    return max([*sources, *(circuit.rows for circuit in marked.circuits)])

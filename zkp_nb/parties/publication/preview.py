@@ -13,7 +13,7 @@ from zkp_nb.parties.publication.preparing import Publication
 from zkp_nb.util.files import save
 from zkp_nb.verification.shown_cells import ShownNotebook, notebook_with
 from zkp_nb.views.cards import quiet, warnings
-from zkp_nb.views.markup import Content, bullets, element, to_html
+from zkp_nb.views.markup import Content, bullets, element, prose, to_html
 from zkp_nb.views.previewed_article import Annotation, PreviewedArticle
 from zkp_nb.views.report import standalone_page
 
@@ -35,6 +35,7 @@ def preview_content(publication: Publication, without: Collection[str] | None = 
         others.append("Some results below have a warning.")
     return [
         element("p", element("strong", "Results: "), f"{tally(marked.marks)}."),
+        [element("p", prose(sentence)) for sentence in publication.signature_sentences()],
         warnings([*others, *marked.cautions]),
         quiet([*(str(mark) for mark in marked.marks if not (mark.name or mark.is_published))]),
         element("section", article.whole(shown), class_="zkp-preview", aria_label="What readers see"),

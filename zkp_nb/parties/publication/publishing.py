@@ -13,7 +13,7 @@ from datetime import date
 from pathlib import Path
 from typing import TypeVar, cast
 
-from zkp_nb.errors import MethodError, ProvingInterrupted, ZkpError
+from zkp_nb.errors import ProvingInterrupted, ZkpError
 from zkp_nb.formats.bundles import bundle_path
 from zkp_nb.formats.methods.document import Method
 from zkp_nb.formats.methods.editions import EarlierEdition
@@ -22,18 +22,20 @@ from zkp_nb.ledger import Ledger
 from zkp_nb.ledger.keys import required_signer
 from zkp_nb.methods.checks.cumulative.footprint import Footprint
 from zkp_nb.methods.checks.review import Review
+from zkp_nb.parties.custody.committing import commit_tables
 from zkp_nb.parties.custody.driver import sign_reviewed
 from zkp_nb.parties.custody.files.findings import Finding
 from zkp_nb.parties.custody.handover import Handover
 from zkp_nb.parties.handover import analysts_review
 from zkp_nb.parties.proposals import approved_ledger
 from zkp_nb.parties.publication.author import ensure_key
-from zkp_nb.parties.publication.committing import commit_tables, with_dataset_ids
-from zkp_nb.parties.publication.datasets import DatasetPlan, with_datasets
+from zkp_nb.parties.publication.datasets import DatasetPlan, with_dataset_ids, with_datasets
 from zkp_nb.parties.publication.editions import EditionRequest, plan_edition
 from zkp_nb.parties.publication.keeping import Keeper
 from zkp_nb.parties.publication.preparing import Publication
-from zkp_nb.parties.publication.setups import SetupChoice, UsableSetup, new_setup, using_setup
+from zkp_nb.parties.publication.published import Published as Published
+from zkp_nb.parties.publication.published import withdrawal_advice
+from zkp_nb.parties.publication.setups import SetupChoice, UsableSetup, check_choice, new_setup, using_setup
 from zkp_nb.parties.publication.sources import SourceValues, copy_source
 from zkp_nb.parties.register import file_agreement, file_result, filed_state
 from zkp_nb.parties.result import open_proving_project, prove_signed_files
@@ -44,7 +46,6 @@ from zkp_nb.proving.project.kept_datasets import KeptDataset
 from zkp_nb.proving.project.source_files import read_checked_source
 from zkp_nb.srs import srs_id_of
 from zkp_nb.table.files import data_file
-from zkp_nb.util.commands import shell_command, shell_word
 from zkp_nb.util.connection import current_connection, using_connection
 from zkp_nb.util.scratch import confidential_folder
 from zkp_nb.util.shared_work import sharing_work
@@ -54,46 +55,6 @@ from zkp_nb.verification.register.wording import verdict_link
 from zkp_nb.views.page.result_page import write_result_page
 
 _Value = TypeVar("_Value")
-
-
-@dataclass(frozen=True, repr=False)
-class Published:
-    """The files of a published notebook.
-
-    Attributes:
-        page: holds the result, and checks it when it is opened. None if it could not be written for a filed result.
-        link: the address of its verdict, which all editions share; "" if no ledger has filed it.
-        notes: what the ledger said when the agreement was filed, why a custom prover was not used, and what the
-            project has kept.
-        article: if it is an answer, the method that it is about.
-    """
-
-    result: Path
-    page: Path | None
-    method: Method
-    is_draft: bool
-    notes: tuple[str, ...] = ()
-    link: str = ""
-    article: Method | None = None
-
-    def lines(self) -> Iterator[str]:
-        """Yields what was written, and what to give readers."""
-        page = f", and the page {self.page}, which checks it in a reader's browser" if self.page else ""
-        yield f"Wrote {self.result}{page}."
-        yield from self.notes
-        if self.is_draft and self.article:
-            yield "It is a draft, as its article is."
-        elif self.is_draft:
-            yield "It is a draft, because you made its trusted setup. Publish with the public setup to convince others."
-        if self.method.replaces:
-            yield f"It is edition {len(self.method.replaces) + 1}, and the links of the earlier ones lead to it."
-        if self.link:
-            yield _withdrawal_advice(self.method)
-            yield f"Give readers this link: {self.link}"
-        else:
-            known_id = (self.article or self.method).agreement_id
-            command = shell_command("zkp", "check", self.result.name, "--method", known_id)
-            yield f"Give readers the page. To check the result with their own program, they run: {command}"
 
 
 @dataclass(frozen=True, repr=False)
@@ -136,20 +97,21 @@ def publish(
 
     Args:
         by: the author's public name.
-        organisation, period: under which a register lists it; by default the author and today.
+        organisation, period: under which a register lists it; by default those of its signatures, or else the
+            author and today.
         out: the result; by default beside the notebook. The page has the same name with `.html` added.
         fresh_id: give each source a new id, which no other publication shares.
         edition: replace an earlier publication at its link. Without it, this is a separate publication.
     """
     author = (by or "").strip() or publication.author
     target = bundle_path(out or publication.notebook.with_suffix(".result"), "result")
-    if setup not in ("public", "draft"):
-        raise MethodError(f"There is no setup {setup!r}.", todo='Choose "public" or "draft".')
+    check_choice(setup)
     with using_connection(publication.connection):
         earlier = plan_edition(edition, publication.notebook, publication.project) if edition else None
     if earlier and author == publication.author:
         organisation = organisation or earlier.previous.organisation
     plan = publication.dataset_plan(setup, fresh_id=fresh_id)
+    signed_organisation, signed_period = plan.signed_terms
     # It is asked first, since a prover without a setup would take the publication's for good.
     prover = cast("Prover | None", publication.connection.custom_prover)
     provers_setup = srs_id_of(prover.verification_key()) if prover else None
@@ -167,8 +129,8 @@ def publish(
         method = _with_terms(
             method,
             author,
-            organisation or author,
-            period or date.today().isoformat(),
+            organisation or signed_organisation or author,
+            period or signed_period or date.today().isoformat(),
             publication.server,
             earlier.replaces if earlier else (),
         )
@@ -193,7 +155,7 @@ def publish(
         )
         link = verdict_link(earlier.first) if earlier else ""
         published = prove_and_file(method, reviewed, chosen, target, link, progress)
-    return replace(published, notes=(*notes, *published.notes))
+    return replace(published, notes=(*notes, *published.notes), marks=tuple(publication.marked.marks))
 
 
 def prove_and_file(
@@ -242,7 +204,10 @@ def prove_and_file(
             file_result(target)
         # Filing adds the ledger's history to the result.
         page = _write_page(target, method, None if method.ledger else checked, notes)
-    return Published(target, page, method, is_authors_draft(method), (*notes, *keeper.notes), link, article)
+    is_draft = is_authors_draft(method)
+    return Published(
+        target, page, method, is_draft, (*notes, *keeper.notes), link, article, _origin=files.origin
+    )
 
 
 def _commit_sources(
@@ -286,16 +251,14 @@ def _telling_what_is_filed(method: Method, link: str) -> Iterator[None]:
     try:
         yield
     except BaseException as error:
-        notice = f"Its text and steps are filed, and so may be its figures: see {link} {_withdrawal_advice(method)}"
+        notice = (
+            f"Its text and steps are filed, and so may be its figures: see {link} {withdrawal_advice(method)}"
+        )
         if isinstance(error, ZkpError) and not isinstance(error, ProvingInterrupted):
             error.todo = f"{error.todo} {notice}".lstrip()
         else:
             error.add_note(notice)
         raise
-
-
-def _withdrawal_advice(method: Method) -> str:
-    return f"To withdraw it, run: zkp prove {shell_word(method.page)} --withdraw REASON"
 
 
 def _by_public_name(by_source: Mapping[str, _Value], plan: DatasetPlan) -> dict[str, _Value]:

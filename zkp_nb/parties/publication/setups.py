@@ -9,16 +9,17 @@ from pathlib import Path
 from typing import Final, Literal, TypeAlias
 
 from zkp_nb import srs
-from zkp_nb.errors import SetupError
+from zkp_nb.errors import MethodError, SetupError
 from zkp_nb.formats.bundles import BASES
 from zkp_nb.formats.methods.document import Method
 from zkp_nb.formats.methods.setup import MethodSetup
 from zkp_nb.progress import Progress, stage
 from zkp_nb.proving import ceremony
 from zkp_nb.proving.project.publications import draft_setups_folder
+from zkp_nb.proving.project.signatures import signers_setups_folder
 from zkp_nb.proving.public_setup import installed_public, offline_advice, usable_public
-from zkp_nb.proving.setup_headers import held_lanes, key_of_bases
-from zkp_nb.proving.setup_size import has_room, installed_has_room, key_grids
+from zkp_nb.proving.setup_headers import key_of_bases
+from zkp_nb.proving.setup_size import bases_with_room, installed_has_room, key_grids
 from zkp_nb.verification.agreed_setup import describe_setup
 from zkp_nb.verification.trust import setup_origin, setup_trust
 
@@ -34,11 +35,19 @@ class UsableSetup:
 
     Attributes:
         file: its bases, if it is a setup for drafts that may have to be installed first.
+        is_signers: a signer made it.
     """
 
     srs_id: str
     is_development: bool = False
     file: Path | None = None
+    is_signers: bool = False
+
+
+def check_choice(choice: str | None) -> None:
+    """Raises `MethodError` unless it is a `SetupChoice`, or None."""
+    if choice not in (None, "public", "draft"):
+        raise MethodError(f"There is no setup {choice!r}.", todo='Choose "public" or "draft".')
 
 
 def default_setups(choice: SetupChoice, project: Path, rows: int) -> list[UsableSetup]:
@@ -47,13 +56,13 @@ def default_setups(choice: SetupChoice, project: Path, rows: int) -> list[Usable
         in_use = _setup_in_use()
         srs_ids = sorted(installed_public(rows), key=lambda srs_id: srs_id != in_use)
         return [UsableSetup(srs_id) for srs_id in srs_ids]
-    files = []
-    for file in draft_setups_folder(project).glob("*.bases"):
-        with suppress(OSError):
-            key = key_of_bases(file)
-            if srs.srs_id_of(key) == file.stem and has_room(rows, held_lanes(file), *key_grids(key)):
-                files.append((file.stat().st_size, file))
-    return [UsableSetup(file.stem, file=file) for _, file in sorted(files)]
+    return [UsableSetup(file.stem, file=file) for file in bases_with_room(draft_setups_folder(project), rows)]
+
+
+def signers_setups(project: Path, rows: int) -> list[UsableSetup]:
+    """The setups that signers made and that are large enough. A story takes one only for a signed dataset under it."""
+    files = bases_with_room(signers_setups_folder(project), rows)
+    return [UsableSetup(file.stem, file=file, is_signers=True) for file in files]
 
 
 def own_setups(rows: int, *, is_remote: bool) -> list[UsableSetup]:
@@ -82,6 +91,7 @@ def setup_of_datasets(srs_id: str, method: Method, project: Path, rows: int) -> 
     """
     usable = [
         *default_setups("draft", project, rows),
+        *signers_setups(project, rows),
         *default_setups("public", project, rows),
         *own_setups(rows, is_remote=False),
     ]
@@ -89,7 +99,7 @@ def setup_of_datasets(srs_id: str, method: Method, project: Path, rows: int) -> 
         usable.append(UsableSetup(srs_id))
     if setup := next((setup for setup in usable if setup.srs_id == srs_id), None):
         return setup
-    advice = "Restore the folder `setups` of the project"
+    advice = f"Restore the folder `{'signatures' if method._has_signatures else 'setups'}` of the project"
     if method.setup and method.setup.is_public:
         advice = "Install it with `zkp setup public --rows N`, for the size of the article's largest table"
     raise SetupError(
@@ -125,7 +135,7 @@ def using_setup(setup: UsableSetup, rows: int, progress: Progress | None) -> Ite
             )
         return
     if setup.file:
-        _install_bases(setup.file, progress)
+        _install_bases(setup, setup.file, progress)
     key = srs.known_key(setup.srs_id)
     assert key
     trust = setup_trust(key)
@@ -135,14 +145,17 @@ def using_setup(setup: UsableSetup, rows: int, progress: Progress | None) -> Ite
         yield description
 
 
-def _install_bases(file: Path, progress: Progress | None) -> None:
+def _install_bases(setup: UsableSetup, file: Path, progress: Progress | None) -> None:
     try:
         ceremony.install(file, stage(progress, "set-up"))
     except SetupError as error:
+        name = "The trusted setup for drafts"
+        todo = "If the file is damaged, delete it. The datasets of your drafts then get new ids."
+        if setup.is_signers:
+            name = "The signer's trusted setup"
+            todo = "If the file is damaged, adopt the signer's reply again."
         raise SetupError(
-            f"The trusted setup for drafts, {file}, cannot be installed.",
-            why=error.why or error.what,
-            todo="If the file is damaged, delete it. The datasets of your drafts then get new ids.",
+            f"{name}, {file}, cannot be installed.", why=error.why or error.what, todo=todo
         ) from None
 
 

@@ -42,6 +42,11 @@ class SourceValues:
         return cls(str(file.absolute()), table.digest, table.types(), coarsen_scales(table, ()).types())
 
 
+def has_usual_type(recorded: ColumnType, own: ColumnType) -> bool:
+    """Whether a dataset has a column as a new one would. A declared scale could change a figure, or disclose more."""
+    return recorded == own or recorded.kind == own.kind == "text"
+
+
 def inspect_sources(
     method: Method, sources: Mapping[str, Path]
 ) -> tuple[dict[str, Sequence[Finding]], dict[str, SourceValues]]:

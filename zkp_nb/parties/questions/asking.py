@@ -14,7 +14,7 @@ from zkp_nb.compiler.compilation import Compilation
 from zkp_nb.compiler.file_access.sources import with_source_names
 from zkp_nb.compiler.source.script import Script, ShownOptions
 from zkp_nb.errors import MethodError
-from zkp_nb.formats.methods.document import VERSION, Method, output_name
+from zkp_nb.formats.methods.document import Method, least_version, output_name
 from zkp_nb.formats.methods.notebook import Notebook, NotebookCell, ShownResult, TablePart
 from zkp_nb.formats.methods.questions import SUFFIX, asked_source
 from zkp_nb.methods.assembly.assembling import ScriptRefused, reporting_invalid_names
@@ -204,7 +204,7 @@ def _as_question(compiled: Method, article: Article) -> Method:
         )
     with reporting_invalid_names():
         return Method(
-            version=VERSION,
+            version=least_version({"about": article.method.reference, "sources": sources}),
             name=compiled.name,
             author_vouches=True,
             about=article.method.reference,

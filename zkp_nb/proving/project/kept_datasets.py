@@ -88,6 +88,13 @@ def has_values(folder: Path, dataset_id: str, digest: bytes) -> bool:
         return any(dataset_id in vault.datasets_of(own) for own in (digest, _fresh_digest(digest)))
 
 
+def ensure_project(folder: Path) -> None:
+    """Creates a project's private folder and its vault, so that other files can be kept there. Raises `VaultError`."""
+    if not is_project(folder):
+        create_folder(folder)
+        Vault.open(folder / FILE_NAME).close()
+
+
 def keep_dataset(
     folder: Path, dataset: KeptDataset, digest: bytes, *, is_logged: bool, is_fresh: bool
 ) -> None:
@@ -103,8 +110,7 @@ def keep_dataset(
     record = dataset.record
     if is_fresh:
         digest = _fresh_digest(digest)
-    if not is_project(folder):
-        create_folder(folder)
+    ensure_project(folder)
     with closing(Vault.open(folder / FILE_NAME)) as vault:
         vault.put_opening(record.id, dataset.seed, digest, record.name)
         note_record(vault, record)

@@ -1,19 +1,18 @@
-"""Commits an author's tables before the method is final, so that the method can name its datasets.
-
-An article's id then fixes its data. Without that, an author could sign a second table for the same article, and answer
-a question from it.
-"""
+"""Commits the tables of an author's publication without logging them, for the author or for a signer."""
 
 from __future__ import annotations
 
-from collections.abc import Mapping
+from collections.abc import Iterator, Mapping
+from contextlib import closing, contextmanager
+from pathlib import Path
 
-from zkp_nb.formats.methods.document import Method
 from zkp_nb.parties.custody.handover import commit_read_table
 from zkp_nb.progress import Progress
+from zkp_nb.proving.disclosure.policy import Policy
 from zkp_nb.proving.project import Project
 from zkp_nb.proving.project.kept_datasets import KeptDataset
 from zkp_nb.proving.project.source_files import ReadTable
+from zkp_nb.verification.openings import Opening
 
 
 def commit_tables(
@@ -41,10 +40,17 @@ def commit_tables(
     return datasets
 
 
-def with_dataset_ids(method: Method, datasets: Mapping[str, KeptDataset]) -> Method:
-    """The method in which each source accepts only its dataset."""
-    sources = {
-        name: source.model_copy(update={"dataset": datasets[name].record.id})
-        for name, source in method.sources.items()
-    }
-    return method._with_fields(sources=sources)
+@contextmanager
+def offline_project(folder: Path, *, is_padded: bool) -> Iterator[Project]:
+    """Yields a temporary project under the setup in use, which contacts no server and ignores the user's settings."""
+    with closing(Project(folder)) as project:
+        project.policy = Policy(outputs_only=is_padded)
+        yield project
+
+
+def opening_of(
+    project: Project, table: ReadTable, dataset: KeptDataset, progress: Progress | None
+) -> Opening:
+    """Returns the proof that a dataset has the values of a table."""
+    project.workspace.tables.restore(table.cells, dataset)
+    return project.opening(project.workspace.recorder.dataset(dataset.record), progress)

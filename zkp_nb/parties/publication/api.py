@@ -1,0 +1,166 @@
+"""What `zkp prove NOTEBOOK.ipynb` does, for programs. Nothing here asks a question."""
+
+from __future__ import annotations
+
+import os
+from collections.abc import Sequence
+from pathlib import Path
+from typing import TypeAlias
+
+from zkp_nb.compiler.source.script import ShownOptions
+from zkp_nb.errors import MethodError
+from zkp_nb.notebook import session
+from zkp_nb.parties.publication.editions import edition_request
+from zkp_nb.parties.publication.preparing import prepare
+from zkp_nb.parties.publication.published import Published
+from zkp_nb.parties.publication.publishing import publish
+from zkp_nb.parties.publication.requesting import SignatureRequest, write_request
+from zkp_nb.parties.publication.setups import SetupChoice, check_choice
+from zkp_nb.progress import Progress, with_progress_bar
+from zkp_nb.util.shared_work import sharing_work
+
+_Path: TypeAlias = str | os.PathLike[str]
+
+
+@with_progress_bar
+@sharing_work()
+def publish_notebook(
+    path: _Path,
+    *,
+    by: str | None = None,
+    title: str | None = None,
+    organisation: str = "",
+    period: str = "",
+    setup: SetupChoice | None = None,
+    public: str | Sequence[str] = (),
+    person: str | Sequence[str] = (),
+    without: str | Sequence[str] = (),
+    with_rows: str | Sequence[str] = (),
+    with_code: bool = False,
+    row_counts: bool = True,
+    fresh_id: bool = False,
+    edition: str | None = None,
+    edition_of: str | None = None,
+    accept_warnings: bool = False,
+    out: _Path | None = None,
+    project: _Path | None = None,
+    progress: Progress | None = None,
+) -> Published:
+    """RUNS a saved notebook on your data, proves its results, and returns the files for readers with the marks.
+
+    Args:
+        by: your public name; by default that of your key or your account.
+        title: by default the file's name.
+        organisation, period: whom and what time the data are about; by default your name and today.
+        setup: "public" or "draft". By default the one of a signature, or else the public one if it is installed.
+        public: small files, such as code lists, that are published whole.
+        person: the column that identifies a person, as in `make_handover`.
+        without: the results to leave out, such as "cell_4".
+        with_rows: the results to publish although they show rows, if those are not people.
+        with_code: publish the code too.
+        row_counts: publish how many rows each step leaves.
+        fresh_id: give the data new ids, which link them to no other publication and have no signature.
+        edition: the public reason why it replaces the notebook's last publication.
+        edition_of: the link or the result of the publication to replace, if it is another.
+        accept_warnings: publish in spite of the warnings of the review.
+        out: the result; by default beside the notebook. The page has its name with `.html` added.
+        project: the folder of your project; by default `.zkp` beside the notebook.
+        progress: is called with a stage, the work done and its total. If it is left out, a bar is shown.
+
+    Raises:
+        ZkpError: no result can be proven, or there are warnings that you have not accepted. It lists them.
+
+    Examples:
+        >>> published = zkp.publish_notebook("pay.ipynb", by="Pay desk")
+        >>> published.result.name, [mark.state for mark in published.marks]
+        ('pay.result', ['confirmable'])
+    """
+    check_choice(setup)
+    request = edition_request(edition, edition_of, is_proposal=False)
+    with session.lock:  # The compiler changes the working directory, which tracking relies on.
+        publication = prepare(
+            Path(path),
+            title=title,
+            public=_names(public),
+            shown=ShownOptions.of(True, with_code, _names(with_rows), _names(without)),
+            person=_names(person),
+            connection=session.open_connection(),
+            progress=progress,
+            is_attended=False,
+            project=_path(project),
+            row_counts=row_counts,
+        )
+        if publication.needs_acceptance and not accept_warnings:
+            raise MethodError(
+                "Nothing was published, because nobody has accepted these warnings.",
+                why=" ".join(publication.warnings),
+                todo="Leave results out with without=, or pass accept_warnings=True.",
+            )
+        return publish(
+            publication,
+            by=by,
+            setup=setup or publication.usual_setup(fresh_id=fresh_id),
+            organisation=organisation,
+            period=period,
+            out=_path(out),
+            fresh_id=fresh_id,
+            edition=request,
+            progress=progress,
+        )
+
+
+@with_progress_bar
+@sharing_work()
+def request_signature(
+    path: _Path,
+    *,
+    to: str | Sequence[str] = (),
+    tables: str | Sequence[str] = (),
+    by: str | None = None,
+    organisation: str = "",
+    period: str = "",
+    setup: SetupChoice | None = None,
+    public: str | Sequence[str] = (),
+    out: _Path | None = None,
+    project: _Path | None = None,
+    progress: Progress | None = None,
+) -> SignatureRequest:
+    """RUNS a saved notebook, and returns a CONFIDENTIAL file with its data, for a signer. Nothing is published.
+
+    Args:
+        to: the signer's `encryption_key`, or several keys. Only their owners can then open the file.
+        tables: the names of the tables to send; by default all that are read from files.
+        organisation, period: what the signer is asked to state that the tables cover.
+        setup: "public" keeps the datasets' ids, and may be a download. With "draft", the signer makes the setup.
+        out: the file; by default the notebook's name with `.request`.
+        by, public, project, progress: as in `publish_notebook`.
+
+    Raises:
+        ZkpError: no result can be proven, or a table is unknown.
+
+    Examples:
+        >>> zkp.request_signature("pay.ipynb").tables
+        ('staff',)
+    """
+    check_choice(setup)
+    with session.lock:
+        publication = prepare(Path(path), public=_names(public), progress=progress, project=_path(project))
+        return write_request(
+            publication,
+            tables=_names(tables),
+            to=to,
+            by=by,
+            setup=setup,
+            organisation=organisation,
+            period=period,
+            out=_path(out),
+            progress=progress,
+        )
+
+
+def _names(given: str | Sequence[str]) -> tuple[str, ...]:
+    return (os.fspath(given),) if isinstance(given, str | os.PathLike) else tuple(map(os.fspath, given))
+
+
+def _path(given: _Path | None) -> Path | None:
+    return None if given is None else Path(given)

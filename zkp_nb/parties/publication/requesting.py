@@ -1,0 +1,256 @@
+"""Writes an author's request for a signature on the tables of a notebook. Nothing is published."""
+
+from __future__ import annotations
+
+import base64
+import os
+from collections.abc import Iterator, Mapping, Sequence
+from dataclasses import dataclass
+from pathlib import Path
+from typing import Final
+
+from zkp_nb import srs
+from zkp_nb.circuits.naming import fence
+from zkp_nb.circuits.wording import listed
+from zkp_nb.errors import MethodError, VaultError
+from zkp_nb.formats.bundles import FILES, NOTICE, REQUEST, bundle_path
+from zkp_nb.formats.documents import Frozen
+from zkp_nb.formats.handovers import check_label
+from zkp_nb.parties.custody.committing import commit_tables, offline_project, opening_of
+from zkp_nb.parties.data_files import enclosed_files, relative_path
+from zkp_nb.parties.encryption import check_stays_encrypted, encryption_key, parse_recipients
+from zkp_nb.parties.publication.author import ensure_key
+from zkp_nb.parties.publication.datasets import DatasetPlan
+from zkp_nb.parties.publication.preparing import Publication
+from zkp_nb.parties.publication.setups import SetupChoice, UsableSetup, new_setup, using_setup
+from zkp_nb.parties.publication.sources import copy_source
+from zkp_nb.parties.signing.messages import (
+    MAX_TABLES,
+    OfferedDataset,
+    Request,
+    RequestedTable,
+    check_self_contained,
+    write_message,
+)
+from zkp_nb.progress import Progress
+from zkp_nb.proving.disclosure.policy import Policy
+from zkp_nb.proving.project.kept_datasets import ensure_project, keep_dataset
+from zkp_nb.proving.project.signatures import request_folder
+from zkp_nb.proving.project.source_files import ReadTable, read_checked_source
+from zkp_nb.table.files import data_file
+from zkp_nb.util.commands import shell_command
+from zkp_nb.util.files import path_from, write_private
+from zkp_nb.util.scratch import confidential_folder
+from zkp_nb.util.shared_work import sharing_work
+from zkp_nb.util.text import printable
+
+PENDING_FILE: Final = "request.json"
+
+_CONFIDENTIAL: Final = (
+    "This file is CONFIDENTIAL. It holds the whole data files, with every column and sheet. "
+    "Send it only to the signer, as securely as the data themselves."
+)
+_ROOM: Final = 2
+"""A signer's setup holds this many times the rows that the first story needs, as for a union of two tables."""
+
+
+class PendingRequest(Frozen):
+    """A request as its author's project keeps it.
+
+    Attributes:
+        files: where each table's values are, relative to the project's folder.
+    """
+
+    request: Request
+    files: dict[str, str]
+
+
+@dataclass(frozen=True, repr=False)
+class SignatureRequest:
+    """The outcome of `request_signature`. It can be passed wherever its path can.
+
+    Attributes:
+        path: the file for the signer. Unless it is encrypted, it is as confidential as the data.
+        tables: the names of those that it holds.
+        left_out: the names of the story's other tables.
+    """
+
+    path: Path
+    tables: tuple[str, ...]
+    left_out: tuple[str, ...]
+    is_encrypted: bool
+
+    def __fspath__(self) -> str:
+        return str(self.path)
+
+    def __repr__(self) -> str:
+        return "\n".join(map(printable, self.lines()))
+
+    def lines(self) -> Iterator[str]:
+        """Yields what the file holds, and the next steps."""
+        yield f"Wrote {self.path}. Nothing was published."
+        protection = "encrypted to the signer" if self.is_encrypted else "and is NOT encrypted"
+        yield f"It holds the data of {listed(map(fence, self.tables))}, with their whole files, {protection}."
+        if self.left_out:
+            yield (
+                f"It does not hold {listed(map(fence, self.left_out))}. Prepared data may stay unsigned, "
+                "but for a reader who names a signer, a story with an unsigned file fails."
+            )
+        command = shell_command("zkp", "sign", self.path.name, "--statement", "TEXT")
+        yield f"Send it to your signer, who opens it in JupyterLab or runs: {command}"
+        reply = self.path.with_suffix(".signed").name
+        yield f"Open their reply in JupyterLab, or run: {shell_command('zkp', 'adopt', reply)}"
+
+
+def usual_tables(publication: Publication) -> list[str]:
+    """The sources that a signer can compare with an original: files, and the frames that the author committed."""
+    sources = publication.method.sources
+    return [name for name, source in sources.items() if not source.prepared or source.prepared.is_committed]
+
+
+@sharing_work()
+def write_request(
+    publication: Publication,
+    *,
+    tables: Sequence[str] = (),
+    to: str | Sequence[str] = (),
+    by: str | None = None,
+    setup: SetupChoice | None = None,
+    organisation: str = "",
+    period: str = "",
+    out: Path | None = None,
+    progress: Progress | None = None,
+) -> SignatureRequest:
+    """Writes the request for a reviewed notebook. The arguments are those of `request_signature`."""
+    target = bundle_path(out or publication.notebook.with_suffix(".request"), "request")
+    recipients = parse_recipients(to, "signer")
+    check_stays_encrypted(target, recipients, "request", "signer")
+    names = _chosen_tables(publication, tables)
+    terms = check_label(organisation.strip()), check_label(period.strip())
+    choice = setup or publication.usual_setup()
+    plan = publication.dataset_plan(choice)
+    is_padded = Policy.from_environment().pads_sources
+    with confidential_folder() as scratch:
+        copies = {
+            name: copy_source(
+                publication.marked.sources[name], publication.digests[name], scratch / str(number)
+            )
+            for number, name in enumerate(names)
+        }
+        read = {
+            name: read_checked_source(data_file(copies[name]), publication.method, name) for name in names
+        }
+
+        # Under a setup that the signer can trust, the datasets are committed here, and so keep their ids.
+        shared = plan.setup if plan.setup and plan.setup.is_signers else None
+        if choice == "public":
+            shared = plan.setup or new_setup(choice, publication.setup_rows, scratch, progress)
+        offered = _offer(publication, plan, read, shared, scratch, is_padded, progress) if shared else {}
+        key = srs.known_key(shared.srs_id) if shared else None
+
+        request = Request(
+            id=os.urandom(16).hex(),
+            title=publication.method.name,
+            author=ensure_key((by or "").strip() or publication.author),
+            organisation=terms[0],
+            period=terms[1],
+            reply_to=encryption_key(),
+            rows=min(_ROOM * publication.largest_table_rows, srs.MAX_ROWS) or 1,
+            is_padded=is_padded,
+            verification_key=base64.b64encode(key or b"").decode(),
+            tables=tuple(
+                RequestedTable(
+                    name=name,
+                    reading=read[name].reading,
+                    digest=read[name].cells.digest.hex(),
+                    is_prepared=publication.method.sources[name].prepared is not None,
+                    dataset=offered.get(name),
+                )
+                for name in names
+            ),
+        )
+        for table in request.tables:
+            check_self_contained(table)
+        _keep(request, publication, copies)
+        members: dict[str, Path | bytes] = {
+            NOTICE: f"{_CONFIDENTIAL}\n".encode(),
+            REQUEST: request.model_dump_json().encode(),
+        }
+        places = []
+        for number, file in enumerate(map(data_file, copies.values())):
+            places.append(f"{number}/{relative_path(file)}")
+            members.update(
+                {f"{FILES}/{number}/{place}": path for place, path in enclosed_files(file).items()}
+            )
+        write_message(target, "request", members, recipients, places)
+    left_out = tuple(name for name in publication.method.sources if name not in names)
+    return SignatureRequest(target, tuple(names), left_out, bool(recipients))
+
+
+def _chosen_tables(publication: Publication, tables: Sequence[str]) -> list[str]:
+    sources = publication.method.sources
+    choices = f"Choose among {listed(map(fence, sources))} with --table."
+    if unknown := set(tables) - sources.keys():
+        raise MethodError(
+            f"No result of {publication.notebook.name} reads a table {fence(min(unknown))}.", todo=choices
+        )
+    names = [name for name in sources if name in tables] or usual_tables(publication)
+    if not names:
+        raise MethodError(
+            "Every result rests on data that the notebook prepared in unproven steps.",
+            why="A signature on a file would not cover them.",
+            todo=f"Have the prepared tables themselves signed. {choices}",
+        )
+    if len(names) > MAX_TABLES:
+        raise MethodError(
+            f"A request holds at most {MAX_TABLES} tables.", todo="Write several, with --table."
+        )
+    return names
+
+
+def _offer(
+    publication: Publication,
+    plan: DatasetPlan,
+    tables: Mapping[str, ReadTable],
+    setup: UsableSetup,
+    scratch: Path,
+    is_padded: bool,
+    progress: Progress | None,
+) -> dict[str, OfferedDataset]:
+    """Commits the tables that have no dataset yet, keeps them in the project, and returns all with their openings."""
+    kept = {name: plan.kept[name] for name in tables if name in plan.kept}
+    offered = {}
+    with (
+        using_setup(setup, publication.setup_rows, progress),
+        offline_project(scratch / "project", is_padded=is_padded) as project,
+    ):
+        for name, dataset in commit_tables(project, tables, kept, progress).items():
+            opening = opening_of(project, tables[name], dataset, progress)
+            offered[name] = OfferedDataset(record=dataset.record, opening=opening)
+            if name not in kept:
+                keep_dataset(
+                    publication.project, dataset, tables[name].cells.digest, is_logged=True, is_fresh=False
+                )
+    return offered
+
+
+def _keep(request: Request, publication: Publication, copies: Mapping[str, Path]) -> None:
+    """A reply is checked against the author's own values, so the project must find them again."""
+    project = publication.project.absolute()
+    folder = request_folder(project, request.id)
+    files = {}
+    try:
+        ensure_project(project)
+        for number, table in enumerate(request.tables):
+            file = Path(publication.values[table.name].file)
+            if table.is_prepared:
+                file = folder / f"{number}.parquet"
+                write_private(file, copies[table.name].read_bytes())
+            files[table.name] = path_from(project, file)
+        write_private(folder / PENDING_FILE, PendingRequest(request=request, files=files).model_dump_json())
+    except OSError as error:
+        raise VaultError(
+            f"The project {project} cannot keep the request, so none was written.",
+            why=f"{error.strerror}.",
+            todo="Name a folder that you can write to, with --project.",
+        ) from None

@@ -1,0 +1,190 @@
+"""Shows a signer what they are asked to sign. None of the author's code runs, and nothing is written."""
+
+from __future__ import annotations
+
+import os
+from collections.abc import Iterator, Mapping, Sequence
+from dataclasses import dataclass
+from pathlib import Path
+from typing import Final
+
+from zkp_nb.circuits.naming import fence
+from zkp_nb.circuits.wording import count_of, listed
+from zkp_nb.errors import TableError, ZkpError
+from zkp_nb.formats.bundles import FILES, REQUEST, BundleError
+from zkp_nb.formats.methods.document import file_stem
+from zkp_nb.parties.signing.messages import (
+    Request,
+    RequestedTable,
+    check_self_contained,
+    damaged,
+    open_message,
+)
+from zkp_nb.parties.sizes import unpacked_size
+from zkp_nb.proving.project.source_files import ReadTable
+from zkp_nb.table.cell_texts import cell_texts
+from zkp_nb.table.files import data_file
+from zkp_nb.util.files import write_private
+from zkp_nb.util.memory import available_memory
+from zkp_nb.util.scratch import confidential_folder
+from zkp_nb.util.text import printable
+from zkp_nb.verification.auditing.signed_data import terms_phrase
+
+LASTING: Final = (
+    "You vouch for the tables, and not for a story. Every story that this author publishes from them, now or later, "
+    "will show your signature, the date and your statement, and you will not be asked again."
+)
+
+
+@dataclass(frozen=True, repr=False)
+class InspectedTable:
+    """A table of a request, as the signer's own program has read it."""
+
+    _requested: RequestedTable
+    _file_name: str
+    _read: ReadTable
+
+    @property
+    def name(self) -> str:
+        """Its name in the request."""
+        return self._requested.name
+
+    def sentences(self) -> Iterator[str]:
+        """Yields its size, its columns, and how its file was read."""
+        cells = self._read.cells
+        size = f"{count_of(cells.n_rows, 'row')} and {count_of(len(cells.columns), 'column')}"
+        yield f"{fence(self.name)} has {size}."
+        yield f"Its columns are {listed(f'{fence(column.name)} ({column.type.kind})' for column in cells.columns)}."
+        if self._requested.is_prepared:
+            yield "The author says that their notebook made it, in a step that no proof covers."
+        assert self._read.reading.library
+        # The name in the reading is only the author's word.
+        yield f"{self._read.reading.library.model_copy(update={'file': self._file_name}).sentence()}."
+        yield from self._read.notes
+        record = self._requested.dataset.record if self._requested.dataset else None
+        if record and record.name != self.name:
+            yield f"Readers will be told that you signed it under the name {fence(record.name)}."
+        if record and record.source:
+            yield f"Its public record says that it comes from {fence(str(record.source))}."
+
+    def save(self, folder: str | os.PathLike[str]) -> Path:
+        """Writes its exact values as CSV, and returns the path. An empty cell is null, and "" an empty string.
+
+        Raises:
+            TableError: the file exists with other content, cannot be written, or a column has no text form.
+        """
+        path = Path(folder) / f"{file_stem(self.name)}.values.csv"
+        content = _csv_of(self._read)
+        try:
+            if path.exists() and path.read_bytes() != content:
+                raise TableError(f"{path} exists already.", todo="Move it away, or name another folder.")
+            write_private(path, content)
+        except OSError as error:
+            raise TableError(f"{path} cannot be written.", why=f"{error.strerror}.") from None
+        return path
+
+
+@dataclass(frozen=True, repr=False)
+class InspectedRequest:
+    """A request for a signature with its tables, by their names."""
+
+    path: Path
+    _request: Request
+    tables: Mapping[str, InspectedTable]
+
+    def _introduction(self) -> Iterator[str]:
+        """Yields who asks, and for what."""
+        request = self._request
+        yield f"The author of {fence(request.title)} asks you to sign {count_of(len(self.tables), 'table')}."
+        yield f"Your signature will hold only for their key, {request.author}"
+        if terms := terms_phrase(request.organisation, request.period):
+            yield f"It will say that you signed{terms}."
+
+    def __repr__(self) -> str:
+        return "\n".join(map(printable, self.lines()))
+
+    def lines(self) -> Iterator[str]:
+        """Yields all that a signer should read."""
+        yield from self._introduction()
+        for table in self.tables.values():
+            first, *others = table.sentences()
+            yield first
+            yield from (f"  {sentence}" for sentence in others)
+        yield LASTING
+
+    def _chosen(self, names: Sequence[str]) -> list[InspectedTable]:
+        """The tables with these names; all without any. Raises `TableError` for an unknown one."""
+        if unknown := set(names) - self.tables.keys():
+            raise TableError(
+                f"The request has no table {fence(min(unknown))}.",
+                todo=f"Choose among {listed(map(fence, self.tables))}.",
+            )
+        return [table for name, table in self.tables.items() if name in names or not names]
+
+
+def inspect_request(path: str | os.PathLike[str]) -> InspectedRequest:
+    """Reads the tables in an author's request for a signature, and returns them for you to inspect.
+
+    None of the author's code runs. `tables[NAME].save(FOLDER)` writes the exact values of a table as CSV.
+
+    Raises:
+        ZkpError: the file is damaged, or is encrypted to another key.
+
+    Examples:
+        >>> list(zkp.inspect_request("pay.request").tables)
+        ['staff']
+    """
+    with confidential_folder() as scratch, open_message(path, "request", REQUEST, Request, scratch) as opened:
+        bundle, request = opened
+        if len(bundle.manifest.tables) != len(request.tables):
+            raise damaged(bundle.name, "It does not have one file for each table.")
+        folder = bundle.extract(FILES, scratch)
+        _check_size(bundle.name, folder)
+        tables = {
+            table.name: _read(bundle.name, table, folder / place)
+            for table, place in zip(request.tables, bundle.manifest.tables, strict=True)
+        }
+    return InspectedRequest(Path(path), request, tables)
+
+
+def _check_size(name: str, folder: Path) -> None:
+    room = available_memory()
+    for path in filter(Path.is_file, folder.rglob("*")):
+        room -= unpacked_size(path, room)
+        if room < 0:
+            raise BundleError(
+                f"The data in {name} unpack to more than this machine's free memory.",
+                todo="Sign on a larger machine, or ask the author for files with only the columns that they use.",
+            )
+
+
+def _read(name: str, table: RequestedTable, file: Path) -> InspectedTable:
+    check_self_contained(table)
+    try:
+        read = ReadTable(table.reading, *table.reading.read(data_file(file)))
+        digest = read.cells.digest
+    except ZkpError as error:
+        raise BundleError(
+            f"The table {fence(table.name)} in {name} cannot be read.",
+            why=str(error).replace(f"{file.parent}{os.sep}", ""),
+            todo="Install what is missing, or ask the author for the request again.",
+        ) from None
+    if digest.hex() != table.digest:
+        raise BundleError(
+            f"The table {fence(table.name)} in {name} has other values here than the author read.",
+            why="Its file was changed, or your version of its reader differs from theirs.",
+            todo="Ask for the request again, or for the table as Parquet.",
+        )
+    return InspectedTable(table, file.name, read)
+
+
+def _csv_of(table: ReadTable) -> bytes:
+    """Every value is quoted, so that null differs from an empty string."""
+
+    def line_of(texts: Sequence[str | None]) -> str:
+        return (
+            ",".join("" if text is None else '"' + text.replace('"', '""') + '"' for text in texts) + "\r\n"
+        )
+
+    rows = zip(*map(cell_texts, table.cells.columns), strict=True)
+    return "".join([line_of(table.cells.names), *map(line_of, rows)]).encode()

@@ -1,0 +1,57 @@
+"""What a project remembers of the signatures on its datasets. All of it is private.
+
+signatures/DATASET.KEY.json     a `KeptSignature`
+signatures/setups/ID.bases      a trusted setup that a signer made
+signatures/requests/ID/         a request that was written, with the rows of any prepared table
+"""
+
+from __future__ import annotations
+
+from contextlib import suppress
+from pathlib import Path
+
+from pydantic import ValidationError
+
+from zkp_nb.errors import ZkpError
+from zkp_nb.formats.documents import Frozen, sha256_hex
+from zkp_nb.formats.signed_datasets import SignerStatement
+from zkp_nb.util.files import write_private
+
+
+class KeptSignature(Frozen):
+    """A signer's statement on one of the project's datasets.
+
+    Attributes:
+        table: the name under which it was signed.
+        file: where its values were read from, relative to the project's folder.
+    """
+
+    statement: SignerStatement
+    table: str
+    file: str
+
+    def save(self, project: Path) -> None:
+        """Keeps it in the place of any earlier statement of its key on its dataset."""
+        name = f"{self.statement.dataset[:24]}.{sha256_hex(self.statement.key.encode())[:16]}.json"
+        write_private(project / "signatures" / name, self.model_dump_json(indent=2))
+
+
+def read_signatures(project: Path) -> list[KeptSignature]:
+    """The signatures that a project has adopted, the oldest first. A damaged one is skipped."""
+    signatures = []
+    for path in project.glob("signatures/*.json"):
+        with suppress(OSError, ValidationError, ZkpError):
+            signature = KeptSignature.model_validate_json(path.read_bytes())
+            if signature.statement.is_signed():
+                signatures.append(signature)
+    return sorted(signatures, key=lambda signature: (signature.statement.date, signature.statement.key))
+
+
+def signers_setups_folder(project: Path) -> Path:
+    """Where a project keeps the setups that came with signers' replies."""
+    return project / "signatures" / "setups"
+
+
+def request_folder(project: Path, request_id: str) -> Path:
+    """Where a project keeps what it needs to check the replies to a request."""
+    return project / "signatures" / "requests" / request_id
