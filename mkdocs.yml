@@ -52,7 +52,7 @@ nav:
   - Home: index.md
   - Check in your browser: check-receipts.html
   - Tutorials:
-      - tutorials/00-confirm-your-notebook.md
+      - tutorials/00-a-signed-story.md
       - tutorials/01-first-proof.md
       - tutorials/02-tracking.md
       - tutorials/03-preparing-data.md
@@ -66,13 +66,17 @@ nav:
       - tutorials/11-a-confirmed-notebook.md
       - tutorials/12-prepared-data.md
       - tutorials/13-answer-a-question.md
+      - tutorials/14-marks.md
   - Your own work:
+      - publishing.md
+      - signers.md
       - notebook.md
       - models.md
       - disclosure.md
       - large-tables.md
       - integrations.md
   - With other parties:
+      - four-steps.md
       - methods.md
       - standard-methods.md
       - custodians.md
@@ -109,6 +113,7 @@ nav:
       - specification/prepared-data.md
       - specification/row-counts.md
       - specification/kept-datasets.md
+      - specification/signed-datasets.md
       - specification/questions.md
       - specification/privacy-review.md
       - specification/output-rules.md

@@ -26,6 +26,8 @@ NOT_GUIDES = {
     *("backups", "ceremony", "deployment", "regions", "register"),
     # Its commands run benchmarks.
     "benchmarks",
+    # A test of its own runs it.
+    "four-steps",
 }
 
 

@@ -38,8 +38,8 @@ def run_script(blocks, home, python=sys.executable):
 
 
 def pay_gap_on_the_cluster(*before_the_manual):
-    """The README's job, with the commands that deployment.md puts before its third step."""
-    prepare, agree, sign, prove, check = shell_blocks("../README.md")[2:7]
+    """The four steps, with the commands that deployment.md puts before its third step."""
+    prepare, agree, sign, prove, check = shell_blocks("four-steps.md")
     prepare = prepare.removeprefix(". .venv/bin/activate\n").replace("mktemp -d", "mktemp -d -p ~")
     connect = deployment_block("ZKP_NB_PROVER=remote")
     return [f"cd '{DOCS.parent}'", prepare, agree, sign, *before_the_manual, connect, prove, check]

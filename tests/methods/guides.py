@@ -46,6 +46,12 @@ PAY_GAP = "shutil.copytree(ROOT / 'docs/examples/pay_gap/union', '.', dirs_exist
 TO = "setenv('TO', zkp.encryption_key())\n"
 KEY = "setenv('KEY', str(zkp.create_key('payroll@example.org')))\n"
 OWN_CACHE = "setenv('ZKP_NB_CACHE', str(fixture('tmp_path') / '.cache'))\n"
+PAY_NOTEBOOK = f"""
+import nbformat
+shutil.copy(ROOT / "notebooks/staff.csv", ".")
+cell = nbformat.v4.new_code_cell({guide_blocks("publishing")[0][1]!r})
+nbformat.write(nbformat.v4.new_notebook(cells=[cell]), "pay.ipynb")
+"""
 VISITS_AND_NAMES = """
 pd.DataFrame({"code": [1, 2], "condition": ["flu", "gout"]}).to_csv("conditions.csv", index=False)
 pd.DataFrame({"code": [1, 2] * 10, "name": ["ab", "cd"] * 10}).to_csv("visits.csv", index=False)
@@ -164,20 +170,25 @@ zkp.trace("receipts").came_from("model predictions", "visits").exact
     "notebook": Guide(
         """
 %zkp_track off
-assert Path("pay.result.html").exists()
-assert zkp.check_result("pay.result").trace.published
 assert receipt.status == "proven"
 assert len(zkp.verify("out/by_state.csv.zkp").published.rows) == 2
 assert len(zkp.verify("costly.parquet.zkp").published.rows) == 2
 totals.zkp.verify().exact and zkp.verify("costly.parquet.zkp").exact
 """,
-        OWN_CACHE
-        + f"""
-import nbformat
-shutil.copy(ROOT / "notebooks/staff.csv", ".")
-cell = nbformat.v4.new_code_cell({guide_blocks("notebook")[0][1]!r})
-nbformat.write(nbformat.v4.new_notebook(cells=[cell]), "pay.ipynb")
+        OWN_CACHE,
+    ),
+    "publishing": Guide(
+        "Path('pay.result.html').exists() and zkp.check_result('pay.result').trace.published",
+        OWN_CACHE + PAY_NOTEBOOK,
+    ),
+    "signers": Guide(
+        """
+assert "The export lacked June" in Path("site/.well-known/zkp-signers.json").read_text()
+story = zkp.check_result("pay.result").method
+(statement,) = story.sources["staff"].signatures
+zkp.check_result("pay.result", story.agreement_id, signers=statement.key).verdict == "confirmed"
 """,
+        OWN_CACHE + PAY_NOTEBOOK,
     ),
     "reference/policy": Guide(
         "scored.zkp.verify().exact and 'min_rows = 20' in Path('policy.toml').read_text()",

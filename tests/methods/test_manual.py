@@ -1,4 +1,4 @@
-"""The README's pay gap job and the examples of the guides run as they are printed."""
+"""The pay gap job of the four steps and the examples of the guides run as they are printed."""
 
 import os
 import re
@@ -67,8 +67,7 @@ def with_local_addresses(code, timestamp_url):
 
 
 def run_pay_gap(folder, python=sys.executable):
-    # `.ci/run` runs the first two blocks, which install the package.
-    blocks = [code for language, code in code_blocks("README.md") if language == "sh"][2:]
+    blocks = [code for _, code in code_blocks("docs/four-steps.md")]
     script = f"echo {NEXT_STEP}\n".join(blocks)
     script = script.removeprefix(". .venv/bin/activate\n").replace("$(mktemp -d)", '"$WORK"')
     env = {name: value for name, value in os.environ.items() if not name.startswith("ZKP_NB_")}
@@ -77,7 +76,7 @@ def run_pay_gap(folder, python=sys.executable):
 
 @pytest.fixture(scope="module")
 def pay_gap(tmp_path_factory):
-    """The folders of the three parties after the README's job."""
+    """The folders of the three parties after the four steps."""
     folder = tmp_path_factory.mktemp("pay_gap")
     run_pay_gap(folder)
     return folder
@@ -103,12 +102,12 @@ def test_the_pay_gap_passes_its_audit_until_it_is_edited(pay_gap, tmp_path, monk
 
 
 @pytest.mark.quick
-def test_the_four_steps_print_few_lines_and_the_readme_quotes_the_verdict(pay_gap):
+def test_the_four_steps_print_few_lines_and_the_manual_quotes_the_verdict(pay_gap):
     _, agreed, *others = (pay_gap / "printed.txt").read_text("utf-8").split(f"{NEXT_STEP}\n")
     assert len(beside_method(agreed)) <= MAX_LINES
     after_method = others[0][others[0].index("The method reads") :]
     assert [len(beside_figures(text)) <= MAX_LINES for text in (after_method, *others[1:])] == [True] * 3
-    (quote,) = re.findall(r"```text\n(.*?)```", (ROOT / "README.md").read_text("utf-8"), re.DOTALL)
+    (quote,) = re.findall(r"```text\n(.*?)```", (ROOT / "docs/four-steps.md").read_text("utf-8"), re.DOTALL)
     for fragment in re.split(r"\n|\.\.\.", quote):
         assert fragment in others[-1]
 
