@@ -14,9 +14,14 @@ from tests.compatibility.method_pins import reading_of
 from tests.compatibility.stored_jobs import files as files
 from tests.compatibility.stored_jobs import later_clock as later_clock
 from tests.compatibility.stored_jobs import linked_server as linked_server
+from tests.methods.marks.authoring import READ, run_notebook
+from tests.parties.conftest import party
 from tests.questions.conftest import asked, reviewed
 from tests.register.conftest import member_of
+from tests.signing.conftest import check, have_signed, publish, without_page
 from zkp_nb.cli import run
+from zkp_nb.parties.publication.editions import EditionRequest
+from zkp_nb.parties.publication.preparing import prepare
 from zkp_nb.parties.questions.answering import publish_answer
 from zkp_nb.parties.questions.articles import Article
 from zkp_nb.parties.questions.receiving import receive
@@ -93,3 +98,23 @@ def test_a_kept_footprint_shows_that_a_question_singles_out_a_person(linked_serv
         consents = receive(question.path, question.method).consents
         warnings = " ".join(reviewed(question.path, consents).warnings)
     assert "one person when it is combined with the figures of `pay`" in warnings
+
+
+def test_its_data_are_signed_for_a_new_edition_whose_answers_are_signed_too(linked_server):
+    with party("editor"):
+        editor = zkp.create_key("editor@example.org")
+    with member_of(linked_server, "author"), without_page():
+        story = prepare(run_notebook(Path.cwd(), [READ, "print(staff.groupby('shift').pay.sum())"]))
+        have_signed(story)
+        edition = publish(story, edition=EditionRequest("An editor signed it", EXPECTED["first"]["link"]))
+        question = asked(
+            Article.read(edition.result), "day.py", "print(staff[staff['shift'] == 'day'].pay.sum())"
+        )
+        answer = publish_answer(reviewed(question.path))
+    assert edition.link == EXPECTED["first"]["link"]
+    audit = check(edition, editor, online=True)
+    assert audit.verdict == "confirmed"
+    assert audit.to_json()["edition"]["number"] == 3
+    assert "`editor@example.org`" in " ".join(audit.changes.sentences())
+    assert check(answer, editor, online=True).verdict == "confirmed"
+    assert check(answer, online=True).verdict == "draft"
