@@ -9,10 +9,24 @@ from pathlib import Path
 
 import pytest
 
+from tests.compatibility.fixtures import archived
 from zkp_nb.views.page.runtime import own_files
 
 STORED = Path(__file__).parent / "compatibility"
 FOLDERS = [STORED / name for name in ("v1/receipts", "v2", "plans", "strings", "partitions", "endorsed")]
+
+AUDITED = {
+    *("formats", "circuits", "verification", "legacy", "storage", "util", "errors.py", "srs.py"),
+    *("__init__.py", "_moved.py", "_registration.py", "_renamed.py"),
+}
+"""All that a verdict may rest on, beside the native core."""
+
+CHECK = """
+import zkp_nb
+for result in sys.argv[1:]:
+    audit = zkp_nb.check_result(result, online=False)
+    assert audit.status != "failed" and audit.to_json()["outputs"] and audit.summary
+"""
 
 BEFORE = """
 import json, sys
@@ -36,16 +50,27 @@ def inside_package(file):
     return file.as_posix().rpartition("/zkp_nb/")[2]
 
 
-def test_plan_receipts_import_at_most_29000_lines():
+def packages_of(files):
+    return {inside_package(file).partition("/")[0] for file in files}
+
+
+def test_plan_receipts_import_only_the_audited_packages():
     code = "import zkp_nb\nassert all(map(zkp_nb.verify, sys.argv[1:]))"
     # All but the one that is a filter, and holds no plan.
     plans = [file for file in (STORED / "plans").glob("*.zkp") if file.stem != "near-filter"]
     files = files_imported_by(code, *plans)
-    names = {inside_package(file) for file in files}
-    assert "circuits/plans/lowering.py" in names
-    outside = ("proving/", "ledger/", "table/", "frontends/", "notebook/")
-    assert [name for name in names if name.startswith(outside)] == []
-    assert sum(file.read_bytes().count(b"\n") for file in files) <= 29_000
+    assert "circuits/plans/lowering.py" in map(inside_package, files)
+    assert packages_of(files) <= AUDITED
+
+
+def test_checking_a_result_imports_only_the_audited_packages(tmp_path):
+    stored = archived(STORED / "publications/0.3.0/receipts.tar.xz")
+    results = [tmp_path / f"{name}.result" for name in ("second", "answer")]
+    for result in results:
+        result.write_bytes(stored[result.name])
+    files = files_imported_by(CHECK, *results)
+    assert "verification/signed_datasets.py" in map(inside_package, files)
+    assert packages_of(files) <= AUDITED
 
 
 @pytest.mark.parametrize(

@@ -26,6 +26,8 @@ def test_help_lists_only_the_main_commands(capsys):
         "prove",
         "run",
         "key",
+        "sign",
+        "adopt",
         "agree",
         "handover",
         "check",

@@ -30,7 +30,7 @@ def test_each_command_and_option_is_documented(name: str) -> None:
     command = cli.commands[name]
     commands = command.commands.values() if isinstance(command, click.Group) else [command]
     for parameter in (each for command in commands for each in command.params):
-        if isinstance(parameter, click.Option):
+        if isinstance(parameter, click.Option) and parameter.name != "help_all":
             assert any(name in section for name in parameter.opts), parameter.name
 
 

@@ -52,7 +52,7 @@ def test_links_bombs_and_unknown_versions_are_refused(tmp_path, monkeypatch):
         "link": archive_with(link),
         "compression": archive_with(compression=ZIP_BZIP2),
         "unpacks to": archive_with(data=bytes(10_000)),
-        "At version": archive_with(version=3),
+        "At version": archive_with(version=4),
         "outside the folder": archive_with(tables=["../*.csv"]),
     }.items():
         with pytest.raises(BundleError, match=reason):

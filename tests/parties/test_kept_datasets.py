@@ -1,6 +1,5 @@
 """The sources of a publication are datasets in the author's project."""
 
-import shlex
 import shutil
 from contextlib import chdir, closing
 from dataclasses import replace
@@ -169,13 +168,23 @@ def test_a_source_must_be_the_dataset_that_the_method_names(committed, dataset, 
     assert any(fault in finding.detail for finding in checked.failures)
 
 
+def opening_commands(project, published):
+    """For each source of a publication, the command that checks its file against the opening that was kept."""
+    record = next(
+        record for record in read_publications(project) if record.reference == published.method.reference
+    )
+    for name, source in record.sources.items():
+        opening = record.opening_path(project, name)
+        yield ["verify", str(published.result), "--table", source.file, "--opening", str(opening)]
+
+
 def test_an_editor_checks_the_file_against_the_result(committed, monkeypatch, capsys):
     monkeypatch.chdir(committed.publication.notebook.parent)
-    (command,) = (shlex.split(line)[1:] for line in committed.published.lines() if "--opening" in line)
+    (command,) = opening_commands(committed.publication.project, committed.published)
     assert cli.run(command) == 0
     assert "Your table is" in capsys.readouterr().out
     STAFF.assign(pay=STAFF.pay + 1).to_csv("other.csv", index=False)
-    assert cli.run(["other.csv" if word == "staff.csv" else word for word in command]) == 1
+    assert cli.run(["other.csv" if word.endswith("staff.csv") else word for word in command]) == 1
 
 
 def test_the_project_remembers_and_draws_a_publication(committed):
@@ -280,7 +289,7 @@ def test_prepared_rows_are_kept_and_each_table_can_be_checked(tmp_path):
     second = publish(prepare(run_notebook(tmp_path, ["1", *cells])), out=Path("second"))
     assert ids_in(second) == ids_in(first)
     assert ids_in(first)["df"] == dataset.id
-    commands = [shlex.split(line)[1:] for line in second.lines() if "--opening" in line]
+    commands = opening_commands(project_folder(), second)
     assert [cli.run(command) for command in commands] == [0, 0]
     (rows,) = project_folder().glob("prepared/*")
     assert pd.read_parquet(rows).shape == (80, 1)

@@ -2,7 +2,6 @@
 
 import json
 import shutil
-from dataclasses import replace
 from pathlib import Path
 from unittest.mock import patch
 from zipfile import ZipFile
@@ -18,6 +17,7 @@ from zkp_nb.formats.bundles import BASES, REPLY, REQUEST
 from zkp_nb.parties.encryption import open_encrypted
 from zkp_nb.parties.signing import signing
 from zkp_nb.parties.signing.plain_records import record_fault
+from zkp_nb.proving.project.source_files import ReadTable
 from zkp_nb.srs import MAX_ROWS, table_depth
 
 
@@ -94,8 +94,8 @@ def test_a_signer_who_commits_other_values(story):
     def commit_others(project, tables, *others):
         (table,) = tables.values()
         staff_table().assign(pay=lambda staff: staff.pay[::-1].to_numpy()).to_csv("other.csv", index=False)
-        cells = table.reading.read(Path("other.csv"))[0]
-        return honest(project, {"staff": replace(table, cells=cells)}, *others)
+        other = ReadTable(table.reading, *table.reading.read(Path("other.csv")))
+        return honest(project, {"staff": other}, *others)
 
     with party("editor"), patch.object(signing, "commit_tables", commit_others):
         zkp.sign_request("pay.request", STATEMENT)

@@ -121,12 +121,12 @@ class Bundle:
             own.discard(HISTORY)
         if kind == "result":
             own.discard(ARTICLE)
-        if kind == "result" and self.manifest.version > 2:
-            own.discard(SEAL)
         if kind == "signed":
             own.discard(BASES)
         self._setup_member = BASES if BASES in own and self.manifest.version > 1 else SETUP
         expected = {self._setup_member if name == SETUP else name for name in _MEMBERS[kind]}
+        if self.manifest.version > 2 and kind not in ("request", "signed"):
+            expected.add(SEAL)
         if odd := own ^ expected:
             raise BadZipFile(f"{min(odd)!r} is missing, or does not belong in it")
 

@@ -251,8 +251,8 @@ class RowFlow:
             return f"all {count_of(total, 'row')} of {names}"
         bounds = Bounds(bounds.low, min(bounds.high, total))
         if is_combined and len(bases) > 1:
-            each = "each" if len(set(known)) == 1 else "per set"
-            return f"{len(bases)} sets among the {total:,} rows of {names}, with {_number_text(bounds)} rows {each}"
+            ending = "each" if len(set(known)) == 1 else "per set"
+            return f"{len(bases)} sets among the {total:,} rows of {names}, with {_number_text(bounds)} rows {ending}"
         varies = ""
         if len(bases) > 1:
             varies = ", depending on the figure" if len(set(known)) > 1 else " for each figure"
