@@ -67,7 +67,50 @@ def test_the_order_of_first_appearance(column, order, is_covered):
     kinds = {"staff": {column: "int" if column == "is_ill" else "text"}}
     findings = desk.review(method_of({"line_1": template}, kinds, desk.article.reference))
     assert desk.is_covered == is_covered
-    assert any("by their first row" in finding for finding in findings) != is_covered
+    assert any("that of the file" in finding for finding in findings) != is_covered
+
+
+def test_a_tie_that_a_plan_leaves_open():
+    desk = published_desk()
+    key = op.Named(name="is_ill", expr=Column(name="is_ill"))
+    groups = op.Aggregate(input=op.Scan(table="staff"), keys=(key,))
+    numbered = op.Window(input=groups, measures=(op.Measure(name="place", function="row_number"),))
+    template = Template(
+        plan=op.Project(input=numbered, columns=(key, op.Named(name="n", expr=Column(name="place"))))
+    )
+    findings = desk.review(
+        method_of({"line_1": template}, {"staff": {"is_ill": "int"}}, desk.article.reference)
+    )
+    assert "that of the file" in findings[0]
+
+
+def test_a_uniform_group_of_new_rows():
+    desk = published_desk()
+    query = "SELECT count(*) n FROM staff WHERE is_ill = 1"
+    assert desk.answer(query) == []
+    desk.frames["staff"] = pd.concat([staff_table(), staff_table(140).tail(20).assign(is_ill=1)])
+    desk.publish(*ARTICLE)
+    assert "can tell about 20 people" in desk.answer(query)[0]
+
+
+@pytest.mark.parametrize(
+    "rows",
+    [
+        "(SELECT age, row_number() OVER (PARTITION BY name ORDER BY age) place FROM staff WHERE is_ill = 1 "
+        "QUALIFY place = 1)",
+        "shifts LEFT JOIN (SELECT * FROM staff WHERE is_ill = 1) ill ON shift = department",
+    ],
+    ids=["window", "left join"],
+)
+def test_the_articles_filter_before_its_own_step_is_a_test_too(rows):
+    """The person who is 44 is not ill, and so is in neither count."""
+    desk = Desk({"staff": staff_table(), "shifts": pd.DataFrame({"department": ["day", "late", "night"]})})
+    desk.publish(f"SELECT avg(age) a FROM {rows}")
+    assert desk.answer(f"SELECT count(*) n FROM {rows} WHERE age >= 44") == []
+    assert (
+        "not covered: with those of earlier"
+        in desk.answer(f"SELECT count(*) n FROM {rows} WHERE age >= 45")[0]
+    )
 
 
 def test_a_list_splits_cells_by_each_of_its_items():

@@ -73,7 +73,7 @@ class Answer:
         """The outcome of the privacy review, without its findings."""
         outcome = "see the warnings" if self.warnings else "no finding"
         sentences = [f"Privacy review, with all that your project has published about these data: {outcome}."]
-        if self.is_covered:
+        if self.is_covered and self.reviewed.footprint.splits and not self.warnings:
             sentences.append(GUARANTEE)
         return " ".join([*sentences, *dict.fromkeys(self.review.assumptions)])
 

@@ -11,12 +11,13 @@ from typing import Final
 
 from zkp_nb.formats.plan import operators as op
 from zkp_nb.formats.plan.expressions import NULL, Column, Expr, all_of, call, columns_of
-from zkp_nb.parties.questions.conditions import split_measured
+from zkp_nb.parties.questions.conditions import ONE, split_measured
 from zkp_nb.parties.questions.terms import Terms, has_position
 from zkp_nb.proving.evaluation.plans import Tables, evaluate_plan
 
 _COUNT: Final = op.Measure(name="rows of a group", function="count")
 _ADDING: Final = ("sum", "avg", "var_samp", "var_pop")
+_PICKING: Final = ("first", "last", "lag", "row_number")
 
 
 def first_aggregates(plan: op.Plan, terms: Terms) -> Iterator[op.Aggregate]:
@@ -68,27 +69,39 @@ def uncovered_measure(aggregate: op.Aggregate) -> str:
 
 
 def orders_by_appearance(plan: op.Plan, terms: Terms, tables: Tables) -> bool:
-    """Whether the order in which groups first appear decides anything. `value_counts` uses it only to break ties."""
+    """Whether the order of the rows in their file decides anything. `value_counts` uses it only to break ties.
+
+    A tie that a plan leaves open counts too, since the evaluation may break it by that order.
+    """
     for operator in op.operators_of(plan):
         if terms.reads_rows(operator):
             continue
-        orders = []
-        if isinstance(operator, op.Sort):
-            orders = [[key.expr for key in operator.keys]]
-        elif isinstance(operator, op.Window):
-            orders = [[*operator.partition, *(key.expr for key in one.order)] for one in operator.measures]
-        for order in orders:
-            is_place = [has_position(terms.term(operator, expr)) for expr in order]
-            if not any(is_place):
-                continue
-            earlier = order[: is_place.index(True)]
-            if not earlier:
-                return True
-            columns = tuple(op.Named(name=str(number), expr=expr) for number, expr in enumerate(earlier))
-            rows = evaluate_plan(op.Project(input=op.inputs_of(operator)[0], columns=columns), tables).rows
+        for order in _deciding_orders(operator, terms):
+            is_place = [has_position(terms.term(operator, key)) for key in order]
+            keys = order[: is_place.index(True)] if any(is_place) else order
+            columns = (op.Named(name=str(number), expr=key) for number, key in enumerate([ONE, *keys]))
+            groups = op.Project(input=op.inputs_of(operator)[0], columns=tuple(columns))
+            rows = evaluate_plan(groups, tables).rows
             if len(set(rows)) < len(rows):
                 return True
     return False
+
+
+def _deciding_orders(operator: op.Plan, terms: Terms) -> Iterator[list[Expr]]:
+    """Yields the keys of each order whose ties can change what a step on groups gives."""
+    orders: list[tuple[list[Expr], bool]] = []
+    if isinstance(operator, op.Sort):
+        orders.append(([key.expr for key in operator.keys], bool(operator.limit or operator.offset)))
+    elif isinstance(operator, op.Window | op.Aggregate):
+        groups = (
+            operator.partition if isinstance(operator, op.Window) else [key.expr for key in operator.keys]
+        )
+        for measure in operator.measures:
+            picks_rows = measure.function in _PICKING or measure.frame != (None, None)
+            orders.append(([*groups, *(key.expr for key in measure.order)], picks_rows))
+    for keys, picks_rows in orders:
+        if picks_rows or any(has_position(terms.term(operator, key)) for key in keys):
+            yield keys
 
 
 def _is_position(aggregate: op.Aggregate, measure: op.Measure, terms: Terms) -> bool:

@@ -125,7 +125,7 @@ def review_question(
             causes.append(f"the rows of {fence(result)} cannot be split into cells")
     for result, plan in plans:
         if orders_by_appearance(plan, terms, tables):
-            causes.append(f"{fence(result)} orders groups by their first row in the file")
+            causes.append(f"{fence(result)} has groups whose order can follow that of the file")
     footprint = replace(recorder.footprint(), splits=splitting.splits)
     gap = None
     if causes and (count := footprint.count_people()):

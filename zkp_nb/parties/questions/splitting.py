@@ -113,15 +113,17 @@ class Splitter:
             )
         if (copies.counts > 1).any():
             foreign = (test for test in self._tests if FOREIGN in "".join(_columns_from(source, test)))
-            outcomes = np.where(copies.counts > 1, copies.classes(self._joint_keys(foreign)), -1)
-            tests[(FOREIGN + PARTNER,)] = Tests(outcomes, np.zeros_like(outcomes), copies.counts == 0)
+            outcomes = np.where(copies.counts > 1, copies.classes(self._joint_keys(foreign)) + 1, 0)
+            tests[(FOREIGN + PARTNER,)] = Tests(
+                outcomes, np.zeros_like(outcomes), np.zeros(row_count, np.bool_)
+            )
         sums = {}
         for summand in self._summands:
             amounts = self._numbers[summand]
             has_value = copies.total(~np.isnan(amounts)) > 0
             totals = np.where(has_value, copies.total(np.nan_to_num(amounts)), np.nan)
             sums[sha256_hex(content_text(summand).encode())] = Sum(_columns_from(source, summand), totals)
-        return Split(source, copies.counts > 0, tests, sums)
+        return Split(source, tests, sums)
 
     def trials(self, source: str) -> Iterator[Trial]:
         """Yields the trial of each tested column. A count of `ill` is a sum over its trial, like the share of `ill`."""

@@ -20,7 +20,7 @@ from zkp_nb.formats.plan.expressions import (
     substitute,
 )
 from zkp_nb.methods.checks.cumulative.splits import PARTNER
-from zkp_nb.parties.questions.conditions import required_parts
+from zkp_nb.parties.questions.conditions import FALSE, required_parts
 from zkp_nb.parties.questions.joins import optional_sides
 from zkp_nb.parties.questions.terms import POSITION, Terms, source_column
 
@@ -45,14 +45,6 @@ class Unfiltered(NamedTuple):
     def term(self, expr: Expr) -> Expr:
         """An expression on the original rows, as one on `plan`."""
         return substitute(expr, {Column(name=name): term for name, term in self.terms.items()})
-
-    def filtered(self) -> Unfiltered:
-        """The same with its conditions applied."""
-        if not self.conditions:
-            return self
-        return self._replace(
-            plan=op.Filter(input=self.plan, predicate=all_of(self.conditions)), conditions=()
-        )
 
 
 def row_number_of(table: str) -> Column:
@@ -114,7 +106,7 @@ def _union(step: op.Union, terms: Terms) -> list[Unfiltered]:
 
 
 def _window(step: op.Window, terms: Terms) -> list[Unfiltered]:
-    """A window of the article depends on the article's filters before it, so those stay."""
+    """A window depends on the filters before it, so the rows that they reject get partitions of their own."""
     parts = unfiltered(step.input, terms)
     window_terms = terms.relation(step).terms
     if all(window_terms[measure.name] == POSITION for measure in step.measures):
@@ -125,13 +117,14 @@ def _window(step: op.Window, terms: Terms) -> list[Unfiltered]:
         return renumbered
     if len(parts) > 1:
         raise Unsupported("A window over stacked tables cannot be split into cells.")
-    rows = parts[0].filtered()
+    (rows,) = parts
     window = op.map_expressions(step, rows.term)
     columns = {measure.name: _column_for(window_terms[measure.name]) for measure in step.measures}
     measures = (
         measure.model_copy(update={"name": columns[measure.name].name}) for measure in window.measures
     )
-    plan = op.Window(input=rows.plan, partition=window.partition, measures=tuple(measures))
+    is_kept = [call("coalesce", all_of(rows.conditions), FALSE)] if rows.conditions else []
+    plan = op.Window(input=rows.plan, partition=(*window.partition, *is_kept), measures=tuple(measures))
     return [rows._replace(plan=plan, terms={**rows.terms, **columns})]
 
 
@@ -140,30 +133,33 @@ def _column_for(window: Expr) -> Column:
 
 
 def _join(step: op.Join, left: Unfiltered, right: Unfiltered, terms: Terms) -> Unfiltered:
-    """A full join, with the match as a condition. The filters of an optional side are the article's, and stay."""
+    """A full join, with the match as a condition. The filters of an optional side become part of the match."""
     sides = []
     conditions: list[Expr] = []
+    required: list[Expr] = []
     compared: dict[str, Expr] = {}
     joined: dict[str, Expr] = {}
-    for original, side in (step.left, left), (step.right, right):
+    for original, rows in (step.left, left), (step.right, right):
         is_optional = original in optional_sides(step)
-        rows = side.filtered() if is_optional else side
         marker = source_column(" and ".join(op.tables_of(rows.plan)), PARTNER)
         columns = [
             op.Named(name=name, expr=Column(name=name)) for name in op.names_of(rows.plan, terms.schemas)
         ]
         sides.append(op.Project(input=rows.plan, columns=(*columns, op.Named(name=marker.name, expr=TRUE))))
         is_absent = call("is_null", marker)
-        conditions += rows.conditions
-        if not is_optional:
-            conditions.append(call("not", is_absent))
-        elif step.how == "anti":
+        if is_optional:
+            required += rows.conditions
+        else:
+            conditions += (*rows.conditions, call("not", is_absent))
+        if is_optional and step.how == "anti":
             conditions.append(is_absent)
+        elif rows.conditions and step.how == "full":
+            conditions.append(call("or", is_absent, all_of(rows.conditions)))
         compared |= rows.terms
         for name, term in rows.terms.items():
             is_kept = isinstance(term, Column) or not is_optional
             joined[name] = term if is_kept else call("case", is_absent, NULL, term)
-    on = Unfiltered(step, compared).term(step.on)
+    on = all_of([Unfiltered(step, compared).term(step.on), *required])
     plan = op.Join(how="full", left=sides[0], right=sides[1], on=on)
     excluding = op.tables_of(step.right) if step.how == "anti" else right.excluding
     return Unfiltered(plan, joined, tuple(conditions), (*left.excluding, *excluding))

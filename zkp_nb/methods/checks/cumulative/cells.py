@@ -52,11 +52,18 @@ class Risks(NamedTuple):
 
 @dataclass
 class _Tested:
-    """The `Tests` of all splits on the same columns. The outcome is 0 in the rows that none of them reads."""
+    """The `Tests` of all splits on the same columns. The outcome is 0 in the rows that none of them reads.
+
+    Attributes:
+        is_varied: the row's source has several values in these columns.
+        is_unusual: the row's outcome is not that of nearly all rows of its source.
+    """
 
     outcomes: Keys
     values: Keys
     rejections: Places
+    is_varied: Mask
+    is_unusual: Mask
 
 
 def cell_risks(new: Footprint, earlier: Iterable[Footprint]) -> Risks:
@@ -84,8 +91,8 @@ class _Cells:
     def __init__(self, people: Places, placed: Sequence[tuple[Split, Places]]) -> None:
         self._random = np.random.default_rng(int.from_bytes(os.urandom(16)))
         is_kept = np.zeros(len(people), np.bool_)
-        for split, rows in placed:
-            is_kept[rows[split.is_read]] = True
+        for _, rows in placed:
+            is_kept[rows[rows >= 0]] = True
         is_kept &= people >= 0
         self._people = people[is_kept]
         self._readers = np.zeros(len(self._people), np.uint64)
@@ -94,7 +101,7 @@ class _Cells:
         self._sums: dict[str, Sum] = {}
         numbers = is_kept.cumsum() - 1
         for split, rows in placed:
-            is_read = split.is_read & is_kept[rows]
+            is_read = is_kept[rows]
             self._add(split, is_read, numbers[rows[is_read]])
         self._is_rejected = {
             columns: tested.rejections == self._reader_counts for columns, tested in self._tested.items()
@@ -143,11 +150,16 @@ class _Cells:
         for columns, tests in split.tests.items():
             if columns not in self._tested:
                 blank = np.zeros(count, np.uint64)
-                self._tested[columns] = _Tested(blank, blank.copy(), np.zeros(count, np.int64))
+                self._tested[columns] = _Tested(
+                    blank, blank.copy(), np.zeros(count, np.int64), self._no_rows(), self._no_rows()
+                )
             tested = self._tested[columns]
             tested.outcomes[rows] += self._hashed(tests.outcomes[is_read])
             tested.values[rows] += self._hashed(tests.values[is_read])
             tested.rejections[rows] += tests.is_rejected[is_read]
+            tested.is_varied[rows] |= len(pd.unique(tests.values)) > 1
+            alike = np.bincount(tests.outcomes)[tests.outcomes[is_read]]
+            tested.is_unusual[rows] |= alike < _USUAL_SHARE * len(is_read)
         for name, total in split.sums.items():
             merged = self._sums.setdefault(name, Sum(total.columns, np.full(count, np.nan)))
             known = merged.amounts[rows]
@@ -157,13 +169,8 @@ class _Cells:
         """The rows of the groups in which everyone has the same value, or the same unusual outcome."""
         tested = self._tested[columns]
         groups, is_exposed = self._known_groups(columns)
-        is_exposed &= tested.outcomes != 0
-        tables = self._groups(())
-        outcomes = self._groups([columns])
-        is_unusual = np.bincount(outcomes)[outcomes] < _USUAL_SHARE * np.bincount(tables)[tables]
-        is_varied = ~_is_constant(tables, tested.values, ~self._no_rows())
-        is_uniform = is_unusual & _is_constant(groups, tested.outcomes, is_exposed)
-        is_uniform |= is_varied & _is_constant(groups, tested.values, is_exposed)
+        is_uniform = tested.is_unusual & _is_constant(groups, tested.outcomes, is_exposed)
+        is_uniform |= tested.is_varied & _is_constant(groups, tested.values, is_exposed)
         return is_uniform & is_exposed
 
     def _uniform_sum(self, total: Sum) -> Mask:

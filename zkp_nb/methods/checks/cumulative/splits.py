@@ -48,12 +48,10 @@ class Split(NamedTuple):
     """The tests and sums that one aggregate applies to one source.
 
     Attributes:
-        is_read: the rows that the article's own steps leave for it.
         sums: by a digest of their formulas.
     """
 
     source: str
-    is_read: Mask
     tests: Mapping[Columns, Tests]
     sums: Mapping[str, Sum]
 
@@ -71,7 +69,6 @@ def split_arrays(splits: Sequence[Split]) -> dict[str, npt.NDArray[np.generic]]:
     for number, split in enumerate(splits):
         summed = {name: total.columns for name, total in split.sums.items()}
         entries.append((split.source, list(split.tests), summed))
-        arrays[f"split {number}"] = split.is_read
         for place, tests in enumerate(split.tests.values()):
             arrays[f"split {number} tests {place}"] = np.stack(tests).astype(np.int32)
         for name, total in split.sums.items():
@@ -96,5 +93,5 @@ def splits_in(arrays: Mapping[str, npt.NDArray[np.generic]]) -> list[Split]:
             name: Sum(columns, arrays[f"split {number} sum {name}"].astype(np.float64))
             for name, columns in summed.items()
         }
-        splits.append(Split(source, arrays[f"split {number}"].astype(np.bool_), tests, sums))
+        splits.append(Split(source, tests, sums))
     return splits
