@@ -114,6 +114,22 @@ def test_an_answer_is_reviewed_again_when_it_is_published(story, tmp_path, monke
 
 
 @pytest.mark.slow("methods")
+def test_an_article_is_compared_again_when_it_is_published(tmp_path, monkeypatch):
+    monkeypatch.chdir(tmp_path)
+    monkeypatch.setattr(publishing, "write_result_page", lambda *_: None)
+    STAFF.to_csv("staff.csv", index=False)
+    with party("author"):
+        first, second = (
+            prepare(run_notebook(tmp_path, [READ, f"print(staff[staff.age >= {age}].pay.sum())"]))
+            for age in (44, 45)
+        )
+        assert second.warnings == []
+        publish(first, out=Path("first"))
+        notes = publish(second, out=Path("second")).notes
+    assert any("new since the review" in note and "one person" in note for note in notes)
+
+
+@pytest.mark.slow("methods")
 def test_an_answer_is_compared_with_a_released_table(story, tmp_path, monkeypatch):
     copy_of_project(story, tmp_path, monkeypatch)
     edge = sorted(STAFF.pay)[60]

@@ -3,7 +3,7 @@
 from __future__ import annotations
 
 from collections.abc import Collection, Iterator
-from contextlib import AbstractContextManager
+from contextlib import AbstractContextManager, ExitStack, contextmanager, suppress
 from dataclasses import replace
 from pathlib import Path
 
@@ -11,6 +11,7 @@ from zkp_nb.circuits.naming import fence
 from zkp_nb.methods.checks.cumulative.comparing import cumulative_findings
 from zkp_nb.methods.checks.cumulative.footprint import Footprint
 from zkp_nb.methods.checks.review import Review
+from zkp_nb.proving.project.folders import is_project
 from zkp_nb.proving.project.publications import PublicationRecord, read_publications
 from zkp_nb.util.locks import file_lock
 
@@ -43,6 +44,21 @@ def with_earlier_findings(review: Review, footprint: Footprint, project: Path) -
     findings = cumulative_findings(footprint, earlier_footprints(project), is_strict=False)
     advice = (replace(finding, _is_advisory=True) for finding in findings)
     return replace(review, findings=(*review.findings, *advice))
+
+
+@contextmanager
+def reviewing_again(review: Review, footprint: Footprint, project: Path) -> Iterator[list[str]]:
+    """Holds the lock while an article is published, and yields a note for each finding that its review lacks."""
+    with ExitStack() as stack:
+        # A new project must start in an empty folder. One that cannot be written has its own warning.
+        if is_project(project):
+            with suppress(OSError):
+                stack.enter_context(publishing_lock(project))
+        seen = set(map(str, review.findings))
+        findings = cumulative_findings(footprint, earlier_footprints(project), is_strict=False)
+        yield [
+            f"Warning, new since the review: {finding}" for finding in findings if str(finding) not in seen
+        ]
 
 
 def _name_of(record: PublicationRecord) -> str:

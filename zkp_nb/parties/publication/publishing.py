@@ -30,6 +30,7 @@ from zkp_nb.parties.handover import analysts_review
 from zkp_nb.parties.proposals import approved_ledger
 from zkp_nb.parties.publication.author import ensure_key
 from zkp_nb.parties.publication.datasets import DatasetPlan, with_dataset_ids, with_datasets
+from zkp_nb.parties.publication.earlier import reviewing_again
 from zkp_nb.parties.publication.editions import EditionRequest, plan_edition
 from zkp_nb.parties.publication.keeping import Keeper
 from zkp_nb.parties.publication.preparing import Publication
@@ -139,6 +140,9 @@ def publish(
             stack.enter_context(using_connection(publication.connection))
         elif provers_setup:
             notes.append("The session's prover has another trusted setup, so this process made the proofs.")
+        notes += stack.enter_context(
+            reviewing_again(publication.review, publication.footprint, publication.project)
+        )
         reviewed = ReviewedFiles(
             origin=publication.notebook,
             project=publication.project,
