@@ -20,6 +20,7 @@ from zkp_nb.views.charts.colours import cell_tint
 from zkp_nb.views.charts.images import chart_images, drawing_cost, headroom_of, shared_titles, title_image
 from zkp_nb.views.charts.reference_lines import is_baseline
 from zkp_nb.views.charts.shared_scales import SharedScales
+from zkp_nb.views.explorer import with_explorer
 from zkp_nb.views.markup import Content, Element, element, folded
 
 _MAX_DRAWING: Final = 100_000
@@ -61,13 +62,13 @@ class ContentView:
             if figure:
                 yield self._figure_view([part for part in parts if isinstance(part, _Plot)])
             else:
-                yield from map(self._part_view, parts)
+                yield from (self._part_view(part, passage) for part in parts)
 
-    def _part_view(self, part: Paragraph | _Plot) -> Content:
+    def _part_view(self, part: Paragraph | _Plot, passage: Passage) -> Content:
         if isinstance(part, _Plot):
             return self._figure_view([part])
         if isinstance(part, ShownTable):
-            return _table_view(part)
+            return with_explorer(_table_view(part), part, passage.flow)
         lines = (["\n" if number else "", map(_text_view, line)] for number, line in enumerate(part))
         return element("pre", lines)
 

@@ -95,6 +95,7 @@ class Log:
         meanings: by its id, a value with what showing it would mean, such as the pieces of an f-string.
         encodings: for each text file, that of each time it was opened; None for appending.
         charts: for the place of a chart among the results, its layer and what compiles it again.
+        explored: for each line `# zkp: explore`, the line and the statement that have shown its table.
     """
 
     statement: Location = field(default_factory=lambda: Location("", 0))
@@ -110,6 +111,7 @@ class Log:
     canvas: Canvas = field(default_factory=Canvas)
     charts: dict[int, tuple[Layer, Callable[[], CompiledResult]]] = field(default_factory=dict)
     chart_inputs: list[NotedTable] = field(default_factory=list)
+    explored: dict[Location, tuple[Location, Location]] = field(default_factory=dict)
     names: Counter[str] = field(default_factory=Counter)
     numbers: Iterator[int] = field(default_factory=count)
     loop_numbers: Iterator[int] = field(default_factory=count)

@@ -15,6 +15,7 @@ from zkp_nb.compiler.objects import polars_values
 from zkp_nb.compiler.objects.records import live_options
 from zkp_nb.compiler.objects.values import HOOKS, Choice
 from zkp_nb.compiler.session import current
+from zkp_nb.compiler.shown.exploring import is_explored_here
 from zkp_nb.compiler.shown.formats import format_col, round_col
 from zkp_nb.compiler.shown.log import LOG, Formatted, Tabulated
 from zkp_nb.formats.methods.notebook import ROW_COUNT, NumberFormat, TablePart, TableStyle, column_decimals
@@ -96,6 +97,9 @@ def tabulate(value: object, choices: Mapping[str, object] | None = None) -> Tabu
     if table is None or not table.cols:
         raise Unsupported("Showing this kind of value is not supported.", todo="Show a table or a number.")
     settings = {**DEFAULTS, **LOG.get().settings, **_settings_for(value, table), **(choices or {})}
+    is_explored = choices is None and settings["style"] in ("frame", "series") and is_explored_here()
+    if is_explored:
+        settings.update(WHOLE)
     if _container_of(value) is set:
         table = table.sort_values()
     frame = cast(DataFrame, table.to_frame() if table.ndim == 1 else table)
@@ -126,6 +130,7 @@ def tabulate(value: object, choices: Mapping[str, object] | None = None) -> Tabu
             if max_rows
             else 0,
             "edge_columns": edge_columns,
+            "is_explored": is_explored,
         }
     )
     decimals = [column_decimals(part, name_text(label)) for label in frame.columns]

@@ -78,6 +78,9 @@ def least_version(fields: Mapping[str, object]) -> Literal[2, 3, 4, 5, 6]:
     sources = fields.get("sources")
     if isinstance(sources, Mapping) and any(source.signatures for source in sources.values()):
         return 6
+    notebook = fields.get("notebook")
+    if isinstance(notebook, Notebook) and notebook._has_explored_tables:
+        return 6
     if isinstance(sources, Mapping) and any(source.prepared or source.dataset for source in sources.values()):
         return 5
     if fields.get("about"):
@@ -88,7 +91,6 @@ def least_version(fields: Mapping[str, object]) -> Literal[2, 3, 4, 5, 6]:
         return 5
     if fields.get("row_counts"):
         return 5
-    notebook = fields.get("notebook")
     if isinstance(notebook, Notebook) and (notebook._has_unproven_content or notebook._has_looks):
         return 5
     if isinstance(rule := fields.get("rule"), OutputRule) and rule.blank:

@@ -88,6 +88,8 @@ class TablePart(Frozen):
         edge_columns: only this many columns at each end are shown. None if all are.
         chart: how the table is drawn, from version 4 of methods on.
         shadings: the colours of its cells, from version 5 of methods on.
+        is_explored: the author asks that readers may add up its rows, from version 6 of methods on. It is no promise
+            that they add up.
     """
 
     output: _Name
@@ -100,6 +102,7 @@ class TablePart(Frozen):
     edge_columns: Annotated[int, Field(ge=1, lt=2**31)] | None = None
     chart: Chart | None = None
     shadings: Annotated[tuple[Shading, ...], Field(max_length=MAX_SHADINGS)] = ()
+    is_explored: bool = False
 
 
 def column_decimals(part: TablePart, name: str) -> int | None:
@@ -152,6 +155,10 @@ class ShownResult(Frozen):
         """The outputs of the method that it shows."""
         tables = [part.output for part in self.parts if isinstance(part, TablePart)]
         return tuple(tables if self.values is None else [self.values, *tables])
+
+    @property
+    def _is_explored(self) -> bool:
+        return any(isinstance(part, TablePart) and part.is_explored for part in self.parts)
 
 
 class KeptOutput(Frozen):
@@ -217,6 +224,10 @@ class Notebook(Frozen):
         return any(
             part.shadings or (part.chart and (part.chart.look or part.chart.mark == "rule")) for part in parts
         )
+
+    @property
+    def _has_explored_tables(self) -> bool:
+        return any(result._is_explored for result in self.results())
 
     @property
     def _has_unproven_content(self) -> bool:

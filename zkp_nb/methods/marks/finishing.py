@@ -20,6 +20,7 @@ from zkp_nb.methods.checks.review.row_counts import RowCounts
 from zkp_nb.methods.making.pipeline import Purpose
 from zkp_nb.methods.marks.chart_inputs import as_chart
 from zkp_nb.methods.marks.draft import NotebookDraft
+from zkp_nb.methods.marks.exploring import review_explored_tables
 from zkp_nb.methods.marks.listing import list_cautions, list_marks, with_rows_behind
 from zkp_nb.methods.marks.looks import dress_results
 from zkp_nb.methods.marks.mark import Mark, tally
@@ -91,8 +92,9 @@ def finish(
             method, draft.evaluation().tables, draft.reviewer, draft.row_counts.exact_rows
         )
     written = [compiled for compiled in draft.selection.all_results if not compiled.result.outputs]
+    explored = review_explored_tables(draft, method)
     return MarkedNotebook(
-        marks=with_rows_behind(list_marks(draft), draft),
+        marks=explored.added_to(with_rows_behind(list_marks(draft), draft)),
         method=method,
         sources={name: draft.script.folder / compilation.sources[name].path for name in method.sources},
         tables=draft.evaluation().for_method(method).tables,
@@ -102,7 +104,7 @@ def finish(
         circuits=draft.circuits,
         prepared_folder=draft.compiled.prepared_folder,
         own_content=own_content,
-        cautions=list(list_cautions(draft)),
+        cautions=[*list_cautions(draft), *explored.cautions],
         untyped_words=_untyped_words(method, typed),
         constants=compilation.constants,
         written_outputs={

@@ -13,7 +13,7 @@ import math
 import re
 from collections.abc import Iterable, Iterator, Mapping, Sequence
 from decimal import Decimal
-from itertools import groupby
+from itertools import groupby, takewhile
 from textwrap import shorten
 from typing import Final, NamedTuple, TypeAlias
 
@@ -39,6 +39,9 @@ _LAYOUT_LINE: Final = re.compile(
     r"dtypes?: |shape: |Index: |Data columns |non-null|memory usage: |rows [x×] |^\W*<|^Text\("
 )
 """Its numbers describe a table or an object, and not the data."""
+
+_GAP_LINE: Final = re.compile(r"[\s│┆.…]*(?:\.\.|…)[\s│┆]*")
+"""Stands for the middle rows of a long table."""
 
 _UNCUT_WIDTH: Final = 28
 """Libraries may cut a longer string in a table."""
@@ -157,7 +160,7 @@ class SavedOutputs:
         # pandas leaves out outer labels that repeat, and the numbers of tied rows are arbitrary.
         layout = self._layouts.get(part.output)
         start = table.labels if layout and layout.row_numbers else max(table.labels - 1, 0)
-        texts = (" ".join(map(_uncut_part, row[start:])) for row in table.rows)
+        texts = (" ".join(map(_uncut_part, row[start:])) for row in self._rows_to_find(part, table))
         rows = (_Expected(text, is_markdown=table.style == "markdown") for text in texts)
         before = [*self._unmatched]
         if difference := self._compare_lines(rows, ties):
@@ -169,6 +172,18 @@ class SavedOutputs:
                     self._owners[lines] = result
                 return self._compare_headings(table, lines, matched[0])
         return ""
+
+    def _rows_to_find(self, part: TablePart, table: ShownTable) -> Sequence[Sequence[str]]:
+        """An explored table is published whole, but its cell may show only the rows at both ends."""
+        gaps = (number for number, line in enumerate(self._lines) if _GAP_LINE.fullmatch(line))
+        gap = next((number for number in gaps if number >= self._position), None)
+        if not part.is_explored or gap is None:
+            return table.rows
+        edge = len(list(takewhile(_is_table_row, self._lines[gap + 1 :])))
+        if not 0 < 2 * edge < len(table.rows):
+            return table.rows
+        self._is_shortened = True
+        return [*table.rows[:edge], *table.rows[-edge:]]
 
     def _compare_headings(self, table: ShownTable, lines: range, first_row: int) -> str:
         above = [number for number in range(lines.start, first_row) if self._tokens[number]]
@@ -211,6 +226,10 @@ class SavedOutputs:
             self._position = min(rests, key=lambda number: len(rests[number]))
             self._unmatched[self._position] = rests[self._position]
         return bool(rests)
+
+
+def _is_table_row(line: str) -> bool:
+    return bool(_tokenize(line)) and not _LAYOUT_LINE.search(line)
 
 
 def _quote(line: str) -> str:

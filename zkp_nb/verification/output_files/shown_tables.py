@@ -8,7 +8,7 @@ from contextlib import suppress
 from dataclasses import dataclass, field
 from decimal import Decimal
 from functools import cached_property
-from typing import Final
+from typing import Final, NamedTuple
 
 from zkp_nb.errors import TableError
 from zkp_nb.formats.methods.notebook import ROW_COUNT, TablePart, TableStyle, iteration_column
@@ -22,6 +22,13 @@ _MAX_PADDING: Final = 100
 _FIXED_FORMAT: Final = re.compile(r"(?:\.([0-9]+))?([f%])$")
 
 
+class ExploredOutput(NamedTuple):
+    """The output behind a table that readers may explore, and the names of its columns other than the index."""
+
+    output: str
+    names: Sequence[str]
+
+
 @dataclass(frozen=True)
 class ShownTable:
     """A table whose cells are text.
@@ -31,6 +38,7 @@ class ShownTable:
         footer: the full length of a table that is shortened; otherwise empty.
         chart: what is drawn from it, if anything.
         colours: those of its cells, by their row and their place among the value columns.
+        explored: set if its author has marked it, and it is shown whole and once.
     """
 
     style: TableStyle
@@ -40,6 +48,7 @@ class ShownTable:
     footer: str = ""
     chart: ShownChart | None = None
     colours: Mapping[Place, str] = field(default_factory=dict)
+    explored: ExploredOutput | None = None
 
     @property
     def is_inline(self) -> bool:
@@ -147,7 +156,9 @@ def shown_table(
             chart = shown_chart(part.chart, grid.names, [row[end:] for row in rows])
     colours = cell_colours(part.shadings, [row[len(grid.index) :] for row in rows]) if is_whole else {}
     footer = f"[{length} rows]" if has_footer else ""
-    return ShownTable(part.style, header, texts, labels, footer, chart, colours)
+    is_explored = part.is_explored and is_whole and not iteration
+    explored = ExploredOutput(part.output, grid.names) if is_explored else None
+    return ShownTable(part.style, header, texts, labels, footer, chart, colours, explored)
 
 
 def _header_of(grid: Grid, part: TablePart) -> list[list[str]]:

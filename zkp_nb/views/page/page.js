@@ -5,6 +5,7 @@ const module = (source) => URL.createObjectURL(new Blob([source], { type: "text/
 const { add, build, prose, receiptCard } = await import(module(text("receipt.js")));
 const { showGraph } = await import(module(text("graph.js")));
 const { replaceFirstView } = await import(module(text("story.js")));
+await import(module(text("explore.js")));
 
 // A file name may hold control characters that reorder or hide its text.
 const printable = (name) => name.replace(/[\p{Cc}\p{Cf}\p{Zl}\p{Zp}]/gu, (each) => `\\u{${each.codePointAt(0).toString(16)}}`);

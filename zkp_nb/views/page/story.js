@@ -36,6 +36,7 @@ function content(root) {
     if (node.nodeType === Node.TEXT_NODE) seen.text += node.data;
     if (node.nodeType !== Node.ELEMENT_NODE || node.matches(NOT_COMPARED)) return;
     if (node.localName === "img") seen.pictures.push(node.getAttribute("src"));
+    seen.text += node.dataset?.explore ?? ""; // explore.js computes from this and the table
     if (node.localName === "a") seen.text += node.getAttribute("href");
     // The markup of a formula depends on the version of the library that made it.
     if (node.localName === "math") seen.text += node.getAttribute("alttext");

@@ -118,6 +118,7 @@ def _filled_page(held: list[str], view: FirstView | None, agreement_id: str = ""
     static = files("zkp_nb.views") / "static"
     script = (here / "page.js").read_text("utf-8")
     texts = [here / "worker.js", here / "story.js", static / "receipt.js", static / "graph.js"]
+    texts.append(static / "explore.js")
     views = files("zkp_nb.views")
     styles = [views / "card.css", views / "report.css", static / "panel.css", here / "page.css"]
     # A register's page may get any result. A page on a disk can ask only the signers of the one that it holds.
