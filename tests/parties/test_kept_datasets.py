@@ -175,7 +175,14 @@ def opening_commands(project, published):
     )
     for name, source in record.sources.items():
         opening = record.opening_path(project, name)
-        yield ["verify", str(published.result), "--table", source.file, "--opening", str(opening)]
+        yield [
+            "verify",
+            str(published.result),
+            "--table",
+            str(project / source.file),
+            "--opening",
+            str(opening),
+        ]
 
 
 def test_an_editor_checks_the_file_against_the_result(committed, monkeypatch, capsys):
@@ -232,7 +239,7 @@ def test_a_fresh_id_is_for_one_publication(tmp_path, capsys):
 
     def published_id(*options):
         assert cli.run(["prove", "pay.ipynb", "--setup", "draft", *options]) == 0
-        agreed = capsys.readouterr().out.split()[-1]
+        agreed = capsys.readouterr().out.partition("--method ")[2].split()[0]
         return zkp.check_result("pay.result", agreed).trace.sources[0].id
 
     fresh = published_id("--fresh-id")
