@@ -157,7 +157,7 @@ def disclosure_lines(disclosure: Disclosure, *, details: bool) -> Iterator[str]:
 
 def sending_lines(result: ResultFile) -> Iterator[str]:
     """Yields where the result is, and what its readers do."""
-    yield f"Wrote {result.path}."
+    yield f"Wrote {result.path}{f' and its page {result._page}' if result._page else ''}."
     yield from filed_lines(result.method)
     option = " --notebook confirmed.ipynb" if result.method.notebook else ""
     yield (

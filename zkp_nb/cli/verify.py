@@ -207,7 +207,7 @@ def page(receipts: Sequence[Path], out: Path) -> None:
     """Write an HTML page that verifies receipts offline.
 
     The page verifies receipts that are dropped onto it. Receipts in PATH, a file or a folder, are embedded and
-    verified when the page opens.
+    verified when the page opens. Given one .result of a notebook, it writes the page with its article.
 
     In Python, `receipt.save("adults.html")` writes such a page for one receipt.
 
@@ -217,8 +217,19 @@ def page(receipts: Sequence[Path], out: Path) -> None:
     """
     from zkp_nb.verification.provenance.reading import receipts_at
     from zkp_nb.verification.verdict import read_receipt
+    from zkp_nb.views.page.result_page import write_result_page
     from zkp_nb.views.page.writing import write_page
 
+    for path in receipts:
+        agreement_id = _id_of_article(path)
+        if agreement_id and len(receipts) == 1:
+            say(f"Wrote {write_result_page(out, path, agreement_id)}, which shows the article and checks it.")
+            return
+        if agreement_id:
+            say(
+                f"Warning: the page gets only the receipts of {path}. For its article, give it alone.",
+                err=True,
+            )
     held = []
     for file, receipt in (each for path in receipts for each in receipts_at(path).items()):
         try:
@@ -231,6 +242,18 @@ def page(receipts: Sequence[Path], out: Path) -> None:
         say("Whoever opens it sees what its receipts say, and whether it is true.")
     else:
         say("Give it to whoever gets receipts. The same version writes the same file for everybody.")
+
+
+def _id_of_article(path: Path) -> str:
+    """Returns the agreement id of a result that has an article; "" for any other file."""
+    from zkp_nb.formats.bundles import bundle_kind, open_bundle
+    from zkp_nb.formats.methods.document import Method
+
+    if bundle_kind(path) != "result":
+        return ""
+    with open_bundle(path, "result") as bundle:
+        method = Method.in_bundle(bundle)
+    return method.agreement_id if method.notebook else ""
 
 
 @click.command()

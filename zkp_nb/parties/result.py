@@ -3,6 +3,7 @@
 from __future__ import annotations
 
 import os
+import sys
 from collections.abc import Callable, Iterable, Iterator, Mapping, Sequence
 from contextlib import AbstractContextManager, ExitStack, closing, nullcontext
 from dataclasses import dataclass, field, replace
@@ -11,7 +12,7 @@ from typing import Final
 
 from zkp_nb.circuits.naming import fence
 from zkp_nb.circuits.wording import listed
-from zkp_nb.errors import MethodError
+from zkp_nb.errors import MethodError, ZkpError
 from zkp_nb.formats.bundles import (
     ARTICLE,
     FILES,
@@ -75,6 +76,7 @@ class ResultFile:
     disclosed: Disclosure = field(repr=False)
     _shown: ShownNotebook | None = field(default=None, repr=False)
     _comparison: Sequence[str] = field(default=(), repr=False)
+    _page: Path | None = field(default=None, repr=False)
 
     def __fspath__(self) -> str:
         return str(self.path)
@@ -91,7 +93,7 @@ def prove_result(
 
     No code of the other parties is run. The data are unpacked into a temporary project, which is then deleted.
     An encrypted handover is opened with the private half of your `encryption_key`.
-    If the agreement names a ledger, the result is filed there.
+    If the agreement names a ledger, the result is filed there. If the page `OUT.html` exists, it is written again.
     Finished proofs wait in the folder `OUT.partial`, so the same call resumes after an interruption.
 
     Args:
@@ -129,9 +131,27 @@ def prove_result(
         covered = handed_over_part(project, method)
         comparison = _compare_script(script, project, covered, progress) if script else []
         result = _write_result(project, method, target, _review_in(bundles), progress, announce)
-    if filed:
-        file_result(target)
-    return replace(result, _comparison=comparison)
+    try:
+        if filed:
+            file_result(target)
+    finally:  # Filing adds the ledger's history to the result, which is replaced even if that fails.
+        page = _renew_page(target, method)
+    return replace(result, _comparison=comparison, _page=page)
+
+
+def _renew_page(result: Path, method: Method) -> Path | None:
+    """Writes the page beside a result again, if there is one, and returns its path. A failure is only a warning."""
+    page = result.with_name(f"{result.name}.html")
+    if not page.exists():
+        return None
+    from zkp_nb.views.page.result_page import write_result_page  # Proving alone needs no pages.
+
+    try:
+        return write_result_page(page, result, method.agreement_id)
+    except (ZkpError, OSError) as error:
+        warning = f"Warning: {page} still shows the earlier result, so do not give it to readers. {error}"
+        print(printable(warning), file=sys.stderr)
+        return None
 
 
 @sharing_work()
