@@ -113,6 +113,7 @@ nav:
       - specification/prepared-data.md
       - specification/row-counts.md
       - specification/kept-datasets.md
+      - specification/key-backups.md
       - specification/signed-datasets.md
       - specification/questions.md
       - specification/privacy-review.md

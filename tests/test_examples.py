@@ -146,6 +146,8 @@ def test_example(name: str, request: pytest.FixtureRequest) -> None:
         "inspect_request",
         "sign_request",
         "adopt_signatures",
+        "write_backup",
+        "restore_backup",
     ):
         request.getfixturevalue("story")
     if name == "sign_request":

@@ -35,6 +35,8 @@ if TYPE_CHECKING:
     from zkp_nb.notebook.session import connect, reveal, set_disclosure, set_prover
     from zkp_nb.notebook.sql.running import sql
     from zkp_nb.parties.agreement import agree
+    from zkp_nb.parties.backup.restoring import restore_backup
+    from zkp_nb.parties.backup.writing import write_backup
     from zkp_nb.parties.custody.api import adopt, handover
     from zkp_nb.parties.custody.slips import make_slips
     from zkp_nb.parties.dummies.making import make_dummy_files
@@ -86,6 +88,8 @@ _HOMES = {
     "inspect_request": "zkp_nb.parties.signing.inspecting",
     "publish_notebook": "zkp_nb.parties.publication.api",
     "request_signature": "zkp_nb.parties.publication.api",
+    "restore_backup": "zkp_nb.parties.backup.restoring",
+    "write_backup": "zkp_nb.parties.backup.writing",
     "sign_request": "zkp_nb.parties.signing.signing",
     "write_signer_list": "zkp_nb.parties.signing.site",
     "agree": "zkp_nb.parties.agreement",
@@ -162,6 +166,7 @@ __all__ = [
     "publish_notebook",
     "report",
     "request_signature",
+    "restore_backup",
     "reveal",
     "sample_rows",
     "set_disclosure",
@@ -172,6 +177,7 @@ __all__ = [
     "unpublish_results",
     "verify",
     "withdraw_handover",
+    "write_backup",
     "write_confirmed_notebook",
     "write_signer_list",
 ]

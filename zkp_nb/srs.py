@@ -237,6 +237,13 @@ def other_setup(named: str, used: str) -> SetupError:
     )
 
 
+def development_secret_path() -> Path:
+    """Returns the lasting place of the secret from which the user's development setup is generated."""
+    if os.environ.get("ZKP_NB_CACHE"):
+        return cache_folder() / DEVELOPMENT_FOLDER / "trapdoor"
+    return _kept_secret()
+
+
 def _kept_secret() -> Path:
     return data_folder() / "development-set-up"
 

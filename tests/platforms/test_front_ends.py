@@ -87,12 +87,17 @@ def test_colab_gives_the_notebook_and_downloads_the_result(tmp_path):
         assert "Colab did not hand over this notebook" in str(run_cell(client, "%zkp_marks").outputs)
         page.write_text(json.dumps({"cells": cells, "metadata": {"colab": {"name": "pay.ipynb"}}}))
         assert "Marks: 1 can be confirmed." in str(run_cell(client, "%zkp_marks").outputs)
-        printed = str(run_cell(client, "%zkp_publish", answers=["y", "n"]).outputs)
+        answers = ["y", "n", "a secret", "a sceret", "a secret", "a secret"]
+        printed = str(run_cell(client, "%zkp_publish", answers=answers).outputs)
         first_cell = README.read_text("utf-8").partition("```python\n")[2].partition("```")[0]
         assert "[proven" in str(run_cell(client, first_cell).outputs)
         assert "'ename'" not in str(run_cell(client, "%zkp_graph").outputs)
     assert "What readers see" in printed
     assert "Downloading pay.result.html" in printed
+    (backup,) = folder.glob("backup-*.age")
+    assert f"Downloading {backup.name}" in printed
+    assert "a secret" not in printed
+    assert zkp.restore_backup(backup, passphrase="a secret", project=tmp_path / "next session").key
     agreement_id = zkp.check_result(folder / "pay.result").method.agreement_id
     assert zkp.check_result(folder / "pay.result", agreement_id).verdict == "draft"
 

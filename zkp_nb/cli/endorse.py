@@ -2,11 +2,13 @@
 
 from __future__ import annotations
 
+import sys
 from collections.abc import Sequence
 from pathlib import Path
 from typing import TYPE_CHECKING, Unpack
 
 import click
+from click.core import ParameterSource
 
 from zkp_nb.cli.common import open_project
 from zkp_nb.cli.output import data_file, project_option, say
@@ -19,7 +21,7 @@ if TYPE_CHECKING:
 
 @click.group()
 def key() -> None:
-    """Create or show your signing and encryption keys (not the API keys of a ledger node)."""
+    """Create, show or back up your signing and encryption keys (not the API keys of a ledger node)."""
 
 
 @key.command()
@@ -55,6 +57,66 @@ def encryption() -> None:
     say(
         f"Give that key to a custodian or an author, for their --to. Keep {identity_path()} secret.", err=True
     )
+
+
+@key.command()
+@click.argument("file", type=data_file)
+@click.option(
+    "--to",
+    multiple=True,
+    metavar="KEY",
+    help="Encrypt it to a colleague's key, from their `zkp key encryption`. May be repeated.",
+)
+@click.option("--replace", is_flag=True, help="Replace an earlier backup of that name.")
+@project_option
+def backup(file: Path, to: Sequence[str], replace: bool, folder: Path) -> None:
+    """Write your keys and your project into one encrypted FILE.
+
+    Without --to, it asks for a passphrase, or takes it from ZKP_NB_PASSPHRASE. It lists the data files that you must
+    keep beside it.
+    """
+    from zkp_nb.parties.backup.writing import check_target, write_backup
+
+    check_target(file, folder, replace=replace)
+    passphrase = None if to else _ask_passphrase(is_new=True)
+    is_named = click.get_current_context().get_parameter_source("folder") is ParameterSource.COMMANDLINE
+    written = write_backup(
+        file, passphrase=passphrase, to=to, project=folder if is_named else None, replace=replace
+    )
+    for line in written.lines():
+        say(line)
+
+
+@key.command()
+@click.argument("file", type=data_file)
+@click.option(
+    "--identity",
+    type=data_file,
+    metavar="KEY_FILE",
+    help="The private key that opens a backup that was made with --to. Default: your own.",
+)
+@project_option
+def restore(file: Path, identity: Path | None, folder: Path) -> None:
+    """Bring back the keys and the project of a backup FILE.
+
+    Run it in the folder of your notebooks. It adds only what is missing, and never replaces a key or newer work. If it
+    is interrupted, run it again.
+    """
+    from zkp_nb.parties.backup.archive import needs_passphrase
+    from zkp_nb.parties.backup.restoring import restore_backup
+
+    passphrase = _ask_passphrase(is_new=False) if needs_passphrase(file) else None
+    for line in restore_backup(file, passphrase=passphrase, identity=identity, project=folder).lines():
+        say(line)
+
+
+def _ask_passphrase(*, is_new: bool) -> str:
+    from zkp_nb.parties.backup.archive import given_passphrase
+
+    passphrase = given_passphrase(None)
+    if passphrase or not sys.stdin.isatty():
+        return passphrase
+    return str(click.prompt("Passphrase", hide_input=True, confirmation_prompt=is_new, err=True))
 
 
 @key.command()

@@ -16,6 +16,7 @@ from zkp_nb.errors import LedgerError
 from zkp_nb.formats.note import ED25519, NoteError, Signer, VerifierKey, decode_base64
 from zkp_nb.util.encoding import decode_text
 from zkp_nb.util.files import data_folder, write_private
+from zkp_nb.util.git import keep_from_git
 from zkp_nb.util.locks import file_lock
 
 _VARIABLE: Final = "ZKP_NB_SIGNING_KEY"
@@ -52,6 +53,7 @@ def create_key(name: str) -> str:
             todo="Use a name such as ada@example.org.",
         )
     secret = base64.b64encode(ED25519 + signer.private.private_bytes_raw()).decode()
+    keep_from_git(path)
     try:
         with file_lock(path):
             if os.path.lexists(path):
@@ -74,6 +76,11 @@ def own_signer() -> Signer | None:
     path = key_path()
     if not os.environ.get(_VARIABLE) and not os.path.lexists(path):
         return None
+    return read_signer(path)
+
+
+def read_signer(path: Path) -> Signer:
+    """Returns the key in a file. Raises `LedgerError` if it is unreadable or damaged."""
     todo = f"Restore the file, name another in {_VARIABLE}, or remove both to stop signing."
     try:
         line = decode_text(path.read_bytes()).strip()

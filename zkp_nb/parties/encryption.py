@@ -15,6 +15,7 @@ from pyrage import x25519
 from zkp_nb.formats.bundles import Bundle, BundleError, Kind, is_encrypted, open_bundle
 from zkp_nb.util.encoding import decode_text
 from zkp_nb.util.files import data_folder, write_atomically, write_private
+from zkp_nb.util.git import keep_from_git
 from zkp_nb.util.locks import file_lock
 
 _VARIABLE: Final = "ZKP_NB_ENCRYPTION_KEY"
@@ -47,12 +48,13 @@ def encryption_key() -> str:
     path = identity_path()
     try:
         if not os.path.lexists(path):
+            keep_from_git(path)
             with file_lock(path):
                 if not os.path.lexists(path):  # Another process may have been first.
                     write_private(path, f"{x25519.Identity.generate()}\n")
     except OSError as error:
         raise BundleError(f"The encryption key {path} cannot be written.", why=f"{error.strerror}.") from None
-    return str(_read_identities(path)[0].to_public())
+    return str(read_identities(path)[0].to_public())
 
 
 def parse_recipients(keys: str | Sequence[str], role: str = "analyst") -> list[x25519.Recipient]:
@@ -101,12 +103,20 @@ def open_encrypted(path: str | os.PathLike[str], kind: Kind, scratch: Path) -> I
 
 
 def _decrypt(path: Path, kind: Kind, scratch: Path) -> Path:
-    key_file = identity_path()
-    ask_again = f"Name the right key file in {_VARIABLE}. {_OTHER_WAY[kind]}"
+    plain = scratch / f"{os.urandom(8).hex()}.{kind}"
+    decrypt_file(path, plain, identity_path(), f"Name the right key file in {_VARIABLE}. {_OTHER_WAY[kind]}")
+    return plain
+
+
+def decrypt_file(path: Path, plain: Path, key_file: Path, ask_again: str) -> None:
+    """Decrypts a file into a new one of a scratch folder.
+
+    Args:
+        ask_again: what the user can do if the key is missing or wrong.
+    """
     if not os.path.lexists(key_file):
         raise BundleError(f"{path} is encrypted, and there is no key in {key_file}.", todo=ask_again)
-    identities = _read_identities(key_file)
-    plain = scratch / f"{os.urandom(8).hex()}.{kind}"
+    identities = read_identities(key_file)
     try:
         with path.open("rb") as source, plain.open("xb", buffering=_CHUNK_BYTES) as output:
             start = source.read(_CHUNK_BYTES)
@@ -126,10 +136,9 @@ def _decrypt(path: Path, kind: Kind, scratch: Path) -> Path:
             why=f"{error.strerror or 'It is incomplete, or was changed after it was encrypted'}.",
             todo="Check that the temporary folder has room, or ask its sender for the file again.",
         ) from None
-    return plain
 
 
-def _read_identities(path: Path) -> list[x25519.Identity]:
+def read_identities(path: Path) -> list[x25519.Identity]:
     """Reads a file as `age-keygen` writes it: one key on each line, and comments."""
     todo = f"Restore the file, or name another in {_VARIABLE}."
     try:

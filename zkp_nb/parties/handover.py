@@ -45,6 +45,7 @@ from zkp_nb.proving.project.handover_terms import terms_for
 from zkp_nb.proving.project.signed_files import default_name
 from zkp_nb.table.files import data_file
 from zkp_nb.util.connection import current_connection
+from zkp_nb.util.git import keep_from_git
 from zkp_nb.util.scratch import confidential_folder
 from zkp_nb.util.text import printable
 
@@ -262,6 +263,7 @@ def write_handover(
                 content.update({path.name: path for path in (signed.receipt, signed.opening)})
             members.update({f"{FILES}/{number}/{place}": path for place, path in content.items()})
         plain = scratch / target.name if recipients else target
+        keep_from_git(plain)
         write_bundle(
             plain,
             "handover",

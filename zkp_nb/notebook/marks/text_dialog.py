@@ -2,7 +2,9 @@
 
 from __future__ import annotations
 
+import getpass
 from argparse import Namespace
+from datetime import UTC, datetime
 from functools import partial
 from pathlib import Path
 from typing import Any
@@ -14,6 +16,8 @@ from zkp_nb.notebook.marks import colab
 from zkp_nb.notebook.marks.author_output import AuthorOutput
 from zkp_nb.notebook.marks.frames import frame_files, save_variables
 from zkp_nb.notebook.marks.front_end import find_notebook
+from zkp_nb.parties.backup.archive import PASSPHRASE_VARIABLE, given_passphrase
+from zkp_nb.parties.backup.writing import write_backup
 from zkp_nb.parties.publication.asking import publish_after_asking
 from zkp_nb.parties.publication.editions import edition_request
 from zkp_nb.parties.publication.preparing import prepare
@@ -65,6 +69,7 @@ def publish_saved_notebook(shell: Any, given: Namespace) -> None:
             for line in request.lines():
                 _say(line)
             _offer_downloads(shell, request.path)
+            _offer_backup(shell, may_ask=not given.yes)
             return
         if given.propose:
             proposal = propose(publication, out=out, progress=progress)
@@ -89,6 +94,7 @@ def publish_saved_notebook(shell: Any, given: Namespace) -> None:
         )
     if published:
         _offer_downloads(shell, published.page, published.result)
+        _offer_backup(shell, may_ask=not given.yes)
 
 
 def _offer_downloads(shell: Any, *files: Path | None) -> None:
@@ -96,6 +102,40 @@ def _offer_downloads(shell: Any, *files: Path | None) -> None:
     if colab.is_colab(shell):
         for file in filter(None, files):
             colab.download(file)
+
+
+def _offer_backup(shell: Any, *, may_ask: bool) -> None:
+    """Downloads a backup in Colab, which deletes the key and the project with the session."""
+    if not colab.is_colab(shell):
+        return
+    _say("Colab deletes your key and your project with this session, and you need them to go on later.")
+    passphrase = given_passphrase(None)
+    if may_ask and not passphrase:
+        passphrase = _ask_passphrase()
+    if not passphrase:
+        _say(
+            f"No backup was made. Set {PASSPHRASE_VARIABLE}, run zkp.write_backup('backup.age'), and download it."
+        )
+        return
+    try:
+        backup = write_backup(f"backup-{datetime.now(UTC):%Y%m%d-%H%M%S}.age", passphrase=passphrase)
+    except ZkpError as error:  # The publication itself has succeeded.
+        _say(f"Warning: {error}")
+        return
+    for line in backup.lines():
+        _say(line)
+    colab.download(backup.path)
+
+
+def _ask_passphrase() -> str:
+    try:
+        while passphrase := getpass.getpass("A passphrase for a backup, or nothing to make none: "):
+            if getpass.getpass("The same passphrase again: ") == passphrase:
+                return passphrase
+            _say("The two differ.")
+    except (EOFError, OSError, NotImplementedError):
+        pass
+    return ""
 
 
 def _withdraw(notebook: Path, given: Namespace) -> None:

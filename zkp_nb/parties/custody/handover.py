@@ -28,6 +28,7 @@ from zkp_nb.table import DataFile
 from zkp_nb.table.files import data_file
 from zkp_nb.table.recorded.stored import read_as_signed
 from zkp_nb.util.files import save
+from zkp_nb.util.git import keep_from_git
 from zkp_nb.verification.openings import Opening
 from zkp_nb.verification.slips import check_signer
 
@@ -123,6 +124,7 @@ def sign_source(
     statement = signer.sign(name, table.cells, terms, dataset.record, source.accepted, lists)
     # Earlier statements on the same table may be meant for other analysts.
     sent = receipt._without_handovers().endorsed([signature]).with_handovers([statement])
+    keep_from_git(receipt_path.with_suffix(".opening"))
     opening_path = Opening.read(opening.to_bytes()).save(receipt_path.with_suffix(".opening"))
     save(receipt_path, "", sent.to_bytes(), "The receipt")
     if signature not in receipt.signatures:

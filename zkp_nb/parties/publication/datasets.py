@@ -29,6 +29,7 @@ from zkp_nb.parties.publication.signed_datasets import SignedDatasets
 from zkp_nb.parties.publication.sources import SourceValues, has_usual_type
 from zkp_nb.proving.disclosure.policy import Policy
 from zkp_nb.proving.project.kept_datasets import KeptDataset, find_datasets
+from zkp_nb.proving.project.places import plain_path
 from zkp_nb.proving.project.publications import PublicationRecord, read_publications
 from zkp_nb.srs import table_depth
 from zkp_nb.table import ColumnType
@@ -275,8 +276,10 @@ def _obstacle(
 
 def _change_since(publications: Sequence[PublicationRecord], name: str, values: SourceValues) -> str:
     for publication in reversed(publications):
-        files = {source.file for source in publication.sources.values()}
-        if not publication.has_fresh_ids and (name in publication.sources or values.file in files):
+        files = {plain_path(source.file) for source in publication.sources.values()}
+        if not publication.has_fresh_ids and (
+            name in publication.sources or plain_path(values.file) in files
+        ):
             return f"its values, as this notebook reads them, differ from those in {fence(publication.title)}"
     return ""
 

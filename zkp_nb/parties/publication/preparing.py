@@ -11,6 +11,7 @@ from math import ceil
 from pathlib import Path
 from typing import Final
 
+from zkp_nb.circuits.naming import fence
 from zkp_nb.compiler.source.script import ShownOptions
 from zkp_nb.formats.methods.document import Method
 from zkp_nb.methods.assembly.assembling import ScriptRefused
@@ -37,6 +38,7 @@ from zkp_nb.proving.project.signatures import read_signatures
 from zkp_nb.proving.public_setup import bytes_to_download
 from zkp_nb.srs import MAX_SMALL_ROWS
 from zkp_nb.util.connection import Connection, current_connection
+from zkp_nb.util.git import would_commit
 from zkp_nb.util.shared_work import sharing_work
 
 LINKING: Final = (
@@ -159,6 +161,16 @@ class Publication:
             sentences.append("That server makes the proofs, so it sees the rows.")
         return sentences
 
+    @cached_property
+    def git_notes(self) -> list[str]:
+        """A note for each data file that git would commit. It is no warning, since the repository may be private."""
+        return [
+            f"Git tracks {fence(path.name)}, or `git add .` would add it. If its rows are confidential, "
+            "list it in `.gitignore`, and remove it from the repository."
+            for path in dict.fromkeys(self.marked.sources.values())
+            if would_commit(path)
+        ]
+
     @property
     def needs_acceptance(self) -> bool:
         """Whether some warning stops a command that cannot ask."""
@@ -201,6 +213,7 @@ class Publication:
             yield f"  - {LINKING} --fresh-id avoids that."
         yield from self.signature_sentences(setup, fresh_id=fresh_id)
         yield from dict.fromkeys(self.review.assumptions)
+        yield from self.git_notes
         yield from (f"! {sentence}" for sentence in self.warnings)
 
 

@@ -21,6 +21,7 @@ from zkp_nb.formats.signed_datasets import Key, SignerStatement
 from zkp_nb.parties.encryption import open_encrypted, write_encrypted
 from zkp_nb.srs import MAX_ROWS
 from zkp_nb.table.recorded.stored import StoredReading
+from zkp_nb.util.git import keep_from_git
 from zkp_nb.util.scratch import confidential_folder
 from zkp_nb.verification.openings import Opening
 
@@ -130,6 +131,7 @@ def write_message(
 ) -> None:
     """Writes a request or a reply, encrypted if there are recipients."""
     if not recipients:
+        keep_from_git(target)
         write_bundle(target, kind, members, tables)
         return
     with confidential_folder() as scratch:

@@ -1,6 +1,7 @@
 """What a project remembers of its publications. All of it is private.
 
 publications/REFERENCE/publication.json   a `PublicationRecord`
+publications/REFERENCE/first-folder       where the project was at that time
 publications/REFERENCE/method.method
 publications/REFERENCE/footprint.npz      which rows are behind each figure
 publications/REFERENCE/ID.opening         one for each source
@@ -10,6 +11,8 @@ setups/ID.bases                           a trusted setup for drafts
 
 from __future__ import annotations
 
+import os
+from collections.abc import Callable
 from contextlib import suppress
 from pathlib import Path
 from typing import Final
@@ -19,9 +22,11 @@ from pydantic import ValidationError
 from zkp_nb.formats.bundles import METHOD
 from zkp_nb.formats.documents import Frozen
 from zkp_nb.formats.methods.prepared import PreparedStep
+from zkp_nb.proving.project.places import is_found, located_path, plain_path, stored_path
 from zkp_nb.util.files import write_private
 
 _RECORD_FILE: Final = "publication.json"
+_FIRST_FOLDER_FILE: Final = "first-folder"
 
 
 class PublishedSource(Frozen):
@@ -40,7 +45,7 @@ class PublishedSource(Frozen):
 
 
 class PublicationRecord(Frozen):
-    """One publication.
+    """One publication. Its file has the paths from the project's folder, and reading makes them absolute.
 
     Attributes:
         reference: that of its method. Unlike the agreement id, it confirms nothing.
@@ -75,7 +80,33 @@ class PublicationRecord(Frozen):
 
     def save(self, project: Path) -> None:
         """Lists it in the project. Call it last, once its other files are there."""
-        write_private(self._folder(project) / _RECORD_FILE, self.model_dump_json(indent=2))
+        stored = self._with_paths(lambda path: stored_path(project, path))
+        write_private(self._folder(project) / _FIRST_FOLDER_FILE, os.fsencode(plain_path(project)))
+        write_private(self._folder(project) / _RECORD_FILE, stored.model_dump_json(indent=2))
+
+    def _located(self, project: Path) -> PublicationRecord:
+        """Returns the record of a file, with the paths that its files have now."""
+        try:
+            first_folder = Path(os.fsdecode((self._folder(project) / _FIRST_FOLDER_FILE).read_bytes()))
+        except OSError:
+            first_folder = Path(self.notebook).parent / ".zkp"  # the usual place
+
+        def locate(path: str) -> str:
+            # Releases up to 0.3.0 stored absolute paths.
+            if os.path.isabs(path) and not is_found(Path(path)):
+                moved = located_path(project, stored_path(first_folder, path), first_folder)
+                return str(moved) if is_found(moved) else path
+            return str(located_path(project, path, first_folder))
+
+        return self._with_paths(locate)
+
+    def _with_paths(self, convert: Callable[[str], str]) -> PublicationRecord:
+        sources = dict(self.sources)
+        for name, source in self.sources.items():
+            if not source.prepared:
+                sources[name] = source.model_copy(update={"file": convert(source.file)})
+        paths = {"notebook": convert(self.notebook), "result": convert(self.result)}
+        return self.model_copy(update={**paths, "sources": sources})
 
     def _folder(self, project: Path) -> Path:
         return project / "publications" / self.reference
@@ -86,7 +117,7 @@ def read_publications(project: Path) -> list[PublicationRecord]:
     records = []
     for path in project.glob(f"publications/*/{_RECORD_FILE}"):
         with suppress(OSError, ValidationError):
-            records.append(PublicationRecord.model_validate_json(path.read_bytes()))
+            records.append(PublicationRecord.model_validate_json(path.read_bytes())._located(project))
     return sorted(records, key=lambda record: record.time)
 
 

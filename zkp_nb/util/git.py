@@ -1,0 +1,75 @@
+"""Keeps secret files out of a git repository that they lie in."""
+
+from __future__ import annotations
+
+import os
+import re
+import subprocess
+from contextlib import suppress
+from pathlib import Path
+from typing import Final
+
+from zkp_nb.util.files import data_folder
+
+_PATIENCE_SECONDS: Final = 10
+
+
+def keep_from_git(path: Path) -> None:
+    """Lists a secret file in the `.gitignore` beside it. Call it before the file is written.
+
+    Outside a repository, only the data folder gets one. A failure is ignored, since the file itself matters more.
+    """
+    folder = Path(os.path.abspath(path.parent))
+    is_data_folder = folder == Path(os.path.abspath(data_folder()))
+    with suppress(OSError):
+        if is_data_folder and not folder.exists():
+            _add_rule(folder, "*")
+        elif (is_data_folder or _is_in_repository(folder)) and not _is_ignored(folder, path.name):
+            _add_rule(folder, "/" + re.sub(r"[\\*?\[ ]", r"\\\g<0>", path.name))
+
+
+def would_commit(path: Path) -> bool:
+    """Returns whether git tracks a file, or `git add .` would add it. One file of a folder or a pattern suffices."""
+    path = Path(os.path.realpath(path))  # Of a link, git stores only the name of its target.
+    folder = next(parent for parent in (path, *path.parents) if parent.is_dir())
+    pathspec = f":({'literal' if path.exists() else 'glob'}){path.relative_to(folder).as_posix()}"
+    return bool(_ask_git(folder, "ls-files", "--cached", "--others", "--exclude-standard", "--", pathspec))
+
+
+def _is_in_repository(folder: Path) -> bool:
+    return any(os.path.lexists(parent / ".git") for parent in (folder, *folder.parents))
+
+
+def _is_ignored(folder: Path, name: str) -> bool:
+    return bool(_ask_git(folder, "check-ignore", "--no-index", "--", f"./{name}"))
+
+
+def _add_rule(folder: Path, rule: str) -> None:
+    folder.mkdir(parents=True, exist_ok=True)
+    file = folder / ".gitignore"
+    rules = file.read_bytes() if file.exists() else b""
+    line = os.fsencode(rule)
+    if {line, b"*"}.isdisjoint(rules.splitlines()):
+        is_last_line_open = rules and not rules.endswith(b"\n")
+        with file.open("ab") as output:
+            output.write((b"\n" if is_last_line_open else b"") + line + b"\n")
+
+
+def _ask_git(folder: Path, *arguments: str) -> bytes:
+    """Returns what git prints, which is nothing outside a repository or without git."""
+    if not _is_in_repository(folder):
+        return b""
+    # A repository's configuration may name any program as its monitor.
+    command = ["git", "-c", "core.fsmonitor=false", *arguments]
+    try:
+        done = subprocess.run(
+            command,
+            cwd=folder,
+            stdin=subprocess.DEVNULL,
+            capture_output=True,
+            timeout=_PATIENCE_SECONDS,
+            check=False,
+        )
+    except (OSError, subprocess.TimeoutExpired):
+        return b""
+    return done.stdout
