@@ -2,7 +2,9 @@
 
 import json
 import os
+import threading
 from contextlib import contextmanager
+from http.server import BaseHTTPRequestHandler, HTTPServer
 from pathlib import Path
 from textwrap import dedent
 
@@ -38,6 +40,15 @@ COLAB = {
 }
 """Stands in for `google.colab`, which works only with Google's page."""
 
+IMPORT_PREINSTALLED = """
+import sys
+for name in [name for name in sys.modules if name.partition(".")[0] == "psutil"]:
+    del sys.modules[name]
+sys.path.insert(0, {folder!r})
+import psutil, duckdb, polars, sqlglot
+sys.path.remove({folder!r})
+"""
+
 
 @contextmanager
 def kernel_in(folder, *arguments, **variables):
@@ -71,6 +82,30 @@ def run_cell(client, code, answers=()):
     return cell
 
 
+@contextmanager
+def colab_server(runtime, kernel_id):
+    """Stands in for the Jupyter server of Colab, which lists each notebook under its title."""
+    sessions = [
+        {"name": "other.ipynb", "kernel": {"id": "other"}},
+        {"name": "pay.ipynb", "kernel": {"id": kernel_id}},
+    ]
+
+    class Handler(BaseHTTPRequestHandler):
+        def do_GET(self):
+            self.send_response(200 if self.path == "/api/sessions" else 404)
+            self.end_headers()
+            self.wfile.write(json.dumps(sessions).encode())
+
+    with HTTPServer(("127.0.0.1", 0), Handler) as server:
+        threading.Thread(target=server.serve_forever, daemon=True).start()
+        listing = {"url": f"http://127.0.0.1:{server.server_port}/", "token": "", "pid": os.getpid()}
+        (runtime / "jpserver-1.json").write_text(json.dumps(listing))
+        try:
+            yield
+        finally:
+            server.shutdown()
+
+
 @pytest.mark.slow("colab")
 def test_colab_gives_the_notebook_and_downloads_the_result(tmp_path):
     folder, package, page = tmp_path / "content", tmp_path / "google/colab", tmp_path / "page.json"
@@ -80,12 +115,19 @@ def test_colab_gives_the_notebook_and_downloads_the_result(tmp_path):
         (package / name).write_text(dedent(code))
     staff_table().to_csv(folder / "staff.csv", index=False)
     kernel = "--IPKernelApp.kernel_class=google.colab._kernel.Kernel"
-    with kernel_in(folder, kernel, PYTHONPATH=str(tmp_path), PAGE=str(page)) as client:
+    variables = {"PYTHONPATH": str(tmp_path), "PAGE": str(page), "JUPYTER_RUNTIME_DIR": str(tmp_path)}
+    with (
+        kernel_in(folder, kernel, **variables) as client,
+        colab_server(tmp_path, Path(client.connection_file).stem),
+    ):
+        # Colab's kernel has imported these before pip replaces them.
+        if preinstalled := os.environ.get("ZKP_NB_COLAB_PACKAGES"):
+            run_cell(client, IMPORT_PREINSTALLED.format(folder=preinstalled))
         cells = [
             run_cell(client, code) for code in ("%load_ext zkp_nb", READ, "staff.groupby('sex').pay.sum()")
         ]
         assert "Colab did not hand over this notebook" in str(run_cell(client, "%zkp_marks").outputs)
-        page.write_text(json.dumps({"cells": cells, "metadata": {"colab": {"name": "pay.ipynb"}}}))
+        page.write_text(json.dumps({"cells": cells, "metadata": {"colab": {"provenance": []}}}))
         assert "Marks: 1 can be confirmed." in str(run_cell(client, "%zkp_marks").outputs)
         answers = ["y", "n", "a secret", "a sceret", "a secret", "a secret"]
         printed = str(run_cell(client, "%zkp_publish", answers=answers).outputs)
