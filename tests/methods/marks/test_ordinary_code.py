@@ -74,3 +74,14 @@ def test_a_stopwatch_is_no_gap_in_the_article(tmp_path, worker):
     marked = mark_notebook(run_notebook(tmp_path, [READ, "len(staff)", watch]), editing=Editing(worker))
     assert [mark.state for mark in marked.marks] == ["confirmable", "withheld"]
     assert [result.name for result in marked.method.notebook.results()] == ["cell_2"]
+
+
+def test_a_list_of_labels_among_many_strings_is_no_mask(tmp_path, worker):
+    branches = [f"Branch {chr(97 + row % 3)}" if row % 2 else f"Town {row**3:x}" for row in range(600)]
+    pd.DataFrame({"branch": branches, "pay": range(600)}).to_csv(tmp_path / "staff.csv", index=False)
+    cells = [
+        "import pandas as pd\nstaff = pd.read_csv('staff.csv', dtype={'branch': object})",
+        "sums = staff.groupby('branch').pay.sum()\nsums.loc[sums.nlargest(3).index.tolist()]",
+    ]
+    (mark,) = mark_notebook(run_notebook(tmp_path, cells), editing=Editing(worker)).marks
+    assert mark.state == "confirmable", mark.detail

@@ -23,6 +23,7 @@ from zkp_nb.frontends.pandas.series import Series
 from zkp_nb.frontends.pandas.table import Level, Table, is_columns, listed, may_match_nulls, sort_keys
 from zkp_nb.frontends.pandas.values import labels_index, method
 from zkp_nb.frontends.regression.term_rows import terms_between
+from zkp_nb.frontends.relations.deferred import is_deferred
 from zkp_nb.frontends.relations.drawing import Draw
 from zkp_nb.frontends.symbolic import CONTEXT, Symbolic, Unknown, is_version_3
 from zkp_nb.util.reasons import Reason
@@ -31,12 +32,17 @@ from zkp_nb.util.reasons import Reason
 def is_mask(key: Any) -> bool:
     if isinstance(key, Series):
         kind = key.col.kind
-        return kind == "bool" or (
-            kind == "object" and not isinstance(key.col.first(), str) and type(key) is not Index
-        )
+        return kind == "bool" or (kind == "object" and not _holds_labels(key.col) and type(key) is not Index)
     if isinstance(key, list | np.ndarray):
         return len(key) > 0 and all(isinstance(each, bool | np.bool_) for each in key)
     return False
+
+
+def _holds_labels(col: Col) -> bool:
+    """Whether a column of objects has strings. Of a source's columns, only one with many has no known first value."""
+    first = col.first()
+    is_from_source = isinstance(col.expr, Column) and not is_deferred(col.expr.name)
+    return isinstance(first, str) or (first is None and is_from_source and not is_version_3())
 
 
 def is_all(key: Any) -> bool:
@@ -82,7 +88,7 @@ def _label_test(col: Col, key: Any) -> Col:
 def _bound_test(col: Col, test: str, bound: Any) -> Col:
     """Compares labels with one end of a slice. A time that `str` has written stands for its whole second or day."""
     text, time = vars(bound).get("written_time", (None, None)) if isinstance(bound, Scalar) else (None, None)
-    if col.kind != "time" or text is None or text is not bound.col or is_version_3():
+    if col.kind != "time" or time is None or text is not bound.col or is_version_3():
         return a.compare(test, col, constant(bound))
     unit = "D" if time.is_date else "s"
     is_whole = a.compare("=", time, times.floor(time, unit))
