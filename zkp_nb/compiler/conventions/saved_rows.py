@@ -160,7 +160,7 @@ def _storable(column: Cells) -> Cells | None:
     if isinstance(dtype, pd.SparseDtype):
         return pd.Series(column.to_numpy())
     if isinstance(dtype, pd.ArrowDtype) and dtype.kind not in "biufmM":
-        return _storable(pd.Series(column.to_numpy(object, na_value=None)))
+        return _storable(pd.Series([None if cell is pd.NA else cell for cell in column.tolist()]))
     if dtype.kind in "biufmM" or isinstance(dtype, pd.StringDtype):
         return column
     if not isinstance(dtype, np.dtype):

@@ -129,7 +129,7 @@ def _used_columns(
     strings = in_call if names_columns else list(_strings_after(later, location))
     named = set(strings)
     named.update(name for string in strings for match in _FIELD.findall(string) for name in match)
-    columns = [label for label in labels if label in named]
+    columns: list[object] = [label for label in labels if label in named]
     is_added_up = any(re.fullmatch(r"\w+\(.*\)(:[A-Z])?", string) for string in strings)
     may_draw_less = is_added_up or any(_MAY_DRAW_LESS.search(ast.unparse(node)) for node in later)
     return columns or list(labels), bool(columns) and is_constant(arguments) and not may_draw_less

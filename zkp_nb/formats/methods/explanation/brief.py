@@ -122,9 +122,10 @@ class BriefWords(Phrases):
             case t.Apply("signed_text", (number, _)):
                 return self._figure(number, None)
             case t.Apply("round" | "round_even", (number, t.Constant("number", places))):
-                if decimals is not None and int(places) >= decimals:
+                if decimals is not None and places.isdigit() and float(places) >= decimals:
                     return self._figure(number, decimals)
-                return call_phrase(value, lambda part: self._figure(part, decimals))
+                rounded = self._figure(number, decimals)
+                return call_phrase(value, lambda part: rounded if part is number else self[part])
         return self[value]
 
     def _reference(self, rows: t.Rows) -> Phrase:
