@@ -68,3 +68,23 @@ def test_a_code_book_is_no_list_of_people(review, tmp_path, heading, labels, has
     counts = f"staff.merge(pd.read_csv('shifts.csv'), on='shift')['{heading}'].value_counts()"
     staff = staff_table().rename(columns={"name": "employee"}).assign(shift=[0, 1, 2, 3] * 20)
     assert ("cell_3" in review(staff, "len(staff)", counts).results) != has_people
+
+
+def test_a_total_with_one_persons_further_payment_is_a_difference(review):
+    staff = staff_table().assign(severance=[41_999] + [0] * 79, bonus=range(100, 180))
+    totals = ["staff.pay.sum()", "(staff.pay + staff.severance).sum()", "(staff.pay + staff.bonus).sum()"]
+    (finding,) = review(staff, *totals).findings
+    assert (finding.result, finding.others, finding._is_advisory) == ("cell_3", ("cell_2",), True)
+
+
+def test_the_row_count_gives_the_only_dropped_group(review):
+    staff = staff_table().assign(
+        test=["positive"] + ["negative"] * 79,
+        site=["town"] * 79 + [None],
+        level=["board", "chief"] + ["staff"] * 78,
+    )
+    cells = [
+        f"counts = staff.{name}.value_counts()\ncounts[counts > 7]" for name in ("test", "site", "level")
+    ]
+    (finding,) = (finding for finding in review(staff, *cells).findings if finding.kind == "small-group")
+    assert (finding.result, finding._is_advisory) == ("cell_2", True)

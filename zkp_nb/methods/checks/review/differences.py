@@ -12,7 +12,7 @@ import numpy as np
 
 from zkp_nb.methods.checks.review.figures import Figures
 from zkp_nb.methods.checks.review.influence import Total
-from zkp_nb.methods.checks.review.origins import COUNT, is_statistic
+from zkp_nb.methods.checks.review.origins import COLUMN_BITS, COUNT, is_statistic
 from zkp_nb.methods.checks.review.row_sets import RowSets, differ_by_one_person
 
 
@@ -105,7 +105,10 @@ def shifted_totals(outputs: Mapping[str, Figures], sets: RowSets, threshold: int
 def _totals_of_same_rows(
     outputs: Mapping[str, Figures], sets: RowSets, threshold: int
 ) -> list[dict[Total, set[str]]]:
-    """For each topic and set of rows that has several totals, the outputs that have each."""
+    """For each column and set of rows that has several totals, the outputs that have each.
+
+    The total of pay and severance is one of both columns, so it is compared with the total of pay alone.
+    """
     identify = cache(sets.in_originals)
     holders: dict[tuple[int, int], dict[Total, set[str]]] = defaultdict(lambda: defaultdict(set))
     for name, figures in outputs.items():
@@ -113,7 +116,9 @@ def _totals_of_same_rows(
         topics = figures.origins.topics[is_large].tolist()
         for topic, number in zip(topics, figures.origins.sets[is_large].tolist(), strict=True):
             if isinstance(total := sets.notes.get(number), Total):
-                holders[topic, identify(sets.without_note(number))][total].add(name)
+                columns = [1 << bit for bit in range(COLUMN_BITS) if topic >> bit & 1]
+                for column in columns or [COUNT]:
+                    holders[column, identify(sets.without_note(number))][total].add(name)
     return [totals for totals in holders.values() if len(totals) > 1]
 
 

@@ -15,6 +15,8 @@ from zkp_nb.circuits.plans.integers import Places
 from zkp_nb.circuits.wording import count_of
 from zkp_nb.formats.cells.vectors import Mask
 from zkp_nb.formats.methods.notebook import LAYOUT_COLUMNS
+from zkp_nb.formats.plan import operators as op
+from zkp_nb.formats.plan.expressions import Column
 from zkp_nb.methods.checks.review.origins import CONSTANT, FROM_EXTREME, Origins, Role, is_statistic
 from zkp_nb.methods.checks.review.row_sets import EMPTY, RowSets
 from zkp_nb.methods.checks.review.steps import Tracer
@@ -50,6 +52,7 @@ class Figures:
         is_blank: the cell is empty or a constant, in a column that can hold figures.
         is_of_nobody: the cell is a figure, such as a count of 0, to which nobody contributes.
         is_amount: for each column, whether it has numbers or times.
+        groups: the sets of rows of its groups, also of those that a later step drops.
     """
 
     result: Result
@@ -59,6 +62,7 @@ class Figures:
     is_blank: Mask
     is_of_nobody: Mask
     is_amount: Mask
+    groups: frozenset[int] = frozenset()
 
     def has_names(self) -> bool:
         """Whether a cell names someone."""
@@ -185,4 +189,19 @@ def trace_figures(tracer: Tracer, lowered: LoweredPlan, result: Result) -> Figur
         is_blank=(cells.sets == EMPTY) & ~np.array(is_constant),
         is_of_nobody=np.column_stack(is_of_nobody),
         is_amount=np.array([kind not in ("text", "bool") for kind in kinds]),
+        groups=_labelled_groups(tracer, lowered.lowering, lowered.plan.input),
     )
+
+
+def _labelled_groups(tracer: Tracer, lowering: TracedLowering, plan: op.Plan) -> frozenset[int]:
+    """Returns the sets of rows of the groups that a plan ends in. Those with an empty label do not count."""
+    while not isinstance(plan, op.Aggregate):
+        if len(op.inputs_of(plan)) != 1:
+            return frozenset()
+        (plan,) = op.inputs_of(plan)
+    if not (plan.keys and plan in lowering.relations):
+        return frozenset()
+    step = tracer.step(lowering, plan)
+    has_labels = [is_present(step.relation, Column(name=key.name)) for key in plan.keys]
+    is_group = np.logical_and.reduce([step.relation.rows.mask, *has_labels])
+    return frozenset(step.rows.spread(len(is_group)).sets[is_group].tolist())

@@ -43,6 +43,7 @@ class Inferences:
     def of_output(self, name: str, counted_sources: Iterable[int]) -> Iterator[Inference]:
         """Yields the inferences from an output, given the rows of each source whose row count is public."""
         figures = self._outputs[name]
+        sources = list(counted_sources)
         inferences = [
             Inference(
                 "a label that is the value of one person, although its figure is blank",
@@ -50,7 +51,11 @@ class Inferences:
             ),
             Inference(
                 "a blank that follows from the published number of rows",
-                self._undone_blanks(figures, counted_sources),
+                self._undone_blanks(figures, sources),
+            ),
+            Inference(
+                "counts that omit one small group, whose size follows from the published number of rows",
+                self._counts_beside_dropped_group(figures, sources),
             ),
             Inference(
                 f"a regression that gives the mean of fewer than {self._threshold} people, such as a reference level",
@@ -113,12 +118,26 @@ class Inferences:
                     is_undone |= blanks
         return is_undone
 
+    def _counts_beside_dropped_group(self, figures: Figures, counted_sources: Iterable[int]) -> Mask:
+        """The counts of a table that lacks only one small group of a source, as `counts[counts > 7]` may."""
+        is_count = _is_count(figures)
+        if is_count.any() and not figures.suppressed_cells().any():
+            for source in counted_sources:
+                rest, people = self._rest_of(source, figures, is_count)
+                if rest in figures.groups and 0 < people < self._threshold:
+                    return is_count
+        return np.zeros_like(is_count)
+
     def _follows(self, source: int, figures: Figures, counts: Mask, blanks: int) -> bool:
         """Whether the rest of a source is one small blank, or leaves at most one person for each of several."""
+        _, people = self._rest_of(source, figures, counts)
+        return 0 < people < self._threshold and (blanks == 1 or people <= blanks)
+
+    def _rest_of(self, source: int, figures: Figures, counts: Mask) -> tuple[int, int]:
+        """The set of a source's rows that some counts omit, and the number of its people."""
         shown = self._sets.unite(figures.origins.sets[counts])
         rest = self._sets.subtract_pairs(np.array([source]), np.array([shown]))
-        (people,) = self._sets.count_people(rest).tolist()
-        return bool(0 < people < self._threshold and (blanks == 1 or people <= blanks))
+        return int(rest[0]), int(self._sets.count_people(rest)[0])
 
 
 def _is_count(figures: Figures) -> Mask:
