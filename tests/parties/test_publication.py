@@ -146,6 +146,17 @@ def test_a_name_in_a_filter_is_a_warning(tmp_path):
     )
 
 
+def test_only_a_rare_value_of_free_text_is_a_warning(tmp_path):
+    notes = ["no match"] * 20 + [f"note {row}" for row in range(20, len(STAFF))]
+    STAFF.assign(note=notes).to_csv(tmp_path / "staff.csv", index=False)
+    notebook = run_notebook(
+        tmp_path, [READ, "print(staff[~staff.note.isin(['no match', 'note 30'])].pay.sum())"]
+    )
+    assert prepare(notebook).warnings == [
+        "The public steps name 'note 30', from the column `note` of `staff`."
+    ]
+
+
 def test_data_that_change_during_the_review_are_refused(tmp_path):
     notebook = run_notebook(tmp_path, CELLS[:3])
     with pytest.raises(TableError, match="was changed while"):
@@ -258,7 +269,7 @@ def test_the_command_publishes_two_sheets_and_a_file(tmp_path, capsys):
     assert cli.run(["prove", "pay.ipynb", "--by", "Müller & Söhne"]) == 0
     said = capsys.readouterr().out
     assert said.index("This becomes public") < said.index("Wrote pay.result")
-    checked = zkp.check_result("pay.result", said.split()[-1])
+    checked = zkp.check_result("pay.result", re.search(r"agreed-[a-z0-9-]+", said)[0])
     assert [*map(int, figure_texts(checked._shown))] == [80, STAFF.age[:30].sum(), STAFF.age[30:].sum()]
 
 

@@ -17,6 +17,7 @@ from zkp_nb.methods.marks.finishing import MarkedNotebook
 from zkp_nb.methods.marks.untyped_text import is_from_library, listed_categories, literal_texts
 from zkp_nb.proving.evaluation.plans import Tables
 from zkp_nb.table.cell_texts import cell_texts
+from zkp_nb.verification.disclosure.small_groups import FEW_ROWS
 
 _MAX_NAMES: Final = 12
 _EQUALITIES: Final = ("=", "!=", "in", "not_distinct")
@@ -110,7 +111,15 @@ def named_people_warnings(method: Method, tables: Tables, by_source: Mapping[str
         table = tables[source].table
         for name in sorted((people.names | people.name_parts).intersection(table.names)):
             column = table.column(name)
-            if column.type.kind == "text" and (named := texts.intersection(cell_texts(column))):
+            if column.type.kind != "text":
+                continue
+            holders: dict[str, set[int]] = {}
+            for text, person in zip(cell_texts(column), people.numbers.tolist(), strict=False):
+                if text and text in texts:
+                    holders.setdefault(text, set()).add(person)
+            # In a column such as surnames or free text, only a rare value points to someone.
+            named = [text for text, own in holders.items() if name in people.names or len(own) < FEW_ROWS]
+            if named:
                 values = listed(map(repr, sorted(named)))
                 yield f"The public steps name {values}, from the column {fence(name)} of {fence(source)}."
 
