@@ -21,7 +21,7 @@ _AUTHORS_WAY_OUT: Final = (
 )
 """Unlike an analyst, an author need not write such a column to a file."""
 
-_PUBLIC_IN_NOTEBOOK: Final = (
+PUBLIC_IN_NOTEBOOK: Final = (
     "In a notebook, the option goes on a line `%zkp_marks --public FILE`, after `%load_ext zkp_nb`."
 )
 _NO_LIST: Final = "A cell cannot hold a list. Use `value_counts()` or `nunique()`."
@@ -57,7 +57,7 @@ def with_advice(problem: Problem, script: Script) -> Problem:
     if reason.code == "fitted-model" and script.mode.allows_unproven:
         rewrite = _AUTHORS_WAY_OUT
     if script.is_copy and (reason.code == "public-option" or problem.code == "needs-public-file"):
-        rewrite = f"{rewrite} {_PUBLIC_IN_NOTEBOOK}"
+        rewrite = f"{rewrite} {PUBLIC_IN_NOTEBOOK}"
     return replace(problem, cause=reason.cause, rewrite=rewrite)
 
 

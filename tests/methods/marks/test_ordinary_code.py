@@ -85,3 +85,21 @@ def test_a_list_of_labels_among_many_strings_is_no_mask(tmp_path, worker):
     ]
     (mark,) = mark_notebook(run_notebook(tmp_path, cells), editing=Editing(worker)).marks
     assert mark.state == "confirmable", mark.detail
+
+
+def test_a_loop_over_a_file_of_column_names_is_told_to_make_it_public(tmp_path, worker):
+    names = [f"skill_{letter}" for letter in "abcdefghijkl"]
+    skills = {name: [row % (place + 2) for row in range(80)] for place, name in enumerate(names)}
+    pd.DataFrame(skills).to_csv(tmp_path / "skills.csv", index=False)
+    (tmp_path / "names.csv").write_text("\n".join(["key", *names]))
+    cells = [
+        "import csv, pandas as pd\nskills = pd.read_csv('skills.csv')",
+        "rows = []\nwith open('names.csv') as file:\n    for row in csv.DictReader(file):\n"
+        "        rows.append([row['key'], skills[row['key']].sum()])\n"
+        "totals = pd.DataFrame(rows, columns=['skill', 'total'])\ntotals",
+    ]
+    path = run_notebook(tmp_path, cells)
+    (mark,) = mark_notebook(path, editing=Editing(worker)).marks
+    assert "add --public names.csv" in mark.detail
+    (mark,) = mark_notebook(path, editing=Editing(worker), public=["names.csv"]).marks
+    assert mark.state == "confirmable", mark.detail

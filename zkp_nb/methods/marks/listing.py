@@ -21,6 +21,7 @@ from zkp_nb.methods.marks.checks import PREPARED_ROWS
 from zkp_nb.methods.marks.draft import NotebookDraft
 from zkp_nb.methods.marks.looks import dress_results
 from zkp_nb.methods.marks.mark import Mark
+from zkp_nb.methods.marks.opened_files import advice_on_opened_files
 from zkp_nb.methods.marks.own_content import KEEP_COMMENT
 from zkp_nb.methods.proving.effort import memory_warnings
 
@@ -172,6 +173,8 @@ def _mark_result(draft: NotebookDraft, compiled: CompiledResult) -> Mark:
         _, line, cell = prepared[0].statement
         detail = f"{_prepared_detail(prepared)} {outcome.detail}".rstrip()
         return mark._replace(state="prepared", detail=detail, cause=(cell, line))
+    if outcome and outcome.detail == PREPARED_ROWS:
+        return mark._replace(state=outcome.state, detail=_prepared_rows_detail(draft, compiled))
     if outcome:
         return mark._replace(state=outcome.state, detail=outcome.detail, cause=outcome.cause)
     if compiled.outputs:
@@ -180,7 +183,9 @@ def _mark_result(draft: NotebookDraft, compiled: CompiledResult) -> Mark:
     if is_removed or result.name in draft.script.shown.without:
         return mark._replace(state="withheld", detail="You have left it out.")
     if result.status == "withheld":
-        return mark._replace(state="withheld", detail=PREPARED_ROWS if prepared else _ROWS)
+        return mark._replace(
+            state="withheld", detail=_prepared_rows_detail(draft, compiled) if prepared else _ROWS
+        )
     if result.status == "constant":
         return mark._replace(state="constant", detail="It is published as your own words.")
     if compiled.shows_only_time and draft.script.mode.allows_unproven:
@@ -188,6 +193,10 @@ def _mark_result(draft: NotebookDraft, compiled: CompiledResult) -> Mark:
     if problem := draft.selection.problems.get(result.name):
         return _with_problem(mark, problem)
     return mark._replace(detail=draft.selection.details.get(result.name, result.reason))
+
+
+def _prepared_rows_detail(draft: NotebookDraft, compiled: CompiledResult) -> str:
+    return f"{PREPARED_ROWS} {advice_on_opened_files(draft, compiled)}".rstrip()
 
 
 def _prepared_detail(steps: Sequence[PreparedFile]) -> str:
