@@ -58,3 +58,23 @@ def test_only_the_used_columns_of_a_shown_chart_are_published(path, worker):
 def test_without_the_author_a_table_needs_known_columns_and_no_finding(path, worker):
     marked = mark_notebook(path, editing=Editing(worker), purpose=unattended(PUBLICATION))
     assert [states(marked)[cell] for cell in (3, 4, 5)] == ["confirmable", "withheld", "withheld"]
+
+
+@pytest.mark.parametrize(
+    "drawing",
+    [
+        "for name in bill.columns:\n    chart.add_annotation(name='desk', text=name)",
+        "chart.add_annotation(name='desk', text=FIGURE)",
+    ],
+    ids=["loop", "variable"],
+)
+def test_a_table_keeps_the_figures_that_a_variable_names(tmp_path, worker, drawing):
+    table = "bill = staff.groupby('desk').pay.agg(['sum', 'mean']).reset_index()\nFIGURE = 'sum'"
+    path = run_notebook(tmp_path, [READ, f"import plotly.express as px\n{table}", "pass"])
+    edit_cells(path, {3: f"chart = px.scatter_matrix(bill)\n{drawing}\npass"})
+    notebook = nbformat.read(path, 4)
+    notebook.cells[2].outputs = [nbformat.v4.new_output("display_data", {"text/html": "<div></div>"})]
+    nbformat.write(notebook, path)
+    marked = mark_notebook(path, editing=Editing(worker))
+    assert list(marked.review.results["cell_3"].columns) == ["desk", "sum", "mean"]
+    assert "may have rows or columns" in marked.marks[0].detail

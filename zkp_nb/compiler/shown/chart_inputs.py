@@ -130,6 +130,10 @@ def _used_columns(
     named = set(strings)
     named.update(name for string in strings for match in _FIELD.findall(string) for name in match)
     columns: list[object] = [label for label in labels if label in named]
+    # A lone column is an axis. The figures against it are then named by a variable, as they may be in a loop.
+    has_loop = any(isinstance(part, ast.For | ast.comprehension) for node in later for part in ast.walk(node))
+    if not names_columns and (has_loop or len(columns) < 2):
+        return list(labels), False
     is_added_up = any(re.fullmatch(r"\w+\(.*\)(:[A-Z])?", string) for string in strings)
     may_draw_less = is_added_up or any(_MAY_DRAW_LESS.search(ast.unparse(node)) for node in later)
     return columns or list(labels), bool(columns) and is_constant(arguments) and not may_draw_less
