@@ -63,17 +63,19 @@ class SessionHandler(APIHandler):
     async def post(self) -> None:
         """Takes the file's path, and responds with its session and its folder."""
         path = self.request.body.decode(errors="replace")
-        sessions = self.session_manager
+        # Jupyter's own annotations do not fit its implementations.
+        sessions: Any = self.session_manager
+        kernels: Any = self.kernel_manager
         if await ensure_async(sessions.session_exists(path=path)):
             session = await sessions.get_session(path=path)
         else:
             # While it starts, Python imports from its working directory, where the sender may have put a module.
             os.makedirs(jupyter_runtime_dir(), mode=0o700, exist_ok=True)
-            kernel_id = await ensure_async(self.kernel_manager.start_kernel(cwd=jupyter_runtime_dir()))
+            kernel_id: str = await ensure_async(kernels.start_kernel(cwd=jupyter_runtime_dir()))
             session = await sessions.create_session(
                 path=path, name=os.path.basename(path), type="zkp-file", kernel_id=kernel_id
             )
-        answer = {"model": session, "folder": self.kernel_manager.cwd_for_path(path)}
+        answer = {"model": session, "folder": kernels.cwd_for_path(path)}
         await self.finish(json.dumps(answer, default=str))
 
 
