@@ -244,7 +244,7 @@ def _basis_lines(audit: Audit, method: Method) -> Iterator[str]:
 def _edition_lines(audit: Audit) -> Iterator[str]:
     if audit.method and audit.method.replaces:
         yield f"What changed in edition {len(audit.method.replaces) + 1}:"
-        sentences = (*change_sentences(audit.changes), *reason_sentences(audit.method))
+        sentences = (*change_sentences(audit.method, audit.changes), *reason_sentences(audit.method))
         yield from (f"        {sentence}" for sentence in sentences)
 
 

@@ -81,6 +81,9 @@ def least_version(fields: Mapping[str, object]) -> Literal[2, 3, 4, 5, 6]:
     notebook = fields.get("notebook")
     if isinstance(notebook, Notebook) and notebook._has_explored_tables:
         return 6
+    ledger = fields.get("ledger")
+    if ledger.is_static if isinstance(ledger, MethodLedger) else fields.get("replaces"):
+        return 6
     if isinstance(sources, Mapping) and any(source.prepared or source.dataset for source in sources.values()):
         return 5
     if fields.get("about"):
@@ -437,8 +440,15 @@ class Method(Document):
             raise MethodError("A question or an answer must name the dataset of each source.")
 
     def _check_editions(self) -> None:
-        if self.replaces and (self.about or not (self._author_key and self.ledger)):
-            raise MethodError("Only an author's own article in a ledger can have editions.")
+        if self.replaces and (self.about or not self._author_key):
+            raise MethodError("Only an author's own article can have editions.")
+        if self._site and not self._author_key:
+            raise MethodError("Only an author's own publication can be filed in a site.")
+
+    @property
+    def _site(self) -> str:
+        """The address of the static site in which it is filed; "" for a server, or without a ledger."""
+        return self.ledger.address if self.ledger and self.ledger.is_static else ""
 
     @property
     def _author_key(self) -> str:
@@ -493,6 +503,8 @@ class Method(Document):
     @property
     def page(self) -> str:
         """The address of its page in the register; "" if it names no ledger."""
+        if self._site:
+            return f"{self._site}/register/{self.reference}/"
         return f"{self.ledger.address}/register/{self.reference}" if self.ledger else ""
 
     def check_approval(self, approval: Approval) -> None:

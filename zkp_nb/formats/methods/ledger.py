@@ -11,7 +11,8 @@ from zkp_nb.formats.documents import Frozen
 from zkp_nb.formats.note import VerifierKey, check_local_name
 
 # Reports link to the address, so it has no credentials, query, fragment or characters that need escaping.
-_ADDRESS: Final = r"^https?://([a-z0-9._-]+|\[[0-9a-f:]+\])(:[0-9]{1,5})?(/[A-Za-z0-9._~-]+)*$"
+ADDRESS: Final = r"^https?://([a-z0-9._-]+|\[[0-9a-f:]+\])(:[0-9]{1,5})?(/[A-Za-z0-9._~-]+)*$"
+MAX_ADDRESS: Final = 300
 
 
 def server_of(address: str) -> str:
@@ -25,12 +26,15 @@ class MethodLedger(Frozen):
     """Where the handovers and results of an agreement are filed.
 
     Attributes:
-        address: the URL of a namespace on a server, without a final slash.
-        key: the public key of that namespace's log.
+        address: the URL of a namespace on a server, or of a site, without a final slash.
+        key: the public key of its log.
+        is_static: it is an author's site of plain files, whose histories cannot repeat a reader's challenge.
+            From version 6 of methods on.
     """
 
-    address: Annotated[str, Field(max_length=300, pattern=_ADDRESS)]
+    address: Annotated[str, Field(max_length=MAX_ADDRESS, pattern=ADDRESS)]
     key: Annotated[str, Field(max_length=300)]
+    is_static: bool = Field(default=False, exclude_if=lambda is_static: not is_static)
 
     @model_validator(mode="after")
     def _check(self) -> Self:

@@ -153,6 +153,7 @@ class Standing:
     is_online: bool = False
     page: str = ""
     why_offline: str = ""
+    _site_note: str = ""
 
     def to_json(self) -> dict[str, object]:
         """Returns it as JSON values."""

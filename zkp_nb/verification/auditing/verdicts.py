@@ -320,6 +320,8 @@ def _notes(conclusion: Conclusion, medium: Medium) -> Iterator[Note]:
     yield Note(conclusion.answer, "an answer on the article's data")
     if conclusion.standing and conclusion.standing.why_offline:
         yield Note(f"A later correction would not show. {conclusion.standing.why_offline}")
+    if conclusion.standing:
+        yield Note(conclusion.standing._site_note)
     if conclusion.edition:
         yield Note(f"This is {conclusion.edition}.", conclusion.edition)
     yield Note(conclusion.coverage, "some results left out")

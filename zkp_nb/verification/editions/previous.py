@@ -111,7 +111,7 @@ def _fetch_replaced(method: Method, place: int, download: Download) -> tuple[Met
     except LedgerError as error:
         raise _Withheld(error.what) from None
     try:
-        state = accept_history(history, earlier)
+        state = AgreementState(accept_history(history, earlier).entries)
     except ZkpError as error:
         raise RegisterError(error.what) from None
     successor = method.reference if is_previous else method.replaces[place + 1].reference
@@ -142,7 +142,8 @@ def fetch_method(address: str, reference: str, download: Download) -> Method:
 
 def fetch_state(address: str, method: Method, download: Download) -> AgreementState:
     """What the register at an address says about a method now, if that has the signature of the method's ledger."""
-    return accept_history(ask_ledger(method, history_fetch(download, address)), method)
+    answer = ask_ledger(method, history_fetch(download, address))
+    return AgreementState(accept_history(answer, method).entries)
 
 
 def fetch_result(
@@ -153,7 +154,7 @@ def fetch_result(
         raise LedgerError("The register has no result of it.")
     entry = state.last_result.position if position is None else position
     status, content = download(address, f"{state.reference}/{entry}.result")
-    if status in (401, 403, 410):
+    if status in (401, 403, 410) or (status == 404 and state.withdrawal):
         raise LedgerError("That edition's result is off the register's public pages.")
     if status != 200:
         raise LedgerError(f"The register answers with the HTTP status {status}.")

@@ -30,9 +30,14 @@ def reason_sentences(method: Method) -> Iterator[str]:
         yield f"The author's reason for edition {number}: {fence(earlier.reason)}."
 
 
-def change_sentences(changes: Changes | None) -> Iterator[str]:
+def change_sentences(method: Method, changes: Changes | None) -> Iterator[str]:
     """Yields what differs from the previous edition."""
-    if changes is None:
+    if method.ledger is None:
+        yield (
+            f"It replaces the file with the reference {method.replaces[-1].reference}, by the author's word. "
+            "No register lists the two, so they were not compared."
+        )
+    elif changes is None:
         yield "It was not compared with the previous edition. That needs your id and an answer from its register."
     else:
         yield from changes.sentences()

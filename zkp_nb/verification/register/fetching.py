@@ -40,7 +40,7 @@ def fetch_file(address: str, path: str) -> tuple[int, bytes]:
 
 
 def _fetch(address: str, path: str) -> tuple[int, bytes]:
-    asking = request.Request(f"{address}/register/{path}")
+    asking = request.Request(f"{address}/register/{path}", headers={"Cache-Control": "no-cache"})
     token = (current_connection().token or "").strip()
     if is_own_server(address) and re.fullmatch("[!-~]+", token):
         asking.add_header("Authorization", f"Bearer {token}")
@@ -89,7 +89,7 @@ def _opener(address: str) -> request.OpenerDirector:
     """An opener that follows no redirect, and uses plain HTTP only on this machine."""
     opener = request.OpenerDirector()
     opener.add_handler(request.UnknownHandler())
-    if _is_loopback(urlsplit(address).hostname or ""):
+    if is_loopback(urlsplit(address).hostname or ""):
         opener.add_handler(request.HTTPHandler())
     else:
         opener.add_handler(request.ProxyHandler())
@@ -98,7 +98,8 @@ def _opener(address: str) -> request.OpenerDirector:
     return opener
 
 
-def _is_loopback(host: str) -> bool:
+def is_loopback(host: str) -> bool:
+    """Whether a host is this machine."""
     with suppress(ValueError):
         return ip_address(host).is_loopback
     return host == "localhost"

@@ -271,7 +271,8 @@ def check_later_edition(later: Method, earlier: Method) -> None:
         raise RegisterError("Only the key of a publication's author can add an edition to it.")
     if earlier.about:
         raise RegisterError("An answer has no editions.")
-    if not (later.ledger and earlier.ledger and later.ledger.key == earlier.ledger.key):
+    is_same_ledger = later.ledger and earlier.ledger and later.ledger.key == earlier.ledger.key
+    if not is_same_ledger or later._site != earlier._site:
         raise RegisterError("An edition must be in the ledger of the editions before it.")
     count = len(earlier.replaces)
     references = [edition.reference for edition in later.replaces]

@@ -4,6 +4,9 @@
 2. If everything else is confirmed, the ledger is asked. Its answer must be valid, dated now, and extend that history.
 3. In the newer of the two, the current result must have this result's handovers and values.
 4. If it is an answer, its article must have a current result too.
+
+A static site signs a history only when it changes. Its answer therefore has no challenge and may be old, and its host
+may serve a stale copy. The known history then decides, and only a contradiction fails the check.
 """
 
 from __future__ import annotations
@@ -37,6 +40,7 @@ Fetch: TypeAlias = Callable[[str, str, str], tuple[int, bytes]]
 """A function like `fetching.fetch_history`."""
 
 _CHECK_CLOCK: Final = "Check this device's clock. If it is right, tell the ledger's operator."
+_REWRITTEN: Final = "The site's folder was rewritten."
 
 
 class _PrivateLedger(LedgerError):
@@ -85,9 +89,9 @@ def _with_article_standing(audit: Audit, article: Method, own: Standing, fetch: 
     history = remembered_history(article)
     try:
         if own.is_online:
-            history = ask_ledger(article, fetch)
-            accept_history(history, article)
-            if not history.is_dated_now():
+            answer = ask_ledger(article, fetch)
+            history = accept_history(answer, article)
+            if not _is_timely(answer, article):
                 raise RegisterError("Its history is out of date.")
     except ZkpError as error:
         verdict = f"Not confirmed: the ledger does not show that the article is current. {error.what}"
@@ -136,7 +140,9 @@ def _with_own_standing(
                 "The ledger signed two histories that contradict each other. "
                 f"Keep the result and {remembered_path(method)} as evidence."
             )
-            return _with(audit, Finding("ledger", False, detail))
+            return _with(
+                audit, Finding("ledger", False, f"{_REWRITTEN} {detail}" if method._site else detail)
+            )
         elif history:
             remember_history(method, history)
 
@@ -180,7 +186,7 @@ def ask_ledger(method: Method, fetch: Fetch | None) -> History:
         )  # The browser's Python has no sockets.
 
         fetch = fetch_history
-    challenge = os.urandom(16).hex()
+    challenge = os.urandom(16).hex()  # A static host ignores it, but its caches do not.
     status, body = fetch(method.ledger.address, method.reference, challenge)
     if status in (401, 403):
         raise _PrivateLedger("The ledger is private.")
@@ -191,37 +197,71 @@ def ask_ledger(method: Method, fetch: Fetch | None) -> History:
         answer.check_signature(VerifierKey.parse(method.ledger.key))
     except LedgerError:
         raise LedgerError("The server's answer is no history from the agreed ledger.") from None
-    if (answer.agreement, answer.challenge) != (method.reference, challenge):
+    if (answer.agreement, answer.challenge) != (method.reference, "" if method._site else challenge):
         raise LedgerError("The server repeats its answer to another question.")
     return answer
 
 
-def accept_history(answer: History, method: Method) -> AgreementState:
-    """Replays and remembers a ledger's answer. Raises `ZkpError` if it is invalid or contradicts an earlier one."""
-    state = verified_state(answer, method)
+def accept_history(answer: History, method: Method) -> History:
+    """Verifies and remembers a ledger's answer, and returns it, or the remembered history if the answer is stale.
+
+    Raises:
+        ZkpError: it is invalid, or contradicts an earlier one.
+    """
+    verified_state(answer, method)
     known = remembered_history(method)
+    if known and _is_stale(answer, known, method):
+        return known
     if known and not answer.extends(known):
-        raise RegisterError(
+        what = (
             f"The ledger's answer lacks entries that it signed earlier, as {remembered_path(method)} proves."
         )
-    if answer.is_dated_now():
+        raise RegisterError(f"{_REWRITTEN} {what}" if method._site else what)
+    if _is_timely(answer, method):
         remember_history(method, answer)
-    return state
+    return answer
+
+
+def _is_timely(answer: History, method: Method) -> bool:
+    return not is_later(answer.time, utc_now()) if method._site else answer.is_dated_now()
+
+
+def _is_stale(answer: History, known: History, method: Method) -> bool:
+    """Whether it is what a site served before the known history. A later date would deny the missing entries."""
+    missing = known.entries[len(answer.entries) :]
+    return bool(method._site and missing) and known.extends(answer) and answer.time <= missing[0].time
 
 
 def _judge_answer(audit: Audit, method: Method, answer: History, known: History | None) -> Audit:
+    newest = known if known and _is_stale(answer, known, method) else answer
     try:
-        state = verified_state(answer, method)
-        if known and not answer.extends(known):
+        verified_state(answer, method)
+        if known and not newest.extends(known):
             raise RegisterError("It lacks entries that the same ledger signed in an earlier history.")
     except ZkpError as error:
-        detail = f"The ledger signed a false history. {error.what} The JSON output has it as evidence."
+        fault = _REWRITTEN if method._site else "The ledger signed a false history."
+        detail = f"{fault} {error.what} The JSON output has it as evidence."
         return _with(audit, Finding("ledger", False, detail), Standing("unknown", detail, answer, True))
-    if not answer.is_dated_now():
+    if not _is_timely(answer, method):
         verdict = f"Not confirmed: the ledger dates its answer {minute_text(answer.time)}, which is not now."
         return _not_confirmed(audit, Standing("unknown", verdict, answer), _CHECK_CLOCK)
-    remember_history(method, answer)
-    return _judge(audit, answer, state, "")
+    remember_history(method, newest)
+    judged = _judge(audit, newest, AgreementState(newest.entries), "")
+    if method._site and judged.standing:
+        return replace(judged, standing=replace(judged.standing, _site_note=_site_note(answer, newest)))
+    return judged
+
+
+def _site_note(answer: History, newest: History) -> str:
+    if newest is answer:
+        return (
+            f"The site's history of this story is dated {minute_text(answer.time)}. "
+            "The author runs the site, and could hold back a later correction."
+        )
+    return (
+        f"The site serves a stale copy of {minute_text(answer.time)}, perhaps from its host's cache. "
+        f"This verdict uses the newer history of {minute_text(newest.time)}, which you already had."
+    )
 
 
 def _judge(audit: Audit, history: History, state: AgreementState, why_offline: str) -> Audit:

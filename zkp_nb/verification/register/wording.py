@@ -57,6 +57,8 @@ def verdict_link(method: Method) -> str:
     """The address at which a browser checks the latest result of an agreement; "" if it names no ledger."""
     if method.ledger is None:
         return ""
+    if method._site:
+        return f"{method.page}#id={method.agreement_id}"
     fragment = f"result={method.reference}/latest.result&id={method.agreement_id}"
     return f"{method.ledger.address}/register/check#{fragment}"
 
