@@ -14,20 +14,18 @@ from zkp_nb.formats.leaves import parse_leaf
 from zkp_nb.formats.methods.document import Method
 from zkp_nb.formats.methods.headline import headline_of
 from zkp_nb.formats.receipt import Inclusion
-from zkp_nb.formats.records import MAX_LEAF_BYTES
 from zkp_nb.formats.register import (
     AGREEMENT_ROLE,
     ARTICLE_ROLE,
     Event,
     HandoverEvent,
-    ListedAnswer,
     RegisterEntry,
     RegisterError,
     ResultEvent,
-    Story,
     UnpublishRequest,
 )
 from zkp_nb.ledger import tree
+from zkp_nb.ledger.filings import Filings, apply_events, check_answer, check_edition, result_events
 from zkp_nb.ledger.store import LogReader
 from zkp_nb.server.problems import Problem
 from zkp_nb.server.register.tables import RegisterTables
@@ -35,12 +33,8 @@ from zkp_nb.verification.auditing import Audit
 from zkp_nb.verification.register.rules import (
     AgreementState,
     agreement_event,
-    check_next_edition,
-    edition_event,
-    statement_ids,
 )
-from zkp_nb.verification.register.standing import values_digest, without_standing
-from zkp_nb.verification.register.wording import ending_clause
+from zkp_nb.verification.register.standing import without_standing
 from zkp_nb.verification.result_check import check_result
 
 if TYPE_CHECKING:
@@ -48,7 +42,7 @@ if TYPE_CHECKING:
     from zkp_nb.server.node import Node
 
 
-class Register:
+class Register(Filings):
     """The register of one namespace. Every method blocks, and raises `Problem` if it refuses.
 
     Attributes:
@@ -88,51 +82,9 @@ class Register:
         """The stored method of an agreement."""
         return Method.from_bytes(self.stored_file(state.agreement.file), "in the register")
 
-    def editions(self, reference: str) -> list[AgreementState]:
-        """All editions of a publication, the first one first. One that was given up ends its own list."""
-        states = [self.newest_edition(reference)]
-        while states[-1].agreement.replaces:
-            states.append(self.state(states[-1].agreement.replaces))
-        return states[::-1]
-
-    def newest_edition(self, reference: str) -> AgreementState:
-        """The agreement itself, unless editions have followed it."""
-        state = self.state(reference)
-        while state.successor:
-            state = self.state(state.successor)
-        return state
-
-    def story(self, reference: str) -> Story:
-        """The index of a publication."""
-        editions = self.editions(reference)
-        answers = (answer for edition in editions for answer in self.answers(edition.reference))
-        return Story(newest=editions[-1].reference, answers=tuple(answers))
-
-    def answers(self, reference: str) -> list[ListedAnswer]:
-        """The answers about one edition, the oldest first."""
+    def _answer_references(self, reference: str) -> list[str]:
         with self._namespace.store.reading() as reader:
-            filings = _entries(reader, reference, ARTICLE_ROLE).values()
-        states = (self.state(filing.agreement) for filing in filings)
-        return [
-            ListedAnswer(
-                reference=state.reference,
-                about=reference,
-                title=state.agreement.title,
-                time=state.last_result.time,
-                is_current=state.result is not None,
-            )
-            for state in states
-            if state.last_result
-        ]
-
-    def ending(self, state: AgreementState) -> str:
-        """The sentence on a result that was withdrawn or replaced, or whose article was; otherwise ""."""
-        if not (state.withdrawal or state.replacement):
-            about = state.agreement.about
-            ending = self.ending(self.state(about)) if about else ""
-            return f"This answer is about an article that is not current. {ending}" if ending else ""
-        clause = ending_clause(state, is_authors=self.method(state).author_vouches)
-        return f"{clause[0].upper()}{clause[1:]}."
+            return [filing.agreement for filing in _entries(reader, reference, ARTICLE_ROLE).values()]
 
     def is_unpublished(self, entry: RegisterEntry) -> bool:
         """Whether a custodian has taken a result off the public pages."""
@@ -225,21 +177,13 @@ class Register:
         state = self.state(method.replaces[-1].reference)
         previous = self.method(state)
         with _refusing():
-            check_next_edition(method, previous)
-            if state.successor != method.reference:
-                state.check_not_replaced()
+            check_edition(method, previous, state)
 
     def _check_answer(self, method: Method) -> None:
         state = self.state(method.about)
         article = self.method(state)
-        datasets = {statement.dataset for statement in state.handovers.values()}
         with _refusing():
-            if not article._author_key or method._author_key != article._author_key:
-                raise RegisterError("Only the key of an article's author can add an answer to it.")
-            if article.about or state.withdrawal or not state.last_result:
-                raise RegisterError("An answer must be about an article that is published and not withdrawn.")
-            if not all(source.dataset in datasets for source in method.sources.values()):
-                raise RegisterError("The answer is not on the datasets of its article.")
+            check_answer(method, article, state)
 
     def file_result(self, content: bytes, subject: str, edition_signature: str = "") -> str:
         """Checks and files a result, and returns the reference of its agreement.
@@ -261,12 +205,7 @@ class Register:
             audit = audit_result(content, method)
         if method.about:  # Its article may have been withdrawn while it was being proven.
             self._check_answer(method)
-        handovers = statement_ids(audit.handovers.values())
-        event = ResultEvent(handovers=handovers, values=values_digest(audit), file=digest)
-        events: dict[str, Sequence[Event]] = {method.reference: [event]}
-        if method.replaces:
-            ending = edition_event(method, edition_signature)
-            events[ending.replaced] = [ending]
+        events = result_events(method, audit, digest, edition_signature)
         is_article = method.author_vouches and not method.about
         self._file_all(events, subject, content, headline_of(method) if is_article else "")
         return method.reference
@@ -287,7 +226,7 @@ class Register:
             entries = []
             with _refusing():
                 for state, reference in zip(states, events, strict=True):
-                    entries += _apply(state, reference, events[reference])
+                    entries += apply_events(state, reference, events[reference], utc_now())
             places = namespace.ledger._append_within(writer, entries, subject)
             if entries:
                 tables = RegisterTables(writer)
@@ -310,21 +249,6 @@ def audit_result(content: bytes, method: Method) -> Audit:
     if not audit.ok:
         raise RegisterError("The result does not pass its check.", todo="`zkp check` shows why.")
     return audit
-
-
-def _apply(state: AgreementState, reference: str, events: Sequence[Event]) -> list[RegisterEntry]:
-    entries = []
-    for event in events:
-        if state.is_repeat(event):
-            continue
-        entry = RegisterEntry(agreement=reference, position=len(state.entries), time=utc_now(), event=event)
-        if len(entry.leaf()) > MAX_LEAF_BYTES:
-            raise RegisterError(
-                f"An entry has at most {MAX_LEAF_BYTES:,} bytes.", todo="Name fewer custodians."
-            )
-        state.apply(entry)
-        entries.append(entry)
-    return entries
 
 
 def _entries(reader: LogReader, reference: str, role: str = AGREEMENT_ROLE) -> dict[int, RegisterEntry]:
