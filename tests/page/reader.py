@@ -25,7 +25,11 @@ def open_page(browser, file):
 
 def verdicts(page):
     """Waits for the check, and returns the status of each slip and of the result; None if it was not checked."""
-    page.locator("#verdict[aria-busy=false]").wait_for(state="attached")
+    outcome = page.locator("#verdict[aria-busy=false]")
+    outcome.or_(page.locator("#check-now:visible")).first.wait_for(state="attached")
+    if page.is_visible("#check-now"):
+        page.click("#check-now")
+    outcome.wait_for(state="attached")
     return [banner.get_attribute("data-status") for banner in page.locator("#verdict .zkp-banner").all()]
 
 

@@ -1,1 +1,4 @@
-"""Methods: compiles a script without its data, and checks the result against the script."""
+"""Makes methods from notebooks and scripts, checks them against their code and their data, and proves their outputs.
+
+`making.pipeline.make` makes every method, and `proving` proves it. docs/architecture.md walks through both.
+"""

@@ -12,6 +12,7 @@ from typing import TYPE_CHECKING, Final, NamedTuple
 
 from zkp_nb.errors import TableError
 from zkp_nb.formats.handovers import Gap
+from zkp_nb.formats.methods.gaps import REASONS
 from zkp_nb.formats.methods.left_out import NarrowedMethod
 from zkp_nb.formats.methods.notebook import (
     KeptOutput,
@@ -86,6 +87,11 @@ class Passage:
     def rests_on(self) -> str:
         """The rows behind its figures in a sentence, or "" if readers are not told."""
         return self.flow.summary(self.outputs) if self.flow and self.outputs else ""
+
+    @property
+    def known_reason(self) -> str:
+        """Why it is withheld, if that is one of our own sentences; otherwise ""."""
+        return self.reason if self.status == "withheld" and self.reason in REASONS else ""
 
     @property
     def is_left_out(self) -> bool:

@@ -20,6 +20,7 @@ from typing import TYPE_CHECKING, Final, TypeAlias
 from zkp_nb.circuits.naming import fence
 from zkp_nb.circuits.wording import count_of, first_few, listed
 from zkp_nb.formats.methods.explanation.shown_results import without_ticks
+from zkp_nb.formats.methods.gaps import UNMARKED
 from zkp_nb.util.text import printable
 from zkp_nb.verification.handovers import GAP_SENTENCES
 from zkp_nb.verification.output_files.shown import Block, Figure
@@ -105,6 +106,8 @@ def remark_of(passage: Passage) -> str:
         )
     if remarks:
         return " ".join(remarks)
+    if passage.known_reason:
+        return passage.known_reason
     count = len(passage.names)
     if passage.status == "withheld" and count > 1:
         return f"{count} results would show rows of the data, or are withheld on purpose."
@@ -165,7 +168,9 @@ def passage_lines(passage: Passage, verdict: str, *, with_name: bool = False) ->
     """Yields the mark of an output, and then its content."""
     name = file_of(passage) or (passage.names[0] if with_name else "")
     mark = mark_of(passage, verdict) + (f" ({fence(_unbracketed(name))})" if name else "")
-    reason = f"The author's reason: {_unbracketed(safe_line(passage.reason))!r}" if passage.reason else ""
+    reason = ""
+    if passage.reason and not passage.known_reason:
+        reason = f"The author's reason: {_unbracketed(safe_line(passage.reason))!r}"
     yield ". ".join(filter(None, [mark, f"{remark_of(passage)} {reason}".strip()]))
     yield from (_unbracketed(safe_line(source.sentence)) for source in passage.prepared)
     for previous, paragraph in pairwise([None, *paragraphs_of(passage)]):
@@ -224,6 +229,12 @@ def tally_sentence(notebook: Notebook, left_out: Container[str] = (), prepared: 
     }
     parts = [f"{count:,} {words[status]}" for status, count in sorted(counts.items()) if status in words]
     sentence = f"Results of the notebook: {', '.join(parts) or 'none'}."
+    if unmarked := sum(
+        result.status == "withheld" and result.reason in UNMARKED for result in notebook.results()
+    ):
+        sentence += (
+            f" The story leaves no mark for {count_of(unmarked, 'withheld listing')} of rows or settings."
+        )
     pairs = (pair for cell in notebook.cells for pair in pairwise(cell.results))
     if any(first.kind == second.kind == "text" for first, second in pairs):
         sentence += " Results that are printed consecutively can share one mark."

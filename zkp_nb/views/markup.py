@@ -64,7 +64,11 @@ def to_html(*content: Content) -> str:
         attributes = "".join(
             f' {name}="{escape(printable(value))}"' for name, value in each.attributes.items()
         )
-        closing = "" if each.tag in ("img", "input", "br", "hr") else f"{to_html(each.children)}</{each.tag}>"
+        closing = (
+            ""
+            if each.tag in ("img", "input", "br", "hr", "meta")
+            else f"{to_html(each.children)}</{each.tag}>"
+        )
         parts.append(f"<{each.tag}{attributes}>{closing}")
     return "".join(parts)
 

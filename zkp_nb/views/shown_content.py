@@ -183,7 +183,7 @@ def _with_typed_lines(passage: Passage) -> Passage:
 
 
 def _gap_of(passage: Passage) -> tuple[object, ...]:
-    return passage.status, passage.left_out, file_of(passage)
+    return passage.status, passage.left_out, passage.known_reason, file_of(passage)
 
 
 def _axes_of(passage: Passage) -> int | None:

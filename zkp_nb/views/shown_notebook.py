@@ -6,6 +6,7 @@ meaning: `mark` is only for our marks and for proven figures, and the author's t
 
 from __future__ import annotations
 
+import re
 from collections.abc import Container, Iterable
 from contextlib import suppress
 from typing import Final
@@ -16,6 +17,7 @@ from zkp_nb.formats.methods.explanation.outline import explain_outputs
 from zkp_nb.formats.methods.explanation.sentences import Sentence, foreign_condition_sentences
 from zkp_nb.formats.methods.explanation.shown_results import result_line
 from zkp_nb.formats.methods.explanation.terms import NoWording, limited_work
+from zkp_nb.formats.methods.gaps import UNMARKED
 from zkp_nb.formats.methods.pictures import PICTURE_SCHEME
 from zkp_nb.formats.methods.questions import writer_of
 from zkp_nb.verification.prepared import PreparedSource, prepared_results
@@ -39,6 +41,8 @@ from zkp_nb.views.shown_content import ContentView
 
 _MAX_MARKDOWN: Final = 200_000
 """Characters that are parsed for one notebook. Later cells are shown as their source."""
+
+_OUR_NAME: Final = re.compile(r"(cell|line)_[0-9]")
 
 
 class NotebookView:
@@ -65,13 +69,17 @@ class NotebookView:
 
     def whole(self, shown: ShownNotebook) -> Element:
         """Returns the legend, the cells and the outputs that no cell shows."""
+        flow = flow_view(shown, self.verdict)
+        # The readers of a story came for its figures. Those of an agreement check its course.
+        is_story = self._method.author_vouches
+        others = "Other figures" if is_story else "Other outputs of the method"
         return element(
             "div",
             self.legend(shown.left_out),
             map(self._cell, shown.cells),
-            element("h3", "Other outputs of the method") if shown.others else None,
+            element("h3", others) if shown.others else None,
             map(self.passage, shown.others),
-            [element("h3", HEADING), flow] if (flow := flow_view(shown, self.verdict)) else None,
+            flow and (folded(HEADING, flow) if is_story else [element("h3", HEADING), flow]),
             class_="zkp-notebook",
         )
 
@@ -112,6 +120,8 @@ class NotebookView:
 
     def passage(self, passage: Passage) -> Element:
         """Returns one output with its mark and its definition."""
+        if passage.known_reason in UNMARKED:
+            return element("div")
         mark = mark_of(passage, self.verdict)
         status = {UNCONFIRMED: "unconfirmed", DRAFT: "draft"}.get(mark, passage.status)
         if mark.startswith(TYPED):
@@ -131,7 +141,7 @@ class NotebookView:
             return element("div", content, class_=f"zkp-author zkp-printed {NO_MATH}", title=mark)
         return element(
             "div",
-            _mark_line(passage, mark, status),
+            _mark_line(passage, mark, status, is_story=self._method.author_vouches),
             content,
             [*map(_prepared_step, passage.prepared)],
             self._definition(passage) if passage.outputs else None,
@@ -185,26 +195,26 @@ def problem_view(problem: str) -> Element:
     return element("p", safe_line(problem), class_=f"zkp-warning {NO_MATH}")
 
 
-def _mark_line(passage: Passage, mark: str, status: str) -> Element:
+def _mark_line(passage: Passage, mark: str, status: str, *, is_story: bool) -> Element:
     remarks: list[Content] = ["on the author's own data" if status == "vouched" else None]
-    if file := file_of(passage):
+    file = file_of(passage)
+    if file and not (is_story and _OUR_NAME.match(file)):
         remarks.append(element("code", file))
     remarks.append(remark_of(passage))
     badge = (
         element("small", mark) if status == "constant" else element("mark", mark, class_=f"zkp-is-{status}")
     )
     line = [badge, element("small", ([" ", remark] for remark in remarks if remark))]
-    if not passage.reason:
+    if passage.known_reason or not passage.reason:
         return element("p", line, class_="zkp-quiet")
     reason = element("p", "The author's reason: ", element("q", element("em", safe_line(passage.reason))))
     return element("details", element("summary", line), reason)
 
 
 def _prepared_step(source: PreparedSource) -> Element:
-    sentence = element("small", sentence_view(safe_line(source.sentence)))
-    if not source.step.code:
-        return element("p", sentence)
-    return element("details", element("summary", sentence), code_view(source.step.code))
+    sentence = element("p", element("small", sentence_view(safe_line(source.sentence))))
+    code = code_view(source.step.code) if source.step.code else None
+    return folded("The author prepared data for this result in a step that no proof covers.", sentence, code)
 
 
 def _paragraph(sentence: Sentence) -> Element:

@@ -1,4 +1,4 @@
-"""Draws an audit or a slip, for the verifier page and for the file viewer of JupyterLab."""
+"""Draws the verdict on a result with its story, or on a slip, for a reader's page and JupyterLab's file viewer."""
 
 from __future__ import annotations
 
@@ -9,6 +9,7 @@ from zkp_nb.circuits.wording import listed, rows_text, value_text
 from zkp_nb.formats.methods.headline import headline_of
 from zkp_nb.formats.methods.questions import can_be_asked_about
 from zkp_nb.verification.auditing import Audit
+from zkp_nb.verification.auditing.conclusions import is_publication
 from zkp_nb.verification.auditing.findings import Unconfirmed
 from zkp_nb.verification.auditing.verdicts import SHAPES, Medium, Words, unconfirmed_sentence, with_senders_id
 from zkp_nb.verification.handovers import PLAIN_SIGNATURE, handover_sentence
@@ -30,17 +31,19 @@ from zkp_nb.views.frontpage import (
 )
 from zkp_nb.views.markup import Content, Element, element, folded, prose, table
 from zkp_nb.views.method import method_view
+from zkp_nb.views.plain_words import proven_view
 from zkp_nb.views.published import key_line
 from zkp_nb.views.report import all_published, checks_table, claims_and_results
 from zkp_nb.views.signatures import signatures_view
 
 
-def audit_view(
-    audit: Audit, medium: Medium = "page", answers: Content = None, *, can_ask: bool = False
-) -> Content:
-    """Returns the verdict, the values with any answers, and their origin. A report's other sections are folded."""
+def audit_view(audit: Audit, medium: Medium = "page", *, can_ask: bool = False) -> Content:
+    """Returns the verdict, the values, and their origin. A report's other sections are folded."""
     trace = audit.trace
+    basis = data_and_method(audit) if has_basis(audit) else None
+    is_story = is_publication(audit.method)
     sections = {
+        "Data and method": basis if is_story else None,
         "All published values": all_published(audit) if has_more_values(audit) else None,
         "Steps of the method": method_view(audit.method) if audit.method else None,
         "What is not proven": not_proven(audit),
@@ -48,16 +51,17 @@ def audit_view(
         "Checks": checks_table(audit),
         "Claims and results": None if audit.method else claims_and_results(trace),
     }
+    details = [folded(heading, content) for heading, content in sections.items() if content]
     return [
         element("h3", "The result"),
         verdict_banner(audit, medium),
+        proven_view(audit),
         signatures_view(audit, can_ask=can_ask),
         changes_view(audit),
         story_view(audit),
         proven_results(trace),
-        answers,
-        data_and_method(audit) if has_basis(audit) else None,
-        [folded(heading, content) for heading, content in sections.items() if content],
+        None if is_story else basis,
+        folded("Details for auditors", details) if is_story else details,
     ]
 
 

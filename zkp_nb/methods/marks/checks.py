@@ -9,6 +9,7 @@ from typing import Final
 from zkp_nb.circuits.naming import fence
 from zkp_nb.circuits.wording import first_few, listed
 from zkp_nb.compiler.compilation import CompiledResult
+from zkp_nb.formats.methods.gaps import LISTS_ROWS, NO_FIGURE, UNSUPPORTED_CHART
 from zkp_nb.formats.methods.left_out import outputs_by_result
 from zkp_nb.formats.published import output_name
 from zkp_nb.methods.assembly.selection import unprovable_reason
@@ -135,7 +136,7 @@ def check_aggregates(draft: NotebookDraft, progress: Progress | None) -> None:
     repeating = set(repeats_prepared_rows(evaluation, draft.prepared, outputs))
     for compiled in results:
         if not repeating.isdisjoint(map(output_name, compiled.outputs)):
-            draft.record({compiled.result.name: Outcome("withheld", PREPARED_ROWS)})
+            draft.record({compiled.result.name: Outcome("withheld", PREPARED_ROWS, reason=LISTS_ROWS)})
 
 
 def check_privacy(draft: NotebookDraft, progress: Progress | None) -> None:
@@ -182,14 +183,14 @@ def check_fixed_text(draft: NotebookDraft, progress: Progress | None) -> None:
         words = [word for word in typed.untyped_in(text, cell) if not word.isdigit()]
         if words:
             detail = _UNTYPED.format(listed(first_few([*map(fence, words)], 3)))
-            draft.record({result.name: Outcome("withheld", detail)})
+            draft.record({result.name: Outcome("withheld", detail, reason=NO_FIGURE)})
         elif draft.document.has_outputs and not (cell.saved or result.file):
             is_new = compiled.site.statement.cell in draft.editing.edited
             draft.record(
                 {
                     result.name: Outcome("pending", "Run this cell.")
                     if is_new
-                    else Outcome("withheld", _CLEARED)
+                    else Outcome("withheld", _CLEARED, reason=NO_FIGURE)
                 }
             )
 
@@ -259,7 +260,9 @@ def _unaccepted(draft: NotebookDraft, review: Review) -> dict[str, Outcome]:
     # The author has seen the chart, but not the table that stands for it.
     tables = [compiled for compiled in results if compiled.chart_input]
     unclear = {
-        compiled.result.name: Outcome("withheld", f"{remark_on(compiled)} {_UNANSWERED}")
+        compiled.result.name: Outcome(
+            "withheld", f"{remark_on(compiled)} {_UNANSWERED}", reason=UNSUPPORTED_CHART
+        )
         for compiled in results
         if compiled.chart_input and not compiled.chart_input.is_certain
     }

@@ -12,6 +12,7 @@ from zkp_nb.compiler.prepared.tables import HIDDEN_LABEL
 from zkp_nb.compiler.source.document import Document
 from zkp_nb.compiler.source.script import Script
 from zkp_nb.formats.methods.document import Method
+from zkp_nb.formats.methods.gaps import LISTS_ROWS, NAMES_VALUES
 from zkp_nb.formats.methods.notebook import Status
 from zkp_nb.methods.assembly.cells import removed_cells
 from zkp_nb.methods.checks.rehearsal import CircuitSize
@@ -98,9 +99,11 @@ class NotebookDraft(ShownDraft):
             )
         self.outcomes: dict[str, Outcome] = {}
         for result in (own.result for own in self.selection.all_results):
+            if result.status == "withheld":
+                self._withhold(result.name, LISTS_ROWS)
             # Fixed text is compared with no run, so a placeholder in it would be published.
             if any(isinstance(part, str) and HIDDEN_LABEL in part for part in result.parts):
-                self.record({result.name: Outcome("withheld", _HIDDEN_LABELS)})
+                self.record({result.name: Outcome("withheld", _HIDDEN_LABELS, reason=NAMES_VALUES)})
         self._typed: tuple[Method, TypedWords] | None = None
 
     def _evaluate(self, method: Method) -> Evaluation:
@@ -175,8 +178,14 @@ class NotebookDraft(ShownDraft):
         """Keeps the outcomes of some results, and leaves out those that cannot be published."""
         self.outcomes |= outcomes
         for name, outcome in outcomes.items():
-            if outcome.state in LEFT_OUT_AS:
+            if outcome.state == "withheld":
+                self._withhold(name, outcome.reason)
+            elif outcome.state in LEFT_OUT_AS:
                 self.selection.leave_out(name, *LEFT_OUT_AS[outcome.state])
+
+    def _withhold(self, name: str, reason: str) -> None:
+        """A method for any data has no reason, since that may hold only for these files."""
+        self.selection.leave_out(name, "withheld", reason if self.script.mode.may_guess else "")
 
     def reject(self, report: CheckReport, reason: str) -> None:
         """See `ShownDraft`. What earlier checks have said of such a result no longer holds."""

@@ -14,6 +14,7 @@ from zkp_nb.compiler.source.document import Document, Output
 from zkp_nb.compiler.source.script import Script
 from zkp_nb.errors import ZkpError
 from zkp_nb.formats.methods.document import Method, output_name
+from zkp_nb.formats.methods.gaps import ABOUT_PEOPLE
 from zkp_nb.formats.methods.left_out import outputs_by_result
 from zkp_nb.formats.methods.notebook import ShownResult
 from zkp_nb.methods.checks.review import Review
@@ -52,11 +53,12 @@ _MAY_BE_STALE: Final = "This output may be out of date. Run all cells from the t
 
 
 class Outcome(NamedTuple):
-    """The state, the detail and the cause of a mark."""
+    """The state, the detail and the cause of a mark, and the public reason if it is withheld."""
 
     state: State
     detail: str = ""
     cause: tuple[int, int] | None = None
+    reason: str = ABOUT_PEOPLE
 
 
 def compare_results(

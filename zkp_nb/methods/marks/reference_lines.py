@@ -7,6 +7,7 @@ from itertools import takewhile
 from typing import Final
 
 from zkp_nb.compiler.compilation import CompiledResult, LineCall
+from zkp_nb.formats.methods.gaps import UNSUPPORTED_CHART
 from zkp_nb.methods.checks.review import Review
 from zkp_nb.methods.checks.self_check.charts.comparison import Sighting
 from zkp_nb.methods.marks.draft import NotebookDraft
@@ -33,7 +34,7 @@ def drop_stray_lines(draft: NotebookDraft) -> None:
     shown = set(_lines_on_charts(draft))
     for line, compiled in line_results(draft).items():
         if compiled.outputs and line not in shown:
-            draft.record({compiled.result.name: Outcome("withheld", NO_PLACE)})
+            draft.record({compiled.result.name: Outcome("withheld", NO_PLACE, reason=UNSUPPORTED_CHART)})
 
 
 def _lines_on_charts(draft: NotebookDraft) -> Iterator[LineCall]:

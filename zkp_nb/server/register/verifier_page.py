@@ -1,7 +1,7 @@
 """Serves the verifier page.
 
-A browser gets a small page that shows a linked story at once, and then loads the verifier's parts. A program gets
-the page as one file, so that a saved copy works offline.
+A browser gets a small page that shows a linked story at once, and loads the verifier's parts for a check.
+A program gets the page as one file, so that a saved copy works offline.
 """
 
 from __future__ import annotations
@@ -24,11 +24,13 @@ from zkp_nb.server.problems import Problem
 from zkp_nb.server.register.layout import register_title
 from zkp_nb.server.register.rendering import rendered_once
 from zkp_nb.server.register.service import Register
+from zkp_nb.util.version import package_version
 from zkp_nb.verification.result_check import check_result
 from zkp_nb.views.cards import warnings
 from zkp_nb.views.markup import to_html
 from zkp_nb.views.page.first_view import FirstView, first_view
-from zkp_nb.views.page.writing import LinkedPart, linking_page_html, page_html, verifier_parts
+from zkp_nb.views.page.story_index import story_index
+from zkp_nb.views.page.writing import LinkedPart, linked_verifier, linking_page_html, page_html
 
 _Assembled = TypeVar("_Assembled")
 
@@ -55,7 +57,7 @@ class _Page(NamedTuple):
 
 class _Parts(NamedTuple):
     links: list[LinkedPart]
-    by_digest: dict[str, bytes]
+    by_address: dict[str, bytes]
 
 
 def whole_page_response(request_headers: Mapping[str, str]) -> Response:
@@ -71,7 +73,7 @@ def small_page_response(request_headers: Mapping[str, str], view: FirstView | No
 
 def part_response(digest: str) -> Response:
     """A part of the verifier. Its address changes with its content, so a browser keeps it for good."""
-    content = _assembled(_parts).by_digest.get(digest)
+    content = _assembled(_parts).by_address.get(f"check/{digest}.part")
     if content is None:
         raise Problem("not-found", "This server has another version of the verifier. Load the page again.")
     return _streamed(
@@ -99,8 +101,13 @@ def linked_first_view(register: Register, cache: Cache, path: str) -> FirstView 
         return None
     assert isinstance(current.event, ResultEvent)
     digest = current.event.file
-    stored = rendered_once(cache, f"{digest} first view", lambda: _render(register.stored_file(digest)))
-    return _FIRST_VIEW.validate_json(stored)
+    # The check compares the view with its own, so each release draws it anew.
+    key = f"{digest} first view of {package_version()}"
+    view = _FIRST_VIEW.validate_json(rendered_once(cache, key, lambda: _render(register.stored_file(digest))))
+    if view is None or not view.is_publication:
+        return view
+    index = story_index(register, state, lambda reference: f"check?result={reference}/latest.result")
+    return view._replace(below=index)
 
 
 def _render(result: bytes) -> bytes:
@@ -151,9 +158,5 @@ def _whole_page() -> _Page:
 
 @cache
 def _parts() -> _Parts:
-    parts = _Parts([], {})
-    for name, content in verifier_parts().items():
-        digest = sha256_hex(content)[:32]
-        parts.links.append(LinkedPart(name, f"check/{digest}.part", len(content)))
-        parts.by_digest[digest] = content
-    return parts
+    contents = linked_verifier()
+    return _Parts(list(contents), {part.address: content for part, content in contents.items()})

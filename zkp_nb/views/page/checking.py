@@ -23,14 +23,13 @@ from zkp_nb.formats.slips import SlipFile
 from zkp_nb.verification.auditing import Audit, AuditPolicy, PolicyError
 from zkp_nb.verification.auditing.conclusions import trace_as_trusted
 from zkp_nb.verification.auditing.verdicts import Medium
-from zkp_nb.verification.editions.following import fetch_story, id_of_edition
+from zkp_nb.verification.editions.following import id_of_edition
 from zkp_nb.verification.editions.previous import Download, history_fetch, with_changes
 from zkp_nb.verification.register.standing import with_standing
 from zkp_nb.verification.result_check import METHOD_SUFFIXES, check_result, parse_id
 from zkp_nb.verification.signed_datasets import FetchList, list_in_response
 from zkp_nb.verification.slips import check_slip
 from zkp_nb.views.cards import warnings
-from zkp_nb.views.editions import answers_view
 from zkp_nb.views.frontpage import banner
 from zkp_nb.views.markup import Content, element, prose
 from zkp_nb.views.method import method_view
@@ -94,7 +93,7 @@ def check_files(
             try:
                 audit = _audit(paths, method, policy, download, own.signer_list)
                 audit = replace(audit, trace=trace_as_trusted(audit))
-                view.append(audit_view(audit, own.medium, _answers(audit, download), can_ask=own.can_ask))
+                view.append(audit_view(audit, own.medium, can_ask=own.can_ask))
             except (MethodError, PolicyError):
                 raise
             except ZkpError as error:
@@ -128,13 +127,6 @@ def _audit(
             audit, carried.canonical() if carried else None, fetch=history_fetch(download, "")
         )
     return with_changes(audit, partial(check_result, online=False), download)
-
-
-def _answers(audit: Audit, download: Download | None) -> Content:
-    method = audit.method
-    if not (download and method and method.author_vouches and audit.standing and audit.standing.is_online):
-        return None
-    return answers_view(method, fetch_story("", method.reference, download))
 
 
 def _write(folder: Path, files: Mapping[str, bytes]) -> list[Path]:

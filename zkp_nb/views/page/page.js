@@ -3,7 +3,6 @@
 const text = (name) => document.getElementById(name).textContent;
 const module = (source) => URL.createObjectURL(new Blob([source], { type: "text/javascript" }));
 const { add, build, prose, receiptCard } = await import(module(text("receipt.js")));
-const { showGraph } = await import(module(text("graph.js")));
 const { replaceFirstView } = await import(module(text("story.js")));
 await import(module(text("explore.js")));
 
@@ -24,9 +23,12 @@ const fields = [...document.querySelectorAll("input[type=text]")];
 const chosen = { received: new Map(), own: new Map() };
 const embedded = new Set();
 // The register that serves this page, if one does. A link to it may name a result and an agreement id.
-const register = document.body.dataset.served === "true" && location.protocol.startsWith("http") ? new URL(".", location.origin + location.pathname).href : undefined;
+// A site's page lies in a folder of its own, and names its result itself.
+const { served, siteResult, onRequest } = document.body.dataset;
+const register = served === "true" && location.protocol.startsWith("http") ? new URL(siteResult ? ".." : ".", location.origin + location.pathname).href : undefined;
 const linked = new URLSearchParams(register ? location.hash.slice(1) : "");
-const linkedPath = linked.get("result") ?? (register && new URLSearchParams(location.search).get("result"));
+const linkedPath = siteResult || (linked.get("result") ?? (register && new URLSearchParams(location.search).get("result")));
+const suppliedId = linked.get("id") ?? document.body.dataset.agreement;
 const idField = document.getElementById("method_id");
 let medium = "page"; // or "sent-link" or "sent-page", while the id is the one that came with the result
 let hasNoResult = false; // the linked one cannot be fetched, which the verifier's progress must not hide
@@ -34,9 +36,27 @@ let signerLists = {}; // what each signer's site has answered, once the reader h
 let revision = 0; // of the inputs; an answer to an earlier one is dropped
 
 // A server never sees a link's fragment. Asked for the result by name, it sends the story with the page.
-if (linkedPath && new URLSearchParams(location.search).get("result") !== linkedPath) {
+if (linkedPath && !siteResult && new URLSearchParams(location.search).get("result") !== linkedPath) {
   location.replace(`?result=${encodeURIComponent(linkedPath).replace("%2F", "/")}${location.hash}`);
   await new Promise(() => {});
+}
+
+// The verifier is many times larger than a story, so a reader who only reads does not fetch it.
+const checkButton = document.getElementById("check-now");
+const requested = onRequest === "true" && suppliedId ? checkRequest() : Promise.resolve();
+
+function checkRequest() {
+  if (!register) {
+    announce("To be checked, this page must come from a web server.");
+    return new Promise(() => {});
+  }
+  const note = document.getElementById("download");
+  note.textContent = `The first check downloads ${Math.ceil(linkedParts().size / 1e6)} MB.`;
+  checkButton.hidden = note.hidden = false;
+  return new Promise((resolve) => (checkButton.onclick = resolve)).then(() => {
+    checkButton.hidden = note.hidden = true;
+    waitingLine.focus({ preventScroll: true });
+  });
 }
 
 // The worker answers questions in the order in which they were asked.
@@ -66,17 +86,24 @@ function decoded(base64) {
   return data;
 }
 
+function linkedParts() {
+  const links = [...document.querySelectorAll("script[data-address]")].map((link) => link.dataset);
+  return { links, size: links.reduce((sum, { size }) => sum + Number(size), 0) };
+}
+
 // The parts that a register's page only links to: [name, bytes].
 function fetchedParts() {
-  const links = [...document.querySelectorAll("script[data-address]")].map((link) => link.dataset);
-  const total = links.reduce((sum, { size }) => sum + Number(size), 0);
+  const { links, size: total } = linkedParts();
   const count = (chunk, stream) => {
     progress.value += (LOADED * chunk.length) / total;
     stream.enqueue(chunk);
   };
   return Promise.all(
     links.map(async ({ part, address }) => {
-      const response = await fetch(address);
+      // Its address changes with its content, so a copy stays valid whatever the host's headers say.
+      const url = new URL(address, register);
+      let response = await fetch(url, { cache: "force-cache" });
+      if (!response.ok) response = await fetch(url, { cache: "reload" });
       if (!response.ok) throw new Error(`the register answers with the status ${response.status}`);
       return [part, await new Response(response.body.pipeThrough(new TransformStream({ transform: count }))).blob()];
     }),
@@ -96,7 +123,7 @@ async function start() {
   return error === undefined ? "" : `The verifier does not start in this browser: ${error}`;
 }
 
-let queue = start().then((problem) => {
+let queue = requested.then(start).then((problem) => {
   if (!hasNoResult) announce(problem, problem === "" && document.body.dataset.layout === "form");
   document.body.dataset.ready = String(problem === "");
 });
@@ -173,6 +200,7 @@ verdict.addEventListener("click", ({ target }) => {
 
 // Puts the outcome in the place of the first view and of the progress bar.
 function conclude(drawOutcome) {
+  document.getElementById("claim").replaceChildren();
   const isAsShown = replaceFirstView(preview, verdict, () => {
     verdict.replaceChildren();
     drawOutcome();
@@ -191,6 +219,7 @@ function drawError(reason) {
 }
 
 function showForm() {
+  checkButton.click();
   document.body.dataset.layout = "form";
 }
 
@@ -206,6 +235,8 @@ async function drawProofs() {
   const current = revision;
   const note = add(receipts, "p", "Reading the receipts.");
   const { answer, error } = await ask("proofs");
+  // It comes with the verifier, since most readers never open the graph.
+  const { showGraph } = await import(module((await ask("graphScript")).answer));
   if (current !== revision) return;
   if (error !== undefined) {
     note.textContent = `The receipts cannot be shown. ${error}`;
@@ -346,15 +377,16 @@ function showEnding(sentence) {
 async function takeLinkedResult(path) {
   try {
     if (!/^[0-9a-f]{40}\/(\d+|latest)\.result$/.test(path)) throw new Error("the link is incomplete");
-    const response = await fetch(new URL(path, register), { headers: { "Zkp-For-Page": "1" } });
-    if (response.status === 410) {
+    const response = await fetch(new URL(path, register), { headers: { "Zkp-For-Page": "1" }, cache: "no-cache" });
+    if (response.status === 404 && siteResult) throw new Error("it may have been withdrawn. Load this page again");
+    if (response.status === 410 && !siteResult) {
       const sentence = await response.text();
       hasNoResult = true;
       return conclude(() => showEnding(sentence));
     }
     if (response.status === 401) throw new Error("it needs a token from the register's operator");
     if (!response.ok) throw new Error(`it answers with the status ${response.status}`);
-    const name = decodeURIComponent(response.headers.get("Content-Disposition").split("''").pop());
+    const name = siteResult ? "story.result" : decodeURIComponent(response.headers.get("Content-Disposition").split("''").pop());
     const file = new File([await response.blob()], name);
     embedded.add(file);
     take("received", [[name, file]]);
@@ -373,10 +405,12 @@ document.getElementById("show-form").onclick = () => {
   showForm();
   idField.focus();
 };
-const suppliedId = linked.get("id") ?? document.body.dataset.agreement;
 if (suppliedId) {
   idField.value = suppliedId;
-  medium = linked.has("id") ? "sent-link" : "sent-page";
+  // A site's author serves the verifier too, so the link's id adds nothing there.
+  medium = linked.has("id") && !siteResult ? "sent-link" : "sent-page";
+  // A server's page does not know the id, which also confirms the answers and the article that it links to.
+  for (const link of document.querySelectorAll("#index a[href^='check?']")) link.hash = `id=${suppliedId}`;
   idField.addEventListener("input", () => {
     if (idField.value === "") medium = "page";
   });
@@ -388,5 +422,5 @@ if (linkedPath) {
     medium = "viewer"; // as there, the field stands alone above the verdict
     idField.focus({ preventScroll: true });
   }
-  await takeLinkedResult(linkedPath);
+  requested.then(() => takeLinkedResult(linkedPath));
 }

@@ -2,6 +2,7 @@
 
 const module = (source) => import(URL.createObjectURL(new Blob([source], { type: "text/javascript" })));
 let inside;
+let graphScript;
 
 const tasks = {
   async start(parts) {
@@ -27,6 +28,7 @@ const tasks = {
     inside.signatures_by(python.pyimport("ecdsa"));
     const scripts = ["dagre.min.js", "layout.js"].map((name) => text(`page/zkp_nb/views/static/${name}`));
     inside.graphs_by((await module(`${scripts.join(";")}; export { layout };`)).layout);
+    graphScript = text("page/zkp_nb/views/static/graph.js");
     await module(text("mcl.js")); // which sets `self.mcl`
     const { arithmetic } = await module(text("page/zkp_nb/views/page/arithmetic.js"));
     inside.curves_by(await arithmetic(self.mcl, () => postMessage({ equation: true })));
@@ -35,6 +37,7 @@ const tasks = {
     const askRegister = register && ((path) => getSynchronously(new URL(path, register)));
     return JSON.parse(inside.check(await contents(received), await contents(own), JSON.stringify(entered), askRegister));
   },
+  graphScript: () => graphScript,
   proofs: () => JSON.parse(inside.proofs()),
 };
 
@@ -46,6 +49,7 @@ function getSynchronously(url) {
     request.timeout = 30_000;
     request.responseType = "arraybuffer";
     request.setRequestHeader("Zkp-For-Page", "1");
+    request.setRequestHeader("Cache-Control", "no-cache");
     request.send();
     return [request.status, new Uint8Array(request.response)];
   } catch {

@@ -16,7 +16,7 @@ from zkp_nb.formats.signed_datasets import LIST_PATH
 from zkp_nb.srs import cache_folder
 from zkp_nb.util.files import save
 from zkp_nb.util.version import package_version
-from zkp_nb.views.markup import element, to_html
+from zkp_nb.views.markup import element, minified, to_html
 from zkp_nb.views.page.first_view import FirstView
 from zkp_nb.views.page.runtime import (
     Part,
@@ -30,12 +30,14 @@ from zkp_nb.views.page.runtime import (
 _PRIVACY = "This page works offline, and nothing that you give it leaves your device."
 _SERVED_PRIVACY = (
     "Your files stay on your device. "
-    'This page only asks <a href="./">this register</a> whether a result is current. '
+    'This page only asks <a href="{}">this register</a> whether a result is current. '
     "It contacts a signer's site only if you say so."
 )
 _SIGNED_PRIVACY = f"{_PRIVACY} It contacts a signer's site only if you say so."
 _SERVED_WITHOUT_SCRIPT = ' You can read each result in <a href="./">the register</a>.'
 _OFFLINE_COPY = ' <a href="check-receipts.html" download>Download that copy</a> to use it offline.'
+_SITE_COPY = " Here the author runs it. For a check of your own, give this link to <code>zkp check</code>."
+_ALL_STORIES = '<p><a href="../">All stories</a></p>'
 
 
 class PageError(ZkpError):
@@ -51,8 +53,15 @@ class HeldResult(NamedTuple):
     first_view: FirstView
 
 
+class SiteResult(NamedTuple):
+    """The result of a site's page: its path below the register, and the id under which it is checked."""
+
+    path: str
+    agreement_id: str
+
+
 class LinkedPart(NamedTuple):
-    """A part of the verifier that a page fetches from its own server, with its size in bytes."""
+    """A part of the verifier that a page fetches: its address below the register, and its size in bytes."""
 
     name: str
     address: str
@@ -94,13 +103,28 @@ def page_html(
     return _filled_page(held, result.first_view, result.agreement_id, is_served=is_served)
 
 
-def linking_page_html(linked_parts: Iterable[LinkedPart], view: FirstView | None) -> str:
-    """Returns a register's page without the verifier, which it loads while its reader reads."""
+def linking_page_html(
+    linked_parts: Iterable[LinkedPart], view: FirstView | None, result: SiteResult | None = None
+) -> str:
+    """Returns the page of a server or a site, which fetches the verifier when its reader asks for the check.
+
+    Args:
+        result: on a site. A server's page finds its result in its own address.
+    """
     links = (
         element("script", type="text/plain", data_part=name, data_address=address, data_size=str(size))
         for name, address, size in linked_parts
     )
-    return _filled_page([*map(to_html, links)], view, is_served=True)
+    path, agreement_id = result or ("", "")
+    return _filled_page([*map(to_html, links)], view, agreement_id, is_served=True, site_result=path)
+
+
+def linked_verifier() -> dict[LinkedPart, bytes]:
+    """Returns the content of each part. Its address changes with its content, so a browser can keep it for good."""
+    return {
+        LinkedPart(name, f"check/{hashlib.sha256(content).hexdigest()[:32]}.part", len(content)): content
+        for name, content in verifier_parts().items()
+    }
 
 
 def verifier_parts() -> dict[str, bytes]:
@@ -113,11 +137,13 @@ def verifier_parts() -> dict[str, bytes]:
     }
 
 
-def _filled_page(held: list[str], view: FirstView | None, agreement_id: str = "", *, is_served: bool) -> str:
+def _filled_page(
+    held: list[str], view: FirstView | None, agreement_id: str = "", *, is_served: bool, site_result: str = ""
+) -> str:
     here = files(__package__)
     static = files("zkp_nb.views") / "static"
     script = (here / "page.js").read_text("utf-8")
-    texts = [here / "worker.js", here / "story.js", static / "receipt.js", static / "graph.js"]
+    texts = [here / "worker.js", here / "story.js", static / "receipt.js"]
     texts.append(static / "explore.js")
     views = files("zkp_nb.views")
     styles = [views / "card.css", views / "report.css", static / "panel.css", here / "page.css"]
@@ -125,19 +151,29 @@ def _filled_page(held: list[str], view: FirstView | None, agreement_id: str = ""
     domains = ["*:*"] if is_served else view.signer_domains if view else ()
     reachable = ["'self'"] if is_served else []
     reachable += (f"https://{domain}/{LIST_PATH}" for domain in domains)
+    privacy = _SIGNED_PRIVACY if reachable else _PRIVACY
+    if is_served:
+        privacy = _SERVED_PRIVACY.format("../" if site_result else "./")
     filled = {
         "policy": _policy(script) + (f"; connect-src {' '.join(reachable)}" if reachable else ""),
         "asks_signers": str(bool(reachable)).lower(),
         "served": str(is_served).lower(),
         "title": escape(view.title) if view else "Check a result",
+        "link_preview": _link_preview(view) if view and view.description else "",
+        "site_result": escape(site_result),
+        "on_request": str(bool(is_served and view and view.is_publication)).lower(),
+        "draft_label": escape(view.draft_label) if view else "",
+        "claim": view.claim if view else "",
+        "index": view.below if view else "",
+        "all_stories": _ALL_STORIES if site_result else "",
         "layout": "article" if view else "form",
         "agreement": escape(agreement_id),
         "id_name": "Id of the result" if view and view.is_publication else "Agreement id",
         "preview": view.html if view else "",
         "without_script": _SERVED_WITHOUT_SCRIPT if is_served and not view else "",
-        "offline_copy": _OFFLINE_COPY if is_served else "",
-        "privacy": _SERVED_PRIVACY if is_served else _SIGNED_PRIVACY if reachable else _PRIVACY,
-        "style": "".join(each.read_text("utf-8") for each in styles),
+        "offline_copy": _SITE_COPY if site_result else _OFFLINE_COPY if is_served else "",
+        "privacy": privacy,
+        "style": minified("".join(each.read_text("utf-8") for each in styles)),
         "version": package_version(),
         "contents": escape(", ".join(each.name for each in parts())),
         "parts": "\n".join([*(_text(each.name, each.read_text("utf-8")) for each in texts), *held]),
@@ -146,6 +182,15 @@ def _filled_page(held: list[str], view: FirstView | None, agreement_id: str = ""
     html = (here / "page.html").read_text("utf-8")
     # In one pass, since the author's text may look like a placeholder.
     return re.sub(r"\{\{(\w+)\}\}", lambda placeholder: filled[placeholder[1]], html)
+
+
+def _link_preview(view: FirstView) -> str:
+    return to_html(
+        element("meta", name="description", content=view.description),
+        element("meta", property="og:type", content="article"),
+        element("meta", property="og:title", content=view.title),
+        element("meta", property="og:description", content=view.description),
+    )
 
 
 def _policy(script: str) -> str:
