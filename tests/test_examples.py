@@ -142,6 +142,7 @@ def test_example(name: str, request: pytest.FixtureRequest) -> None:
         test.globs.update(vars(request.getfixturevalue("job")))
     if name in (
         "publish_notebook",
+        "withdraw_story",
         "request_signature",
         "inspect_request",
         "sign_request",

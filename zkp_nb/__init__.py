@@ -45,7 +45,7 @@ if TYPE_CHECKING:
     from zkp_nb.parties.keys import public_key
     from zkp_nb.parties.methods import make_method
     from zkp_nb.parties.publication.adopting import adopt_signatures
-    from zkp_nb.parties.publication.api import publish_notebook, request_signature
+    from zkp_nb.parties.publication.api import publish_notebook, request_signature, withdraw_story
     from zkp_nb.parties.register import file_result, unpublish_results, withdraw_handover
     from zkp_nb.parties.result import prove_result
     from zkp_nb.parties.setup_file import Setup
@@ -91,6 +91,7 @@ _HOMES = {
     "restore_backup": "zkp_nb.parties.backup.restoring",
     "write_backup": "zkp_nb.parties.backup.writing",
     "sign_request": "zkp_nb.parties.signing.signing",
+    "withdraw_story": "zkp_nb.parties.publication.api",
     "write_signer_list": "zkp_nb.parties.signing.site",
     "agree": "zkp_nb.parties.agreement",
     "audit": "zkp_nb.verification.auditing",
@@ -177,6 +178,7 @@ __all__ = [
     "unpublish_results",
     "verify",
     "withdraw_handover",
+    "withdraw_story",
     "write_backup",
     "write_confirmed_notebook",
     "write_signer_list",

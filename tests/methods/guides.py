@@ -181,6 +181,10 @@ totals.zkp.verify().exact and zkp.verify("costly.parquet.zkp").exact
         "Path('pay.result.html').exists() and zkp.check_result('pay.result').trace.published",
         OWN_CACHE + PAY_NOTEBOOK,
     ),
+    "sites": Guide(
+        "'The source was wrong' in ''.join(page.read_text() for page in Path('docs').glob('register/*/*.html'))",
+        OWN_CACHE + PAY_NOTEBOOK,
+    ),
     "signers": Guide(
         """
 assert "The export lacked June" in Path("site/.well-known/zkp-signers.json").read_text()

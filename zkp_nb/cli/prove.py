@@ -28,6 +28,7 @@ if TYPE_CHECKING:
 _SECTIONS: Final = {
     "Publish a notebook": ("--preview", "--without", "--with-code", "--by", "--title", "--setup", "--yes"),
     "Have its data signed first": ("--ask-signer", "--to", "--table", "--organisation", "--period"),
+    "Give it a link": ("--site", "--url"),
     "Correct it": ("--edition", "--edition-of", "--withdraw"),
     "For any job": ("--out", "--dry-run", "--project", "--quiet"),
 }
@@ -113,20 +114,25 @@ def prove(
     is_default = click.get_current_context().get_parameter_source("folder") is ParameterSource.DEFAULT
     given_project = None if is_default else folder
     if withdrawal is not None:
-        options = (value for name, value in publishing.items() if name != "yes")
+        options = (value for name, value in publishing.items() if name not in ("yes", "site"))
         if any((*children[1:], parents, wanted, where, out, script, dry_run, reading, *limits, *options)):
-            raise click.UsageError("--withdraw takes one notebook, result or link, and no other option.")
-        withdraw_notebook(children[0], withdrawal, given_project)
+            raise click.UsageError(
+                "--withdraw takes one notebook, result or link, and no other option than --site."
+            )
+        withdraw_notebook(children[0], withdrawal, given_project, publishing["site"])
         return
     if any(str(child).lower().endswith(".question") for child in children):
         if publishing["yes"]:
             raise click.UsageError("--yes never answers a question. Leave it out, and read what is asked.")
-        if any((*children[1:], wanted, where, script, reading, *limits, *publishing.values())):
+        options = (value for name, value in publishing.items() if name != "site")
+        if any((*children[1:], wanted, where, script, reading, *limits, *options)):
             raise click.UsageError(
-                "Give one question, and only --from, --out, --project, --dry-run or --quiet."
+                "Give one question, and only --from, --site, --out, --project, --dry-run or --quiet."
             )
         moved = [*map(Path, parents)]
-        answer_question(Path(children[0]), moved, out, given_project, dry_run=dry_run, quiet=quiet)
+        answer_question(
+            Path(children[0]), moved, out, given_project, publishing["site"], dry_run=dry_run, quiet=quiet
+        )
         return
     if any(str(child).lower().endswith(".ipynb") for child in children):
         if len(children) > 1 or parents or wanted or where or script or reading or any(limits):

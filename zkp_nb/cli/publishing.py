@@ -30,6 +30,9 @@ class NotebookOptions(TypedDict):
     fresh_id: bool
     edition: str | None
     edition_of: str | None
+    site: str | None
+    url: str | None
+    no_site: bool
     preview: str | None
     propose: bool
     ask_signer: bool
@@ -63,8 +66,15 @@ OPTIONS: Final[Sequence[click.Parameter]] = (
     _flag("--with-code", "Publish the notebook's code too."),
     _flag("--no-row-counts", "Do not publish how many rows each step leaves. Readers are told."),
     _flag("--fresh-id", "Give the data new ids, which link them to no other publication."),
-    _value("--edition", "REASON", "Replace the last publication, at the same link. The reason is public."),
+    _value(
+        "--edition",
+        "REASON",
+        "Replace the last publication, at its link if it has one. The reason is public.",
+    ),
     _value("--edition-of", "LINK", "With --edition, the link or result of the publication to replace."),
+    _value("--site", "FOLDER", "Add it to this folder, which any web host can serve. It is remembered."),
+    _value("--url", "ADDRESS", "The permanent address of a new site."),
+    _flag("--no-site", "Publish without the notebook's site, and forget that."),
     _value("--preview", "FILE", "First write the article as readers would get it, with your warnings."),
     _flag("--ask-signer", "Publish nothing, and write a private file with the data for a signer."),
     _value("--to", "KEY", "Encrypt that file to the key of their zkp key encryption.", multiple=True),
@@ -76,12 +86,14 @@ OPTIONS: Final[Sequence[click.Parameter]] = (
 )
 
 
-def withdraw_notebook(name: str | Path, reason: str, project: Path | None) -> None:
+def withdraw_notebook(name: str | Path, reason: str, project: Path | None, site: str | None) -> None:
     """`zkp prove --withdraw`."""
     from zkp_nb.parties.publication.preparing import project_of
     from zkp_nb.parties.publication.withdrawing import withdraw_publication
 
-    for line in withdraw_publication(name, reason, project_of(Path(name), project)):
+    for line in withdraw_publication(
+        name, reason, project_of(Path(name), project), Path(site) if site else None
+    ):
         say(line)
 
 
@@ -101,6 +113,7 @@ def publish_notebook(
     from zkp_nb.parties.publication.preparing import prepare
     from zkp_nb.parties.publication.proposing import propose
     from zkp_nb.parties.publication.requesting import write_request
+    from zkp_nb.parties.sites.choice import site_request
     from zkp_nb.progress import progress_bar
 
     if options["propose"] and (options["setup"] or options["organisation"] or options["period"]):
@@ -109,6 +122,9 @@ def publish_notebook(
         )
     _check_signer_options(options, dry_run=dry_run)
     edition = edition_request(options["edition"], options["edition_of"], is_proposal=options["propose"])
+    site = site_request(options["site"], options["url"], no_site=options["no_site"])
+    if (site.folder or site.url) and (options["propose"] or options["ask_signer"]):
+        raise click.UsageError("--propose and --ask-signer publish nothing. Leave out --site and --url.")
     has_terminal = sys.stdin.isatty() and sys.stdout.isatty()
     with progress_bar(quiet) as progress:
         publication = prepare(
@@ -121,6 +137,8 @@ def publish_notebook(
             is_attended=options["ask_signer"] or (has_terminal and not options["yes"]),
             project=project,
             row_counts=not options["no_row_counts"],
+            site=site,
+            edition=edition,
         )
     if options["preview"]:
         from zkp_nb.parties.publication.preview import write_preview

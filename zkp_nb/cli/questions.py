@@ -49,7 +49,14 @@ def ask_question(
 
 
 def answer_question(
-    path: Path, moved: Sequence[Path], out: Path | None, project: Path | None, *, dry_run: bool, quiet: bool
+    path: Path,
+    moved: Sequence[Path],
+    out: Path | None,
+    project: Path | None,
+    site: str | None,
+    *,
+    dry_run: bool,
+    quiet: bool,
 ) -> None:
     """Shows a question with its answer and the review, and publishes the answer if the author says so."""
     from zkp_nb.parties.questions.limits import read_question
@@ -62,7 +69,7 @@ def answer_question(
     from zkp_nb.parties.questions.wording import question_lines
     from zkp_nb.progress import progress_bar
 
-    question = receive(path, method, project)
+    question = receive(path, method, project, Path(site) if site else None)
     for line in (*question_lines(method, question.records), question.subject):
         say(line)
     if question.consents:

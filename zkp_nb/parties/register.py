@@ -44,8 +44,9 @@ def filed_method(known: Method, reference: str) -> Method:
 
 
 def file_handovers(method: Method, statements: Sequence[HandoverStatement]) -> None:
-    """Files all of the statements, or none."""
-    _client(method).file_custody([HandoverEvent(statement=statement) for statement in statements])
+    """Files all of the statements, or none. A site files them with their result."""
+    if not method._site:
+        _client(method).file_custody([HandoverEvent(statement=statement) for statement in statements])
 
 
 def file_agreement(method: Method, path: Path | None) -> list[str]:
@@ -200,6 +201,11 @@ def _edition_signature(method: Method) -> str:
 
 
 def _client(method: Method, *, is_typed: bool = False) -> RegisterClient:
+    if method._site:
+        raise MethodError(
+            f"That publication is filed in the site {method._site}, which is no server.",
+            todo="Its author corrects it with `zkp prove NOTEBOOK --edition REASON`, or withdraws it with --withdraw.",
+        )
     from zkp_nb.ledger import register  # The HTTP client takes long to import, and most jobs need none.
 
     return register.RegisterClient(method, is_typed=is_typed)

@@ -20,6 +20,8 @@ interface IReview {
   readonly setups: readonly (readonly [value: string, label: string])[];
   /** The story's tables, and whether a signer usually gets each. */
   readonly tables: readonly (readonly [name: string, isUsual: boolean])[];
+  /** The site that the notebook was last published to. Both are empty if there is none. */
+  readonly site: readonly [folder: string, url: string];
 }
 
 interface IOutcome {
@@ -33,8 +35,10 @@ interface IUpdate {
   /** The action runs like a cell, since it needs a prover of the session. */
   readonly blocksKernel?: boolean;
   readonly progress?: readonly [stage: string, done: number, total: number];
-  /** The headline of the notebook's last publication in the register. */
+  /** The headline of the notebook's last publication. */
   readonly earlier?: string;
+  /** That publication is in a site or on a server, and so has a link. */
+  readonly isFiled?: boolean;
   readonly review?: IReview;
   readonly outcome?: IOutcome;
   readonly error?: string;
@@ -55,6 +59,8 @@ export class PublishDialog {
   private readonly _actions = add(this._footer, 'fieldset');
   private readonly _withdrawal = add(this._footer, 'fieldset');
   private _earlier = '';
+  private _isFiled = false;
+  private _site: [folder: string, url: string] | null = null;
   private _reason = '';
   private _isSeparate = false;
   private readonly _dismissal = button(this._footer, 'Close', () => this._dismiss());
@@ -166,7 +172,7 @@ export class PublishDialog {
     this._body.querySelectorAll('input').forEach(input => (input.disabled = !isEnabled));
   }
 
-  private _update({ blocksKernel, progress, earlier, review, outcome, error }: IUpdate): void {
+  private _update({ blocksKernel, progress, earlier, isFiled, review, outcome, error }: IUpdate): void {
     if (review || outcome || error) {
       this._settle?.();
       this._settle = null;
@@ -179,8 +185,11 @@ export class PublishDialog {
       showProgress(this._status, ...progress);
     } else if (earlier) {
       this._earlier = earlier;
+      this._isFiled = isFiled ?? false;
       this._withdrawal.replaceChildren();
-      button(this._withdrawal, 'Withdraw…', () => this._showWithdrawal());
+      if (isFiled) {
+        button(this._withdrawal, 'Withdraw…', () => this._showWithdrawal());
+      }
     } else if (review) {
       this._showReview(review);
     } else if (outcome) {
@@ -209,12 +218,14 @@ export class PublishDialog {
     const setup = add(add(this._choices, 'label', 'Trusted setup'), 'select');
     setups.forEach(([value, label]) => setup.add(new Option(label, value)));
     const choices = () => ({ author: name.value, setup: setup.value });
+    const site = this._addSiteChoice(review);
     const reason = this._earlier ? this._addEditionChoice() : null;
     button(this._actions, 'Publish', () => {
+      const options = { ...choices(), folder: site[0], url: site[1] };
       if (reason === null || reason.disabled) {
-        void this._call('publish', choices);
+        void this._call('publish', () => options);
       } else if (reason.reportValidity()) {
-        void this._call('publish', () => ({ ...choices(), reason: reason.value }));
+        void this._call('publish', () => ({ ...options, reason: reason.value }));
       }
     });
     if (flagged.length > 0) {
@@ -250,10 +261,25 @@ export class PublishDialog {
     button(this._actions, 'Back', () => this._showReview(review));
   }
 
+  /** Returns the values of its two fields, which follow the author's typing and outlast a new review. */
+  private _addSiteChoice(review: IReview): readonly [folder: string, url: string] {
+    const site = (this._site ??= [...review.site]);
+    const fields = [
+      ['Site folder, for any web host', 'Optional'],
+      ['Its permanent address', 'https://…']
+    ];
+    fields.forEach(([label, placeholder], place) => {
+      const field = add(add(this._choices, 'label', label), 'input');
+      Object.assign(field, { placeholder, value: site[place], spellcheck: false });
+      field.oninput = () => (site[place] = field.value);
+    });
+    return site;
+  }
+
   /** Returns the field for the reason, which is disabled for a separate publication. Both outlast a new review. */
   private _addEditionChoice(): HTMLInputElement {
     const kind = add(add(this._choices, 'label', 'Publish as'), 'select');
-    kind.add(new Option(`A new edition of “${this._earlier}”, at the same link`));
+    kind.add(new Option(`A new edition of “${this._earlier}”${this._isFiled ? ', at the same link' : ''}`));
     kind.add(new Option('A separate publication', undefined, false, this._isSeparate));
     const reason = this._addReason('What changed, and why? Readers see this');
     reason.value = this._reason;

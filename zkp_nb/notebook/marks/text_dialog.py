@@ -25,6 +25,7 @@ from zkp_nb.parties.publication.preview import preview_content
 from zkp_nb.parties.publication.proposing import propose
 from zkp_nb.parties.publication.requesting import write_request
 from zkp_nb.parties.publication.withdrawing import withdraw_publication
+from zkp_nb.parties.sites.choice import site_request
 from zkp_nb.progress import progress_bar
 from zkp_nb.proving.project import project_folder
 from zkp_nb.util.connection import using_connection
@@ -55,6 +56,8 @@ def publish_saved_notebook(shell: Any, given: Namespace) -> None:
             is_attended=not given.yes,
             project=project_folder(),
             row_counts=not given.no_row_counts,
+            site=site_request(given.site, given.url, no_site=given.no_site),
+            edition=edition,
         )
         if given.ask_signer:
             request = write_request(
@@ -144,7 +147,9 @@ def _withdraw(notebook: Path, given: Namespace) -> None:
         _say("Nothing was withdrawn.")
         return
     with using_connection(session.open_connection()):
-        for line in withdraw_publication(notebook, given.withdraw, project_folder()):
+        for line in withdraw_publication(
+            notebook, given.withdraw, project_folder(), Path(given.site) if given.site else None
+        ):
             _say(line)
 
 

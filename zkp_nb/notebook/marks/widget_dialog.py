@@ -45,6 +45,10 @@ class WidgetDialog:
         self._setup = widgets.Dropdown(description="Trusted setup", **_FIELD)
         self._edition = widgets.Dropdown(description="Publish as", **_FIELD)
         self._reason = widgets.Text(description="What changed", placeholder="Readers see this", **_FIELD)
+        self._folder = widgets.Text(
+            description="Site folder", placeholder="Optional, for any web host", **_FIELD
+        )
+        self._url = widgets.Text(description="Permanent address", placeholder="https://…", **_FIELD)
         introduction = (
             f"This Jupyter server lacks the zkp_nb extension, so `{path.name}` is published as last saved. "
             "Save it, and review what would become public."
@@ -102,6 +106,7 @@ class WidgetDialog:
 
     def _publish(self) -> None:
         choices = {"author": self._name.value, "setup": self._setup.value}
+        choices |= {"folder": self._folder.value, "url": self._url.value}
         if self._earlier and self._edition.index == 0:
             choices["reason"] = self._reason.value
         self._call("publish", **choices)
@@ -157,7 +162,9 @@ class WidgetDialog:
         if self._setup.options != setups:
             self._setup.options = setups
             self._setup.index = 0
-        fields = [self._name, self._setup]
+        if not (self._folder.value or self._url.value):
+            self._folder.value, self._url.value = review["site"]
+        fields = [self._name, self._setup, self._folder, self._url]
         if self._earlier:
             self._edition.options = (f"A new edition of “{self._earlier}”", "A separate publication")
             self._edition.index = self._edition.index or 0

@@ -5,18 +5,21 @@ from __future__ import annotations
 import os
 from collections.abc import Sequence
 from pathlib import Path
-from typing import TypeAlias
+from typing import Literal, TypeAlias
 
 from zkp_nb.compiler.source.script import ShownOptions
 from zkp_nb.errors import MethodError
 from zkp_nb.notebook import session
 from zkp_nb.parties.publication.editions import edition_request
-from zkp_nb.parties.publication.preparing import prepare
+from zkp_nb.parties.publication.preparing import prepare, project_of
 from zkp_nb.parties.publication.published import Published
 from zkp_nb.parties.publication.publishing import publish
 from zkp_nb.parties.publication.requesting import SignatureRequest, write_request
 from zkp_nb.parties.publication.setups import SetupChoice, check_choice
+from zkp_nb.parties.publication.withdrawing import withdraw_publication
+from zkp_nb.parties.sites.choice import site_request
 from zkp_nb.progress import Progress, with_progress_bar
+from zkp_nb.util.connection import using_connection
 from zkp_nb.util.shared_work import sharing_work
 
 _Path: TypeAlias = str | os.PathLike[str]
@@ -41,6 +44,8 @@ def publish_notebook(
     fresh_id: bool = False,
     edition: str | None = None,
     edition_of: str | None = None,
+    site: _Path | Literal[False] | None = None,
+    url: str | None = None,
     accept_warnings: bool = False,
     out: _Path | None = None,
     project: _Path | None = None,
@@ -62,6 +67,8 @@ def publish_notebook(
         fresh_id: give the data new ids, which link them to no other publication and have no signature.
         edition: the public reason why it replaces the notebook's last publication.
         edition_of: the link or the result of the publication to replace, if it is another.
+        site: the folder of your site, which any web host can serve. It is remembered for the notebook; False ends that.
+        url: the permanent address at which readers will find that folder. A new site needs it.
         accept_warnings: publish in spite of the warnings of the review.
         out: the result; by default beside the notebook. The page has its name with `.html` added.
         project: the folder of your project; by default `.zkp` beside the notebook.
@@ -77,6 +84,7 @@ def publish_notebook(
     """
     check_choice(setup)
     request = edition_request(edition, edition_of, is_proposal=False)
+    destination = site_request(site or None, url, no_site=site is False)
     with session.lock:  # The compiler changes the working directory, which tracking relies on.
         publication = prepare(
             Path(path),
@@ -89,6 +97,8 @@ def publish_notebook(
             is_attended=False,
             project=_path(project),
             row_counts=row_counts,
+            site=destination,
+            edition=request,
         )
         if publication.needs_acceptance and not accept_warnings:
             raise MethodError(
@@ -155,6 +165,34 @@ def request_signature(
             period=period,
             out=_path(out),
             progress=progress,
+        )
+
+
+def withdraw_story(
+    story: _Path, reason: str, *, site: _Path | None = None, project: _Path | None = None
+) -> str:
+    """Withdraws your publication with its editions and answers, and returns what you should know and do next.
+
+    It cannot be undone. The figures leave its site or its server's public pages, and its text and steps stay.
+
+    Args:
+        story: its notebook, or the link or the result of any edition.
+        reason: why it is withdrawn. Every reader sees it.
+        site: the folder of its site, if your project does not know where that is.
+        project: as in `publish_notebook`.
+
+    Raises:
+        ZkpError: it is not yours, or is in no site and on no server.
+
+    Examples:
+        >>> link = zkp.publish_notebook("pay.ipynb", site="site", url="https://example.org/stories").link
+        >>> print(zkp.withdraw_story(link, "The payroll was incomplete"))
+        `pay` is withdrawn. Its link says when and why. ...
+    """
+    name = os.fspath(story)
+    with using_connection(session.open_connection()):
+        return " ".join(
+            withdraw_publication(name, reason, project_of(Path(name), _path(project)), _path(site))
         )
 
 

@@ -12,8 +12,10 @@ from zkp_nb.formats.methods.headline import headline_of
 from zkp_nb.parties.publication.editions import EditionRequest, replaceable_publication
 from zkp_nb.parties.publication.preparing import Publication
 from zkp_nb.parties.publication.publishing import Published, publish
+from zkp_nb.parties.publication.registers import Registers
 from zkp_nb.parties.publication.setups import SetupChoice
 from zkp_nb.progress import Progress
+from zkp_nb.util.connection import using_connection
 
 
 def publish_after_asking(
@@ -94,15 +96,19 @@ def _offer_edition(
     ask: Callable[[str], bool] | None,
     prompt: Callable[[str], str],
 ) -> EditionRequest | None:
-    earlier = replaceable_publication(publication.notebook, publication.project, publication.connection)
+    with using_connection(publication.connection):
+        earlier = replaceable_publication(
+            publication.notebook, Registers(publication.project, publication.site)
+        )
     if earlier is None:
         return None
     known = f"You have published this notebook before, as {fence(headline_of(earlier))}."
+    where = " at its link" if earlier.ledger else ""
     if ask is None:
-        say(f"{known} This is a separate publication. --edition REASON would replace that one at its link.")
+        say(f"{known} This is a separate publication. --edition REASON would replace that one{where}.")
         return None
     say(known)
-    if not ask("Replace it with a new edition at the same link? Otherwise this is a separate publication."):
+    if not ask(f"Replace it with a new edition{where}? Otherwise this is a separate publication."):
         return None
     return EditionRequest(prompt("What changed, and why? Every reader will see this: "))
 

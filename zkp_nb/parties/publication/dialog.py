@@ -5,12 +5,14 @@ from __future__ import annotations
 import os
 import time
 from collections.abc import Callable, Mapping, Sequence
+from contextlib import suppress
+from dataclasses import replace
 from math import ceil
 from pathlib import Path
 from typing import Any, Final, NamedTuple, cast
 
 from zkp_nb.compiler.source.script import ShownOptions
-from zkp_nb.errors import ProvingInterrupted, ZkpError
+from zkp_nb.errors import LedgerError, ProvingInterrupted, ZkpError
 from zkp_nb.formats.methods.headline import headline_of
 from zkp_nb.methods.marks.marking import Editing, KernelValues
 from zkp_nb.parties.publication.editions import EditionRequest, replaceable_publication
@@ -18,11 +20,14 @@ from zkp_nb.parties.publication.preparing import LINKING, Publication, prepare, 
 from zkp_nb.parties.publication.preview import preview_content
 from zkp_nb.parties.publication.proposing import propose
 from zkp_nb.parties.publication.publishing import publish
+from zkp_nb.parties.publication.registers import Registers
 from zkp_nb.parties.publication.requesting import usual_tables, write_request
 from zkp_nb.parties.publication.setups import SetupChoice
 from zkp_nb.parties.publication.withdrawing import withdraw_publication
+from zkp_nb.parties.sites.choice import SiteRequest, chosen_site, site_request
 from zkp_nb.progress import REDRAW_S
 from zkp_nb.util.connection import Connection, using_connection
+from zkp_nb.util.files import path_from
 from zkp_nb.util.shared_work import sharing_work
 from zkp_nb.views.cards import quiet
 from zkp_nb.views.markup import Content, Element, bullets, element, prose
@@ -107,9 +112,7 @@ class Dialog:
     ) -> dict[str, object]:
         self._publication = None
         # It is sent first, so that a notebook whose review fails can still be withdrawn.
-        if earlier := replaceable_publication(Path(notebook), session.project, session.connection):
-            self._earlier_page = earlier.page
-            session.send({"earlier": headline_of(earlier)})
+        self._announce_earlier(Path(notebook), session)
         publication = self._publication = prepare(
             Path(notebook),
             content=content.encode(),
@@ -131,18 +134,34 @@ class Dialog:
             "author": publication.author,
             "setups": _setup_choices(publication),
             "tables": [(name, name in usual_tables(publication)) for name in publication.method.sources],
+            "site": _site_fields(publication),
             "flagged": sorted(names & {finding.result for finding in publication.review.findings}),
         }
         return {"review": review}
 
+    def _announce_earlier(self, notebook: Path, session: Session) -> None:
+        self._earlier_page = ""
+        site = chosen_site(SiteRequest(), notebook, session.project)
+        # Publishing reports a site's folder that is missing, and the author can then name another.
+        with using_connection(session.connection), suppress(LedgerError):
+            if earlier := replaceable_publication(notebook, Registers(session.project, site)):
+                self._earlier_page = earlier.page
+                session.send({"earlier": headline_of(earlier), "isFiled": earlier.ledger is not None})
+
     @sharing_work()
     def _publish(
-        self, session: Session, author: str, setup: str, reason: str | None = None
+        self,
+        session: Session,
+        author: str,
+        setup: str,
+        reason: str | None = None,
+        folder: str = "",
+        url: str = "",
     ) -> dict[str, object]:
         choice = cast("SetupChoice", setup.removesuffix(_FRESH))
-        edition = None if reason is None else EditionRequest(reason, self._earlier_page)
+        edition = None if reason is None else EditionRequest(reason)
         progress = _Reporter(session)
-        publication = self._reviewed()
+        publication = _with_site(self._reviewed(), folder.strip(), url.strip())
         progress("Building the circuit", 0, 0)
         published = publish(
             with_exact_size(publication),
@@ -152,9 +171,9 @@ class Dialog:
             edition=edition,
             progress=progress,
         )
-        return self._finish(
-            [*published.lines()], published.page.name if published.page else "", published.link
-        )
+        # A site's link leads nowhere until its folder is uploaded.
+        link = "" if published.site else published.link
+        return self._finish([*published.lines()], published.page.name if published.page else "", link)
 
     def _withdraw(self, session: Session, reason: str) -> dict[str, object]:
         self._publication = None
@@ -191,6 +210,28 @@ class Dialog:
         self._publication = None
         card = _card(element("p", prose(line.replace(f" {folder}", " "))) for line in lines)
         return {"outcome": {"card": card, "page": page_name, "link": link}}
+
+
+def _site_fields(publication: Publication) -> tuple[str, str]:
+    """The folder of the notebook's site, from that of the notebook, and its address."""
+    site = publication.site
+    return (
+        (path_from(publication.notebook.absolute().parent, site.folder), site.address) if site else ("", "")
+    )
+
+
+def _with_site(publication: Publication, folder: str, url: str) -> Publication:
+    """Without a folder, a story that was reviewed for a site is only a file: its review has named no server."""
+    if not folder:
+        if url and publication.site is None:
+            raise ZkpError(
+                "A site needs a folder.", todo="Name one, such as site, or leave its address empty."
+            )
+        return replace(publication, site=None)
+    path = publication.notebook.parent / Path(folder).expanduser()
+    site = chosen_site(site_request(path, url, no_site=False), publication.notebook, publication.project)
+    assert site
+    return publication.in_site(site)
 
 
 def _card(*content: Content) -> Element:

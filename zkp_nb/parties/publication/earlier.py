@@ -8,9 +8,19 @@ from dataclasses import replace
 from pathlib import Path
 
 from zkp_nb.circuits.naming import fence
+from zkp_nb.errors import ZkpError
+from zkp_nb.formats.methods.document import Method
 from zkp_nb.methods.checks.cumulative.comparing import cumulative_findings
 from zkp_nb.methods.checks.cumulative.footprint import Footprint
 from zkp_nb.methods.checks.review import Review
+from zkp_nb.parties.publication.editions import (
+    EditionRequest,
+    newest_edition,
+    own_publications,
+    plan_edition,
+    replaceable_publication,
+)
+from zkp_nb.parties.publication.registers import Registers
 from zkp_nb.proving.project.folders import is_project
 from zkp_nb.proving.project.publications import PublicationRecord, read_publications
 from zkp_nb.util.locks import file_lock
@@ -34,6 +44,43 @@ def uncompared_warnings(project: Path, datasets: Collection[str]) -> Iterator[st
         is_related = any(source.dataset in datasets for source in record.sources.values())
         if is_related and Footprint.read(record.footprint_path(project)) is None:
             yield f"It was not compared with {_name_of(record)}, since the project has no usable record of its figures."
+
+
+def uncompared_editions(notebook: Path, registers: Registers, request: EditionRequest | None) -> list[str]:
+    """Returns a warning if the project lacks the footprint of an earlier edition of a story, or of an answer to one."""
+    references = []
+    for method in own_publications(notebook, registers.project):
+        references += [method.reference, *(earlier.reference for earlier in method.replaces)]
+    # Publishing reports what is wrong with the request or the register. Only an edition may ask a server.
+    with suppress(ZkpError):
+        known = replaceable_publication(notebook, registers) if registers.site else None
+        if request:
+            known = plan_edition(request, notebook, registers).previous
+        if known:
+            references += story_references(known, registers)
+    return lacking_footprints(registers.project, references)
+
+
+def story_references(known: Method, registers: Registers) -> list[str]:
+    """Returns the references of all editions and answers of a story."""
+    newest = newest_edition(known, registers)
+    answers = registers.story(newest).answers if newest.ledger else ()
+    editions = [newest.reference, *(earlier.reference for earlier in newest.replaces)]
+    return editions + [answer.reference for answer in answers]
+
+
+def lacking_footprints(project: Path, references: Collection[str]) -> list[str]:
+    """Returns a warning if the project lacks the footprint of any of these publications."""
+    records = (record for record in read_publications(project) if record.reference in references)
+    kept = {record.reference for record in records if Footprint.read(record.footprint_path(project))}
+    count = len(set(references) - kept)
+    if not count:
+        return []
+    return [
+        f"It cannot be compared with {count:,} of this story's earlier editions and answers, since your project has no "
+        "record of their figures. A small difference between two of them can tell about one person. "
+        "To compare them, restore a later backup with `zkp key restore FILE`."
+    ]
 
 
 def with_earlier_findings(review: Review, footprint: Footprint, project: Path) -> Review:

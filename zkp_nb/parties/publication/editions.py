@@ -1,4 +1,4 @@
-"""Finds an author's earlier publication in its register, so that a new edition can replace it."""
+"""Finds an author's earlier publication, so that a new edition can replace it."""
 
 from __future__ import annotations
 
@@ -13,12 +13,12 @@ from zkp_nb.formats.methods.document import Method
 from zkp_nb.formats.methods.editions import MAX_EDITIONS, EarlierEdition
 from zkp_nb.ledger.keys import own_signer
 from zkp_nb.parties.custody.corrections import parse_reason
-from zkp_nb.parties.register import filed_method, filed_state, filed_story
+from zkp_nb.parties.publication.registers import Registers
 from zkp_nb.proving.project.publications import read_publications
-from zkp_nb.util.connection import Connection, current_connection, using_connection
-from zkp_nb.verification.register.fetching import is_own_server
+from zkp_nb.util.connection import current_connection
 from zkp_nb.verification.register.links import is_link, parse_link
 from zkp_nb.verification.register.rules import check_later_edition
+from zkp_nb.verification.register.wording import verdict_link
 
 
 class EditionRequest(NamedTuple):
@@ -34,9 +34,9 @@ class EditionRequest(NamedTuple):
 
 
 class EditionPlan(NamedTuple):
-    """The first edition, whose link stays, the one to replace, and the field `replaces` of the new method."""
+    """The first edition's link, if it has one, the edition to replace, and the field `replaces` of the new method."""
 
-    first: Method
+    link: str
     previous: Method
     replaces: tuple[EarlierEdition, ...]
 
@@ -52,99 +52,111 @@ def edition_request(reason: str | None, of: str | None, *, is_proposal: bool) ->
     return EditionRequest(parse_reason(reason), of or "")
 
 
-def plan_edition(request: EditionRequest, notebook: Path, project: Path) -> EditionPlan:
-    """Asks the register which edition is the newest. Raises `ZkpError` if the user cannot replace it."""
+def plan_edition(request: EditionRequest, notebook: Path, registers: Registers) -> EditionPlan:
+    """Finds the newest edition, in its register if it has one. Raises `ZkpError` if the user cannot replace it."""
     reason = parse_reason(request.reason)
-    if not current_connection().server:
-        raise MethodError(
-            "An edition replaces a publication in a register, and no server is set.",
-            todo="Set ZKP_NB_SERVER and ZKP_NB_TOKEN, or publish without --edition.",
-        )
-    named = own_publication(request.of) if request.of else next(filed_publications(notebook, project), None)
+    named = (
+        own_publication(request.of, registers) if request.of else replaceable_publication(notebook, registers)
+    )
+    named = named or next(own_publications(notebook, registers.project), None)
     if named is None:
         raise MethodError(
-            f"No earlier publication of {notebook.name} with your key is known on this server.",
-            todo="Name one with --edition-of LINK, or publish without --edition.",
+            f"No earlier publication of {notebook.name} with your key is known.",
+            todo="Name its link or its result with --edition-of, or publish without --edition.",
         )
-    if named.replaces and not has_result(named):  # That edition was given up.
-        named = filed_method(named, named.replaces[-1].reference)
-    if named.about or not has_result(named):
+    if not registers.is_destination(named):
+        raise _other_destination(named)
+    if named.ledger and named.replaces and not registers.has_result(named):  # That edition was given up.
+        named = registers.method(named, named.replaces[-1].reference)
+    if named.about or (named.ledger and not registers.has_result(named)):
         raise MethodError(
             "That publication is an answer or was never finished, so it cannot have editions.",
             todo="Name another with --edition-of LINK, or publish without --edition.",
         )
-    previous = newest_edition(named)
+    previous = newest_edition(named, registers)
     replaces = (*previous.replaces, EarlierEdition(reference=previous.reference, reason=reason))
     if len(replaces) >= MAX_EDITIONS:
         raise MethodError(
             f"A publication has at most {MAX_EDITIONS} editions.", todo="Publish without --edition."
         )
-    return EditionPlan(filed_method(previous, replaces[0].reference), previous, replaces)
+    link = verdict_link(registers.method(previous, replaces[0].reference)) if previous.ledger else ""
+    return EditionPlan(link, previous, replaces)
 
 
-def replaceable_publication(notebook: Path, project: Path, connection: Connection) -> Method | None:
+def _other_destination(earlier: Method) -> MethodError:
+    if earlier.ledger is None:
+        return MethodError(
+            "The earlier publication is only a file, so a site or a server cannot list an edition of it.",
+            todo="Publish it as a separate publication, without --edition. Or publish the edition as a file too, "
+            "with --no-site and without ZKP_NB_SERVER.",
+        )
+    todo = (
+        "Name that site's folder with --site" if earlier._site else "Set ZKP_NB_SERVER and ZKP_NB_TOKEN to it"
+    )
+    return MethodError(
+        f"An edition goes where the earlier publication is, which is {earlier.ledger.address}.",
+        todo=f"{todo}, or publish without --edition.",
+    )
+
+
+def replaceable_publication(notebook: Path, registers: Registers) -> Method | None:
     """The last publication of a notebook, which an edition would replace. No server is asked."""
-    if not connection.server:
+    publications = list(own_publications(notebook, registers.project))
+    # An author who has forgotten their server must not replace a still older file.
+    if publications and publications[0].ledger and not (registers.site or current_connection().server):
         return None
-    with using_connection(connection):
-        return next(filed_publications(notebook, project), None)
+    candidates = list(filter(registers.is_destination, publications))
+    if registers.site:
+        candidates = list(filter(registers.has_result, candidates))
+    replaced = {earlier.reference for method in candidates for earlier in method.replaces}
+    return next((method for method in candidates if method.reference not in replaced), None)
 
 
-def has_result(method: Method) -> bool:
-    """Whether its register has ever filed a result of it."""
-    state = filed_state(method)
-    return state is not None and state.last_result is not None
-
-
-def newest_edition(method: Method) -> Method:
+def newest_edition(method: Method, registers: Registers) -> Method:
     """The last edition of a publication, which may be this one."""
-    newest = filed_method(method, filed_story(method).newest)
+    if method.ledger is None:
+        return method
+    newest = registers.method(method, registers.story(method).newest)
     if newest is not method:
         check_later_edition(newest, method)
     return newest
 
 
-def filed_publications(notebook: Path, project: Path) -> Iterator[Method]:
-    """Yields the user's publications of a notebook on their server, the newest first. No server is asked.
+def own_publications(notebook: Path, project: Path) -> Iterator[Method]:
+    """Yields the user's publications of a notebook, the newest first.
 
-    The result beside the notebook counts too, since the project may have moved, or have no record of it.
+    The result beside the notebook counts too, since the project may have no record of it.
     """
-    records = [record for record in read_publications(project) if record.link]
+    records = read_publications(project)
     own = [record for record in records if Path(record.notebook).resolve() == notebook.resolve()]
     paths = [record.method_path(project) for record in reversed(own)]
     for path in *paths, notebook.with_suffix(".result"):
         with suppress(ZkpError):
-            method = own_publication(path)
-            if method.ledger and is_own_server(method.ledger.address):
-                yield method
+            yield _if_own(_method_in(path))
 
 
-def own_publication(name: str | Path) -> Method:
-    """The method of a link, a result or a method file. Raises `ZkpError` unless the user filed it as its author."""
-    if is_link(name):
-        from zkp_nb.ledger.register import download_method  # The HTTP client takes long to import.
+def own_publication(name: str | Path, registers: Registers) -> Method:
+    """The method of a link, a result or a method file. Raises `ZkpError` unless the user is its author."""
+    return _if_own(registers.linked_method(parse_link(str(name))) if is_link(name) else _method_in(name))
 
-        link = parse_link(str(name))
-        method = download_method(link.address, link.reference)
-    elif bundle_kind(name) == "result":
-        with open_bundle(name, "result") as bundle:
-            method = Method.in_bundle(bundle)
-    else:
-        method = Method.read(name)
+
+def _method_in(path: str | Path) -> Method:
+    if bundle_kind(path) != "result":
+        return Method.read(path)
+    with open_bundle(path, "result") as bundle:
+        return Method.in_bundle(bundle)
+
+
+def _if_own(method: Method) -> Method:
     if not method._author_key:
         raise MethodError(
             "That is no publication of an author's own data.",
             todo="Its custodian corrects or withdraws it with `zkp handover`.",
         )
-    if method.ledger is None:
-        raise MethodError(
-            "That publication is in no register, so its readers cannot be told of a change.",
-            todo="Take its page down, and tell them yourself.",
-        )
     signer = own_signer()
     if signer is None or str(signer.key) != method._author_key:
         raise MethodError(
             "Only its author's key can replace or withdraw that publication.",
-            todo="Use the account that published it, or name its key file in ZKP_NB_SIGNING_KEY.",
+            todo="Use the account that published it, or restore its key with `zkp key restore FILE`.",
         )
     return method

@@ -63,7 +63,7 @@ class Keeper:
                     self._project,
                     KeptDataset(handover.dataset.record, seed),
                     self._values[name].digest,
-                    is_logged=self._method.ledger is not None,
+                    is_logged=self._method.ledger is not None and not self._method._site,
                     is_fresh=self._is_fresh,
                 )
             bases = draft_setups_folder(self._project) / f"{setup.srs_id}.bases"

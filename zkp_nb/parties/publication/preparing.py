@@ -28,22 +28,29 @@ from zkp_nb.parties.custody.files.findings import Finding
 from zkp_nb.parties.publication.author import default_author
 from zkp_nb.parties.publication.datasets import DatasetPlan, plan_datasets
 from zkp_nb.parties.publication.disclosure import disclosed_sentences, naming_warnings
-from zkp_nb.parties.publication.earlier import with_earlier_findings
+from zkp_nb.parties.publication.earlier import uncompared_editions, with_earlier_findings
+from zkp_nb.parties.publication.editions import EditionRequest
+from zkp_nb.parties.publication.registers import Registers
 from zkp_nb.parties.publication.setups import SetupChoice
 from zkp_nb.parties.publication.sources import SourceValues, digest_of, inspect_sources, refuse_written_since
+from zkp_nb.parties.sites.choice import Site, SiteRequest, chosen_site
 from zkp_nb.progress import Progress
 from zkp_nb.proving.disclosure.policy import Policy
 from zkp_nb.proving.project import is_project, project_folder
 from zkp_nb.proving.project.signatures import read_signatures
 from zkp_nb.proving.public_setup import bytes_to_download
 from zkp_nb.srs import MAX_SMALL_ROWS
-from zkp_nb.util.connection import Connection, current_connection
+from zkp_nb.util.connection import Connection, current_connection, using_connection
 from zkp_nb.util.git import would_commit
 from zkp_nb.util.shared_work import sharing_work
 
 LINKING: Final = (
     "Your project keeps each id. A kept id links publications and receipts: "
     "anyone can see that they rest on the same data."
+)
+_PERMANENT: Final = (
+    "That address is permanent, since the proofs name it. "
+    "You can withdraw the figures, but the text and steps stay."
 )
 
 
@@ -58,6 +65,8 @@ class Publication:
         mark_again: `mark_notebook` with the same notebook and options.
         values: what was read from each source.
         given_project: the folder of the author's project, if they named one.
+        site: the one in which it will be filed. No server is then used.
+        uncompared: warnings of earlier editions whose figures the review lacks.
     """
 
     notebook: Path
@@ -73,6 +82,13 @@ class Publication:
     mark_again: Callable[..., MarkedNotebook]
     values: Mapping[str, SourceValues]
     given_project: Path | None
+    site: Site | None = None
+    uncompared: Sequence[str] = ()
+
+    def in_site(self, site: Site) -> Publication:
+        """The publication for a site, which takes the place of any server."""
+        connection = replace(self.connection, server="", fallbacks=(), prover="local")
+        return replace(self, site=site, connection=connection)
 
     @property
     def project(self) -> Path:
@@ -153,6 +169,7 @@ class Publication:
         sentences += (
             f"The kept output of cell {cell} may show rows of the data." for cell in dict.fromkeys(kept_rows)
         )
+        sentences += self.uncompared
         if self.server:
             sentences.append(
                 f"It is filed at {self.server}. You can withdraw its figures, but its text and steps stay there."
@@ -178,6 +195,7 @@ class Publication:
             return True
         advice = set(warning_sentences(self.review.findings))
         advice.update(naming_warnings(self.method, self.marked, only_advisory=True))
+        advice.update(self.uncompared)
         return not advice.issuperset(self.warnings)
 
     @cached_property
@@ -212,6 +230,8 @@ class Publication:
         if not fresh_id:
             yield f"  - {LINKING} --fresh-id avoids that."
         yield from self.signature_sentences(setup, fresh_id=fresh_id)
+        if self.site:
+            yield f"It is written into the site {self.site.folder}, for the address {self.site.address}/. {_PERMANENT}"
         yield from dict.fromkeys(self.review.assumptions)
         yield from self.git_notes
         yield from (f"! {sentence}" for sentence in self.warnings)
@@ -234,6 +254,8 @@ def prepare(
     project: Path | None = None,
     row_counts: bool = True,
     editing: Editing | None = None,
+    site: SiteRequest | None = None,
+    edition: EditionRequest | None = None,
 ) -> Publication:
     """Runs a notebook again on its real files, and reviews its results.
 
@@ -241,11 +263,14 @@ def prepare(
         project: the folder of the author's project; see `Publication.project`.
         is_attended: the author will be asked about the findings of the review.
         row_counts: also count the rows that each step leaves.
+        site: by default the one that the project remembers for the notebook.
+        edition: what it will replace, so that the review can warn of editions that it lacks.
         connection: by default that of the environment. The other arguments are those of `mark_notebook`.
 
     Raises:
         ZkpError: no result can be confirmed, or a data file cannot be signed.
     """
+    chosen = chosen_site(site or SiteRequest(), notebook, project_of(notebook, project))
     mark = partial(
         mark_notebook,
         notebook,
@@ -268,7 +293,7 @@ def prepare(
         refuse_written_since(path, started)
     file_findings, values = inspect_sources(method, marked.sources)
     assert marked.footprint
-    return Publication(
+    publication = Publication(
         notebook=notebook,
         marked=marked,
         method=marked.row_counts.added_to(method),
@@ -283,6 +308,11 @@ def prepare(
         values=values,
         given_project=project,
     )
+    if chosen:
+        publication = publication.in_site(chosen)
+    with using_connection(publication.connection):
+        uncompared = uncompared_editions(notebook, Registers(publication.project, chosen), edition)
+    return replace(publication, uncompared=uncompared)
 
 
 def with_exact_size(publication: Publication) -> Publication:

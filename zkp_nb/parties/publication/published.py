@@ -27,6 +27,7 @@ class Published:
             project could not keep.
         link: the address of its verdict, which all editions share; "" if no ledger has filed it.
         article: if it is an answer, the method that it is about.
+        site: the folder to upload, if it is filed in a site.
         marks: for each result of the notebook, whether it is proven, and why not.
     """
 
@@ -38,7 +39,9 @@ class Published:
     link: str = ""
     article: Method | None = None
     marks: tuple[Mark, ...] = ()
+    site: Path | None = None
     _origin: Path = Path()
+    _backup_advice: str = ""
 
     @property
     def id(self) -> str:
@@ -52,16 +55,26 @@ class Published:
         """Yields any notes, and then at most six lines: what was written, what to give readers, and the next step."""
         yield from self.notes
         page = f" and its page {self.page}" if self.page else ""
-        yield f"Wrote {self.result}{page}."
-        if standing := " ".join(self._standing_sentences()):
-            yield standing
+        written = f"Wrote {self.result}{page}."
+        standing = " ".join(self._standing_sentences())
+        if self.link and self._backup_advice:  # That would be a seventh line.
+            yield f"{written} {standing}".strip()
+        else:
+            yield from filter(None, (written, standing))
         check = shell_command("zkp", "check", self.result.name, "--method", self.id, *self._signer_options())
-        if self.link:
+        if self.site:
+            yield f"Upload the folder {self.site} to its host, and then give readers this link: {self.link}"
+            yield f"To check the file with their own program, they run: {check}"
+            name = self.result if self.article else self._origin
+            yield f"To withdraw it, run: zkp prove {shell_word(name.name)} --withdraw REASON"
+        elif self.link:
             yield f"Give readers this link: {self.link}"
             yield f"To check the file with their own program, they run: {check}"
             yield withdrawal_advice(self.method)
         else:
             yield f"Give readers the page. To check the file with their own program, they run: {check}"
+        if self._backup_advice:
+            yield self._backup_advice
         if not (self.article or self._statements()):
             command = shell_command("zkp", "prove", self._origin.name, "--ask-signer")
             yield f"Next: to have an editor or an auditor sign its data, run: {command}"
@@ -93,8 +106,11 @@ class Published:
             yield "It is a draft, as its article is."
         elif self.is_draft:
             yield "It is a draft, because you made its trusted setup."
-        if self.method.replaces:
-            yield f"It is edition {len(self.method.replaces) + 1}, and the links of the earlier ones lead to it."
+        edition = f"It is edition {len(self.method.replaces) + 1}"
+        if self.method.replaces and self.link:
+            yield f"{edition}, and the links of the earlier ones lead to it."
+        elif self.method.replaces:
+            yield f"{edition}, and says why. Those who have an earlier file do not learn of it."
 
 
 def withdrawal_advice(method: Method) -> str:

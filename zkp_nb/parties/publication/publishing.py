@@ -7,9 +7,10 @@ commits, signs, proves and writes it, and does the same for an answer.
 from __future__ import annotations
 
 from collections.abc import Iterable, Iterator, Mapping, Sequence
-from contextlib import ExitStack, closing, contextmanager
+from contextlib import ExitStack, closing, contextmanager, suppress
 from dataclasses import dataclass, replace
 from datetime import date
+from functools import partial
 from pathlib import Path
 from typing import TypeVar, cast
 
@@ -17,11 +18,13 @@ from zkp_nb.errors import ProvingInterrupted, ZkpError
 from zkp_nb.formats.bundles import bundle_path
 from zkp_nb.formats.methods.document import Method
 from zkp_nb.formats.methods.editions import EarlierEdition
+from zkp_nb.formats.methods.ledger import MethodLedger
 from zkp_nb.formats.records import DatasetEntry
 from zkp_nb.ledger import Ledger
-from zkp_nb.ledger.keys import required_signer
+from zkp_nb.ledger.keys import key_path, required_signer
 from zkp_nb.methods.checks.cumulative.footprint import Footprint
 from zkp_nb.methods.checks.review import Review
+from zkp_nb.parties.backup.reminders import backup_advice
 from zkp_nb.parties.custody.committing import commit_tables
 from zkp_nb.parties.custody.driver import sign_reviewed
 from zkp_nb.parties.custody.files.findings import Finding
@@ -36,14 +39,19 @@ from zkp_nb.parties.publication.keeping import Keeper
 from zkp_nb.parties.publication.preparing import Publication
 from zkp_nb.parties.publication.published import Published as Published
 from zkp_nb.parties.publication.published import withdrawal_advice
+from zkp_nb.parties.publication.registers import Registers
+from zkp_nb.parties.publication.result_files import page_beside, replacing_result
 from zkp_nb.parties.publication.setups import SetupChoice, UsableSetup, check_choice, new_setup, using_setup
 from zkp_nb.parties.publication.sources import SourceValues, copy_source
 from zkp_nb.parties.register import file_agreement, file_result, filed_state
 from zkp_nb.parties.result import open_proving_project, prove_signed_files
+from zkp_nb.parties.sites.choice import Site, forget_site, remember_site
+from zkp_nb.parties.sites.updating import file_in_site
 from zkp_nb.progress import Progress
 from zkp_nb.proving import Prover
 from zkp_nb.proving.project import Project
 from zkp_nb.proving.project.kept_datasets import KeptDataset
+from zkp_nb.proving.project.publications import read_publications
 from zkp_nb.proving.project.source_files import read_checked_source
 from zkp_nb.srs import srs_id_of
 from zkp_nb.table.files import data_file
@@ -52,6 +60,7 @@ from zkp_nb.util.scratch import confidential_folder
 from zkp_nb.util.shared_work import sharing_work
 from zkp_nb.verification.auditing import Audit
 from zkp_nb.verification.auditing.conclusions import is_authors_draft
+from zkp_nb.verification.register.rules import AgreementState
 from zkp_nb.verification.register.wording import verdict_link
 from zkp_nb.views.page.result_page import write_result_page
 
@@ -67,6 +76,7 @@ class ReviewedFiles:
         copies: of the data files, in a temporary folder.
         datasets: those that the sources have already.
         is_fresh: no other article may share its datasets.
+        site: the one in which the method is filed.
     """
 
     origin: Path
@@ -79,6 +89,7 @@ class ReviewedFiles:
     review: Review
     footprint: Footprint
     is_fresh: bool
+    site: Site | None = None
 
 
 @sharing_work()
@@ -107,8 +118,10 @@ def publish(
     author = (by or "").strip() or publication.author
     target = bundle_path(out or publication.notebook.with_suffix(".result"), "result")
     check_choice(setup)
+    registers = Registers(publication.project, publication.site)
+    site_ledger = _site_ledger(publication, registers, author, target)
     with using_connection(publication.connection):
-        earlier = plan_edition(edition, publication.notebook, publication.project) if edition else None
+        earlier = plan_edition(edition, publication.notebook, registers) if edition else None
     if earlier and author == publication.author:
         organisation = organisation or earlier.previous.organisation
     plan = publication.dataset_plan(setup, fresh_id=fresh_id)
@@ -132,7 +145,7 @@ def publish(
             author,
             organisation or signed_organisation or author,
             period or signed_period or date.today().isoformat(),
-            publication.server,
+            site_ledger or publication.server,
             earlier.replaces if earlier else (),
         )
         notes = []
@@ -156,8 +169,9 @@ def publish(
                 publication.footprint, sources=_by_public_name(publication.footprint.sources, plan)
             ),
             is_fresh=fresh_id,
+            site=publication.site,
         )
-        link = verdict_link(earlier.first) if earlier else ""
+        link = earlier.link if earlier else ""
         published = prove_and_file(method, reviewed, chosen, target, link, progress)
     return replace(published, notes=(*notes, *published.notes), marks=tuple(publication.marked.marks))
 
@@ -190,6 +204,7 @@ def prove_and_file(
         notes = []
         if method.ledger:
             method = method.with_approval(required_signer())
+        if method.ledger and not files.site:
             notes += file_agreement(method, None)
             stack.enter_context(_telling_what_is_filed(method, link))
             _log_on_server(project, datasets.values())
@@ -199,19 +214,69 @@ def prove_and_file(
         keeper = Keeper(files.project, method, files.values, signed, is_fresh=files.is_fresh)
         keeper.keep_datasets(setup)
 
-        # Prove, check the result as a reader would, and write it.
+        # Prove, and check the result as a reader would.
+        proven = scratch / target.name
         checked = prove_signed_files(
-            project, method, files.copies.values(), review, target, progress, article
+            project, method, files.copies.values(), review, proven, progress, article
         )
-        keeper.keep_publication(files.origin, target, files.digests, link, files.footprint)
-        if method.ledger:
-            file_result(target)
-        # Filing adds the ledger's history to the result.
-        page = _write_page(target, method, None if method.ledger else checked, notes)
-    is_draft = is_authors_draft(method)
+
+        # Keep the footprint before any reader can get the figures, and then file and write them.
+        keep = partial(keeper.keep_publication, files.origin, target, files.digests, link, files.footprint)
+        if method.ledger is None:
+            with replacing_result(target, proven.read_bytes()) as result:
+                has_page = write_result_page(page_beside(result), result, method.agreement_id, checked)
+            page = page_beside(target) if has_page else None
+            keep()
+        else:
+            keep()
+            _file(proven, target, checked, files, stack, link)
+            page = _write_page(target, method, checked, notes)
+        if not (article or files.site):
+            with suppress(OSError):
+                forget_site(files.origin, files.project)
     return Published(
-        target, page, method, is_draft, (*notes, *keeper.notes), link, article, _origin=files.origin
+        target,
+        page,
+        method,
+        is_authors_draft(method),
+        (*notes, *keeper.notes),
+        link,
+        article,
+        site=files.site.folder if files.site else None,
+        _origin=files.origin,
+        _backup_advice=backup_advice(files.project) if len(read_publications(files.project)) == 1 else "",
     )
+
+
+def _file(
+    proven: Path, target: Path, checked: Audit, files: ReviewedFiles, stack: ExitStack, link: str
+) -> None:
+    """Files a result, and writes it with its register's history. An earlier page beside it is deleted."""
+    method = checked.method
+    assert method
+    content = proven.read_bytes()
+    if files.site:
+        content = file_in_site(files.site, content, checked)
+        stack.enter_context(_telling_what_is_filed(method, link))
+        with suppress(OSError):  # The keeper has warned of a project that cannot be written.
+            remember_site(files.site, None if method.about else files.origin)
+    with replacing_result(target, content):
+        pass
+    if not files.site:
+        file_result(target)
+
+
+def _site_ledger(
+    publication: Publication, registers: Registers, author: str, target: Path
+) -> MethodLedger | None:
+    """Returns how the method names its site, if it has one. A folder that cannot be updated is refused now."""
+    site = publication.site
+    if site is None:
+        return None
+    private_files = (publication.notebook, publication.project, key_path(), target)
+    site.check_holds_none([*private_files, *publication.marked.sources.values()])
+    ensure_key(author)
+    return registers.of_site(site.address).ledger
 
 
 def _commit_sources(
@@ -236,15 +301,11 @@ def _log_on_server(project: Project, datasets: Iterable[KeptDataset]) -> None:
         ledger.extend(entries, verifier=project.workspace.recorder.verify)
 
 
-def _write_page(result: Path, method: Method, checked: Audit | None, notes: list[str]) -> Path | None:
-    """A filed result is public with or without its page, so a failure is then only a note."""
+def _write_page(result: Path, method: Method, checked: Audit, notes: list[str]) -> Path | None:
+    """Writes the page of a filed result, and returns its path. It is public anyway, so a failure adds a note."""
     try:
-        return write_result_page(
-            result.with_name(f"{result.name}.html"), result, method.agreement_id, checked
-        )
+        return write_result_page(page_beside(result), result, method.agreement_id, checked)
     except (ZkpError, OSError) as error:
-        if method.ledger is None:
-            raise
         notes.append(f"Warning: it is published, but its page was not written. {error}")
         return None
 
@@ -274,16 +335,20 @@ def _with_terms(
     author: str,
     organisation: str,
     period: str,
-    server: str,
+    register: MethodLedger | str,
     replaces: tuple[EarlierEdition, ...] = (),
 ) -> Method:
-    """The agreement of an author who is also its only custodian. It needs no file, since the setup is at hand."""
+    """The agreement of an author who is also its only custodian. It needs no file, since the setup is at hand.
+
+    Args:
+        register: a site, the address of a server, or "".
+    """
     key = ensure_key(author)
     method = method.with_custodians(dict.fromkeys(method.sources, (key,)))
     method = method.with_handover_terms(organisation, period, named=True).with_new_nonce()
-    if ledger := approved_ledger(server or None, None, organisation, period):
-        return method._with_fields(ledger=ledger, replaces=replaces)
-    return method
+    is_site = isinstance(register, MethodLedger)
+    ledger = register if is_site else approved_ledger(str(register) or None, None, organisation, period)
+    return method._with_fields(ledger=ledger, replaces=replaces)
 
 
 def _sign_sources(
@@ -303,7 +368,7 @@ def _sign_sources(
         file_findings=files.file_findings,
         review=files.review,
         kept=datasets,
-        filed=filed_state(method),
+        filed=AgreementState() if method._site else filed_state(method),
     )
     assert outcome.preview
     signed = {name: handover for name, (handover,) in zip(sources, outcome.signed, strict=True)}

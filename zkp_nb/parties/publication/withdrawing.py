@@ -10,68 +10,77 @@ from zkp_nb.errors import MethodError
 from zkp_nb.formats.methods.document import Method
 from zkp_nb.formats.methods.headline import headline_of
 from zkp_nb.parties.custody.corrections import parse_reason
-from zkp_nb.parties.publication.editions import (
-    filed_publications,
-    has_result,
-    newest_edition,
-    own_publication,
-)
-from zkp_nb.parties.register import (
-    filed_method,
-    filed_state,
-    filed_story,
-    unpublish_results,
-    withdraw_handover,
-)
+from zkp_nb.parties.publication.editions import newest_edition, own_publication, own_publications
+from zkp_nb.parties.publication.registers import Registers
+from zkp_nb.parties.sites.choice import existing_site
+from zkp_nb.verification.register.fetching import is_own_server
 from zkp_nb.verification.register.links import is_link
 
 
-def withdraw_publication(name: str | Path, reason: str, project: Path) -> list[str]:
+def withdraw_publication(name: str | Path, reason: str, project: Path, site: Path | None = None) -> list[str]:
     """Returns what to tell the author. After an interruption, the same call finishes the work.
 
     Args:
         name: its notebook, or the link or the result file of any edition.
         reason: why it is withdrawn. Every reader sees it.
+        site: the folder of its site, if the project does not know where that is.
     """
     reason = parse_reason(reason)
+    registers = Registers(project, existing_site(site, project) if site else None)
     is_notebook = not is_link(name) and Path(name).suffix.lower() == ".ipynb"
-    named = _only_publication(Path(name), project) if is_notebook else own_publication(name)
-    if not has_result(named):
-        _take_down(named, reason)
+    named = _only_publication(Path(name), registers) if is_notebook else own_publication(name, registers)
+    if named.ledger is None:
+        raise MethodError(
+            "That publication is in no register, so its readers cannot be told of a change.",
+            todo="Take its page down, and tell them yourself.",
+        )
+    if not (named._site or registers.has_result(named)):
+        registers.take_down([named], reason)
         return [
             "That attempt has no public figures, and can get none. Its text and steps stay in the register."
         ]
-    newest = newest_edition(named)
-    editions = [newest, *(filed_method(newest, edition.reference) for edition in newest.replaces)]
+    newest = newest_edition(named, registers)
+    editions = [newest, *(registers.method(newest, edition.reference) for edition in newest.replaces)]
     references = {edition.reference for edition in editions}
-    listed_answers = (filed_method(newest, answer.reference) for answer in filed_story(newest).answers)
+    listed_answers = (
+        registers.method(newest, answer.reference) for answer in registers.story(newest).answers
+    )
     answers = [answer for answer in listed_answers if answer.about in references]
-    was_withdrawn = _is_withdrawn(newest)
-    for method in *editions, *answers:
-        _take_down(method, reason)
+    was_withdrawn = registers.is_withdrawn(newest)
+    registers.take_down([*editions, *answers], reason)
 
     counts = {"earlier edition": len(newest.replaces), "answer": len(answers)}
     others = [count_of(count, noun) for noun, count in counts.items() if count]
     subject = fence(headline_of(newest)) + (f", with {listed(others)}," if others else "")
-    lines = [
-        f"{subject} {'was already' if was_withdrawn else 'is'} withdrawn. Its link says when and why.",
-        "Its figures are off the register's public pages. Its text and steps stay, and readers keep their copies.",
-    ]
+    lines = [f"{subject} {'was already' if was_withdrawn else 'is'} withdrawn. Its link says when and why."]
+    if newest._site:
+        lines += [
+            "Its results and figures are deleted from the site. Its text and steps stay, readers keep their copies, "
+            "and the history of the site's host may keep the rest.",
+            f"Now upload {registers.of_site(newest._site).site.folder}, and have the host delete the files that "
+            "are gone. Until then, readers see the story as it was.",
+        ]
+    else:
+        lines.append(
+            "Its figures are off the register's public pages. Its text and steps stay, and readers keep their copies."
+        )
     if not newest.about:
         lines.append("To replace it at the same link, publish the notebook again as an edition.")
     return lines
 
 
-def _only_publication(notebook: Path, project: Path) -> Method:
+def _only_publication(notebook: Path, registers: Registers) -> Method:
     """A withdrawal cannot be undone, so it does not guess among separate publications."""
-    finished = filter(has_result, filed_publications(notebook, project))
-    stories = {newest.reference: newest for newest in map(newest_edition, finished)}
+    publications = own_publications(notebook, registers.project)
+    filed = (method for method in publications if method._site or _is_on_own_server(method))
+    newest_editions = (newest_edition(method, registers) for method in filed if registers.has_result(method))
+    stories = {newest.reference: newest for newest in newest_editions}
     if not stories:
         raise MethodError(
-            f"No publication of {notebook.name} with your key is known on this server.",
-            todo="Set ZKP_NB_SERVER and ZKP_NB_TOKEN, and name the publication by its link.",
+            f"No publication of {notebook.name} with your key is known in a site or on this server.",
+            todo="Name the publication by its link, with --site FOLDER or with ZKP_NB_SERVER and ZKP_NB_TOKEN.",
         )
-    public = [method for method in stories.values() if not _is_withdrawn(method)]
+    public = [method for method in stories.values() if not registers.is_withdrawn(method)]
     if len(public) > 1:
         raise MethodError(
             f"{notebook.name} has {len(public)} separate publications, so nothing was withdrawn.",
@@ -80,12 +89,5 @@ def _only_publication(notebook: Path, project: Path) -> Method:
     return public[0] if public else next(iter(stories.values()))
 
 
-def _is_withdrawn(method: Method) -> bool:
-    state = filed_state(method)
-    return state is not None and not state.handovers
-
-
-def _take_down(method: Method, reason: str) -> None:
-    if not _is_withdrawn(method):
-        withdraw_handover(method, reason, ask=False)
-    unpublish_results(method)
+def _is_on_own_server(method: Method) -> bool:
+    return method.ledger is not None and is_own_server(method.ledger.address)

@@ -23,8 +23,15 @@ from zkp_nb.methods.evaluation.outputs import Evaluation
 from zkp_nb.methods.evaluation.published import published_tables, published_values
 from zkp_nb.parties.custody.files.findings import Finding
 from zkp_nb.parties.publication.disclosure import named_people_warnings
-from zkp_nb.parties.publication.earlier import earlier_footprints, publishing_lock, uncompared_warnings
+from zkp_nb.parties.publication.earlier import (
+    earlier_footprints,
+    lacking_footprints,
+    publishing_lock,
+    story_references,
+    uncompared_warnings,
+)
 from zkp_nb.parties.publication.publishing import Published, ReviewedFiles, prove_and_file
+from zkp_nb.parties.publication.registers import Registers
 from zkp_nb.parties.publication.setups import UsableSetup, setup_of_datasets, using_setup
 from zkp_nb.parties.publication.sources import SourceValues, copy_source, inspect_sources
 from zkp_nb.parties.questions.coverage import GUARANTEE
@@ -32,14 +39,13 @@ from zkp_nb.parties.questions.free_text import unseen_text_sentences
 from zkp_nb.parties.questions.receiving import ReceivedQuestion
 from zkp_nb.parties.questions.released import released_footprints
 from zkp_nb.parties.questions.reviewing import Comparison, ReviewedQuestion, review_question
-from zkp_nb.parties.register import filed_state
 from zkp_nb.progress import Progress
 from zkp_nb.proving.evaluation.plans import Tables, bind_frames, unwrap
 from zkp_nb.srs import MAX_SMALL_ROWS
 from zkp_nb.util.connection import current_connection, using_connection
 from zkp_nb.util.scratch import confidential_folder
 from zkp_nb.util.shared_work import sharing_work
-from zkp_nb.verification.register.wording import ending_clause, verdict_link
+from zkp_nb.verification.register.wording import ending_clause
 from zkp_nb.verification.shown_cells import ShownNotebook, notebook_with
 from zkp_nb.verification.shown_text import passage_lines
 
@@ -80,6 +86,8 @@ class Answer:
     @property
     def destination(self) -> str:
         """A sentence on who gets it."""
+        if site := self.question.site:
+            return f"It is written into the site {site.folder}, where everyone sees it below the article."
         if ledger := self.question.article.ledger:
             return f"It is filed at {ledger.address}, where everyone sees it below the article."
         return "It is written to a file, which you pass on yourself."
@@ -122,7 +130,7 @@ def review_answer(
     if refused := [item for item in question.consents if item not in allowed]:
         raise MethodError("The question needs your consent.", why=refused[0], todo="Allow it, or decline.")
     method = question.method
-    _require_current(question.article)
+    _require_current(question)
     _report(progress, "Reading the data")
     read = {name: question.read_source(name, moved) for name in method.sources}
     file_findings, values = inspect_sources(method, {name: file for name, (file, _, _) in read.items()})
@@ -177,12 +185,16 @@ def publish_answer(answer: Answer, out: Path | None = None, progress: Progress |
     target = bundle_path(out or question.path.with_suffix(".answer.result"), "result")
     # The author has not been told that any server sees the rows.
     connection = replace(current_connection(), prover="local", custom_prover=None)
+    if question.site:
+        question.site.check_holds_none([target])
     with ExitStack() as stack:
         stack.enter_context(publishing_lock(question.project))
         footprint = _review_again(answer)
         scratch = stack.enter_context(confidential_folder())
         stack.enter_context(
-            using_connection(connection if article.ledger else replace(connection, server=""))
+            using_connection(
+                connection if article.ledger and not question.site else replace(connection, server="")
+            )
         )
         copies = {
             name: copy_source(Path(own.file), answer.digests[name], scratch / str(number))
@@ -201,8 +213,9 @@ def publish_answer(answer: Answer, out: Path | None = None, progress: Progress |
             review=answer.review,
             footprint=footprint,
             is_fresh=question.record.has_fresh_ids,
+            site=question.site,
         )
-        return prove_and_file(method, files, answer.setup, target, verdict_link(method), progress, article)
+        return prove_and_file(method, files, answer.setup, target, "", progress, article)
 
 
 def answer_method(question: Method, article: Method) -> Method:
@@ -222,6 +235,9 @@ def _compare(
     digests = {name: source.digest for name, source in values.items()}
     earlier = list(earlier_footprints(project))
     warnings = list(uncompared_warnings(project, datasets))
+    if question.article.ledger and not warnings:  # The project may be older than the register.
+        references = story_references(question.article, Registers(project, question.site))
+        warnings += lacking_footprints(project, references)
     for title, footprint in released_footprints(
         project, reviewed.evaluation, reviewed.review._people, digests
     ):
@@ -247,8 +263,8 @@ def _review_again(answer: Answer) -> Footprint:
     return comparison.footprint
 
 
-def _require_current(article: Method) -> None:
-    state = filed_state(article)
+def _require_current(question: ReceivedQuestion) -> None:
+    state = Registers(question.project, question.site).state(question.article)
     if state and not state.result:
         ending = ending_clause(state, is_authors=True) or "it has no result"
         raise MethodError(

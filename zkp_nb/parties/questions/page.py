@@ -52,7 +52,7 @@ class _Page:
             outcome={
                 "card": shown,
                 "page": published.page.name if published.page else "",
-                "link": published.link,
+                "link": "" if published.site else published.link,
             }
         )
 

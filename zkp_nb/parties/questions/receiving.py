@@ -18,6 +18,7 @@ from zkp_nb.ledger.keys import own_signer
 from zkp_nb.parties.publication.sources import digest_of
 from zkp_nb.parties.questions.allowed import needed_consents
 from zkp_nb.parties.questions.limits import check_growth
+from zkp_nb.parties.sites.choice import Site, site_at
 from zkp_nb.proving.disclosure.policy import Policy
 from zkp_nb.proving.project import project_folder
 from zkp_nb.proving.project.kept_datasets import KeptDataset, has_values, kept_dataset
@@ -35,6 +36,7 @@ class ReceivedQuestion:
     Attributes:
         record: what the project keeps of the article.
         consents: the items that the author must allow before it is computed.
+        site: the one that holds the article.
     """
 
     path: Path
@@ -44,6 +46,7 @@ class ReceivedQuestion:
     record: PublicationRecord
     datasets: Mapping[str, KeptDataset]
     consents: Sequence[str]
+    site: Site | None = None
 
     @property
     def records(self) -> dict[str, DatasetRecord]:
@@ -88,11 +91,14 @@ class ReceivedQuestion:
         )
 
 
-def receive(path: Path, question: Method, project: Path | None = None) -> ReceivedQuestion:
+def receive(
+    path: Path, question: Method, project: Path | None = None, site_folder: Path | None = None
+) -> ReceivedQuestion:
     """Checks a question of `read_question` against its article.
 
     Args:
         project: by default the nearest one that has published the article.
+        site_folder: that of the article's site, if it has moved.
 
     Raises:
         ZkpError: the article is not the user's, or the question is not on its datasets, or is too costly.
@@ -122,7 +128,14 @@ def receive(path: Path, question: Method, project: Path | None = None) -> Receiv
     check_growth(question, {name: own.n_rows for name, own in records.items()})
     schemas = {name: [column.name for column in own.data_columns] for name, own in records.items()}
     consents = needed_consents(question, article, schemas)
-    return ReceivedQuestion(path, question, article, folder, record, datasets, consents)
+    site = None
+    if article._site:
+        site = (
+            Site(site_folder.absolute(), article._site, folder)
+            if site_folder
+            else site_at(article._site, folder)
+        )
+    return ReceivedQuestion(path, question, article, folder, record, datasets, consents, site)
 
 
 def _foreign_table(name: str) -> MethodError:
