@@ -69,6 +69,7 @@ nav:
       - tutorials/14-marks.md
   - Your own work:
       - publishing.md
+      - sites.md
       - signers.md
       - notebook.md
       - models.md
