@@ -300,7 +300,7 @@ def test_a_connected_author_gets_a_link_and_can_withdraw(tmp_path):
         assert server.anyone.get(published.link).status_code == 200
         agreed = published.method.agreement_id
         assert zkp.check_result(published.result, agreed).standing.state == "current"
-        (command,) = (line.partition("run: zkp ")[2] for line in published.lines() if "withdraw" in line)
+        (command,) = (line.partition("run: zkp ")[2] for line in published.lines() if "--withdraw" in line)
         with member_of(server, "author"):
             assert cli.run(command.split()) == 0
         assert zkp.check_result(published.result, agreed).standing.state == "withdrawn"

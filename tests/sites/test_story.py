@@ -112,6 +112,16 @@ def test_a_stale_copy_is_told_from_a_rewritten_folder(story, capsys):
     assert zkp.check_result("first.result", story.first.id).status == "failed"
 
 
+def test_a_stale_copy_does_not_bring_a_withdrawn_story_back(story, capsys):
+    withdraw()
+    assert check(story.first.link, capsys)[0] == 1
+    go_back(story, "published", "host")
+    status, said = check(story.first.link, capsys)
+    assert status == 1
+    assert "serves a stale copy" in said
+    assert "The source was wrong" in said
+
+
 def test_only_a_method_that_names_a_site_accepts_a_history_without_a_challenge(story):
     method = story.first.method
     assert ask_ledger(method, None).challenge == ""

@@ -6,6 +6,7 @@ under that id only if it has both, and lists the earlier one in its place.
 
 from __future__ import annotations
 
+from contextlib import suppress
 from typing import Final
 
 from pydantic import ValidationError
@@ -56,6 +57,8 @@ def fetch_linked(link: Link, given_id: str, download: Download) -> tuple[bytes, 
         raise LedgerError(_SWAPPED)
     own_id = id_of_edition(method, given_id, link.address, download)
     state = fetch_state(link.address, method, download)
+    if method._site:
+        _remember_earlier_editions(method, link.address, download)
     try:
         content = fetch_result(link.address, state, download, link.position)
     except LedgerError:
@@ -69,6 +72,13 @@ def fetch_linked(link: Link, given_id: str, download: Download) -> tuple[bytes, 
         if Method.in_bundle(bundle).reference != reference:
             raise LedgerError(_SWAPPED)
     return content, own_id
+
+
+def _remember_earlier_editions(method: Method, address: str, download: Download) -> None:
+    """Fetches the history of each, since a stale copy of a site could present any of them as the newest."""
+    for earlier in method.replaces:
+        with suppress(LedgerError):  # The comparison of editions reports what a site withholds or misstates.
+            fetch_state(address, fetch_method(address, earlier.reference, download), download)
 
 
 def fetch_story(address: str, reference: str, download: Download) -> Story:
