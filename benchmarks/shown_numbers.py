@@ -22,6 +22,9 @@ SCIENTIFIC_FROM: Final = 10**6
 PROVEN_DECIMALS: Final = 9
 """A reader gets this many decimals of an approximate figure without a format, such as a square root."""
 
+FEWEST_PROVEN_DECIMALS: Final = 6
+"""A figure with a larger error, such as a test statistic, is rounded further."""
+
 NEAR_ZERO: Final = re.compile(r"«0 ± (\de-\d+)»")
 
 UNCOMPARED_KINDS: Final = ("chart", "file")
@@ -105,4 +108,7 @@ def is_shown_as(number: Decimal, shown: Decimal) -> bool:
         # Otherwise the row label 0 would match every small fraction.
         return number == shown
     half_a_digit = Decimal("0.5").scaleb(exponent)
+    own_exponent = int(number.as_tuple().exponent)
+    if exponent < own_exponent <= -FEWEST_PROVEN_DECIMALS:
+        half_a_digit += Decimal("0.5").scaleb(own_exponent)
     return abs(number - shown) <= max(half_a_digit, abs(shown) * RELATIVE_TOLERANCE)
