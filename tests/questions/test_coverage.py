@@ -225,6 +225,7 @@ def traffic_stops(rows=20_000):
 
 @SLOW
 def test_most_ordinary_questions_are_covered_when_each_is_asked_first():
+    """With `-s`, it also prints how many are covered in a row."""
     desk = Desk(traffic_stops())
     keys = ["race", "district", "sex", "violation", "month(time)", NIGHT]
     desk.publish(
@@ -236,3 +237,9 @@ def test_most_ordinary_questions_are_covered_when_each_is_asked_first():
         desk.answer(query)
         covered += desk.is_covered
     assert covered >= 8
+    del desk.footprints[1:]
+    in_a_row = 0
+    for query in ORDINARY:
+        desk.answer(query)
+        in_a_row += desk.is_covered
+    print(f"Covered: {covered} when asked first, and {in_a_row} in a row.")

@@ -139,7 +139,9 @@ class _Rules:
         for expr in passed:
             if isinstance(expr, Column):
                 others.remove(expr)
-        if any(has_position(self._terms.term(operator, expr)) for expr in others):
+        terms = [self._terms.term(operator, expr) for expr in others]
+        terms += (condition for condition, _ in self._terms.checks(operator))
+        if any(map(has_position, terms)):
             yield _SHOWS_POSITIONS
 
     def _of_aggregate(self, operator: op.Aggregate) -> Iterator[str]:

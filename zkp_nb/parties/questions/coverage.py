@@ -53,6 +53,12 @@ def risk_findings(risks: Risks, *, is_alone: bool) -> Iterator[ReviewFinding]:
             f"which can tell about {_people_text(risks.exceptional)}."
         )
         yield ReviewFinding("small-group", _ANSWER, sentence)
+    if risks.set_apart:
+        sentence = (
+            "The cells have nearly the same people. If their values repeat from row to row, "
+            f"the differences can tell about {_people_text(risks.set_apart)}."
+        )
+        yield ReviewFinding("small-group", _ANSWER, sentence)
     if risks.dominant:
         people = _people_text(risks.dominant)
         sentence = f"The cells have sums that one or two people dominate, which can tell about {people}."

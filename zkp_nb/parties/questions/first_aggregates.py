@@ -68,6 +68,12 @@ def uncovered_measure(aggregate: op.Aggregate) -> str:
     return ""
 
 
+def reads_other_rows(aggregate: op.Aggregate) -> bool:
+    """Whether a window gives its rows the values of other rows. A cell's sum is then not that of its own people."""
+    windows = (operator for operator in op.operators_of(aggregate) if isinstance(operator, op.Window))
+    return any(measure.arg and columns_of(measure.arg) for window in windows for measure in window.measures)
+
+
 def orders_by_appearance(plan: op.Plan, terms: Terms, tables: Tables) -> bool:
     """Whether the order of the rows in their file decides anything. `value_counts` uses it only to break ties.
 

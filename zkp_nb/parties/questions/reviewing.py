@@ -31,6 +31,7 @@ from zkp_nb.parties.questions.first_aggregates import (
     first_aggregates,
     implied_table,
     orders_by_appearance,
+    reads_other_rows,
     shown_table,
     uncovered_measure,
 )
@@ -121,6 +122,8 @@ def review_question(
     for aggregate, result in results.items():
         if measure := uncovered_measure(aggregate):
             causes.append(f"{fence(result)} has {measure}, which does not follow from counts and sums")
+        if reads_other_rows(aggregate):
+            causes.append(f"{fence(result)} takes values from the rows of other cells, through a window")
         if not splitting.add(aggregate, result):
             causes.append(f"the rows of {fence(result)} cannot be split into cells")
     for result, plan in plans:

@@ -3,7 +3,7 @@
 from __future__ import annotations
 
 from collections import defaultdict
-from collections.abc import Collection, Container, Iterable, Iterator
+from collections.abc import Collection, Container, Iterable, Iterator, Sequence
 from typing import Final, NamedTuple
 
 import numpy as np
@@ -17,7 +17,7 @@ from zkp_nb.formats.plan.expressions import (
     Call,
     Column,
     Expr,
-    all_of,
+    Literal,
     call,
     columns_of,
     content_text,
@@ -52,7 +52,7 @@ class Splitter:
     """
 
     def __init__(
-        self, rows: Unfiltered, keys: Iterable[Expr], measures: Iterable[op.Measure], values: Container[Expr]
+        self, rows: Unfiltered, keys: Iterable[Expr], measures: Sequence[op.Measure], values: Container[Expr]
     ) -> None:
         self._rows = rows
         self._keys = [rows.term(key) for key in keys]
@@ -61,6 +61,8 @@ class Splitter:
         self._tests: dict[Expr, None] = {}
         for term in (*rows.conditions, *self._keys):
             self._add_tests(term, *_comparisons_in(term))
+        if not measures:
+            self._summands[ONE] = None
         for measure in measures:
             self._add_measure(measure.model_copy(update={"arg": rows.term(measure.arg or ONE)}), values)
         self._codes: dict[Expr, Places] = {}
@@ -154,11 +156,13 @@ class Splitter:
         assert measure.arg
         conditions, value = split_measured(measure)
         self._choices[tuple(conditions)] = None
-        is_flag = len(columns_of(*conditions)) == 1 and not columns_of(value)
-        if is_flag and all(condition in values for condition in conditions):
+        if ZERO in walk(measure.arg) or not columns_of(value):
+            self._summands[ONE] = None  # It may count the rows that lack a value.
+        is_flag = len(conditions) == 1 and len(columns_of(*conditions)) == 1 and not columns_of(value)
+        if is_flag and conditions[0] in values:
             # One of the article's values, such as `searched = 'Y'`, which is added up and not tested.
-            self._summands[call("case", all_of(conditions), ONE, ZERO)] = None
-            if NULL not in walk(measure.arg):
+            self._summands[call("case", conditions[0], ONE, ZERO)] = None
+            if not _is_null_unless_chosen(measure.arg):
                 self._summands[_presence_of(measure.arg)] = None
             return
         for condition in conditions:
@@ -243,6 +247,14 @@ def _is_kept(term: Expr, tested: str, source: str) -> bool:
 def _columns_from(source: str, term: Expr) -> Columns:
     """The columns of a term. Those of the source lack its name, which another edition may change."""
     return tuple(sorted(name.removeprefix(source + FOREIGN) for name in columns_of(term)))
+
+
+def _is_null_unless_chosen(flag: Expr) -> bool:
+    """Whether the number of its values is the number of rows that pass its test."""
+    match flag:
+        case Call(function="case", args=(_, Literal(), otherwise)):
+            return otherwise == NULL
+    return False
 
 
 def _presence_of(value: Expr) -> Expr:

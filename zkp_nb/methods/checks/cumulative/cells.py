@@ -42,12 +42,14 @@ class Risks(NamedTuple):
         uniform: their whole group has one value, or lies on one side of a test.
         dominant: one or two of them make nearly all of a cell's sum.
         exceptional: in a range of a summed value, they are the only one or two who differ.
+        set_apart: they have rows in several cells, and fewer than ten people have them in the same ones.
     """
 
     small: int = 0
     uniform: int = 0
     dominant: int = 0
     exceptional: int = 0
+    set_apart: int = 0
 
 
 @dataclass
@@ -99,6 +101,7 @@ class _Cells:
         self._reader_counts = np.zeros(len(self._people), np.int64)
         self._tested: dict[Columns, _Tested] = {}
         self._sums: dict[str, Sum] = {}
+        self._is_counted = self._no_rows()
         numbers = is_kept.cumsum() - 1
         for split, rows in placed:
             is_read = is_kept[rows]
@@ -114,6 +117,7 @@ class _Cells:
         is_used = self._is_passing(self._tested)
         is_small = self._no_rows()
         is_uniform = self._no_rows()
+        is_set_apart = self._no_rows()
         rejections, examples = self._rejections()
         for number, example in enumerate(examples):
             passed = [columns for columns in self._tested if not self._is_rejected[columns][example]]
@@ -121,6 +125,7 @@ class _Cells:
             is_member = _has_any(cells, rejections == number)
             is_small |= is_member & (self._sizes(cells, is_member) < FEW_ROWS)
             is_uniform |= is_member & ~_has_any(cells, is_used)
+            is_set_apart |= self._set_apart(cells, is_member)
         cells = self._groups(self._tested)
         for total in self._sums.values():
             has_value = is_used & ~np.isnan(total.amounts)
@@ -141,7 +146,7 @@ class _Cells:
             if total.columns in self._tested:
                 differs = _differs_from_mode(cells, total.amounts, has_value)
                 is_exceptional |= differs & (self._sizes(cells, differs) <= 2)
-        return Risks(0, self._count(is_uniform), self._count(is_dominant), self._count(is_exceptional))
+        return Risks(0, *map(self._count, (is_uniform, is_dominant, is_exceptional, is_set_apart)))
 
     def _add(self, split: Split, is_read: Mask, rows: Places) -> None:
         count = len(self._people)
@@ -161,21 +166,41 @@ class _Cells:
             alike = np.bincount(tests.outcomes)[tests.outcomes[is_read]]
             tested.is_unusual[rows] |= alike < _USUAL_SHARE * len(is_read)
         for name, total in split.sums.items():
+            if not total.columns:
+                self._is_counted[rows] = True
+                continue
             merged = self._sums.setdefault(name, Sum(total.columns, np.full(count, np.nan)))
             known = merged.amounts[rows]
             merged.amounts[rows] = np.where(np.isnan(known), total.amounts[is_read], known)
 
     def _uniform_tests(self, columns: Columns) -> Mask:
-        """The rows of the groups in which everyone has the same value, or the same unusual outcome."""
+        """The rows of the groups in which everyone has the same value, or the same unusual outcome.
+
+        A sum tells which known rows pass a secret test if it counts only some of them: those that have a value, or
+        for which it is 1.
+        """
         tested = self._tested[columns]
-        groups, is_exposed = self._known_groups(columns)
+        keys, is_exposed = self._known_keys(columns)
+        is_counted = self._is_counted.copy()
+        for total in self._sums.values():
+            if not _are_independent(total.columns, columns):
+                is_counted[:] = True
+                continue
+            has_value = ~np.isnan(total.amounts)
+            is_counted |= has_value
+            keys += self._salt() * has_value
+            if _is_indicator(total.amounts):
+                keys += self._salt() * (total.amounts == 1)
+        groups = classes_of(keys)[0]
+        is_exposed &= is_counted
         is_uniform = tested.is_unusual & _is_constant(groups, tested.outcomes, is_exposed)
         is_uniform |= tested.is_varied & _is_constant(groups, tested.values, is_exposed)
         return is_uniform & is_exposed
 
     def _uniform_sum(self, total: Sum) -> Mask:
         """The rows of the groups in which nobody has a value, or at most one person differs from the others."""
-        groups, is_exposed = self._known_groups(total.columns)
+        keys, is_exposed = self._known_keys(total.columns)
+        groups = classes_of(keys)[0]
         has_value = ~np.isnan(total.amounts)
         is_exposed &= _has_any(self._groups(()), has_value)
         if len(pd.unique(total.amounts[has_value])) == 1:
@@ -183,18 +208,31 @@ class _Cells:
         differs = _differs_from_mode(groups, total.amounts, is_exposed & has_value)
         return is_exposed & (self._sizes(groups, differs) <= 1)
 
-    def _known_groups(self, secret: Columns) -> tuple[Places, Mask]:
-        """The groups that an asker who knows all other columns can tell apart, and the rows that those do not reject.
+    def _known_keys(self, secret: Columns) -> tuple[Keys, Mask]:
+        """The keys of the groups that the tests of all other columns tell apart, and the rows that those do not reject.
 
         Exchanging the secret values within a group changes no count, and no sum of them. So the asker cannot tell
         whose value is which, unless all are equal.
         """
         known = [columns for columns in self._tested if _are_independent(columns, secret)]
-        keys = self._keys(known)
-        for total in self._sums.values():
-            if _are_independent(total.columns, secret) and _is_indicator(total.amounts):
-                keys += self._salt() * (total.amounts == 1)
-        return classes_of(keys)[0], self._is_passing(known)
+        return self._keys(known), self._is_passing(known)
+
+    def _set_apart(self, cells: Places, is_member: Mask) -> Mask:
+        """The rows of the people on whom a difference of cells can rest, if a person's value repeats in their rows.
+
+        The totals of two months differ by the pay of whoever joined. No difference removes the people who are in only
+        one cell, so ten of them protect it. In the other cells, ten people must have their rows spread alike.
+        """
+        span = int(self._people.max(initial=0)) + 1
+        people = self._people[is_member]
+        cell_of, person_of = np.divmod(pd.unique(cells[is_member] * span + people), span)
+        has_one_cell = np.bincount(person_of, minlength=span) == 1
+        is_protected = np.bincount(cell_of[has_one_cell[person_of]], minlength=len(cells)) >= FEW_ROWS
+        is_open = is_member & ~is_protected[cells]
+        spreads = np.zeros(span, np.uint64)
+        np.add.at(spreads, self._people[is_open], self._hashed(cells[is_open]))
+        alike = classes_of(spreads)[0]
+        return np.asarray(is_open & (np.bincount(alike)[alike[self._people]] < FEW_ROWS))
 
     def _dominant(self, cells: Places, amounts: Floats, has_value: Mask) -> Mask:
         rows = pd.DataFrame({"cell": cells, "person": self._people, "amount": np.abs(amounts)})[has_value]

@@ -38,7 +38,10 @@ class Tests(NamedTuple):
 
 
 class Sum(NamedTuple):
-    """A value that is added up, and its amount in each row of the source, or NaN. A counted value has the amount 1."""
+    """A value that is added up, and its amount in each row of the source, or NaN. A counted value has the amount 1.
+
+    One without columns says that the rows themselves are counted.
+    """
 
     columns: Columns
     amounts: Floats
