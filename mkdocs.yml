@@ -67,6 +67,7 @@ nav:
       - tutorials/12-prepared-data.md
       - tutorials/13-answer-a-question.md
       - tutorials/14-marks.md
+      - tutorials/15-explore-a-table.md
   - Your own work:
       - publishing.md
       - sites.md
@@ -111,6 +112,7 @@ nav:
       - specification/plans.md
       - specification/methods.md
       - specification/shown-results.md
+      - specification/explored-tables.md
       - specification/prepared-data.md
       - specification/row-counts.md
       - specification/kept-datasets.md

@@ -29,14 +29,15 @@ def test_the_demonstration_accepts_what_is_true_and_refuses_every_forgery(
     out = " ".join(capsys.readouterr().out.split())
     delays = load_flights()["dep_delay"][:2000].dropna()
     assert f"Of «{len(delays):,}» flights, «{(delays > 15).mean():.1%}» left late." in out
-    assert "Confirmed. `editor@example.org` signed the data behind all 3 results." in out
+    assert "Confirmed. `editor@example.org` signed the data behind all 4 results." in out
     assert "Draft. The proofs are valid" in out
     assert re.search("Refused, .* The published values are not those of", out)
     cells = json.loads((tmp_path / "confirmed.ipynb").read_bytes())["cells"]
     statuses = [output["metadata"]["zkp"]["status"] for cell in cells for output in cell.get("outputs", ())]
-    assert statuses == ["withheld", "confirmed", "confirmed", "confirmed"]
+    assert statuses == ["withheld", *["confirmed"] * 4]
+    assert "<div data-explore=" in (tmp_path / "punctuality.result.html").read_text("utf-8")
     receipts = sorted(tmp_path.glob("[!.]*.zkp"))
-    assert sum(len(verify(each).published_tables) for each in receipts) == 3
+    assert sum(len(verify(each).published_tables) for each in receipts) == 4
     assert run(["verify", *map(str, receipts)]) == 0
     assert [verify(each).assumptions for each in receipts] == [()] * len(receipts)
 

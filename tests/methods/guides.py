@@ -155,7 +155,7 @@ method.approvals and method.timestamps
         + VISITS_AND_NAMES
         + """
 shutil.copy(ROOT / "zkp_nb/cli/punctuality.ipynb", ".")
-flights = {"carrier": "UA", "origin": ["EWR", "JFK"] * 300, "dep_delay": [0, 5, 20, 30, 40] * 120}
+flights = {"day": 1, "carrier": "UA", "origin": ["EWR", "JFK"] * 300, "dep_delay": [0, 5, 20, 30, 40] * 120}
 pd.DataFrame(flights).to_csv("departures.csv", index=False)
 """,
     ),

@@ -63,6 +63,7 @@ class Exploration(NamedTuple):
         base: the count with the fewest conditions, which says how many rows a selection rests on.
         counts_all: that column counts every row of a cell.
         source_rows: of the sources whose rows the cells hold. None if that is private, or if a step may repeat rows.
+        summed: for each sum of a column of a source, the name of that column.
     """
 
     labels: Sequence[int]
@@ -71,6 +72,7 @@ class Exploration(NamedTuple):
     counts_all: bool
     sources: Sequence[str]
     source_rows: int | None
+    summed: Mapping[int, str]
 
 
 class _Total(NamedTuple):
@@ -78,6 +80,7 @@ class _Total(NamedTuple):
 
     is_count: bool
     tests: frozenset[t.Value]
+    arg: t.Value | None
 
 
 def exploration_of(table: ShownTable, flow: RowFlow) -> Exploration:
@@ -118,7 +121,12 @@ def _analyse(table: ShownTable, translation: Translation, sizes: StepSizes) -> E
     base = min(counts, key=lambda column: len(totals[column].tests))
     sources = sorted(sizes.sources_of(members.rows))
     figures = list(_figures_of(totals))
-    return Exploration(labels, figures, base, not totals[base].tests, sources, _size_of(members.rows, sizes))
+    source_rows = _size_of(members.rows, sizes)
+    summed = {}
+    for column, total in totals.items():
+        if not total.is_count and isinstance(total.arg, t.Field):
+            summed[column] = total.arg.name
+    return Exploration(labels, figures, base, not totals[base].tests, sources, source_rows, summed)
 
 
 def _values_by_column(
@@ -204,7 +212,7 @@ class _Members:
                 f"{fence(name)} is rounded, and rounded figures do not add up. "
                 f"Show it without `round`, a number format or a precision below {SUM_DECIMALS}"
             )
-        return _Total(is_count, frozenset(tests) - self._passed - {t.TRUE})
+        return _Total(is_count, frozenset(tests) - self._passed - {t.TRUE}, arg)
 
     def _on_data(self, value: t.Value) -> t.Value:
         """A value of the members of the groups, as one of `rows`."""

@@ -4,6 +4,7 @@ from __future__ import annotations
 
 from collections.abc import Sequence
 from dataclasses import dataclass, field
+from typing import Final
 
 from zkp_nb.compiler.shown.exploring import EXPLORE_COMMENT, explore_lines
 from zkp_nb.formats.methods.document import Method
@@ -15,6 +16,9 @@ from zkp_nb.verification.explored import NotExplorable, exploration_of
 from zkp_nb.verification.output_files.proven_digits import ProvenDigits
 from zkp_nb.verification.output_files.shown import showings_of
 from zkp_nb.verification.output_files.shown_tables import ShownTable
+
+_NO_TABLE: Final = "Show a frame or a series below it that can be confirmed, without `style` or `to_string`."
+_NO_PAGE: Final = "Only a notebook that you publish from your own data can be explored."
 
 
 @dataclass
@@ -48,12 +52,10 @@ def review_explored_tables(draft: NotebookDraft, method: Method) -> ExploredTabl
                 detail = f"It stays a plain table, because {cause}."
                 explored.cautions.append(f"Cell {compiled.site.statement.cell}: {detail}")
             explored.details[compiled.result.name] = detail
+    advice = _NO_TABLE if draft.script.mode.keeps_looks else _NO_PAGE
     for number, cell in draft.document.code_cells.items():
         if number not in cells and explore_lines(cell.source):
-            explored.cautions.append(
-                f"Cell {number}: Readers get no table to explore. Below `{EXPLORE_COMMENT}`, an author's own "
-                "publication needs a frame or a series that can be confirmed, without `style` or `to_string`."
-            )
+            explored.cautions.append(f"Cell {number}: The line `{EXPLORE_COMMENT}` has no effect. {advice}")
     return explored
 
 

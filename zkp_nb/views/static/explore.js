@@ -18,8 +18,8 @@ button, select { min-height: 36px; padding: 4px 10px; font: inherit; border: 1px
 button { color: var(--blue); cursor: pointer; }
 select { display: block; width: 100%; font-size: 16px; text-overflow: ellipsis; }
 summary { padding: 8px 2px; cursor: pointer; overflow-wrap: anywhere; }
-.choices { display: grid; grid-template-columns: repeat(auto-fit, minmax(8.5em, 1fr)); gap: 8px; margin-bottom: 8px; }
-.choices > label { font-size: 12px; color: var(--zkp-quiet); }
+.choices { display: flex; flex-wrap: wrap; gap: 8px; margin-bottom: 8px; }
+.choices > label { flex: 1 1 10em; min-width: 0; font-size: 12px; color: var(--zkp-quiet); }
 .choices select { color: var(--zkp-text); }
 .filter { border-bottom: 1px solid #8884; }
 .values, .actions { display: flex; flex-wrap: wrap; align-items: center; gap: 4px 8px; padding-bottom: 8px; }
@@ -38,9 +38,11 @@ table { border-collapse: collapse; }
 th, td { padding: 4px 10px; border-bottom: 1px solid #8883; }
 th { text-align: left; font-weight: 600; vertical-align: bottom; }
 tr > :first-child { padding-left: 0; }
+thead .number { white-space: normal; }
 thead small { display: block; }
 tfoot :is(th, td) { border-top: 2px solid #8886; font-weight: 600; }
 ::slotted(*) { max-height: 30em; }
+@media (max-width: 480px) { table { font-size: 13px; } th, td { padding: 4px 5px; } }
 @media print { .choices, .actions, button, .cells { display: none; } }`;
 
 const sheet = new CSSStyleSheet();
@@ -317,7 +319,7 @@ class Explorer {
     const unit = counted(rows, "row") + (countsAll ? "" : ` that “${names[base]}” counts`);
     const selected = `Your browser added up ${total.cells.toLocaleString("en-US")} of the table's ${counted(whole.cells, "cell")}, with ${total.sums.get(base).toLocaleString("en-US")} of ${counting} ${unit}.`;
     const source = sources.map((name) => `“${name}”`).join(" and ");
-    if (sourceRows === null) return `${selected} How many rows of ${source} the table leaves out is not public.`;
+    if (sourceRows === null) return `${selected} How many rows of ${source} the table leaves out is not known.`;
     const missing = BigInt(sourceRows) - rows;
     return `${selected} ${countsAll ? "The table" : "That count"} leaves out ${missing === 0n ? "none" : missing.toLocaleString("en-US")} of the ${counted(sourceRows, "row")} of ${source}.`;
   }
