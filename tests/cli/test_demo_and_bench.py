@@ -25,9 +25,9 @@ pytestmark = pytest.mark.slow("workflows")
 def test_the_demonstration_accepts_what_is_true_and_refuses_every_forgery(
     tmp_path: Path, capsys: pytest.CaptureFixture[str]
 ) -> None:
-    assert run_demo(tmp_path, rows=2000) == 0
+    assert run_demo(tmp_path, rows=3614) == 0  # Four days, in which some airlines have enough flights.
     out = " ".join(capsys.readouterr().out.split())
-    delays = load_flights()["dep_delay"][:2000].dropna()
+    delays = load_flights()["dep_delay"][:3614].dropna()
     assert f"Of «{len(delays):,}» flights, «{(delays > 15).mean():.1%}» left late." in out
     assert "Confirmed. `editor@example.org` signed the data behind all 4 results." in out
     assert "Draft. The proofs are valid" in out
@@ -37,7 +37,7 @@ def test_the_demonstration_accepts_what_is_true_and_refuses_every_forgery(
     assert statuses == ["withheld", *["confirmed"] * 4]
     assert "<div data-explore=" in (tmp_path / "punctuality.result.html").read_text("utf-8")
     receipts = sorted(tmp_path.glob("[!.]*.zkp"))
-    assert sum(len(verify(each).published_tables) for each in receipts) == 4
+    assert sum(len(verify(each).published_tables) for each in receipts) == 5  # with the row counts
     assert run(["verify", *map(str, receipts)]) == 0
     assert [verify(each).assumptions for each in receipts] == [()] * len(receipts)
 

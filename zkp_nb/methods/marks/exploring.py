@@ -41,7 +41,7 @@ class ExploredTables:
 def review_explored_tables(draft: NotebookDraft, method: Method) -> ExploredTables:
     """Returns what becomes of each line `# zkp: explore` in a draft, given its finished method."""
     explored = ExploredTables()
-    cells = set()
+    cells: set[int] = set()
     for compiled in draft.selection.all_results:
         if compiled.outputs and compiled.result._is_explored:
             cells.update((compiled.site.statement.cell, compiled.site.location.cell))
