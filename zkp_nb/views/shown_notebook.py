@@ -42,6 +42,7 @@ from zkp_nb.views.shown_content import ContentView
 _MAX_MARKDOWN: Final = 200_000
 """Characters that are parsed for one notebook. Later cells are shown as their source."""
 
+_CELL_IN_NAME: Final = re.compile(r" \(cell [0-9]+[^()`]*\)(?=`)")
 _OUR_NAME: Final = re.compile(r"(cell|line)_[0-9]")
 
 
@@ -143,7 +144,7 @@ class NotebookView:
             "div",
             _mark_line(passage, mark, status, is_story=self._method.author_vouches),
             content,
-            [*map(_prepared_step, passage.prepared)],
+            _prepared_steps(passage.prepared) if passage.prepared else None,
             self._definition(passage) if passage.outputs else None,
             class_=f"zkp-shown zkp-shown-{status} {NO_MATH}",
         )
@@ -169,7 +170,7 @@ class NotebookView:
         self._summarised.add(tuple(passage.outputs))
         steps = steps_view(passage.flow, passage.outputs) if passage.flow and is_new else None
         content = [steps, folded("Exact definition", exact)] if steps else exact
-        rests_on = passage.rests_on
+        rests_on = _CELL_IN_NAME.sub("", passage.rests_on)  # The steps below it have the whole names.
         if not rests_on:
             return folded("Definition", content)
         summary = element("summary", f"Result {passage.number}. ", sentence_view(safe_line(rests_on)))
@@ -211,10 +212,12 @@ def _mark_line(passage: Passage, mark: str, status: str, *, is_story: bool) -> E
     return element("details", element("summary", line), reason)
 
 
-def _prepared_step(source: PreparedSource) -> Element:
-    sentence = element("p", element("small", sentence_view(safe_line(source.sentence))))
-    code = code_view(source.step.code) if source.step.code else None
-    return folded("The author prepared data for this result in a step that no proof covers.", sentence, code)
+def _prepared_steps(sources: Iterable[PreparedSource]) -> Element:
+    steps: list[Content] = []
+    for source in sources:
+        steps.append(element("p", element("small", sentence_view(safe_line(source.sentence)))))
+        steps.append(code_view(source.step.code) if source.step.code else None)
+    return folded("The author prepared data for this result, and no proof covers that.", steps)
 
 
 def _paragraph(sentence: Sentence) -> Element:

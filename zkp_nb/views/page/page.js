@@ -51,7 +51,7 @@ function checkRequest() {
     return new Promise(() => {});
   }
   const note = document.getElementById("download");
-  note.textContent = `The first check downloads ${Math.ceil(linkedParts().size / 1e6)} MB.`;
+  note.textContent = `Downloads ${Math.ceil(linkedParts().size / 1e6)} MB, once.`;
   checkButton.hidden = note.hidden = false;
   return new Promise((resolve) => (checkButton.onclick = resolve)).then(() => {
     checkButton.hidden = note.hidden = true;

@@ -13,7 +13,7 @@ from zkp_nb.views.markup import Element, element, prose, to_html
 from zkp_nb.views.report import standalone_page
 
 _DELETED: Final = (
-    "Its figures and proofs are deleted from this site. Its text and steps stay here. "
+    "Its figures and proofs are deleted from this site. Its text and steps stay in the site's files. "
     "Readers' copies, and the history of the site's host, may still have the rest."
 )
 
