@@ -20,7 +20,7 @@ from pydantic import Field, ValidationError
 
 from zkp_nb.errors import ZkpError
 from zkp_nb.formats.documents import Document, first_error_text, is_printable
-from zkp_nb.formats.methods.files import is_plain_name
+from zkp_nb.formats.file_names import is_plain_name
 
 Kind: TypeAlias = Literal["agreement", "handover", "result", "request", "signed"]
 AnyBundle: TypeAlias = str | os.PathLike[str] | bytes

@@ -37,7 +37,8 @@ from zkp_nb.parties.custody.recipients import (
 )
 from zkp_nb.parties.data_files import enclosed_files, file_of, relative_path, restored_on_failure
 from zkp_nb.parties.encryption import check_stays_encrypted, parse_recipients, write_encrypted
-from zkp_nb.parties.register import filed_state, offer_to_unpublish
+from zkp_nb.parties.filing import filed_state
+from zkp_nb.parties.register import offer_to_unpublish
 from zkp_nb.parties.setups import under_setup
 from zkp_nb.progress import Progress, clear_bar, with_progress_bar
 from zkp_nb.proving.project import Project

@@ -5,48 +5,19 @@ from __future__ import annotations
 import os
 from collections.abc import Sequence
 from pathlib import Path
-from typing import TYPE_CHECKING
 
 from zkp_nb.circuits.naming import fence
 from zkp_nb.errors import LedgerError, MethodError
 from zkp_nb.formats.bundles import open_bundle, with_history
-from zkp_nb.formats.handovers import HandoverStatement
 from zkp_nb.formats.methods.document import AnyMethod, Method
-from zkp_nb.formats.register import HandoverEvent, RegisterError, Story, UnpublishRequest, WithdrawalEvent
+from zkp_nb.formats.register import RegisterError, UnpublishRequest, WithdrawalEvent
 from zkp_nb.ledger.keys import own_signer, required_signer
 from zkp_nb.parties.custody.corrections import parse_reason
 from zkp_nb.parties.custody.questions import may_ask, wants_to_unpublish
+from zkp_nb.parties.filing import register_client
 from zkp_nb.util.files import save
 from zkp_nb.util.reasons import Reason
 from zkp_nb.verification.register.rules import edition_event
-
-if TYPE_CHECKING:
-    from zkp_nb.ledger.register import RegisterClient
-    from zkp_nb.verification.register.rules import AgreementState
-
-
-def filed_state(method: Method) -> AgreementState | None:
-    """What the agreement's ledger holds now; None if it names no ledger."""
-    return _client(method).state() if method.ledger else None
-
-
-def filed_story(method: Method) -> Story:
-    """The register's index of a publication."""
-    return _client(method).story()
-
-
-def filed_method(known: Method, reference: str) -> Method:
-    """The method with a reference, from the register of a known one. That one is returned as it is."""
-    from zkp_nb.ledger.register import download_method
-
-    assert known.ledger
-    return known if reference == known.reference else download_method(known.ledger.address, reference)
-
-
-def file_handovers(method: Method, statements: Sequence[HandoverStatement]) -> None:
-    """Files all of the statements, or none. A site files them with their result."""
-    if not method._site:
-        _client(method).file_custody([HandoverEvent(statement=statement) for statement in statements])
 
 
 def file_agreement(method: Method, path: Path | None) -> list[str]:
@@ -55,7 +26,7 @@ def file_agreement(method: Method, path: Path | None) -> list[str]:
     Args:
         path: its file, if it has one.
     """
-    register = _client(method, is_typed=True)
+    register = register_client(method, is_typed=True)
     own_key = str(required_signer().key)
     notes = []
     try:
@@ -109,7 +80,7 @@ def withdraw_handover(
         )
     reason = parse_reason(reason)
     signer = required_signer()
-    register = _client(method)
+    register = register_client(method)
     current = register.state().handovers
     own = [source for source in current if str(signer.key) in method.sources[source].signed_by]
     chosen = tuple(dict.fromkeys([sources] if isinstance(sources, str) else sources or own))
@@ -144,7 +115,7 @@ def unpublish_results(agreement: AnyMethod, *, current: bool = False) -> int:
     method = Method.read(agreement)
     if method.ledger is None:
         raise MethodError("The agreement names no ledger, so no register serves its results.")
-    register = _client(method)
+    register = register_client(method)
     state = register.state()
     positions = state.earlier_results
     if current and state.result:
@@ -156,7 +127,7 @@ def unpublish_results(agreement: AnyMethod, *, current: bool = False) -> int:
 
 def offer_to_unpublish(method: Method) -> None:
     """Asks whether to unpublish the earlier results, if there are any."""
-    if _client(method).state().earlier_results and wants_to_unpublish():
+    if register_client(method).state().earlier_results and wants_to_unpublish():
         unpublish_results(method)
 
 
@@ -182,7 +153,7 @@ def file_result(result: str | os.PathLike[str]) -> Method:
         )
     path = os.fspath(result)
     try:
-        history = _client(method).file_result(with_history(result, None), _edition_signature(method))
+        history = register_client(method).file_result(with_history(result, None), _edition_signature(method))
     except LedgerError as error:
         todo = (
             ""
@@ -198,14 +169,3 @@ def _edition_signature(method: Method) -> str:
     """Anyone may ask for a fresh history of an edition that is filed, but only its author can file it."""
     signer = own_signer() if method.replaces else None
     return edition_event(method).signed_by(signer).signature if signer else ""
-
-
-def _client(method: Method, *, is_typed: bool = False) -> RegisterClient:
-    if method._site:
-        raise MethodError(
-            f"That publication is filed in the site {method._site}, which is no server.",
-            todo="Its author corrects it with `zkp prove NOTEBOOK --edition REASON`, or withdraws it with --withdraw.",
-        )
-    from zkp_nb.ledger import register  # The HTTP client takes long to import, and most jobs need none.
-
-    return register.RegisterClient(method, is_typed=is_typed)

@@ -35,7 +35,8 @@ from zkp_nb.methods.proving.shared_proofs import MIN_OUTPUTS
 from zkp_nb.methods.proving.sources import adopted_frames, handed_over_part, save_unread_sources
 from zkp_nb.parties.custody.handover import adopt_file
 from zkp_nb.parties.encryption import open_encrypted
-from zkp_nb.parties.register import file_result, filed_state
+from zkp_nb.parties.filing import filed_state
+from zkp_nb.parties.register import file_result
 from zkp_nb.parties.setups import under_setup
 from zkp_nb.parties.sizes import check_unpacked_size
 from zkp_nb.progress import Progress, with_progress_bar

@@ -12,6 +12,7 @@ from pydantic import ValidationError
 
 from zkp_nb.errors import MethodError
 from zkp_nb.formats.documents import first_error_text
+from zkp_nb.formats.file_names import is_plain_name
 from zkp_nb.formats.methods.files import (
     FileTable,
     Format,
@@ -19,7 +20,6 @@ from zkp_nb.formats.methods.files import (
     NumberStyle,
     OutputFile,
     WriteOptions,
-    is_plain_name,
     part_name,
 )
 from zkp_nb.formats.plan import operators as op

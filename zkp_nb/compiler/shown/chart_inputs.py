@@ -19,9 +19,9 @@ from typing import Final
 from zkp_nb.compiler.compilation import ChartInput, CompiledResult, ShownSite
 from zkp_nb.compiler.control_flow import flow
 from zkp_nb.compiler.control_flow.guards import without_failures
-from zkp_nb.compiler.conventions.names import next_name
 from zkp_nb.compiler.objects.values import Foreign, is_constant, parts_of
 from zkp_nb.compiler.prepared.aggregates import is_aggregate
+from zkp_nb.compiler.result_names import next_name
 from zkp_nb.compiler.session import current
 from zkp_nb.compiler.shown.drafts import compile_once
 from zkp_nb.compiler.shown.log import LOG, NotedTable, Shown, Tabulated

@@ -21,7 +21,6 @@ from zkp_nb.compiler.compilation import CompiledResult, Problem, ShownSite
 from zkp_nb.compiler.control_flow import flow
 from zkp_nb.compiler.control_flow.guards import Guard, any_of, both, column_of, without_failures
 from zkp_nb.compiler.control_flow.merging import merge
-from zkp_nb.compiler.conventions.names import next_name
 from zkp_nb.compiler.file_access.layouts import Layout
 from zkp_nb.compiler.libraries.library_calls import in_library
 from zkp_nb.compiler.objects.records import (
@@ -34,6 +33,7 @@ from zkp_nb.compiler.objects.records import (
 )
 from zkp_nb.compiler.objects.values import ABSENT, Gap, Loop, Many
 from zkp_nb.compiler.outputs import draft_table
+from zkp_nb.compiler.result_names import next_name
 from zkp_nb.compiler.session import current
 from zkp_nb.compiler.shown.lines import without_unknown_lines
 from zkp_nb.compiler.shown.log import LOG, Formatted, Shown, ShownFrame, Tabulated

@@ -8,8 +8,8 @@ from pathlib import Path
 
 from zkp_nb.compiler.compilation import CompiledResult, Problem, ShownSite
 from zkp_nb.compiler.control_flow.guards import tests_in
-from zkp_nb.compiler.conventions.names import next_name
 from zkp_nb.compiler.outputs import Draft, draft_outputs, draft_table
+from zkp_nb.compiler.result_names import next_name
 from zkp_nb.compiler.session import current
 from zkp_nb.compiler.shown.chart_inputs import show_chart_inputs
 from zkp_nb.compiler.shown.log import LOG

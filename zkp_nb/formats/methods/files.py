@@ -12,6 +12,7 @@ from pydantic import Field, model_validator
 
 from zkp_nb.errors import MethodError
 from zkp_nb.formats.documents import Frozen, is_printable
+from zkp_nb.formats.file_names import is_plain_name
 from zkp_nb.formats.methods.notebook import MAX_RESULTS, ShownResult
 from zkp_nb.formats.plan.expression_text import identifier
 
@@ -27,7 +28,6 @@ _SUFFIXES: Final[dict[Format, str]] = {
     "excel": "xlsx", "json": "jsonl?|ndjson|txt", "latex": "tex|txt", "markdown": "md|markdown|txt",
     "text": "txt|md|markdown|tex|rst|log",
 }  # fmt: skip
-_PATH_PART: Final = re.compile(r'(?![.~ ]|(?i:con|prn|aux|nul|com\d|lpt\d)(\.|$))[^\\:*?"<>|]+')
 _ENCODING: Final = (
     r"^(utf-8(-sig)?|utf-16(-[lb]e)?|ascii|iso8859-([1-9]|1[013-6])|cp(125[0-8]|437|850|932|949|950)"
     r"|mac-roman|shift_jis|euc_(jp|kr)|gbk|gb18030|big5|koi8-r)$"
@@ -170,11 +170,6 @@ def with_default_files(files: Sequence[OutputFile], outputs: Iterable[str]) -> l
         for name in outputs
         if name not in recorded
     ]
-
-
-def is_plain_name(name: str) -> bool:
-    """Whether every system takes it for a visible file or folder."""
-    return "/" not in name and bool(_PATH_PART.fullmatch(name))
 
 
 def part_name(stem: str, *keys: object) -> str:

@@ -15,9 +15,9 @@ from pydantic import ValidationError
 
 from zkp_nb.circuits.wording import listed
 from zkp_nb.compiler.compilation import Compilation, CompiledOutput, CompiledResult, Problem, ShownSite
-from zkp_nb.compiler.conventions.names import next_name
 from zkp_nb.compiler.conventions.variables import variable_path
 from zkp_nb.compiler.file_access.layouts import relative_path
+from zkp_nb.compiler.result_names import next_name
 from zkp_nb.compiler.source.script import Script
 from zkp_nb.errors import MethodError, ZkpError
 from zkp_nb.formats.methods.document import MAX_PLANS_BYTES

@@ -20,7 +20,7 @@ from zkp_nb.parties.custody.inspection import InspectedSource, Inspection
 from zkp_nb.parties.custody.preflight import Trial
 from zkp_nb.parties.custody.preview import HandoverPreview, make_preview, review_notes
 from zkp_nb.parties.custody.questions import OnFindings, ShowReview, answer_findings, ask_about, needs_answer
-from zkp_nb.parties.register import file_handovers
+from zkp_nb.parties.filing import file_handovers
 from zkp_nb.progress import Progress, clear_bar
 from zkp_nb.proving.project.adopted import AdoptedTable
 from zkp_nb.proving.project.handover_terms import HandoverTerms, terms_for

@@ -7,13 +7,8 @@ from pathlib import Path
 
 from zkp_nb.formats.methods.document import Method
 from zkp_nb.formats.register import Story
-from zkp_nb.parties.register import (
-    filed_method,
-    filed_state,
-    filed_story,
-    unpublish_results,
-    withdraw_handover,
-)
+from zkp_nb.parties.filing import filed_method, filed_state, filed_story
+from zkp_nb.parties.register import unpublish_results, withdraw_handover
 from zkp_nb.parties.sites.choice import Site, has_site, site_at
 from zkp_nb.parties.sites.register import SiteRegister
 from zkp_nb.parties.sites.updating import withdraw_from_site
