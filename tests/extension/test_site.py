@@ -181,7 +181,7 @@ def test_the_first_link_tells_the_truth_at_each_stage(
     # The backup is older than the withdrawal, and publishing from it does not undo that.
     new_laptop("third")
     prove("pay.ipynb", "--setup", "draft", "--site", str(site), "--yes")
-    assert "cannot be compared with 1 of this story's" in capsys.readouterr().out
+    assert "cannot be compared with 1 earlier publication" in capsys.readouterr().out
     assert "The payroll was incomplete" in visit(reader, link)
     with chdir(tmp_path), party("reader"):
         assert cli.run(["check", link]) == 1

@@ -1,18 +1,24 @@
 """Where a story goes: to the site that its author names, and nowhere else."""
 
+import shutil
 from pathlib import Path
 
 import pytest
 
 import zkp_nb as zkp
+from tests.methods.marks.authoring import READ, run_notebook
 from tests.parties.conftest import party
 from tests.signing.conftest import without_page
-from tests.sites.conftest import files_of, written
+from tests.sites.conftest import STAFF, files_of, written
 from zkp_nb.errors import LedgerError, MethodError
+from zkp_nb.formats.methods.gaps import ABOUT_PEOPLE, LISTS_ROWS
+from zkp_nb.methods.marks.marking import mark_notebook
+from zkp_nb.parties.publication.dialog import Dialog, Session
 from zkp_nb.parties.publication.editions import EditionRequest
 from zkp_nb.parties.publication.preparing import prepare
 from zkp_nb.parties.publication.publishing import publish
 from zkp_nb.parties.sites.choice import Site, SiteRequest, chosen_site
+from zkp_nb.util.connection import Connection
 
 SITE = Path("host/news")
 
@@ -65,3 +71,35 @@ def test_without_a_site_an_edition_says_what_it_replaces(tmp_path, monkeypatch):
     (replaced,) = second.method.replaces
     assert (replaced.reference, replaced.reason) == (first.method.reference, "The limit is 50")
     assert "This is edition 2" in zkp.check_result(second.result, second.id).summary
+
+
+def test_a_withheld_aggregate_has_its_reason_and_a_raw_file_counts_as_data(tmp_path):
+    (tmp_path / "docs").mkdir()
+    STAFF.to_csv(tmp_path / "docs/raw.csv")
+    cells = [READ, "staff.groupby('name').pay.sum()", "pd.read_csv('docs/raw.csv').head()", "len(staff)"]
+    marked = mark_notebook(run_notebook(tmp_path, cells))
+    assert [result.reason for result in marked.method.notebook.results()] == [ABOUT_PEOPLE, LISTS_ROWS, ""]
+    with pytest.raises(MethodError, match=r"raw\.csv"):
+        Site(tmp_path / "docs", "https://example.org", tmp_path).check_holds_none(marked.data_files)
+
+
+@pytest.mark.slow("methods")
+def test_the_dialog_offers_an_edition_in_a_site_that_has_moved(story):
+    shutil.move(SITE, "moved")
+    before = files_of(Path("moved"))
+    updates = []
+    with party("author"):
+        dialog = Dialog()
+        session = Session(Connection(), Path("author project").absolute(), lambda _: {}, updates.append)
+        notebook = Path("pay.ipynb").absolute()
+        review = {"notebook": str(notebook), "content": notebook.read_text(), "without": [], "frames": {}}
+        dialog.act("review", review, session)
+        assert not any("earlier" in update for update in updates)
+        choices = {"author": "", "setup": "draft", "folder": "moved", "url": story.address}
+        dialog.act("publish", choices, session)
+        assert "Nothing is published yet" in str(updates[-1]["review"]["card"])
+        assert {"earlier": "Who earns most", "isFiled": True} in updates
+        assert files_of(Path("moved")) == before
+        with without_page():
+            dialog.act("publish", choices | {"reason": "Again"}, session)
+    assert "It is edition 3" in str(updates[-1]["outcome"])

@@ -143,7 +143,7 @@ def test_a_result_is_never_replaced_without_its_page(tmp_path, small_disk):
     target.write_text("old result")
     page_beside(target).write_text("old page")
     with (
-        pytest.raises(ReceiptError, match="earlier ones stay"),
+        pytest.raises(ReceiptError, match="an earlier result stays"),
         small_disk,
         replacing_result(target, b"new") as new,
     ):

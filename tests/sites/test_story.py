@@ -122,6 +122,20 @@ def test_a_stale_copy_does_not_bring_a_withdrawn_story_back(story, capsys):
     assert "The source was wrong" in said
 
 
+def test_an_upload_in_progress_fails_no_honest_edition(story, capsys):
+    name = Path("host/news/register", story.first.method.reference, "history")
+    shutil.copy(story.base / "published" / name, name)
+    status, said = check(story.first.link, capsys)
+    assert status == 0
+    assert "serves a stale copy of its history" in said
+
+
+def test_a_listing_leaves_no_box_and_is_counted(story):
+    page = page_of(story.first).partition('id="preview"')[2]
+    assert "Withheld" not in page
+    assert "no mark for 1 withheld listing" in page
+
+
 def test_only_a_method_that_names_a_site_accepts_a_history_without_a_challenge(story):
     method = story.first.method
     assert ask_ledger(method, None).challenge == ""
@@ -144,7 +158,7 @@ def test_an_old_project_takes_the_newer_entries_over_and_warns(story):
         project = Path("author project").absolute()
         site = chosen_site(SiteRequest(), Path("pay.ipynb"), project)
         (warning,) = uncompared_editions(Path("pay.ipynb"), Registers(project, site), None)
-    assert "cannot be compared with 2 of this story's" in warning
+    assert "cannot be compared with 2 earlier publications" in warning
 
 
 def test_an_older_a_forked_or_anothers_folder_is_refused(story):
@@ -178,6 +192,7 @@ def test_a_moved_site_is_named_once(story):
         withdraw()
     with party("author"):
         assert cli.run(["prove", "pay.ipynb", "--withdraw", "Wrong", "--site", "moved"]) == 0
+    assert "was already withdrawn" in withdraw()
     assert not list(Path("moved").rglob("*.result"))
 
 

@@ -64,6 +64,7 @@ class Passage:
         flow: of the whole method.
         number: its place among the outputs that have proven figures, from 1.
         writer: who wrote its text and typed its constants; see `writer_of`.
+        known_reason: why it is withheld from an author's own story, if that is one of our sentences.
     """
 
     names: list[str]
@@ -82,16 +83,12 @@ class Passage:
     flow: RowFlow | None = field(default=None, repr=False, compare=False)
     number: int = 0
     writer: str = "author"
+    known_reason: str = ""
 
     @property
     def rests_on(self) -> str:
         """The rows behind its figures in a sentence, or "" if readers are not told."""
         return self.flow.summary(self.outputs) if self.flow and self.outputs else ""
-
-    @property
-    def known_reason(self) -> str:
-        """Why it is withheld, if that is one of our own sentences; otherwise ""."""
-        return self.reason if self.status == "withheld" and self.reason in REASONS else ""
 
     @property
     def is_left_out(self) -> bool:
@@ -186,6 +183,8 @@ def notebook_with(
         passage.prepared = prepared_sources(method, passage.outputs, sources or {})
         # The reader of an agreement has approved its constants.
         if method.author_vouches:
+            if passage.status == "withheld" and passage.reason in REASONS:
+                passage.known_reason = passage.reason
             figures = [typed_figures(method, name) for name in passage.outputs]
             passage.typed = [column for own in figures for column in own.typed]
             passage.partly_typed = [column for found in figures for column in found.partly_typed]

@@ -20,7 +20,6 @@ from typing import TYPE_CHECKING, Final, TypeAlias
 from zkp_nb.circuits.naming import fence
 from zkp_nb.circuits.wording import count_of, first_few, listed
 from zkp_nb.formats.methods.explanation.shown_results import without_ticks
-from zkp_nb.formats.methods.gaps import UNMARKED
 from zkp_nb.util.text import printable
 from zkp_nb.verification.handovers import GAP_SENTENCES
 from zkp_nb.verification.output_files.shown import Block, Figure
@@ -229,12 +228,6 @@ def tally_sentence(notebook: Notebook, left_out: Container[str] = (), prepared: 
     }
     parts = [f"{count:,} {words[status]}" for status, count in sorted(counts.items()) if status in words]
     sentence = f"Results of the notebook: {', '.join(parts) or 'none'}."
-    if unmarked := sum(
-        result.status == "withheld" and result.reason in UNMARKED for result in notebook.results()
-    ):
-        sentence += (
-            f" The story leaves no mark for {count_of(unmarked, 'withheld listing')} of rows or settings."
-        )
     pairs = (pair for cell in notebook.cells for pair in pairwise(cell.results))
     if any(first.kind == second.kind == "text" for first, second in pairs):
         sentence += " Results that are printed consecutively can share one mark."

@@ -11,6 +11,7 @@ from collections.abc import Container, Iterable
 from contextlib import suppress
 from typing import Final
 
+from zkp_nb.circuits.wording import count_of
 from zkp_nb.formats.methods.document import Method
 from zkp_nb.formats.methods.explanation.conventions import convention_sentences
 from zkp_nb.formats.methods.explanation.outline import explain_outputs
@@ -102,6 +103,9 @@ class NotebookView:
             "A result's definition says what was computed."
         )
         tally = tally_sentence(notebook, left_out, prepared_results(self._method))
+        withheld = (result for result in notebook.results() if result.status == "withheld")
+        if self._method.author_vouches and (count := sum(result.reason in UNMARKED for result in withheld)):
+            tally += f" The story has no mark for {count_of(count, 'withheld listing')} of rows or settings."
         return element(
             "details",
             element("summary", "Proofs cover only the marked results"),

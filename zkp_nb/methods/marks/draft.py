@@ -12,8 +12,9 @@ from zkp_nb.compiler.prepared.tables import HIDDEN_LABEL
 from zkp_nb.compiler.source.document import Document
 from zkp_nb.compiler.source.script import Script
 from zkp_nb.formats.methods.document import Method
-from zkp_nb.formats.methods.gaps import LISTS_ROWS, NAMES_VALUES
+from zkp_nb.formats.methods.gaps import ABOUT_PEOPLE, LISTS_ROWS, NAMES_VALUES
 from zkp_nb.formats.methods.notebook import Status
+from zkp_nb.formats.plan import operators as op
 from zkp_nb.methods.assembly.cells import removed_cells
 from zkp_nb.methods.checks.rehearsal import CircuitSize
 from zkp_nb.methods.checks.report import CheckReport
@@ -100,7 +101,7 @@ class NotebookDraft(ShownDraft):
         self.outcomes: dict[str, Outcome] = {}
         for result in (own.result for own in self.selection.all_results):
             if result.status == "withheld":
-                self._withhold(result.name, LISTS_ROWS)
+                self._withhold(result.name, ABOUT_PEOPLE if self._is_aggregate(result.name) else LISTS_ROWS)
             # Fixed text is compared with no run, so a placeholder in it would be published.
             if any(isinstance(part, str) and HIDDEN_LABEL in part for part in result.parts):
                 self.record({result.name: Outcome("withheld", _HIDDEN_LABELS, reason=NAMES_VALUES)})
@@ -183,6 +184,14 @@ class NotebookDraft(ShownDraft):
             elif outcome.state in LEFT_OUT_AS:
                 self.selection.leave_out(name, *LEFT_OUT_AS[outcome.state])
 
+    def _is_aggregate(self, name: str) -> bool:
+        """Whether a result was compiled to a table of totals, such as one for each person."""
+        paths = [
+            path for shown in self.compilation.shown if shown.result.name == name for path in shown.outputs
+        ]
+        templates = (output.template for output in self.compilation.outputs if output.path in paths)
+        return any(_ends_in_totals(template.plan) for template in templates if template)
+
     def _withhold(self, name: str, reason: str) -> None:
         """A method for any data has no reason, since that may hold only for these files."""
         self.selection.leave_out(name, "withheld", reason if self.script.mode.may_guess else "")
@@ -199,3 +208,9 @@ def _person_texts(source: str, columns: Iterable[str]) -> list[str]:
     """The values of `--person` that apply to a table."""
     choices = [*columns, EACH_ROW, NO_PEOPLE]
     return [*choices, *(f"{source}={choice}" for choice in choices)]
+
+
+def _ends_in_totals(plan: op.Plan) -> bool:
+    while isinstance(plan, op.Project | op.Filter | op.Sort | op.Window):
+        plan = plan.input
+    return isinstance(plan, op.Aggregate) and bool(plan.keys and plan.measures)

@@ -51,6 +51,7 @@ class MarkedNotebook:
         written_outputs: the outputs of each table file that is published, by the name of its mark.
         row_counts: publishing adds them to the method.
         footprint: the rows behind each figure, if the method is for publishing.
+        data_files: all that the notebook reads as tables, except for public files.
     """
 
     marks: Sequence[Mark]
@@ -69,6 +70,7 @@ class MarkedNotebook:
     written_outputs: Mapping[str, Sequence[str]] = field(default_factory=dict)
     row_counts: RowCounts = field(default_factory=RowCounts, repr=False)
     footprint: Footprint | None = field(default=None, repr=False)
+    data_files: Sequence[Path] = ()
 
     def lines(self) -> Iterator[str]:
         """Yields the marks and their tally as text."""
@@ -107,6 +109,7 @@ def finish(
         cautions=[*list_cautions(draft), *explored.cautions],
         untyped_words=_untyped_words(method, typed),
         constants=compilation.constants,
+        data_files=_data_files(draft),
         written_outputs={
             compiled.result.name: list(map(output_name, compiled.outputs)) for compiled in written
         },
@@ -153,3 +156,12 @@ def _final_method(
         return method
     require_public_files_read(replace(script, path=Path(script.path).name), draft.compilation)
     return method.with_public_files(public_files)
+
+
+def _data_files(draft: NotebookDraft) -> list[Path]:
+    compilation = draft.compilation
+    folder = draft.script.folder
+    read = [source.path for source in (*compilation.sources.values(), *compilation._unread)]
+    paths = dict.fromkeys(folder / path for path in (*read, *sorted(compilation.opened_files)))
+    public = {folder / path for path in draft.script.public}
+    return [path for path in paths if path not in public]

@@ -16,7 +16,13 @@ from zkp_nb.errors import LedgerError, ProvingInterrupted, ZkpError
 from zkp_nb.formats.methods.headline import headline_of
 from zkp_nb.methods.marks.marking import Editing, KernelValues
 from zkp_nb.parties.publication.editions import EditionRequest, replaceable_publication
-from zkp_nb.parties.publication.preparing import LINKING, Publication, prepare, with_exact_size
+from zkp_nb.parties.publication.preparing import (
+    LINKING,
+    Publication,
+    prepare,
+    with_exact_size,
+    with_uncompared,
+)
 from zkp_nb.parties.publication.preview import preview_content
 from zkp_nb.parties.publication.proposing import propose
 from zkp_nb.parties.publication.publishing import publish
@@ -24,12 +30,12 @@ from zkp_nb.parties.publication.registers import Registers
 from zkp_nb.parties.publication.requesting import usual_tables, write_request
 from zkp_nb.parties.publication.setups import SetupChoice
 from zkp_nb.parties.publication.withdrawing import withdraw_publication
-from zkp_nb.parties.sites.choice import SiteRequest, chosen_site, site_request
+from zkp_nb.parties.sites.choice import Site, SiteRequest, chosen_site, site_request
 from zkp_nb.progress import REDRAW_S
 from zkp_nb.util.connection import Connection, using_connection
 from zkp_nb.util.files import path_from
 from zkp_nb.util.shared_work import sharing_work
-from zkp_nb.views.cards import quiet
+from zkp_nb.views.cards import quiet, warnings
 from zkp_nb.views.markup import Content, Element, bullets, element, prose
 from zkp_nb.views.previewed_article import switch
 
@@ -39,6 +45,10 @@ _FRESH: Final = " fresh"
 _UNSIGNED: Final = (
     "Readers are told that you vouch for the data. "
     "Ask a signer, such as an editor, to vouch for them too, or write a proposal for a custodian."
+)
+
+_OTHER_SITE: Final = (
+    "Nothing is published yet. That site has earlier work on this story, so review it once more."
 )
 
 _ROW_COUNTS: Final = "row-counts"
@@ -85,7 +95,9 @@ class Dialog:
 
     def __init__(self) -> None:
         self._publication: Publication | None = None
+        self._without: Sequence[str] = ()
         self._earlier_page = ""
+        self._site: Site | None = None
 
     def act(self, action: str, arguments: Mapping[str, Any], session: Session) -> None:
         """Does one of the actions. An error becomes its last update."""
@@ -112,8 +124,11 @@ class Dialog:
     ) -> dict[str, object]:
         self._publication = None
         # It is sent first, so that a notebook whose review fails can still be withdrawn.
-        self._announce_earlier(Path(notebook), session)
-        publication = self._publication = prepare(
+        self._without = without
+        self._announce_earlier(
+            Path(notebook), chosen_site(SiteRequest(), Path(notebook), session.project), session
+        )
+        self._publication = prepare(
             Path(notebook),
             content=content.encode(),
             frames={variable: Path(file) for variable, file in frames.items()},
@@ -128,9 +143,13 @@ class Dialog:
             project=session.project,
             editing=session.editing,
         )
+        return self._review_update()
+
+    def _review_update(self, notice: str = "") -> dict[str, object]:
+        publication = self._reviewed()
         names = {mark.name for mark in publication.marked.marks}
         review = {
-            "card": _review_card(publication, without),
+            "card": _review_card(publication, self._without, notice),
             "author": publication.author,
             "setups": _setup_choices(publication),
             "tables": [(name, name in usual_tables(publication)) for name in publication.method.sources],
@@ -139,14 +158,17 @@ class Dialog:
         }
         return {"review": review}
 
-    def _announce_earlier(self, notebook: Path, session: Session) -> None:
+    def _announce_earlier(self, notebook: Path, site: Site | None, session: Session) -> bool:
+        """Tells the page of the publication that an edition would replace, and returns whether there is one."""
         self._earlier_page = ""
-        site = chosen_site(SiteRequest(), notebook, session.project)
+        self._site = site
         # Publishing reports a site's folder that is missing, and the author can then name another.
         with using_connection(session.connection), suppress(LedgerError):
             if earlier := replaceable_publication(notebook, Registers(session.project, site)):
                 self._earlier_page = earlier.page
                 session.send({"earlier": headline_of(earlier), "isFiled": earlier.ledger is not None})
+                return True
+        return False
 
     @sharing_work()
     def _publish(
@@ -161,7 +183,14 @@ class Dialog:
         choice = cast("SetupChoice", setup.removesuffix(_FRESH))
         edition = None if reason is None else EditionRequest(reason)
         progress = _Reporter(session)
-        publication = _with_site(self._reviewed(), folder.strip(), url.strip())
+        reviewed = self._reviewed()
+        publication = _with_site(reviewed, folder.strip(), url.strip())
+        if publication.site and publication.site != reviewed.site:
+            publication = with_uncompared(publication, None)
+            has_earlier = self._announce_earlier(publication.notebook, publication.site, session)
+            if has_earlier or publication.uncompared != reviewed.uncompared:
+                self._publication = publication
+                return self._review_update(_OTHER_SITE)
         progress("Building the circuit", 0, 0)
         published = publish(
             with_exact_size(publication),
@@ -178,7 +207,8 @@ class Dialog:
     def _withdraw(self, session: Session, reason: str) -> dict[str, object]:
         self._publication = None
         with using_connection(session.connection):
-            lines = withdraw_publication(self._earlier_page, reason, session.project)
+            folder = self._site.folder if self._site else None
+            lines = withdraw_publication(self._earlier_page, reason, session.project, folder)
         return {
             "outcome": {"card": _card(element("p", prose(line)) for line in lines), "page": "", "link": ""}
         }
@@ -238,8 +268,9 @@ def _card(*content: Content) -> Element:
     return element("div", *content, class_="zkp-card")
 
 
-def _review_card(publication: Publication, without: Sequence[str]) -> Element:
+def _review_card(publication: Publication, without: Sequence[str], notice: str) -> Element:
     return _card(
+        warnings([notice]) if notice else None,
         preview_content(publication, without),
         [element("p", switch(name, words, words, name not in without)) for name, words in _OPTIONS.items()],
         element("p", element("strong", "Datasets")),

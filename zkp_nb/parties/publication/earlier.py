@@ -8,6 +8,7 @@ from dataclasses import replace
 from pathlib import Path
 
 from zkp_nb.circuits.naming import fence
+from zkp_nb.circuits.wording import count_of
 from zkp_nb.errors import ZkpError
 from zkp_nb.formats.methods.document import Method
 from zkp_nb.methods.checks.cumulative.comparing import cumulative_findings
@@ -47,7 +48,7 @@ def uncompared_warnings(project: Path, datasets: Collection[str]) -> Iterator[st
 
 
 def uncompared_editions(notebook: Path, registers: Registers, request: EditionRequest | None) -> list[str]:
-    """Returns a warning if the project lacks the footprint of an earlier edition of a story, or of an answer to one."""
+    """Returns a warning if the project lacks a footprint of the story, or of another on its data in its site."""
     references = []
     for method in own_publications(notebook, registers.project):
         references += [method.reference, *(earlier.reference for earlier in method.replaces)]
@@ -58,6 +59,14 @@ def uncompared_editions(notebook: Path, registers: Registers, request: EditionRe
             known = plan_edition(request, notebook, registers).previous
         if known:
             references += story_references(known, registers)
+    if registers.site:
+        sources = (
+            source for record in read_publications(registers.project) for source in record.sources.values()
+        )
+        with suppress(ZkpError):
+            references += registers.of_site(registers.site.address).resting_on(
+                {source.dataset for source in sources}
+            )
     return lacking_footprints(registers.project, references)
 
 
@@ -77,8 +86,8 @@ def lacking_footprints(project: Path, references: Collection[str]) -> list[str]:
     if not count:
         return []
     return [
-        f"It cannot be compared with {count:,} of this story's earlier editions and answers, since your project has no "
-        "record of their figures. A small difference between two of them can tell about one person. "
+        f"It cannot be compared with {count_of(count, 'earlier publication')} of this story or its data, since your "
+        "project has no record of those figures. A small difference between two figures can tell about one person. "
         "To compare them, restore a later backup with `zkp key restore FILE`."
     ]
 

@@ -49,7 +49,7 @@ LINKING: Final = (
     "anyone can see that they rest on the same data."
 )
 _PERMANENT: Final = (
-    "That address is permanent, since the proofs name it. "
+    "That address is permanent, since the proofs name it, and it must not redirect. "
     "You can withdraw the figures, but the text and steps stay."
 )
 
@@ -184,7 +184,7 @@ class Publication:
         return [
             f"Git tracks {fence(path.name)}, or `git add .` would add it. If its rows are confidential, "
             "list it in `.gitignore`, and remove it from the repository."
-            for path in dict.fromkeys(self.marked.sources.values())
+            for path in self.marked.data_files
             if would_commit(path)
         ]
 
@@ -310,9 +310,14 @@ def prepare(
     )
     if chosen:
         publication = publication.in_site(chosen)
+    return with_uncompared(publication, edition)
+
+
+def with_uncompared(publication: Publication, edition: EditionRequest | None) -> Publication:
+    """Adds the warning of earlier publications whose figures the project lacks."""
+    registers = Registers(publication.project, publication.site)
     with using_connection(publication.connection):
-        uncompared = uncompared_editions(notebook, Registers(publication.project, chosen), edition)
-    return replace(publication, uncompared=uncompared)
+        return replace(publication, uncompared=uncompared_editions(publication.notebook, registers, edition))
 
 
 def with_exact_size(publication: Publication) -> Publication:

@@ -5,6 +5,7 @@ from __future__ import annotations
 from collections.abc import Collection
 from pathlib import Path
 
+from zkp_nb.formats.methods.document import Method
 from zkp_nb.methods.checks.review.warnings import new_findings
 from zkp_nb.methods.evaluation.published import published_tables, published_values
 from zkp_nb.methods.marks.mark import Mark, tally
@@ -27,7 +28,7 @@ def preview_content(publication: Publication, without: Collection[str] | None = 
     marked = publication.marked
     shown = _filled_notebook(publication)
     annotations = _annotations(publication, without or ())
-    article = PreviewedArticle(publication.method, annotations, has_switches=without is not None)
+    article = PreviewedArticle(_as_published(publication), annotations, has_switches=without is not None)
     names = {name for passage in shown.passages() for name in passage.names}
     placed = {text for name in names & annotations.keys() for text in annotations[name].warnings}
     others = [text for text in publication.warnings if text not in placed]
@@ -47,6 +48,8 @@ def preview_content(publication: Publication, without: Collection[str] | None = 
 
 def write_preview(publication: Publication, path: Path) -> Path:
     """Writes the preview as a page, and returns its path."""
+    if publication.site:
+        publication.site.check_holds_none([path])
     title = f"Preview of {publication.notebook.name}"
     notice = "This preview is for you alone. It has no proofs, and its notes may hold values of your data."
     datasets = [element("p", element("strong", "Datasets")), bullets(publication.dataset_sentences())]
@@ -54,8 +57,12 @@ def write_preview(publication: Publication, path: Path) -> Path:
     return save(path, ".html", standalone_page(title, body).encode(), "The preview")
 
 
+def _as_published(publication: Publication) -> Method:
+    return publication.method.model_copy(update={"author_vouches": True})
+
+
 def _filled_notebook(publication: Publication) -> ShownNotebook:
-    method = publication.method.model_copy(update={"author_vouches": True})  # As it will be published.
+    method = _as_published(publication)
     marked = publication.marked
     results = dict(publication.review.results)
     if method.row_counts and marked.row_counts.result:

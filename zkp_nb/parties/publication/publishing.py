@@ -29,6 +29,7 @@ from zkp_nb.parties.custody.committing import commit_tables
 from zkp_nb.parties.custody.driver import sign_reviewed
 from zkp_nb.parties.custody.files.findings import Finding
 from zkp_nb.parties.custody.handover import Handover
+from zkp_nb.parties.filing import filed_state
 from zkp_nb.parties.handover import analysts_review
 from zkp_nb.parties.proposals import approved_ledger
 from zkp_nb.parties.publication.author import ensure_key
@@ -43,9 +44,9 @@ from zkp_nb.parties.publication.registers import Registers
 from zkp_nb.parties.publication.result_files import page_beside, replacing_result
 from zkp_nb.parties.publication.setups import SetupChoice, UsableSetup, check_choice, new_setup, using_setup
 from zkp_nb.parties.publication.sources import SourceValues, copy_source
-from zkp_nb.parties.register import file_agreement, file_result, filed_state
+from zkp_nb.parties.register import file_agreement, file_result
 from zkp_nb.parties.result import open_proving_project, prove_signed_files
-from zkp_nb.parties.sites.choice import Site, forget_site, remember_site
+from zkp_nb.parties.sites.choice import Site, forget_site
 from zkp_nb.parties.sites.updating import file_in_site
 from zkp_nb.progress import Progress
 from zkp_nb.proving import Prover
@@ -256,14 +257,24 @@ def _file(
     assert method
     content = proven.read_bytes()
     if files.site:
-        content = file_in_site(files.site, content, checked)
+        with _telling_of_interruption(files.site):
+            content = file_in_site(files.site, content, checked, None if method.about else files.origin)
         stack.enter_context(_telling_what_is_filed(method, link))
-        with suppress(OSError):  # The keeper has warned of a project that cannot be written.
-            remember_site(files.site, None if method.about else files.origin)
     with replacing_result(target, content):
         pass
     if not files.site:
         file_result(target)
+
+
+@contextmanager
+def _telling_of_interruption(site: Site) -> Iterator[None]:
+    try:
+        yield
+    except KeyboardInterrupt as error:
+        error.add_note(
+            f"It may be in the site already. Look at the list in {site.folder} before you upload that."
+        )
+        raise
 
 
 def _site_ledger(
@@ -274,9 +285,11 @@ def _site_ledger(
     if site is None:
         return None
     private_files = (publication.notebook, publication.project, key_path(), target)
-    site.check_holds_none([*private_files, *publication.marked.sources.values()])
+    site.check_holds_none([*private_files, *publication.marked.data_files])
     ensure_key(author)
-    return registers.of_site(site.address).ledger
+    register = registers.of_site(site.address)
+    register.check_clock()
+    return register.ledger
 
 
 def _commit_sources(

@@ -21,7 +21,7 @@ def replacing_result(target: Path, content: bytes) -> Iterator[Path]:
     """Yields a new result in a hidden folder, and then puts it in its place, with any page that was written beside it.
 
     Raises:
-        ReceiptError: a file cannot be written. Both old files are then as they were.
+        ReceiptError: a file cannot be written. The old result then stays, and no other page stands beside it.
     """
     page = page_beside(target)
     try:
@@ -39,7 +39,7 @@ def replacing_result(target: Path, content: bytes) -> Iterator[Path]:
         if isinstance(error, ReceiptError) and not isinstance(error.__context__, OSError):
             raise
         raise ReceiptError(
-            f"{target} and its page cannot be written, so any earlier ones stay.",
+            f"{target} and its page cannot be written, so an earlier result stays.",
             why=f"{error.strerror}." if isinstance(error, OSError) else error.why,
             todo="Make room there, or choose another place with --out.",
         ) from None

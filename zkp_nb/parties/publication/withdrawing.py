@@ -6,7 +6,7 @@ from pathlib import Path
 
 from zkp_nb.circuits.naming import fence
 from zkp_nb.circuits.wording import count_of, listed
-from zkp_nb.errors import MethodError
+from zkp_nb.errors import MethodError, ZkpError
 from zkp_nb.formats.methods.document import Method
 from zkp_nb.formats.methods.headline import headline_of
 from zkp_nb.parties.custody.corrections import parse_reason
@@ -71,10 +71,17 @@ def withdraw_publication(name: str | Path, reason: str, project: Path, site: Pat
 
 def _only_publication(notebook: Path, registers: Registers) -> Method:
     """A withdrawal cannot be undone, so it does not guess among separate publications."""
-    publications = own_publications(notebook, registers.project)
-    filed = (method for method in publications if method._site or _is_on_own_server(method))
-    newest_editions = (newest_edition(method, registers) for method in filed if registers.has_result(method))
-    stories = {newest.reference: newest for newest in newest_editions}
+    publications = list(own_publications(notebook, registers.project))
+    filed = [method for method in publications if method._site or _is_on_own_server(method)]
+    if registers.site:
+        filed = list(filter(registers.is_destination, filed))
+    try:
+        finished = [newest_edition(method, registers) for method in filed if registers.has_result(method)]
+    except ZkpError as error:
+        if len({method._site for method in filed}) > 1:  # The author may have given that site up.
+            error.todo += f" Or name the story by its link: {' '.join(method.page for method in filed)}"
+        raise
+    stories = {newest.reference: newest for newest in finished}
     if not stories:
         raise MethodError(
             f"No publication of {notebook.name} with your key is known in a site or on this server.",

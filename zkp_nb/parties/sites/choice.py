@@ -113,7 +113,7 @@ def chosen_site(request: SiteRequest, notebook: Path, project: Path) -> Site | N
             f"{request.folder} holds no site yet, so its address is unknown.",
             todo="Give the address at which readers will find that folder, with --url. It is permanent.",
         )
-    return Site(Path(os.path.abspath(request.folder)), address, project)
+    return Site(request.folder.resolve(), address, project)
 
 
 def has_site(address: str, project: Path) -> bool:
@@ -129,7 +129,7 @@ def site_at(address: str, project: Path) -> Site:
             f"Your project does not know the folder of the site {address}.",
             todo="Name it with --site FOLDER.",
         )
-    return Site(Path(os.path.normpath(project.resolve() / folder)), address, project)
+    return Site((project.resolve() / folder).resolve(), address, project)
 
 
 def existing_site(folder: Path, project: Path) -> Site:

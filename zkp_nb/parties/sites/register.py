@@ -3,7 +3,7 @@
 from __future__ import annotations
 
 from collections import defaultdict
-from collections.abc import Iterable, Iterator, Mapping, Sequence
+from collections.abc import Container, Iterable, Iterator, Mapping, Sequence
 from contextlib import suppress
 from pathlib import Path
 
@@ -14,7 +14,7 @@ from zkp_nb.formats.history import is_later
 from zkp_nb.formats.methods.document import Method
 from zkp_nb.formats.methods.ledger import MethodLedger
 from zkp_nb.formats.note import Checkpoint, NoteError
-from zkp_nb.formats.register import Event, RegisterEntry, RegisterError, ResultEvent
+from zkp_nb.formats.register import Event, HandoverEvent, RegisterEntry, RegisterError, ResultEvent
 from zkp_nb.ledger.filings import Filings, apply_events
 from zkp_nb.parties.sites.choice import Site
 from zkp_nb.parties.sites.log import GET_IT_AGAIN, REGISTER, SiteLog
@@ -91,6 +91,14 @@ class SiteRegister(Filings):
             if not (state.agreement.about or state.agreement.replaces)
         ]
 
+    def resting_on(self, datasets: Container[str]) -> list[str]:
+        """The references of the publications that have read one of these datasets."""
+        return [
+            entry.agreement
+            for entry in self.log.entries
+            if isinstance(entry.event, HandoverEvent) and entry.event.statement.dataset in datasets
+        ]
+
     def story_of(self, reference: str) -> str:
         """The first edition of the story to which an edition or an answer belongs."""
         return self.editions(self.state(reference).agreement.about or reference)[0].reference
@@ -101,14 +109,18 @@ class SiteRegister(Filings):
             yield edition
             yield from map(self.state, self._answer_references(edition.reference))
 
+    def check_clock(self) -> None:
+        """Raises `LedgerError` if a new entry would be dated in the future, which no reader accepts."""
+        if self.log.entries and is_later(last := self.log.entries[-1].time, utc_now()):
+            raise LedgerError(
+                f"The site's last entry is dated {last}, which is in the future.",
+                todo="Check this machine's clock. If it is right, wait until then, or use a new site. "
+                "You can withdraw a story at any time.",
+            )
+
     def append(self, events: Mapping[str, Iterable[Event]]) -> None:
         """Adds the events of some agreements to the log in memory."""
         last = self.log.entries[-1].time if self.log.entries else ""
-        if last and is_later(last, utc_now()):
-            raise LedgerError(
-                f"The site's last entry is dated {last}, which is in the future.",
-                todo="Check this machine's clock.",
-            )
         # Readers tell a stale copy from a rewritten folder by its date, so no entry may precede an earlier one.
         time = max(last, utc_now())
         for reference, own_events in events.items():

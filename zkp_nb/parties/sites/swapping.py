@@ -100,6 +100,8 @@ def _put_in_place(new: Path, folder: Path) -> None:
         finally:
             if current_folder(folder) == aside:
                 aside.rename(folder)
+        with suppress(OSError):  # It may hold withdrawn figures, so it leaves the site before it is deleted.
+            aside.rename(new)
         shutil.rmtree(aside, ignore_errors=True)
 
 

@@ -4,6 +4,7 @@ from __future__ import annotations
 
 from collections.abc import Iterable, Iterator, Mapping
 from contextlib import contextmanager, suppress
+from pathlib import Path
 
 from zkp_nb.errors import LedgerError
 from zkp_nb.formats.bundles import with_history
@@ -12,7 +13,7 @@ from zkp_nb.formats.methods.document import Method
 from zkp_nb.formats.register import HandoverEvent, RegisterError, WithdrawalEvent
 from zkp_nb.ledger.filings import check_answer, check_edition, result_events
 from zkp_nb.ledger.keys import required_signer
-from zkp_nb.parties.sites.choice import Site
+from zkp_nb.parties.sites.choice import Site, remember_site
 from zkp_nb.parties.sites.files import site_files
 from zkp_nb.parties.sites.log import REGISTER
 from zkp_nb.parties.sites.register import SiteRegister, result_name
@@ -24,11 +25,12 @@ from zkp_nb.verification.register.rules import agreement_event, edition_event
 from zkp_nb.views.page.site_pages import forwarding_page
 
 
-def file_in_site(site: Site, result: bytes, audit: Audit) -> bytes:
+def file_in_site(site: Site, result: bytes, audit: Audit, notebook: Path | None) -> bytes:
     """Adds a finished publication to a site, and returns its result with the site's history.
 
     Args:
         audit: the result's offline check without an id.
+        notebook: the one for which the project remembers this site.
 
     Raises:
         LedgerError: the site is as it was.
@@ -47,7 +49,7 @@ def file_in_site(site: Site, result: bytes, audit: Audit) -> bytes:
         entry = register.state(method.reference).result
         assert entry
         register.changes |= {f"{method.reference}/method": stored_method, result_name(entry): content}
-        _write(register, method.reference, {method.reference: audit})
+        _write(register, method.reference, {method.reference: audit}, notebook)
         return with_history(content, register.log.history(method.reference).canonical())
 
 
@@ -79,6 +81,7 @@ def _locked(site: Site) -> Iterator[SiteRegister]:
 
 def _check_place(register: SiteRegister, method: Method) -> None:
     """Another process may have replaced or withdrawn the story while this one was proving."""
+    register.check_clock()
     if method.ledger != register.ledger:
         raise RegisterError("The publication does not name this site.")
     if method.replaces:
@@ -89,9 +92,13 @@ def _check_place(register: SiteRegister, method: Method) -> None:
         check_answer(method, register.method(state), state)
 
 
-def _write(register: SiteRegister, reference: str, audits: Mapping[str, Audit]) -> None:
+def _write(
+    register: SiteRegister, reference: str, audits: Mapping[str, Audit], notebook: Path | None = None
+) -> None:
     site = register.site
     files = site_files(register, register.story_of(reference), audits)
+    with suppress(OSError):  # A project that cannot be written has its own warning.
+        remember_site(site, notebook)
     change_files(site.folder / REGISTER, register.changes | files, site.private_folders[0])
     register.remember_head()
     if not any(site.folder.glob("index.*")):

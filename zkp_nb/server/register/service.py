@@ -156,7 +156,7 @@ class Register(Filings):
         """Files a method that the key `approver` has signed, and returns its reference."""
         with _refusing():
             method = Method.from_bytes(content, "that was sent")
-            if method.ledger is None or method.ledger.key != self._namespace.ledger.key:
+            if method.ledger is None or method._site or method.ledger.key != self._namespace.ledger.key:
                 raise RegisterError("The agreement does not name this ledger.")
             approval = next((signed for signed in method.approvals if signed.key == approver), None)
             if approval is None:

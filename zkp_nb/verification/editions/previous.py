@@ -13,6 +13,7 @@ from dataclasses import replace
 from typing import TypeAlias
 
 from zkp_nb.errors import LedgerError, ZkpError
+from zkp_nb.formats.history import History
 from zkp_nb.formats.methods.document import Method
 from zkp_nb.formats.register import EditionEvent, RegisterError, ResultEvent
 from zkp_nb.verification.auditing import Audit, Finding
@@ -67,7 +68,7 @@ def _since_previous(audit: Audit, check: CheckOffline, download: Download) -> Ch
     assert method
     assert method.ledger
     try:
-        previous, state = _fetch_replaced(method, len(method.replaces) - 1, download)
+        previous, state = _fetch_replaced(audit, len(method.replaces) - 1, download)
     except _Withheld as error:
         return Changes(gap=f"The previous edition cannot be fetched. {error.what}")
     try:
@@ -88,15 +89,17 @@ def _since_first(audit: Audit, download: Download) -> Changes:
 
     assert audit.method
     try:
-        first, state = _fetch_replaced(audit.method, 0, download)
+        first, state = _fetch_replaced(audit, 0, download)
     except _Withheld as error:
         return Changes(gap=error.what)
     changes = compare_editions(Edition.without_result(first), Edition.of(audit))
     return replace(changes, withdrawal=withdrawal_sentence(state, 1))
 
 
-def _fetch_replaced(method: Method, place: int, download: Download) -> tuple[Method, AgreementState]:
+def _fetch_replaced(audit: Audit, place: int, download: Download) -> tuple[Method, AgreementState]:
     """The edition at a place of `method.replaces`. Raises `RegisterError` unless it ended as that list says."""
+    method = audit.method
+    assert method
     assert method.ledger
     listed = method.replaces[place]
     try:
@@ -116,6 +119,8 @@ def _fetch_replaced(method: Method, place: int, download: Download) -> tuple[Met
         raise RegisterError(error.what) from None
     successor = method.reference if is_previous else method.replaces[place + 1].reference
     ending = state.replacement.event if state.replacement else None
+    if ending is None and method._site and _precedes(history, audit):
+        raise _Withheld("The site serves a stale copy of its history.")
     if not isinstance(ending, EditionEvent) or (ending.successor, ending.reason) != (
         successor,
         listed.reason,
@@ -124,6 +129,12 @@ def _fetch_replaced(method: Method, place: int, download: Download) -> tuple[Met
             f"Its ledger lists another successor of edition {place + 1}, another reason, or none."
         )
     return earlier, state
+
+
+def _precedes(history: History, audit: Audit) -> bool:
+    """Whether a history is from before the audited edition was filed, and so cannot know of it."""
+    own = audit.standing.history if audit.standing else None
+    return own is not None and bool(own.entries) and history.time <= own.entries[0].time
 
 
 def fetch_method(address: str, reference: str, download: Download) -> Method:
