@@ -6,6 +6,8 @@ from contextlib import contextmanager
 import zkp_nb as zkp
 from tests.methods.marks.authoring import READ, run_notebook
 from tests.parties.conftest import party
+from tests.signing.conftest import without_page
+from zkp_nb.circuits.plans.shared.outputs import SharedLowering
 from zkp_nb.methods.making.pipeline import make
 from zkp_nb.methods.marks.marking import mark_notebook
 from zkp_nb.parties.publication.preparing import prepare
@@ -57,3 +59,22 @@ def test_marks_a_publication_and_an_agreement_pass_through_one_function(tmp_path
     assert marks == ["marks", *checks]
     assert publication == ["publication", *checks, "project"]
     assert agreement == ["agreement", "check_rehearsal", "drop_failed_files"]
+
+
+def test_a_publication_lowers_its_circuit_once_with_the_witness_and_once_without(tmp_path, monkeypatch):
+    """The second is the verifier's circuit, from the statement alone. The proof and the audit share it."""
+    monkeypatch.chdir(tmp_path)
+    notebook = run_notebook(
+        tmp_path, [READ, *(f"staff.groupby('sex').pay.sum() + {number}" for number in range(8))]
+    )
+    builders = []
+    run_all = SharedLowering.run_all
+
+    def counted(lowering, *arguments):
+        builders.append(sys._getframe(1).f_globals["__name__"])
+        return run_all(lowering, *arguments)
+
+    monkeypatch.setattr(SharedLowering, "run_all", counted)
+    with party("author"), without_page(), sharing_work():
+        publish(prepare(notebook))
+    assert builders == ["zkp_nb.proving.statements.plans.shared", "zkp_nb.circuits.plans.shared.statement"]

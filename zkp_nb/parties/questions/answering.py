@@ -7,41 +7,29 @@ from contextlib import ExitStack
 from dataclasses import dataclass, replace
 from pathlib import Path
 
-import numpy as np
-
 from zkp_nb.errors import MethodError
 from zkp_nb.formats.bundles import bundle_path
 from zkp_nb.formats.methods.document import Method
 from zkp_nb.ledger.keys import required_signer
 from zkp_nb.methods.checks.cumulative.footprint import Footprint
-from zkp_nb.methods.checks.rehearsal import rehearse
-from zkp_nb.methods.checks.report import CheckReport
 from zkp_nb.methods.checks.review import Review
-from zkp_nb.methods.checks.review.people import People, find_people
-from zkp_nb.methods.checks.sizing.evaluated import proof_sizes
-from zkp_nb.methods.evaluation.outputs import Evaluation
 from zkp_nb.methods.evaluation.published import published_tables, published_values
+from zkp_nb.methods.making.pipeline import make
 from zkp_nb.parties.custody.files.findings import Finding
 from zkp_nb.parties.publication.disclosure import named_people_warnings
 from zkp_nb.parties.publication.earlier import (
-    earlier_footprints,
-    lacking_footprints,
     publishing_lock,
-    story_references,
-    uncompared_warnings,
 )
 from zkp_nb.parties.publication.publishing import Published, ReviewedFiles, prove_and_file
 from zkp_nb.parties.publication.registers import Registers
-from zkp_nb.parties.publication.setups import UsableSetup, setup_of_datasets, using_setup
-from zkp_nb.parties.publication.sources import SourceValues, copy_source, inspect_sources
+from zkp_nb.parties.publication.setups import UsableSetup, using_setup
+from zkp_nb.parties.publication.sources import SourceValues, copy_source
+from zkp_nb.parties.questions.checks import ANSWER, QuestionSource, compare_with_earlier
 from zkp_nb.parties.questions.coverage import GUARANTEE
 from zkp_nb.parties.questions.free_text import unseen_text_sentences
 from zkp_nb.parties.questions.receiving import ReceivedQuestion
-from zkp_nb.parties.questions.released import released_footprints
-from zkp_nb.parties.questions.reviewing import Comparison, ReviewedQuestion, review_question
+from zkp_nb.parties.questions.reviewing import ReviewedQuestion
 from zkp_nb.progress import Progress
-from zkp_nb.proving.evaluation.plans import Tables, bind_frames, unwrap
-from zkp_nb.srs import MAX_SMALL_ROWS
 from zkp_nb.util.connection import current_connection, using_connection
 from zkp_nb.util.scratch import confidential_folder
 from zkp_nb.util.shared_work import sharing_work
@@ -131,42 +119,27 @@ def review_answer(
         raise MethodError("The question needs your consent.", why=refused[0], todo="Allow it, or decline.")
     method = question.method
     _require_current(question)
-    _report(progress, "Reading the data")
-    read = {name: question.read_source(name, moved) for name in method.sources}
-    file_findings, values = inspect_sources(method, {name: file for name, (file, _, _) in read.items()})
-    tables = bind_frames({name: table for name, (_, _, table) in read.items()})
-    _report(progress, "Computing and reviewing the answer")
-    people = _people_of(question, tables)
-    reviewed = review_question(method, question.article, tables, people)
-    evaluation = reviewed.evaluation
-    comparison, uncompared = _compare(reviewed, question, values)
-    review = replace(reviewed.review, findings=comparison.findings)
-    rows = _setup_rows(evaluation)
-    srs_id = next(iter(question.records.values())).srs_id
-    setup = setup_of_datasets(srs_id, question.article, question.project, rows)
-    if differences := rehearse(evaluation, CheckReport()).differences:
-        raise MethodError(
-            "The answer cannot be proven.", why=next(differences[0].lines()), todo="Decline it."
-        )
+    draft = make(QuestionSource(question, moved), ANSWER, progress)
+    review = replace(draft.reviewed.review, findings=draft.comparison.findings)
     published = {name: published_values(result, name) for name, result in review.results.items()}
     warnings = [
-        *(finding.summary() for findings in file_findings.values() for finding in findings),
+        *(finding.summary() for findings in draft.file_findings.values() for finding in findings),
         *map(str, review.findings),
-        *named_people_warnings(method, tables, people),
-        *uncompared,
+        *named_people_warnings(method, draft.tables, draft.people),
+        *draft.uncompared,
     ]
     return Answer(
         question,
         notebook_with(method, published_tables(method, published), published, question.records),
         review,
         warnings,
-        reviewed,
-        comparison.is_covered,
-        file_findings,
-        values,
-        {name: digest for name, (_, digest, _) in read.items()},
-        setup,
-        rows,
+        draft.reviewed,
+        draft.comparison.is_covered,
+        draft.file_findings,
+        draft.values,
+        draft.digests,
+        draft.setup,
+        draft.setup_rows,
     )
 
 
@@ -226,33 +199,9 @@ def answer_method(question: Method, article: Method) -> Method:
     return method.with_approval(required_signer()) if method.ledger else method
 
 
-def _compare(
-    reviewed: ReviewedQuestion, question: ReceivedQuestion, values: Mapping[str, SourceValues]
-) -> tuple[Comparison, list[str]]:
-    """Compares an answer with what the project has published, and warns of what it cannot compare."""
-    project = question.project
-    datasets = {source.dataset for source in question.method.sources.values()}
-    digests = {name: source.digest for name, source in values.items()}
-    earlier = list(earlier_footprints(project))
-    warnings = list(uncompared_warnings(project, datasets))
-    if question.article.ledger and not warnings:  # The project may be older than the register.
-        references = story_references(question.article, Registers(project, question.site))
-        warnings += lacking_footprints(project, references)
-    for title, footprint in released_footprints(
-        project, reviewed.evaluation, reviewed.review._people, digests
-    ):
-        if footprint:
-            earlier.append((title, footprint))
-        else:
-            warnings.append(
-                f"It was not compared with {title}, which cannot be computed again from these data."
-            )
-    return reviewed.compared_with(earlier), warnings
-
-
 def _review_again(answer: Answer) -> Footprint:
     """Returns the footprint to keep. Raises `MethodError` if there is a warning that the author has not seen."""
-    comparison, uncompared = _compare(answer.reviewed, answer.question, answer.values)
+    comparison, uncompared = compare_with_earlier(answer.reviewed, answer.question, answer.values)
     for warning in (*map(str, comparison.findings), *uncompared):
         if warning not in answer.warnings:
             raise MethodError(
@@ -272,34 +221,3 @@ def _require_current(question: ReceivedQuestion) -> None:
             why=f"The register says that {ending}.",
             todo="Have the question asked about the newest edition.",
         )
-
-
-def _people_of(question: ReceivedQuestion, tables: Tables) -> dict[str, People]:
-    """The people as the article's review had them, which knew the author's choices and the prepared rows' origin."""
-    footprint = Footprint.read(question.record.footprint_path(question.project))
-    sources = {name: bound.table for name, bound in tables.items()}
-    if footprint is None:
-        return find_people(sources)
-    known = {name: footprint.sources[name] for name in sources}
-    people = find_people(
-        sources, [f"{name}={own.person_column}" for name, own in known.items() if own.person_column]
-    )
-    # A tracer needs numbers below the count of the rows that it has.
-    distinct = np.unique(np.concatenate([[-1], *(own.rows.people for own in known.values())]))
-    return {
-        name: replace(
-            people[name], numbers=np.searchsorted(distinct, own.rows.people) - 1, sentence=own.assumption
-        )
-        for name, own in known.items()
-    }
-
-
-def _setup_rows(evaluation: Evaluation) -> int:
-    outputs = evaluation.evaluated(evaluation.method.outputs).values()
-    sizes = (max(proof_sizes(evaluation.method, unwrap(output), evaluation.tables)) for output in outputs)
-    return max(MAX_SMALL_ROWS, *sizes, *(bound.table.n_rows for bound in evaluation.tables.values()))
-
-
-def _report(progress: Progress | None, stage: str) -> None:
-    if progress:
-        progress(stage, 0, 0)

@@ -1,0 +1,167 @@
+"""The purpose of an answer: the checks that a received question passes on the author's data.
+
+A question is answered whole or not at all, so these checks leave no result out. They raise, or add a warning.
+"""
+
+from __future__ import annotations
+
+from collections.abc import Mapping, Sequence
+from dataclasses import replace
+from pathlib import Path
+from typing import Final, NamedTuple
+
+import numpy as np
+
+from zkp_nb.errors import MethodError
+from zkp_nb.methods.checks.cumulative.footprint import Footprint
+from zkp_nb.methods.checks.rehearsal import rehearse
+from zkp_nb.methods.checks.report import CheckReport
+from zkp_nb.methods.checks.review.people import People, find_people
+from zkp_nb.methods.checks.sizing.evaluated import proof_sizes
+from zkp_nb.methods.evaluation.outputs import Evaluation
+from zkp_nb.methods.making.draft import Draft
+from zkp_nb.methods.making.pipeline import Purpose
+from zkp_nb.parties.publication.earlier import (
+    earlier_footprints,
+    lacking_footprints,
+    story_references,
+    uncompared_warnings,
+)
+from zkp_nb.parties.publication.registers import Registers
+from zkp_nb.parties.publication.setups import UsableSetup, setup_of_datasets
+from zkp_nb.parties.publication.sources import SourceValues, inspect_sources
+from zkp_nb.parties.questions.receiving import ReceivedQuestion
+from zkp_nb.parties.questions.released import released_footprints
+from zkp_nb.parties.questions.reviewing import Comparison, ReviewedQuestion, review_question
+from zkp_nb.progress import Progress
+from zkp_nb.proving.evaluation.plans import Tables, bind_frames, unwrap
+from zkp_nb.srs import MAX_SMALL_ROWS
+
+
+class AnswerDraft(Draft):
+    """A question with its data, and what each check has found. The mappings are by the names of its sources.
+
+    Attributes:
+        reviewed: the part of the review that no other publication changes.
+        comparison: with the project's earlier figures.
+        uncompared: warnings of the earlier figures that are missing.
+        setup_rows: of the largest table that the proofs commit.
+    """
+
+    reviewed: ReviewedQuestion
+    comparison: Comparison
+    uncompared: Sequence[str]
+    setup: UsableSetup
+    setup_rows: int
+
+    def __init__(self, question: ReceivedQuestion, moved: Sequence[Path]) -> None:
+        method = question.method
+        read = {name: question.read_source(name, moved) for name in method.sources}
+        self.question = question
+        self.digests = {name: digest for name, (_, digest, _) in read.items()}
+        self.file_findings, self.values = inspect_sources(
+            method, {name: file for name, (file, _, _) in read.items()}
+        )
+        self.tables = bind_frames({name: table for name, (_, _, table) in read.items()})
+        self.people = _people_of(question, self.tables)
+
+    def evaluation(self) -> Evaluation:
+        """See `Draft`. The privacy review makes it."""
+        return self.reviewed.evaluation
+
+
+class QuestionSource(NamedTuple):
+    """A received question, and any data files that are no longer in their place."""
+
+    question: ReceivedQuestion
+    moved: Sequence[Path]
+
+    def draft_for(self, purpose: Purpose[AnswerDraft], progress: Progress | None) -> AnswerDraft:
+        """See `Source`. The asker has compiled it."""
+        if progress:
+            progress("Reading the data", 0, 0)
+        return AnswerDraft(self.question, self.moved)
+
+
+def check_privacy(draft: AnswerDraft, progress: Progress | None) -> None:
+    """Computes the answer, and reviews it by itself."""
+    if progress:
+        progress("Computing and reviewing the answer", 0, 0)
+    question = draft.question
+    draft.reviewed = review_question(question.method, question.article, draft.tables, draft.people)
+
+
+def check_earlier_figures(draft: AnswerDraft, progress: Progress | None) -> None:
+    """Compares the answer with all that the project has published."""
+    draft.comparison, draft.uncompared = compare_with_earlier(draft.reviewed, draft.question, draft.values)
+
+
+def check_setup(draft: AnswerDraft, progress: Progress | None) -> None:
+    """Finds the article's trusted setup. Raises `ZkpError` if it is missing or too small."""
+    question = draft.question
+    srs_id = next(iter(question.records.values())).srs_id
+    draft.setup_rows = _setup_rows(draft.evaluation())
+    draft.setup = setup_of_datasets(srs_id, question.article, question.project, draft.setup_rows)
+
+
+def check_provable(draft: AnswerDraft, progress: Progress | None) -> None:
+    """Raises `MethodError` if a figure has no circuit."""
+    if differences := rehearse(draft.evaluation(), CheckReport()).differences:
+        raise MethodError(
+            "The answer cannot be proven.", why=next(differences[0].lines()), todo="Decline it."
+        )
+
+
+ANSWER: Final = Purpose[AnswerDraft](
+    "answer", checks=(check_privacy, check_earlier_figures, check_setup, check_provable)
+)
+
+
+def compare_with_earlier(
+    reviewed: ReviewedQuestion, question: ReceivedQuestion, values: Mapping[str, SourceValues]
+) -> tuple[Comparison, list[str]]:
+    """Compares an answer with what the project has published, and warns of what it cannot compare."""
+    project = question.project
+    datasets = {source.dataset for source in question.method.sources.values()}
+    digests = {name: source.digest for name, source in values.items()}
+    earlier = list(earlier_footprints(project))
+    warnings = list(uncompared_warnings(project, datasets))
+    if question.article.ledger and not warnings:  # The project may be older than the register.
+        references = story_references(question.article, Registers(project, question.site))
+        warnings += lacking_footprints(project, references)
+    for title, footprint in released_footprints(
+        project, reviewed.evaluation, reviewed.review._people, digests
+    ):
+        if footprint:
+            earlier.append((title, footprint))
+        else:
+            warnings.append(
+                f"It was not compared with {title}, which cannot be computed again from these data."
+            )
+    return reviewed.compared_with(earlier), warnings
+
+
+def _people_of(question: ReceivedQuestion, tables: Tables) -> dict[str, People]:
+    """The people as the article's review had them, which knew the author's choices and the prepared rows' origin."""
+    footprint = Footprint.read(question.record.footprint_path(question.project))
+    sources = {name: bound.table for name, bound in tables.items()}
+    if footprint is None:
+        return find_people(sources)
+    known = {name: footprint.sources[name] for name in sources}
+    people = find_people(
+        sources, [f"{name}={own.person_column}" for name, own in known.items() if own.person_column]
+    )
+    # A tracer needs numbers below the count of the rows that it has.
+    distinct = np.unique(np.concatenate([[-1], *(own.rows.people for own in known.values())]))
+    return {
+        name: replace(
+            people[name], numbers=np.searchsorted(distinct, own.rows.people) - 1, sentence=own.assumption
+        )
+        for name, own in known.items()
+    }
+
+
+def _setup_rows(evaluation: Evaluation) -> int:
+    outputs = evaluation.evaluated(evaluation.method.outputs).values()
+    sizes = (max(proof_sizes(evaluation.method, unwrap(output), evaluation.tables)) for output in outputs)
+    return max(MAX_SMALL_ROWS, *sizes, *(bound.table.n_rows for bound in evaluation.tables.values()))
