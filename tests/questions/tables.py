@@ -105,12 +105,12 @@ class Desk:
         assert self.consents(question) == []
         return self.review(question)
 
-    def review(self, question):
+    def review(self, question, *, accepts_covered=False):
         tables = self._tables(question)
         reviewed = review_question(question, self.article, tables, people_in(question, tables, ()))
         comparison = reviewed.compared_with(self.footprints)
         self.is_covered = comparison.is_covered
-        if not comparison.findings:
+        if not comparison.findings or (accepts_covered and self.is_covered):
             self.footprints.append((f"answer {len(self.footprints) + 1}", comparison.footprint))
         return [*map(str, comparison.findings)]
 

@@ -225,7 +225,7 @@ def traffic_stops(rows=20_000):
 
 @SLOW
 def test_most_ordinary_questions_are_covered_when_each_is_asked_first():
-    """With `-s`, it also prints how many are covered in a row."""
+    """With `-s`, it also prints how many are covered if each covered answer is published in turn."""
     desk = Desk(traffic_stops())
     keys = ["race", "district", "sex", "violation", "month(time)", NIGHT]
     desk.publish(
@@ -240,6 +240,6 @@ def test_most_ordinary_questions_are_covered_when_each_is_asked_first():
     del desk.footprints[1:]
     in_a_row = 0
     for query in ORDINARY:
-        desk.answer(query)
+        desk.review(desk.question(query), accepts_covered=True)
         in_a_row += desk.is_covered
     print(f"Covered: {covered} when asked first, and {in_a_row} in a row.")
