@@ -149,6 +149,7 @@ def test_an_answer_is_compared_with_a_released_table(story, tmp_path, monkeypatc
     (warning,) = reviewed(question.path).warnings
     assert "one person when it is combined with the figures of the table `counts`" in warning
     release("later.csv", staff_table(121))
+    STAFF.to_csv(tmp_path / "staff.csv", index=False)
     assert "It was not compared with the table `later`" in reviewed(question.path).warnings[-1]
 
 
