@@ -17,6 +17,7 @@ _MAX_NAMES: Final = 4
 _COMPUTED: Final = (
     "the marked figures were calculated from the author's private data, by the steps listed under each"
 )
+_DRAFT: Final = "nobody independent is known to have set up the proofs, so the author could have forged them"
 _NO_TRUTH: Final = "No proof shows that the data are true or complete"
 
 
@@ -33,7 +34,7 @@ def claim_view(audit: Audit) -> Content:
         data = f"{_NO_TRUTH}. The author says that {signers} inspected them, which is not confirmed."
     if is_authors_draft(method):
         until = " until its signer confirms it" if statements else ""
-        proofs += f" It is a draft{until}: the author could have forged the proofs."
+        proofs += f" It is a draft{until}: {_DRAFT}."
     return _view(audit, proofs, data)
 
 
@@ -44,8 +45,8 @@ def proven_view(audit: Audit) -> Content:
     proofs = f"The check has shown that {_COMPUTED}."
     if is_draft(audit):
         proofs = (
-            f"The proofs say that {_COMPUTED}. They pass the check, but in a draft the author could have forged "
-            "them, so you still have only the author's word."
+            f"The proofs say that {_COMPUTED}. They pass the check, but it is a draft: {_DRAFT}. "
+            "So you still have only the author's word."
         )
     signed = audit._signed
     if not signed.signed_results:

@@ -221,7 +221,7 @@ def prove_and_file(
             project, method, files.copies.values(), review, proven, progress, article
         )
 
-        # Keep the footprint before any reader can get the figures, and then file and write them.
+        # Filing makes the figures public, so their footprint is kept first. A file that fails must leave no record.
         keep = partial(keeper.keep_publication, files.origin, target, files.digests, link, files.footprint)
         if method.ledger is None:
             with replacing_result(target, proven.read_bytes()) as result:

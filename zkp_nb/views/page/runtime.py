@@ -149,7 +149,7 @@ def package_archive(bytecode: Mapping[str, bytes]) -> bytes:
     sources = own_files()
     if archive := bytecode.get(_archive_key(sources)):
         return archive
-    held = {}
+    held: Files = {}
     for name, source in sources.items():
         compiled = bytecode.get(source_key(name, source))
         held |= {name: source} if compiled is None else {f"{name}c": compiled}
