@@ -60,7 +60,7 @@ def test_the_notebook_has_every_kind_of_shown_result():
     parts = [part for result in results for part in result.parts if not isinstance(part, str)]
     assert {part.style for part in parts if isinstance(part, TablePart)} == {*get_args(TableStyle)}
     used_fields = {field for part in parts for field in part.model_dump(exclude_defaults=True)}
-    since_version_4 = {"chart", "shadings"}
+    since_version_4 = {"chart", "shadings", "is_explored"}
     assert used_fields == {*TablePart.model_fields, *ValuePart.model_fields} - since_version_4
 
 

@@ -84,7 +84,7 @@ def pay_gap(tmp_path_factory):
 
 def test_the_first_cell_of_the_readme_gives_a_proof(notebook):
     shutil.copy(ROOT / "notebooks/staff.csv", ".")
-    receipt = notebook.run(code_blocks("README.md")[0][1])
+    receipt = notebook.run(next(code for language, code in code_blocks("README.md") if language == "python"))
     assert receipt.verify().status == "proven"
     notebook.run('counts.zkp.publish("counts.csv")')
     assert zkp.verify("counts.csv.zkp").tables["df"] == receipt.verify().tables["df"]
