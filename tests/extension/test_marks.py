@@ -67,7 +67,7 @@ def test_from_an_ordinary_notebook_to_the_verdict(page, jupyter, at_work, shot, 
         link.click()
     verdict = opening.value.locator("body")
     expect(verdict).to_contain_text("The author vouches for the data", timeout=PATIENCE)
-    expect(verdict).to_contain_text("Draft.", timeout=PATIENCE)
+    expect(verdict).to_contain_text("Draft. The proofs are valid", timeout=PATIENCE)
     expect(verdict).to_contain_text(sentence)
     expect(verdict).not_to_contain_text("Not confirmed")
     expect(verdict).not_to_contain_text("E1001")
@@ -89,7 +89,7 @@ def readers_text(page, jupyter, notebook, shot):
     with page.context.expect_page() as opening:
         link.click()
     body = opening.value.locator("body")
-    expect(body).to_contain_text("Draft.", timeout=PATIENCE)
+    expect(body).to_contain_text("Draft. The proofs are valid", timeout=PATIENCE)
     text = body.text_content()
     opening.value.close()
     return text

@@ -121,13 +121,21 @@ def test_the_first_link_tells_the_truth_at_each_stage(
     monkeypatch.delenv("ZKP_NB_PROJECT")
     with chdir(jupyter.folder):
         Path("ages").mkdir()
-        second = run_notebook(Path("ages").absolute(), [CELLS[0], "print('Mean age:', staff.age.mean())"])
+        second = run_notebook(
+            Path("ages").absolute(),
+            [CELLS[0], "# zkp: explore\nstaff.groupby('sex').age.agg(['count', 'sum'])"],
+        )
         prove(str(second), "--setup", "draft", "--title", "How old we are", "--site", str(site))
     reader.goto(f"{address}/")
     expect(reader.get_by_role("listitem")).to_have_count(2)
     shoot(reader, "list")
     reader.get_by_role("link", name="How old we are").click()
-    assert "Mean age" in confirm(reader)
+    reader.locator("[data-explore] .filter input").first.evaluate("box => box.click()")
+    expect(reader).to_have_url(re.compile("#id=agreed-.*off.sex=F"))
+    confirm(reader)
+    expect(reader.locator("#verdict [data-explore] tfoot")).to_contain_text(
+        f"{STAFF.age[STAFF.sex == 'M'].sum():,}"
+    )
 
     with chdir(tmp_path), party("critic"):
         Path("women.py").write_text(QUESTION)
