@@ -21,6 +21,8 @@ from tests.page.reader import PATIENCE, verdicts
 from tests.parties.conftest import party
 from zkp_nb import cli
 
+EXPLORED = "# zkp: explore\nstaff.groupby('sex').age.agg(['count', 'sum'])"
+
 
 @pytest.fixture(scope="module")
 def jupyter(tmp_path_factory):
@@ -121,10 +123,7 @@ def test_the_first_link_tells_the_truth_at_each_stage(
     monkeypatch.delenv("ZKP_NB_PROJECT")
     with chdir(jupyter.folder):
         Path("ages").mkdir()
-        second = run_notebook(
-            Path("ages").absolute(),
-            [CELLS[0], "# zkp: explore\nstaff.groupby('sex').age.agg(['count', 'sum'])"],
-        )
+        second = run_notebook(Path("ages").absolute(), [CELLS[0], EXPLORED])
         prove(str(second), "--setup", "draft", "--title", "How old we are", "--site", str(site))
     reader.goto(f"{address}/")
     expect(reader.get_by_role("listitem")).to_have_count(2)
