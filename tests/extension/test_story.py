@@ -115,8 +115,9 @@ def test_the_first_link_tells_the_truth_at_each_stage(page, jupyter, server, rea
     assert "How many are women?" in read(reader, link, "answered")
     reader.get_by_role("link", name="How many are women?").click()
     older_women = STAFF.head(60).query("age >= 40 and sex == 'F'")
-    expect(reader.locator("#verdict")).to_contain_text(f"Older women: {len(older_women)}", timeout=PATIENCE)
+    expect(reader.locator("#preview")).to_contain_text(f"Older women: {len(older_women)}", timeout=PATIENCE)
     assert verdicts(reader) == ["confirmed"]
+    expect(reader.locator("#verdict")).to_contain_text(f"Older women: {len(older_women)}")
     shoot(reader, "answer")
     open_file(page, "pay.ipynb")
 
