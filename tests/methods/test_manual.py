@@ -57,6 +57,7 @@ def run_commands(code):
 def with_local_addresses(code, timestamp_url):
     addresses = {
         "https://tsa.example.org": timestamp_url,
+        "--url https://example.org": "--url http://127.0.0.1",
         'Client("tls://scheduler:8786")': "client",
         **dict.fromkeys(("s3://lake", "s3://bucket", "/shared"), str(Path.cwd())),
     }
