@@ -233,7 +233,7 @@ def prove_and_file(
             _file(proven, target, checked, files, stack, link)
             page = _write_page(target, method, checked, notes)
         if not (article or files.site):
-            with suppress(OSError):
+            with suppress(OSError, ZkpError):  # It is published, so nothing may fail any more.
                 forget_site(files.origin, files.project)
     return Published(
         target,

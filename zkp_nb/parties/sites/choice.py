@@ -164,10 +164,10 @@ def _relative(project: Path, path: Path) -> str:
 
 
 def _read_choices(project: Path) -> _Choices:
+    if not os.path.exists(project / _FILE):  # A project that cannot be opened has its own warning.
+        return _Choices()
     try:
         return _Choices.model_validate_json((project / _FILE).read_bytes())
-    except (FileNotFoundError, NotADirectoryError):
-        return _Choices()
     except (OSError, ValidationError):
         raise MethodError(
             f"{project / _FILE} cannot be read, so the site of each notebook is unknown.",
