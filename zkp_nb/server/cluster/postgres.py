@@ -92,8 +92,8 @@ def open_pool(settings: Settings) -> Pool:
         timeout=database.connection_timeout_seconds,
         check=check,
         # Pauses between attempts double until the pool gives up, and only a new request would make it try again.
-        # So it gives up while they last a second, and `check` starts it anew for the requests that wait.
-        reconnect_timeout=2.0,
+        # So it gives up after half a second, and `check` starts it anew for the requests that wait.
+        reconnect_timeout=0.5,
         reconnect_failed=ConnectionPool.check,
         open=True,
     )
