@@ -57,6 +57,15 @@ def run_notebook(folder, sources):
     return folder / "pay.ipynb"
 
 
+def cleared_notebook(folder, sources):
+    """As `run_notebook`, without running it."""
+    if not (folder / "staff.csv").exists():
+        staff_table().to_csv(folder / "staff.csv", index=False)
+    cells = [*map(nbformat.v4.new_code_cell, sources)]
+    nbformat.write(nbformat.v4.new_notebook(cells=cells), folder / "pay.ipynb")
+    return folder / "pay.ipynb"
+
+
 def edit_cells(path, sources):
     """Replaces the code of cells, by their numbers, and keeps their outputs."""
     notebook = nbformat.read(path, 4)

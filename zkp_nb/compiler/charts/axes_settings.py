@@ -9,7 +9,7 @@ from functools import partial
 from typing import Final
 
 from zkp_nb.compiler.charts.arguments import Arguments, ignore_or_raise, keeps_looks
-from zkp_nb.compiler.charts.canvas import Axes
+from zkp_nb.compiler.charts.canvas import Axes, Figure, Plot
 from zkp_nb.compiler.charts.matplotlib_plots import are_places
 from zkp_nb.compiler.charts.reference_lines import draws_lines
 from zkp_nb.compiler.charts.units import TickFormat, formatter_unit
@@ -139,11 +139,23 @@ def _change_legend(axes: Axes, arguments: Arguments) -> None:
     if arguments.has("title"):
         axes.change("series", "title", text_pieces(arguments.take("title")))
     if arguments.has("labels") or arguments.has("handles"):
-        axes.change("series", "names_series", True)
+        axes.change("series", "names_series", [*axes.layers])
     labels = tick_labels(arguments.take("labels"))
     # Without a certain order of the handles, the series keep their proven labels.
     is_plain = not (axes.has_other_artists or arguments.has("handles"))
     axes.change("series", "legend", ([*axes.layers], labels) if is_plain else None)
+
+
+def add_figure_legend(figure: Figure, arguments: Arguments) -> None:
+    """Applies the legend of a figure. It names only the plots that have no labels of their own."""
+    if not (arguments.args or arguments.has("labels") or arguments.has("handles")):
+        return
+    for axes in figure.axes.values():
+        plots = [layer.plot for layer in axes.layers if isinstance(layer.plot, Plot)]
+        if len(figure.axes) == 1 and not any(plot.has_legend_labels for plot in plots):
+            _change_legend(axes, Arguments(arguments.args, arguments.options))
+        else:
+            axes.change("series", "names_series", [*axes.layers])
 
 
 _HANDLERS: Final[Mapping[str, Callable[..., None]]] = {

@@ -14,6 +14,7 @@ from zkp_nb.compiler.control_flow.guards import Guard, without_failures
 from zkp_nb.compiler.session import current
 from zkp_nb.formats.methods.charts import Chart
 from zkp_nb.frontends.pandas.frame import DataFrame
+from zkp_nb.frontends.pandas.table import Level
 from zkp_nb.frontends.symbolic import Unknown
 
 _NUMBERS_PER_CELL: Final = 10_000
@@ -24,11 +25,20 @@ class Plot(NamedTuple):
 
     Attributes:
         has_plain_legend: a list of legend labels names its series in their order.
+        index_labels: the labels that the drawn values had in their index, if the call gives its marks none.
     """
 
     frame: DataFrame
     chart: Chart
     has_plain_legend: bool = False
+    index_labels: tuple[Level, ...] = ()
+
+    @property
+    def has_legend_labels(self) -> bool:
+        """Whether it has labels for what a legend would name: its slices, or else its series."""
+        if self.chart.mark == "pie":
+            return bool(self.chart.roles or self.chart.position.names)
+        return self.chart.is_wide or "series" in self.chart.roles or bool(self.chart.series.names)
 
     def with_fields(self, **fields: object) -> Plot:
         """The plot with these fields of its chart replaced."""

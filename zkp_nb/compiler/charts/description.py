@@ -50,6 +50,8 @@ def chart_pieces(layer: Layer) -> list[Piece]:
         elif name != "is_aligned" and (name != "stacking" or plot.chart.mark == "bar"):
             fields = {name: without_figures(value) if isinstance(value, list) else value}
             plot = plot.with_fields(**fields) if scale == "chart" else plot.with_scale(scale, **fields)
+    if not plot.has_legend_labels:
+        plot = _with_missing_labels(plot, layer)
     figures = [piece for piece in title if not isinstance(piece, str)]
     has_figures = bool(figures) and all(isinstance(piece, Formatted) for piece in figures)
     plot = plot.with_fields(title="" if has_figures else without_figures(title), axes=layer.axes.number)
@@ -115,6 +117,34 @@ def _with_positions(plot: Plot, labels: Table) -> Plot:
     return relabelled.with_fields(roles=tuple(role for role, _ in kept))
 
 
+def _with_missing_labels(plot: Plot, layer: Layer) -> Plot:
+    """Labels a plot that the script names in an unknown way. Raises `Unsupported` if it has no labels at all."""
+    legends = [setting.value for setting in layer.settings if setting.name == "names_series"]
+    if plot.chart.mark == "pie":
+        if not (legends or "annotations" in plot.chart.omitted):
+            return plot
+        if not plot.index_labels:
+            raise Unsupported("The labels of this pie's slices are not known.", todo="Pass them as `labels`.")
+        levels = [Level(name_of(level) or "label", level.col) for level in plot.index_labels]
+        labelled = plot._replace(frame=plot.frame.but(levels=levels))
+        return labelled.with_fields(roles=("position",) * len(levels)).omitting("annotations")
+    if legends:
+        neighbours = [other.plot for other in cast("list[Layer]", legends[-1]) if other is not layer]
+        is_drawn_often = bool(layer.depth and layer.axes.number)
+        if is_drawn_often or any(_looks_alike(plot, other) for other in neighbours):
+            raise Unsupported(
+                "The labels in this chart's legend are not known.", todo="Give each series its `label`."
+            )
+    return plot
+
+
+def _looks_alike(plot: Plot, other: Plot | Unknown) -> bool:
+    """Whether only a legend tells two plots apart."""
+    if not isinstance(other, Plot) or other.has_legend_labels:
+        return False
+    return other.chart.mark == plot.chart.mark and list(other.frame.columns) == list(plot.frame.columns)
+
+
 def _with_legend(plot: Plot, layer: Layer, legend: object) -> Plot:
     """Names the series of a lone plot, or that of one among several plots with one series each."""
     layers, labels = cast("tuple[Sequence[Layer], object]", legend or ((), None))
@@ -122,7 +152,11 @@ def _with_legend(plot: Plot, layer: Layer, legend: object) -> Plot:
         return plot
     if plot.chart.mark == "pie" and len(layers) == 1:
         if isinstance(labels, Table):
-            return plot if plot.chart.roles else _with_positions(plot, labels)
+            # Texts that are computed from the index, as in an f-string, may have no proof.
+            is_computed = all(level.col.expr != labels.col.expr for level in plot.index_labels)
+            if plot.chart.roles or (plot.index_labels and is_computed):
+                return plot
+            return _with_positions(plot, labels)
         return plot.with_scale("position", names=labels)
     plots = [other.plot for other in layers if isinstance(other.plot, Plot) and other.plot.has_plain_legend]
     if len(plots) < len(layers) or not isinstance(labels, tuple) or layer.depth:

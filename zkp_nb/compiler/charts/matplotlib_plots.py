@@ -272,7 +272,9 @@ def _pie(arguments: Arguments, _: Axes) -> Plot:
     table, levels = resolve(arguments.take("data"), {name: arguments.take(name) for name in ("x", "labels")})
     keys = [key_of("position", levels["labels"])] if "labels" in levels else []
     variables = Variables(table, keys, [_value(levels["x"])])
-    return variables.plot("pie", position=Scale(order="rows"), has_value_labels=arguments.ignore("autopct"))
+    plot = variables.plot("pie", position=Scale(order="rows"), has_value_labels=arguments.ignore("autopct"))
+    is_numbered = all(level.name is None and level.col.kind == "int" for level in table.levels)
+    return plot if keys or is_numbered else plot._replace(index_labels=tuple(table.levels))
 
 
 def _samples(arguments: Arguments) -> Variables:

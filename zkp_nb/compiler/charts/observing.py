@@ -15,7 +15,7 @@ from zkp_nb.compiler.charts import matplotlib_plots, plotly_plots, seaborn_plots
 from zkp_nb.compiler.charts.altair_parts import add_rules, colour_origin_of, mark_of, subplots_of
 from zkp_nb.compiler.charts.altair_plots import Chain, Step, altair_plot
 from zkp_nb.compiler.charts.arguments import COMPUTE_FIRST, Arguments, ignore_or_raise, keeps_looks
-from zkp_nb.compiler.charts.axes_settings import change_axes
+from zkp_nb.compiler.charts.axes_settings import add_figure_legend, change_axes
 from zkp_nb.compiler.charts.canvas import Axes, Figure, Plot, Setting, loop_depth, path_condition
 from zkp_nb.compiler.charts.matplotlib_plots import PLACES
 from zkp_nb.compiler.charts.pandas_plots import pandas_plot
@@ -383,7 +383,9 @@ def _call_figure(figure: Figure, path: tuple[str, ...], arguments: Arguments) ->
         return figure.active or canvas.new_axes(figure)
     elif method in ("clf", "clear"):
         canvas.close([figure])
-    elif method not in ("add_gridspec", "delaxes", "legend", "show", "subplots", "subplot_mosaic"):
+    elif method in ("legend", "figlegend"):
+        add_figure_legend(figure, arguments)
+    elif method not in ("add_gridspec", "delaxes", "show", "subplots", "subplot_mosaic"):
         for axes in figure.axes.values():
             _change(change_axes, axes, method, arguments)
     return None
@@ -408,7 +410,7 @@ def _call_pyplot(name: str, arguments: Arguments) -> object:
         for target in map(_handle_of, targets.entries() if isinstance(targets, AxesArray) else [targets]):
             if target and isinstance(target.owner, Axes):
                 _call_axes(target.owner, (*target.path, "set"), Arguments((), arguments.options))
-    elif name in ("suptitle", "subplot", "subplot2grid", "axes", "gca", "clf", "delaxes"):
+    elif name in ("suptitle", "subplot", "subplot2grid", "axes", "gca", "clf", "delaxes", "figlegend"):
         return _call_figure(canvas.current_figure(), (name,), arguments)
     else:
         axes = canvas.new_axes(canvas.new_figure()) if name == "matshow" else canvas.current_axes()

@@ -2,11 +2,13 @@
 
 from __future__ import annotations
 
+from collections.abc import Mapping
 from typing import Final
 
 from zkp_nb.circuits.plans.floats.leeway import float32_casts
 from zkp_nb.formats.methods.document import Method, MethodSource
 from zkp_nb.formats.plan.operators import Regress, operators_of
+from zkp_nb.table.recorded.libraries import Frame
 
 TOLERANCE: Final = 1e-9
 
@@ -25,6 +27,14 @@ def tolerance_for(method: Method, output: str) -> float:
     """Up to here, a script's numbers agree with the method's. The method's are the ones that are published."""
     has_fit = any(isinstance(operator, Regress) for operator in operators_of(method.outputs[output].plan))
     return _FIT_TOLERANCE if has_fit and may_use_float32(method, output) else TOLERANCE
+
+
+def float32_tolerance(method: Method, output: str, frames: Mapping[str, Frame]) -> float:
+    """Returns how far single precision may move an output's figures, given the frame of each source."""
+    template = method.outputs[output]
+    dtypes = [str(dtype).lower() for name in template.sources for dtype in frames[name].dtypes]
+    has_float32 = bool(float32_casts(template.plan)) or "float32" in dtypes
+    return _FIT_TOLERANCE if has_float32 else TOLERANCE
 
 
 def _may_read_float32(source: MethodSource) -> bool:

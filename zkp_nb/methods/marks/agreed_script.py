@@ -52,7 +52,8 @@ def compare_script(method: Method, path: str, tables: Mapping[str, object]) -> l
                 f"{path} cannot be compared: {trials.dummy_run.failure or error.what.rstrip('.')}.",
                 todo="Run the command in a folder where the script finds its files. Dummy files will do.",
             ) from None
-    comparisons = compare_run(method, ShownResults(method, compilation), run, Evaluation(method, frames))
+    evaluation = Evaluation(method, frames)
+    comparisons = compare_run(method, ShownResults(method, compilation), run, evaluation, frames)
     problems = [
         f"✗ {fence(output)}: {comparison.difference or f'It cannot be compared, because {comparison.failure}.'}"
         for output, comparison in comparisons.items()
@@ -64,8 +65,13 @@ def compare_script(method: Method, path: str, tables: Mapping[str, object]) -> l
             problems,
             todo="Check that it is the agreed script. If it is, ask the custodian to leave those results out.",
         )
-    ties = [f"{fence(output)}: {tie_sentence(ties)}" for output, (_, ties, _) in comparisons.items() if ties]
+    notes = []
+    for output, comparison in comparisons.items():
+        if comparison.ties:
+            notes.append(f"{fence(output)}: {tie_sentence(comparison.ties)}")
+        if comparison.drift and not comparison.is_float32_noise:
+            notes.append(f"{fence(output)}: Warning: rounding errors of floats decide {comparison.drift}.")
     return [
         f"{path} gives the method's figures on these data, in {count_of(len(comparisons), 'output')}.",
-        *ties,
+        *notes,
     ]

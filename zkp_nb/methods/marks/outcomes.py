@@ -20,7 +20,7 @@ from zkp_nb.formats.methods.notebook import ShownResult
 from zkp_nb.methods.checks.review import Review
 from zkp_nb.methods.checks.self_check.charts.comparison import Sighting
 from zkp_nb.methods.checks.self_check.shown import ShownResults
-from zkp_nb.methods.evaluation.outputs import Evaluation
+from zkp_nb.methods.evaluation.outputs import Evaluation, compiled_frames
 from zkp_nb.methods.evaluation.published import published_values
 from zkp_nb.methods.marks.chart_inputs import as_chart, remark_on
 from zkp_nb.methods.marks.mark import State
@@ -48,6 +48,10 @@ _UNSEEN: Final = (
 _OWN_SOURCE: Final = (
     "The notebook saves over {}, which it also reads, so each run may give other figures. "
     "These come from the data as they are now."
+)
+_DRIFT: Final = (
+    "Rounding errors of floats, or the order of tied rows, decide {}. It is not published. "
+    "Round floats before you truncate or compare them, as in `.round().astype(int)`."
 )
 _MAY_BE_STALE: Final = "This output may be out of date. Run all cells from the top to see what is published."
 
@@ -98,7 +102,7 @@ def compare_results(
     has_chart = any(chart.outputs for own in charts.values() for chart in own)
     pictured = list(filter(pictures.get, pictures)) if has_chart else []
     run = run_again(script, shown, worker, first_edited - 1, pictured, rows)
-    by_output = compare_run(method, shown, run, evaluation)
+    by_output = compare_run(method, shown, run, evaluation, compiled_frames(compilation))
     comparisons = {
         compiled.result.name: _combine([by_output[output_name(path)] for path in compiled.outputs])
         for compiled in results
@@ -129,7 +133,9 @@ def compare_results(
         saved |= _compare_files(method, script, compilation, results, document, run)
     overwritten = _overwritten_sources(run)
 
-    def decide(name: str, cell: int) -> Outcome:
+    def decide(compiled: CompiledResult) -> Outcome:
+        name = compiled.result.name
+        cell = compiled.site.statement.cell
         comparison = comparisons[name]
         if comparison.difference:
             return Outcome("different", f"{comparison.difference} It is not published.")
@@ -144,6 +150,11 @@ def compare_results(
             return Outcome(
                 "unconfirmed", f"It cannot be compared with a run from the top, because {comparison.failure}."
             )
+        # Only a saved text is compared with the method itself. A picture or a file does not show float32's digits.
+        is_text = as_chart(compiled).result.kind in ("text", "value")
+        is_excused = name in saved if is_text else comparison.is_float32_noise
+        if comparison.drift and not is_excused:
+            return Outcome("different", _DRIFT.format(comparison.drift))
         if name not in saved and name in from_kernel:
             return Outcome("unconfirmed", _UNSEEN)
         if name not in saved and (any(saved.values()) or not document.has_run_in_order):
@@ -153,11 +164,7 @@ def compare_results(
         notes = [tie_sentence(comparison.ties), further.get(cell, "")]
         return Outcome("confirmable", " ".join(filter(None, notes)))
 
-    outcomes = {
-        compiled.result.name: decide(compiled.result.name, compiled.site.statement.cell)
-        for compiled in results
-        if compiled.outputs
-    }
+    outcomes = {compiled.result.name: decide(compiled) for compiled in results if compiled.outputs}
     for compiled in results:
         outcome = outcomes.get(compiled.result.name)
         if outcome and outcome.state == "confirmable" and (remark := remark_on(compiled)):
@@ -234,8 +241,12 @@ def _advice(difference: str, *, follows_tie: bool) -> str:
 
 def _combine(comparisons: Sequence[Comparison]) -> Comparison:
     ties: list[Tie] = [tie for comparison in comparisons for tie in comparison.ties]
-    problems = (comparison for comparison in comparisons if comparison.difference or comparison.failure)
-    return next(problems, Comparison(ties=tuple(ties)))
+    for comparison in comparisons:
+        if comparison.difference or comparison.failure:
+            return comparison
+    drifting = [comparison for comparison in comparisons if comparison.drift]
+    worst = min(drifting, key=lambda comparison: comparison.is_float32_noise, default=Comparison())
+    return worst._replace(ties=tuple(ties))
 
 
 def _compare_cell(

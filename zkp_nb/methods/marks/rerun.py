@@ -3,7 +3,8 @@
 from __future__ import annotations
 
 import sys
-from collections.abc import Iterable, Iterator, Sequence
+from collections.abc import Iterable, Mapping, Sequence
+from dataclasses import replace
 from decimal import Decimal, InvalidOperation
 from typing import Final, NamedTuple
 
@@ -14,9 +15,11 @@ from zkp_nb.formats.methods.document import Method, output_name
 from zkp_nb.methods.checks.self_check.shown import ShownFrames, ShownResults
 from zkp_nb.methods.checks.self_check.shown_frames import DrawnOtherwise, NotComparable, ShownDifferently
 from zkp_nb.methods.evaluation.comparison import Mismatch, find_mismatches, with_text_like
+from zkp_nb.methods.evaluation.float32 import TOLERANCE, float32_tolerance
 from zkp_nb.methods.evaluation.outputs import Evaluation
 from zkp_nb.methods.running.runs import Request, Run, Worker
 from zkp_nb.methods.running.shown_records import ShownRequest
+from zkp_nb.proving.evaluation.plans import evaluate_plan, instantiate
 from zkp_nb.table import from_frame
 from zkp_nb.table.recorded.libraries import Frame
 
@@ -32,11 +35,19 @@ class Tie(NamedTuple):
 
 
 class Comparison(NamedTuple):
-    """The outcome for one output. `failure` says why it was not compared."""
+    """The outcome for one output.
+
+    Attributes:
+        failure: why it was not compared.
+        drift: a figure that differs although a proof allows the run's value too, as after `astype(int)` of a float.
+        is_float32_noise: single precision can explain all such figures.
+    """
 
     difference: str = ""
     ties: tuple[Tie, ...] = ()
     failure: str = ""
+    drift: Mismatch | None = None
+    is_float32_noise: bool = False
 
 
 def run_again(
@@ -67,9 +78,9 @@ def run_again(
 
 
 def compare_run(
-    method: Method, shown: ShownResults, run: Run, evaluation: Evaluation
+    method: Method, shown: ShownResults, run: Run, evaluation: Evaluation, sources: Mapping[str, Frame]
 ) -> dict[str, Comparison]:
-    """Compares each output of the method with a finished run."""
+    """Compares each output of the method with a finished run, given the frames that the script has read."""
     shown_frames = ShownFrames(shown, run.shown, evaluation)
     failure = next(filter(None, run.shown.statements.values()), run.failure)
     comparisons = {}
@@ -81,7 +92,8 @@ def compare_run(
             else:
                 frames = [frame for path, frame in run.frames.written.items() if output_name(path) == output]
             if frames:
-                comparisons[output] = _compare_frames(output, frames, evaluation)
+                noise = float32_tolerance(method, output, sources)
+                comparisons[output] = _compare_frames(output, frames, evaluation, noise)
             else:
                 comparisons[output] = Comparison(failure=str(failure or "the script does not give it"))
         except NotComparable as error:
@@ -109,26 +121,40 @@ def tie_sentence(ties: Sequence[Tie]) -> str:
     )
 
 
-def _compare_frames(output: str, frames: Sequence[Frame], evaluation: Evaluation) -> Comparison:
-    ties: list[Tie | None] = []
+def _compare_frames(output: str, frames: Sequence[Frame], evaluation: Evaluation, noise: float) -> Comparison:
+    comparison = Comparison()
     for frame in frames:
         mismatch = evaluation.mismatch_with(output, frame)
         if mismatch and not mismatch.is_tie:
             return Comparison(f"The method differs from plain Python in {mismatch}.")
-        ties = [*map(_as_tie, _unequal_cells(output, frame, evaluation))]
-        if mismatch and not all(ties):
+        unequal = _unequal_cells(output, frame, evaluation)
+        drift = next((cell for cell in unequal if not _as_tie(cell)), None)
+        if mismatch and drift:
             return Comparison(
                 f"Rounding errors of floats decide {mismatch}. Round the values before you compare them."
             )
-    return Comparison(ties=tuple(filter(None, ties)) if all(ties) else ())
+        if drift:
+            is_noise = all(map(_as_tie, _unequal_cells(output, frame, evaluation, noise)))
+            comparison = Comparison(drift=drift, is_float32_noise=is_noise)
+        elif not comparison.drift:
+            comparison = Comparison(ties=tuple(filter(None, map(_as_tie, unequal))))
+    return comparison
 
 
-def _unequal_cells(output: str, frame: Frame, evaluation: Evaluation) -> Iterator[Mismatch]:
+def _unequal_cells(
+    output: str, frame: Frame, evaluation: Evaluation, tolerance: float = TOLERANCE
+) -> list[Mismatch]:
+    """Returns the cells in which a frame differs from an output, whatever the order of their rows."""
     result = evaluation.result_of(output)
-    if result.rows:
-        table = from_frame(with_text_like(result, frame))
-        if {*table.names} == {*result.columns}:
-            yield from find_mismatches(result, table.select(result.columns))
+    if not (result.rows or len(frame)):
+        return []
+    table = from_frame(with_text_like(result, frame))
+    if {*table.names} != {*result.columns}:
+        # The script spells the categories in its headings in another way.
+        plan = instantiate(evaluation.method.outputs[output], evaluation.tables, table.names)
+        result = evaluate_plan(plan, evaluation.tables)
+    unordered = replace(result, ranks=[0] * len(result.rows))
+    return list(find_mismatches(unordered, table.select(result.columns), tolerance))
 
 
 def _as_tie(mismatch: Mismatch) -> Tie | None:

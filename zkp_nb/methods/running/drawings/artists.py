@@ -101,7 +101,8 @@ class _Reader:
         self._ticks = (_Ticks(axes.xaxis), _Ticks(axes.yaxis))
         self._paints: dict[Artist, list[Paint]] = {}
         self._legend: dict[str | None, list[str]] = {}
-        if legend := axes.get_legend():
+        figure_legends = axes.figure.legends if len(axes.figure.axes) == 1 else []
+        if legend := axes.get_legend() or next(iter(figure_legends), None):
             for handle, text in zip(legend.legend_handles, legend.get_texts(), strict=False):
                 self._legend.setdefault(_colour_of(handle), []).append(text.get_text())
 

@@ -100,8 +100,9 @@ def _at_position(chart: ShownChart, points: Sequence[Point], drawn: DrawnPoint, 
         return [point for point in points if _has_coordinate(point, drawn)]
     if description.position.order == "rows" and row < len(chart.categories):
         label = chart.categories[row]
-        # A chart that omits the author's ticks keeps its proven labels.
-        has_name = drawn.name is not None and "tick formats" not in description.omitted
+        # A chart that omits the author's ticks, or the legend of its slices, keeps its proven labels.
+        omission = "annotations" if description.mark == "pie" and drawn.label is None else "tick formats"
+        has_name = drawn.name is not None and omission not in description.omitted
         is_unnamed = "position" not in description.roles or (drawn.label is None and not has_name)
         is_renamed = description.mark == "heatmap" and bool(description.position.names)
         if is_unnamed or is_renamed or is_label(label, drawn.label) or is_label(label, drawn.name or ""):
