@@ -1,4 +1,4 @@
-"""Measures how `zkp prove` refuses damaged questions and those at ten times each limit. Fails above 5 s or 500 MB.
+"""Measures how `zkp publish` refuses damaged questions and those at ten times each limit. Fails above 5 s or 500 MB.
 
 Run it from a checkout, as `python -m benchmarks.question_limits`. The figures include the imports. Needs Linux.
 """
@@ -29,7 +29,7 @@ def question_files() -> dict[str, bytes]:
 
 def measure_refusal(path: Path) -> bool:
     """Prints a line, and returns whether the question was refused within the limits."""
-    command = [sys.executable, "-m", "zkp_nb.cli", "prove", path.name]
+    command = [sys.executable, "-m", "zkp_nb.cli", "publish", path.name]
     with subprocess.Popen(command, cwd=path.parent, stderr=subprocess.PIPE, text=True) as process:
         assert process.stderr
         message = " ".join(process.stderr.read().split())

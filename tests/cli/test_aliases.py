@@ -23,6 +23,7 @@ def test_help_lists_only_the_main_commands(capsys):
     text = capsys.readouterr().out
     assert re.findall(r"^  (\w+)  ", text, re.M) == [
         "demo",
+        "publish",
         "prove",
         "run",
         "key",

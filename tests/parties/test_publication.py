@@ -19,11 +19,12 @@ from tests.register.conftest import TOKEN, member_of, running_node
 from zkp_nb import cli, srs
 from zkp_nb.errors import MethodError, SetupError, TableError
 from zkp_nb.notebook import session
-from zkp_nb.parties.publication.asking import publish_after_asking
+from zkp_nb.parties.publication.asking import Console, publish_after_asking
 from zkp_nb.parties.publication.author import default_author, ensure_key
 from zkp_nb.parties.publication.preparing import prepare
 from zkp_nb.parties.publication.preview import preview_content, write_preview
 from zkp_nb.parties.publication.publishing import publish
+from zkp_nb.parties.publication.request import PublishRequest
 from zkp_nb.proving import LocalProver
 from zkp_nb.proving.public_setup import install_public
 from zkp_nb.verification.public_ceremonies import POINTS, PSE
@@ -60,8 +61,8 @@ def author(tmp_path, monkeypatch):
 
 def ask(publication, confirm):
     said = []
-    options = {"say": said.append, "progress_bar": nullcontext, "out": Path("pay")}
-    return publish_after_asking(publication, confirm=confirm, **options), said
+    console = Console(said.append, confirm, nullcontext)
+    return publish_after_asking(publication, PublishRequest(out=Path("pay")), console), said
 
 
 def test_the_preview_is_the_readers_page_with_each_warning_at_its_result(publication):

@@ -367,7 +367,7 @@ def test_questions_in_each_language_are_answered(story, name, code, capsys, monk
         assert run(capsys, "agree", name, "--about", story.article.path)[0] == 0
     question = Path(name).with_suffix(".question")
     assert b"read_csv(" not in question.read_bytes()
-    monkeypatch.setattr("zkp_nb.cli.questions._has_terminal", lambda: True)
+    monkeypatch.setattr("zkp_nb.cli.questions.has_terminal", lambda: True)
     prompts = []
     monkeypatch.setattr("click.confirm", lambda prompt: not prompts.append(prompt))
     assert run(capsys, "prove", question)[0] == 0

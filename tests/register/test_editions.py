@@ -22,10 +22,11 @@ from zkp_nb.formats.history import History
 from zkp_nb.formats.register import HandoverEvent
 from zkp_nb.ledger.keys import own_signer
 from zkp_nb.parties.publication import publishing
-from zkp_nb.parties.publication.asking import publish_after_asking
+from zkp_nb.parties.publication.asking import Console, publish_after_asking
 from zkp_nb.parties.publication.editions import EditionRequest
 from zkp_nb.parties.publication.preparing import prepare
 from zkp_nb.parties.publication.publishing import publish
+from zkp_nb.parties.publication.request import PublishRequest
 from zkp_nb.verification.editions.changes import Move
 from zkp_nb.verification.editions.previous import with_changes
 from zkp_nb.verification.register.fetching import fetch_file
@@ -57,12 +58,8 @@ def story(server, tmp_path_factory):
         first = publish(prepare(written(FIRST)), by="Valley Post", out=Path("first"))
         second = publish_after_asking(
             prepare(written(CORRECTED)),
-            setup="draft",
-            out=Path("second"),
-            say=lambda _: None,
-            confirm=lambda _: True,
-            prompt=lambda _: "The age limit was wrong",
-            progress_bar=nullcontext,
+            PublishRequest(setup="draft", out=Path("second")),
+            Console(lambda _: None, lambda _: True, nullcontext, prompt=lambda _: "The age limit was wrong"),
         )
         written(CORRECTED, rows=80)
         assert cli.run(["prove", "pay.ipynb", "--setup", "draft", "--yes", "--edition", "Adds June"]) == 0

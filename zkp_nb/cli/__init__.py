@@ -29,7 +29,7 @@ from zkp_nb.util.version import install_advice, package_version
 STOPPED = 130
 """Exit code after Ctrl-C: 128 and the number of SIGINT."""
 
-_QUICK_EXIT = frozenset({"agree", "handover", "prove", "check", "verify", "audit"})
+_QUICK_EXIT = frozenset({"agree", "handover", "prove", "publish", "check", "verify", "audit"})
 """These commands close their files themselves, so they skip Python's last garbage collections, which take a tenth of
 a check. A script of `zkp run` may rely on those to flush a file."""
 
@@ -54,9 +54,9 @@ def cli() -> None:
     To publish a notebook whose data an editor has signed:
 
     \b
-    The author:  zkp prove story.ipynb --ask-signer
+    The author:  zkp publish story.ipynb --ask-signer
     The editor:  zkp sign story.request --statement TEXT
-    The author:  zkp adopt story.signed, and then zkp prove story.ipynb
+    The author:  zkp adopt story.signed, and then zkp publish story.ipynb
     A reader:    zkp check story.result --method ID --signer KEY
 
     If the reader chooses the method, there are four steps:
@@ -70,7 +70,7 @@ def cli() -> None:
     An editor or a custodian makes their KEY once, with zkp key create NAME.
     """
     context = click.get_current_context()
-    if context.invoked_subcommand in ("agree", "handover", "prove", "check", "audit"):
+    if context.invoked_subcommand in ("agree", "handover", "prove", "publish", "check", "audit"):
         # The printed text and the report read the same plans and circuits as the work before them.
         context.with_resource(sharing_work())
 

@@ -20,6 +20,7 @@ from zkp_nb.cli.output import data_file
 from zkp_nb.cli.parties import agree, check
 from zkp_nb.cli.policy import policy
 from zkp_nb.cli.prove import prove
+from zkp_nb.cli.publishing import publish
 from zkp_nb.cli.reveal import reveal
 from zkp_nb.cli.running import run
 from zkp_nb.cli.setup import setup
@@ -108,6 +109,7 @@ commands: Final[list[click.Command]] = [
     run,
     commit,
     prove,
+    publish,
     reveal,
     audit,
     policy,

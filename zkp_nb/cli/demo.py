@@ -121,7 +121,7 @@ def load_flights() -> pd.DataFrame:
 
 def _sign_and_publish() -> tuple[str, str]:
     """Takes the first three steps in the working directory, and returns the editor's key and the story's id."""
-    _heading("1. Ask", f"zkp prove {_NOTEBOOK} --ask-signer")
+    _heading("1. Ask", f"zkp publish {_NOTEBOOK} --ask-signer")
     with _acting_as("reporter"):
         zkp.create_key("reporter@example.org")
         story = prepare(Path(_NOTEBOOK), shown=ShownOptions.of(True, True, (), ()))
@@ -136,7 +136,7 @@ def _sign_and_publish() -> tuple[str, str]:
         reply = zkp.sign_request(request, _STATEMENT)
     say("  The editor signed the table once, for this story and all later ones.")
 
-    _heading("3. Publish", f"zkp adopt {reply.path.name}, and zkp prove {_NOTEBOOK} --with-code")
+    _heading("3. Publish", f"zkp adopt {reply.path.name}, and zkp publish {_NOTEBOOK} --with-code")
     with _acting_as("reporter"):
         zkp.adopt_signatures(reply)
         published = publish(story)

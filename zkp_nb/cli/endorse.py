@@ -158,7 +158,7 @@ def sign(paths: Sequence[Path], tables: bool, **options: Unpack[RequestOptions])
     if "result" in kinds:
         raise ReceiptError(
             "A finished result cannot be signed, since it does not show that its data are the ones that you saw.",
-            todo="To vouch for its data, have its author run `zkp prove NOTEBOOK.ipynb --ask-signer`, "
+            todo="To vouch for its data, have its author run `zkp publish NOTEBOOK.ipynb --ask-signer`, "
             "and give that request to `zkp sign`. The story then gets a new edition.",
         )
     if any(kinds):

@@ -11,7 +11,7 @@ import click
 
 SECTIONS: Final = {
     "The four steps": ("agree", "handover", "prove", "check"),
-    "Prove": ("demo", "run", "commit", "export", "log"),
+    "Prove": ("demo", "publish", "run", "commit", "export", "log"),
     "Check what you were given": ("audit", "method", "policy", "verify", "trace", "page"),
     "Share more than a receipt": ("adopt", "slip", "open", "reveal"),
     "Trusted setup and signatures": ("setup", "ceremony", "key", "sign", "stamp"),
@@ -19,7 +19,7 @@ SECTIONS: Final = {
 """Commands that are not named here come last."""
 
 _MAIN: Final = {
-    "Your own work": ("demo", "prove", "run"),
+    "Your own work": ("demo", "publish", "prove", "run"),
     "With other parties": ("key", "sign", "adopt", "agree", "handover"),
     "Check what you were given": ("check", "verify"),
 }

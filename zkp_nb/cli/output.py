@@ -4,6 +4,7 @@ from __future__ import annotations
 
 import codecs
 import io
+import sys
 from pathlib import Path
 from typing import Final, TextIO
 
@@ -47,6 +48,11 @@ def tell(about: str, said: str) -> None:
     say(f"{about} {first}")
     for each in others:
         say(f"    {each}")
+
+
+def has_terminal() -> bool:
+    """Whether a person could answer a question."""
+    return sys.stdin.isatty() and sys.stdout.isatty()
 
 
 def allow_any_encoding(stream: TextIO) -> None:

@@ -110,7 +110,9 @@ def withdraw(agreement: Path, reason: str, source: str | None, *, ask: bool) -> 
     method = Method.read(agreement)
     if method.author_vouches:
         say("To replace it at the same link, publish the notebook again with --edition REASON.")
-        say(f"To withdraw any other editions and answers too, run: zkp prove {method.page} --withdraw REASON")
+        say(
+            f"To withdraw any other editions and answers too, run: zkp publish {method.page} --withdraw REASON"
+        )
     else:
         say(f"To replace it, run: zkp handover FILE --method {agreement} --correction REASON --to KEY")
 

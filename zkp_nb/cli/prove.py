@@ -6,17 +6,15 @@ from collections.abc import Sequence
 from contextlib import nullcontext
 from functools import partial
 from pathlib import Path
-from typing import TYPE_CHECKING, Final, Unpack
+from typing import TYPE_CHECKING, Any, Final
 
 import click
-from click.core import ParameterSource
 
 from zkp_nb.cli.common import open_project, print_receipt, table_name
 from zkp_nb.cli.help import SectionedCommand
 from zkp_nb.cli.output import data_file, details_option, project_option, quiet_option, say, tell
 from zkp_nb.cli.parties import write_result
-from zkp_nb.cli.publishing import OPTIONS, NotebookOptions, publish_notebook, withdraw_notebook
-from zkp_nb.cli.questions import answer_question
+from zkp_nb.cli.publishing import hidden_options, is_publishing, run_publishing
 from zkp_nb.cli.reading import FileOptions, Limits, Source, file_options, limit_options, table_source
 from zkp_nb.errors import StatementError
 from zkp_nb.util.commands import shell_word
@@ -26,19 +24,14 @@ if TYPE_CHECKING:
 
 
 _SECTIONS: Final = {
-    "Publish a notebook": ("--preview", "--without", "--with-code", "--by", "--title", "--setup", "--yes"),
-    "Have its data signed first": ("--ask-signer", "--to", "--table", "--organisation", "--period"),
-    "Give it a link": ("--site", "--url"),
-    "Correct it": ("--edition", "--edition-of", "--withdraw"),
-    "For any job": ("--out", "--dry-run", "--project", "--quiet"),
+    "Prove a table's claims": ("--claim", "--from", "--where", "--dry-run", "--project"),
+    "Prove a handover's result": ("--script",),
+    "For either job": ("--out", "--details", "--quiet"),
 }
 
 
 @click.command(
-    cls=SectionedCommand,
-    params=[*OPTIONS],
-    sections=_SECTIONS,
-    others="rarer options, and those for handovers, claims and reading tables",
+    cls=SectionedCommand, params=hidden_options(), sections=_SECTIONS, others="options for reading tables"
 )
 @click.argument("children", nargs=-1, required=True, metavar="FILE...", type=table_source)
 @click.option(
@@ -47,7 +40,7 @@ _SECTIONS: Final = {
     multiple=True,
     type=table_source,
     metavar="PARENT_FILE",
-    help="A parent table, or for a question a data file that was moved. May be repeated.",
+    help="A parent table. May be repeated.",
 )
 @click.option(
     "--claim",
@@ -60,18 +53,12 @@ _SECTIONS: Final = {
 @click.option(
     "--out",
     type=data_file,
-    help="The result, request or receipt to write. Default: beside a notebook, or else in the working directory.",
+    help="The result or receipt to write. Default: in the working directory.",
 )
 @click.option(
     "--script",
     type=data_file,
     help="With a handover: first RUN this script or notebook on its data, and prove only if the figures agree.",
-)
-@click.option(
-    "--withdraw",
-    "withdrawal",
-    metavar="REASON",
-    help="Withdraw your publication, given by its notebook, result or link. The reason is public.",
 )
 @file_options
 @limit_options
@@ -86,60 +73,32 @@ def prove(
     where: str | None,
     out: Path | None,
     script: Path | None,
-    withdrawal: str | None,
     dry_run: bool,
     reading: FileOptions,
     limits: Limits,
     folder: Path,
     quiet: bool,
     details: bool,
-    **publishing: Unpack[NotebookOptions],
+    **publishing: Any,
 ) -> None:
-    """Publish a notebook, or prove a handover's result or a table's claims.
-
-    Given NOTEBOOK.ipynb, it RUNS the notebook on your data and shows what will become public. It then writes one
-    .result file and a page for readers.
-
-    Given a .question about your publication, it shows the answer and asks whether to publish it. None of the asker's
-    code is run.
+    """Prove a table's claims, or a handover's result.
 
     Given the .handover file of each custodian, it runs their method and writes one .result file.
 
     Given a table, it proves each --claim, which is parsed and never run as Python. Without one, it proves the strongest
     statement that holds between the table and --from, or else logs the change as asserted. Several tables are proven
     to be a split of --from.
+
+    For a notebook, see zkp publish.
     """
     from zkp_nb.formats.bundles import bundle_kind
 
-    is_default = click.get_current_context().get_parameter_source("folder") is ParameterSource.DEFAULT
-    given_project = None if is_default else folder
-    if withdrawal is not None:
-        options = (value for name, value in publishing.items() if name not in ("yes", "site"))
-        if any((*children[1:], parents, wanted, where, out, script, dry_run, reading, *limits, *options)):
-            raise click.UsageError(
-                "--withdraw takes one notebook, result or link, and no other option than --site."
-            )
-        withdraw_notebook(children[0], withdrawal, given_project, publishing["site"])
-        return
-    if any(str(child).lower().endswith(".question") for child in children):
-        if publishing["yes"]:
-            raise click.UsageError("--yes never answers a question. Leave it out, and read what is asked.")
-        options = (value for name, value in publishing.items() if name != "site")
-        if any((*children[1:], wanted, where, script, reading, *limits, *options)):
-            raise click.UsageError(
-                "Give one question, and only --from, --site, --out, --project, --dry-run or --quiet."
-            )
-        moved = [*map(Path, parents)]
-        answer_question(
-            Path(children[0]), moved, out, given_project, publishing["site"], dry_run=dry_run, quiet=quiet
+    if any(is_publishing(child, publishing) for child in children):
+        if len(children) > 1 or wanted or where or script or reading or any(limits):
+            raise click.UsageError("Give one notebook, question or publication, and no option for tables.")
+        run_publishing(
+            children[0], parents, publishing | {"out": out, "dry_run": dry_run}, folder, quiet=quiet
         )
-        return
-    if any(str(child).lower().endswith(".ipynb") for child in children):
-        if len(children) > 1 or parents or wanted or where or script or reading or any(limits):
-            raise click.UsageError(
-                "A notebook decides what is read and proven. Give one, and no option for tables."
-            )
-        publish_notebook(Path(children[0]), publishing, out, given_project, dry_run=dry_run, quiet=quiet)
         return
     if given := [name for name, value in publishing.items() if value]:
         raise click.UsageError(f"--{given[0].replace('_', '-')} is only for a notebook. Leave it out.")

@@ -1,44 +1,31 @@
-"""`zkp prove NOTEBOOK.ipynb`."""
+"""`zkp publish`."""
 
 from __future__ import annotations
 
-import sys
-from collections.abc import Sequence
+import copy
+from collections.abc import Mapping, Sequence
 from functools import partial
 from pathlib import Path
-from typing import Final, Literal, TypedDict
+from typing import TYPE_CHECKING, Any, Final
 
 import click
+from click.core import ParameterSource
 
-from zkp_nb.cli.output import say
+from zkp_nb.cli.help import SectionedCommand
+from zkp_nb.cli.output import data_file, has_terminal, project_option, quiet_option, say
+from zkp_nb.cli.questions import answer_question
+from zkp_nb.cli.reading import Source, table_source
 
+if TYPE_CHECKING:
+    from zkp_nb.parties.publication.request import PublishRequest
 
-class NotebookOptions(TypedDict):
-    """The values of `OPTIONS`."""
-
-    by: str | None
-    title: str | None
-    organisation: str | None
-    period: str | None
-    setup: Literal["public", "draft"] | None
-    public: Sequence[str]
-    person: Sequence[str]
-    without: Sequence[str]
-    with_rows: Sequence[str]
-    with_code: bool
-    no_row_counts: bool
-    fresh_id: bool
-    edition: str | None
-    edition_of: str | None
-    site: str | None
-    url: str | None
-    no_site: bool
-    preview: str | None
-    propose: bool
-    ask_signer: bool
-    to: Sequence[str]
-    table: Sequence[str]
-    yes: bool
+_SECTIONS: Final = {
+    "Publish a notebook": ("--preview", "--without", "--with-code", "--by", "--title", "--setup", "--yes"),
+    "Have its data signed first": ("--ask-signer", "--to", "--table", "--organisation", "--period"),
+    "Give it a link": ("--site", "--url"),
+    "Correct it": ("--edition", "--edition-of", "--withdraw"),
+    "For any job": ("--out", "--dry-run", "--project", "--quiet"),
+}
 
 
 def _value(flag: str, metavar: str, text: str, *, multiple: bool = False) -> click.Option:
@@ -49,7 +36,7 @@ def _flag(flag: str, text: str) -> click.Option:
     return click.Option([flag], is_flag=True, help=text)
 
 
-OPTIONS: Final[Sequence[click.Parameter]] = (
+_OPTIONS: Final = (
     _value("--by", "NAME", "Your public name. Default: that of your key or your account."),
     _value("--title", "TEXT", "The notebook's title. Default: its file's name."),
     _value("--organisation", "TEXT", "Whom the data are about. Default: your name."),
@@ -72,6 +59,11 @@ OPTIONS: Final[Sequence[click.Parameter]] = (
         "Replace the last publication, at its link if it has one. The reason is public.",
     ),
     _value("--edition-of", "LINK", "With --edition, the link or result of the publication to replace."),
+    _value(
+        "--withdraw",
+        "REASON",
+        "Withdraw your publication, given by its notebook, result or link. The reason is public.",
+    ),
     _value("--site", "FOLDER", "Add it to this folder, which any web host can serve. It is remembered."),
     _value("--url", "ADDRESS", "The permanent address of a new site."),
     _flag("--no-site", "Publish without the notebook's site, and forget that."),
@@ -86,114 +78,91 @@ OPTIONS: Final[Sequence[click.Parameter]] = (
 )
 
 
-def withdraw_notebook(name: str | Path, reason: str, project: Path | None, site: str | None) -> None:
-    """`zkp prove --withdraw`."""
-    from zkp_nb.parties.publication.preparing import project_of
-    from zkp_nb.parties.publication.withdrawing import withdraw_publication
+@click.command(cls=SectionedCommand, params=[*_OPTIONS], sections=_SECTIONS, others="rarer options")
+@click.argument("story", metavar="FILE", type=table_source)
+@click.option(
+    "--from",
+    "moved",
+    multiple=True,
+    type=table_source,
+    metavar="FILE",
+    help="For a question, a data file that was moved. May be repeated.",
+)
+@click.option("--out", type=data_file, help="The result or request to write. Default: beside FILE.")
+@click.option("--dry-run", is_flag=True, help="Only show what would become public.")
+@project_option
+@quiet_option
+def publish(story: Source, moved: Sequence[Source], folder: Path, quiet: bool, **options: Any) -> None:
+    """Publish a notebook with proofs of its figures.
 
-    for line in withdraw_publication(
-        name, reason, project_of(Path(name), project), Path(site) if site else None
-    ):
-        say(line)
+    Given NOTEBOOK.ipynb, it RUNS the notebook on your data and shows what will become public. It then writes one
+    .result file and a page for readers.
 
-
-def publish_notebook(
-    notebook: Path,
-    options: NotebookOptions,
-    out: Path | None,
-    project: Path | None,
-    *,
-    dry_run: bool,
-    quiet: bool,
-) -> None:
-    """Shows what becomes public, and then writes the result and its page."""
-    from zkp_nb.compiler.source.script import ShownOptions
-    from zkp_nb.parties.publication.asking import publish_after_asking
-    from zkp_nb.parties.publication.editions import edition_request
-    from zkp_nb.parties.publication.preparing import prepare
-    from zkp_nb.parties.publication.proposing import propose
-    from zkp_nb.parties.publication.requesting import write_request
-    from zkp_nb.parties.sites.choice import site_request
-    from zkp_nb.progress import progress_bar
-
-    if options["propose"] and (options["setup"] or options["organisation"] or options["period"]):
+    Given a .question about your publication, it shows the answer and asks whether to publish it. None of the asker's
+    code is run.
+    """
+    if not is_publishing(story, options):
         raise click.UsageError(
-            "The reader of a proposal chooses --setup, --organisation and --period. Leave them out."
+            "zkp publish takes a notebook or a .question file. For a table or a handover, use zkp prove."
         )
-    _check_signer_options(options, dry_run=dry_run)
-    edition = edition_request(options["edition"], options["edition_of"], is_proposal=options["propose"])
-    site = site_request(options["site"], options["url"], no_site=options["no_site"])
-    if (site.folder or site.url) and (options["propose"] or options["ask_signer"]):
-        raise click.UsageError("--propose and --ask-signer publish nothing. Leave out --site and --url.")
-    has_terminal = sys.stdin.isatty() and sys.stdout.isatty()
-    with progress_bar(quiet) as progress:
-        publication = prepare(
-            notebook,
-            title=options["title"],
-            public=options["public"],
-            shown=ShownOptions.of(True, options["with_code"], options["with_rows"], options["without"]),
-            person=options["person"],
-            progress=progress,
-            is_attended=options["ask_signer"] or (has_terminal and not options["yes"]),
-            project=project,
-            row_counts=not options["no_row_counts"],
-            site=site,
-            edition=edition,
-        )
-    if options["preview"]:
-        from zkp_nb.parties.publication.preview import write_preview
+    run_publishing(story, moved, options, folder, quiet=quiet)
 
-        say(f"Wrote the preview {write_preview(publication, Path(options['preview']))}.")
-    if dry_run:
-        lines = publication.lines(options["setup"], fresh_id=options["fresh_id"])
-        for line in (*lines, "Dry run, nothing was published."):
-            say(line)
-    elif options["ask_signer"]:
-        with progress_bar(quiet) as progress:
-            request = write_request(
-                publication,
-                tables=options["table"],
-                to=options["to"],
-                by=options["by"],
-                setup=options["setup"],
-                organisation=options["organisation"] or "",
-                period=options["period"] or "",
-                out=out,
-                progress=progress,
-            )
-        for line in request.lines():
-            say(line)
-    elif options["propose"]:
-        with progress_bar(quiet) as progress:
-            proposal = propose(publication, out=out, progress=progress)
-        for line in (*publication.marked.lines(), *proposal.lines()):
+
+def hidden_options() -> list[click.Parameter]:
+    """Returns the options of `zkp publish` for `zkp prove`, which takes them for programs of earlier releases."""
+    options: list[click.Parameter] = []
+    for option in map(copy.copy, _OPTIONS):
+        option.hidden = True
+        options.append(option)
+    return options
+
+
+def is_publishing(file: Source, options: Mapping[str, Any]) -> bool:
+    """Whether a file and its options are a job for `run_publishing`."""
+    return options["withdraw"] is not None or str(file).lower().endswith((".ipynb", ".question"))
+
+
+def run_publishing(
+    story: Source, moved: Sequence[Source], options: Mapping[str, Any], folder: Path, *, quiet: bool
+) -> None:
+    """Publishes a notebook, answers a question, or withdraws a story.
+
+    Args:
+        options: by the fields of `PublishRequest`.
+        folder: the value of `--project`.
+    """
+    is_default = click.get_current_context().get_parameter_source("folder") is ParameterSource.DEFAULT
+    options = {**options, "project": None if is_default else folder}
+    if options["withdraw"] is None and str(story).lower().endswith(".question"):
+        answer_question(Path(story), [*map(Path, moved)], options, quiet=quiet)
+        return
+    if moved:
+        raise click.UsageError("A notebook decides what is read. Leave out --from.")
+    from zkp_nb.parties.publication.request import OptionConflict, read_request
+
+    try:
+        request = read_request(options)
+    except OptionConflict as error:
+        raise click.UsageError(str(error)) from None
+    if request.job == "withdraw":
+        for line in request.withdraw_story(story):
             say(line)
     else:
-        publish_after_asking(
-            publication,
-            by=options["by"],
-            setup=options["setup"],
-            organisation=options["organisation"] or "",
-            period=options["period"] or "",
-            out=out,
-            fresh_id=options["fresh_id"],
-            edition=edition,
-            is_confirmed=options["yes"],
-            say=say,
-            confirm=click.confirm if has_terminal else None,
-            progress_bar=partial(progress_bar, quiet),
-        )
+        _publish_notebook(Path(story), request, quiet=quiet)
 
 
-def _check_signer_options(options: NotebookOptions, *, dry_run: bool) -> None:
-    """Refuses a mistake before the notebook is run."""
-    from zkp_nb.parties.encryption import parse_recipients
+def _publish_notebook(notebook: Path, request: PublishRequest, *, quiet: bool) -> None:
+    from zkp_nb.parties.publication.asking import Console, finish_job
+    from zkp_nb.progress import progress_bar
 
-    if not options["ask_signer"] and (options["to"] or options["table"]):
-        raise click.UsageError("--to and --table are only for --ask-signer. Add it, or leave them out.")
-    publishing = (options["propose"], options["edition"], options["edition_of"], options["fresh_id"], dry_run)
-    if options["ask_signer"] and any(publishing):
-        raise click.UsageError(
-            "--ask-signer publishes nothing. Leave out --propose, --edition, --fresh-id and --dry-run."
-        )
-    parse_recipients(options["to"], "signer")
+    with progress_bar(quiet) as progress:
+        publication = request.prepare(notebook, progress, can_ask=has_terminal())
+    if request.preview:
+        from zkp_nb.parties.publication.preview import write_preview
+
+        say(f"Wrote the preview {write_preview(publication, request.preview)}.")
+    if request.job == "propose":  # A terminal shows no marks beside the cells.
+        for line in publication.marked.lines():
+            say(line)
+    confirm = click.confirm if has_terminal() else None
+    finish_job(publication, request, Console(say, confirm, partial(progress_bar, quiet)))

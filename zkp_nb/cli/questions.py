@@ -1,15 +1,17 @@
-"""`zkp agree QUESTION --about STORY` and `zkp prove FILE.question`."""
+"""`zkp agree QUESTION --about STORY` and `zkp publish FILE.question`."""
 
 from __future__ import annotations
 
-import sys
-from collections.abc import Collection, Sequence
+from collections.abc import Collection, Mapping, Sequence
 from pathlib import Path
+from typing import Any, Final
 
 import click
 
-from zkp_nb.cli.output import say
+from zkp_nb.cli.output import has_terminal, say
 from zkp_nb.errors import MethodError
+
+_FOR_ANSWER: Final = frozenset({"site", "out", "project", "dry_run"})
 
 
 def require_only(names: Collection[str]) -> None:
@@ -48,17 +50,18 @@ def ask_question(
         say(line)
 
 
-def answer_question(
-    path: Path,
-    moved: Sequence[Path],
-    out: Path | None,
-    project: Path | None,
-    site: str | None,
-    *,
-    dry_run: bool,
-    quiet: bool,
-) -> None:
-    """Shows a question with its answer and the review, and publishes the answer if the author says so."""
+def answer_question(path: Path, moved: Sequence[Path], options: Mapping[str, Any], *, quiet: bool) -> None:
+    """Shows a question with its answer and the review, and publishes the answer if the author says so.
+
+    Args:
+        options: those of `zkp publish`.
+    """
+    if options["yes"]:
+        raise click.UsageError("--yes never answers a question. Leave it out, and read what is asked.")
+    if any(value for name, value in options.items() if name not in _FOR_ANSWER):
+        raise click.UsageError(
+            "A question takes only --from, --site, --out, --project, --dry-run or --quiet."
+        )
     from zkp_nb.parties.questions.limits import read_question
 
     method = read_question(path)  # A refusal needs none of the slow imports.
@@ -69,14 +72,14 @@ def answer_question(
     from zkp_nb.parties.questions.wording import question_lines
     from zkp_nb.progress import progress_bar
 
-    question = receive(path, method, project, Path(site) if site else None)
+    question = receive(path, method, options["project"], Path(options["site"]) if options["site"] else None)
     for line in (*question_lines(method, question.records), question.subject):
         say(line)
     if question.consents:
         say(f"It needs your consent. {WARNING}")
         for item in question.consents:
             say(f"! {item}")
-            if _has_terminal() and not click.confirm("Allow this?"):
+            if has_terminal() and not click.confirm("Allow this?"):
                 say("You declined, so nothing was computed or published.")
                 return
         _require_terminal()
@@ -84,7 +87,7 @@ def answer_question(
         answer = review_answer(question, question.consents, moved, progress)
     for line in answer.lines():
         say(line)
-    if dry_run:
+    if options["dry_run"]:
         say("Dry run, nothing was published.")
         return
     _require_terminal()
@@ -94,17 +97,13 @@ def answer_question(
         say("You declined, so nothing was published.")
         return
     with progress_bar(quiet) as progress:
-        published = publish_answer(answer, out, progress)
+        published = publish_answer(answer, options["out"], progress)
     for line in published.lines():
         say(line)
 
 
-def _has_terminal() -> bool:
-    return sys.stdin.isatty() and sys.stdout.isatty()
-
-
 def _require_terminal() -> None:
-    if not _has_terminal():
+    if not has_terminal():
         raise MethodError(
             "Nothing was published, because only a person can decide on a question.",
             todo="Run the command in a terminal, or open the question in JupyterLab.",

@@ -204,7 +204,7 @@ def agree(
 
 def _question_refusal() -> MethodError:
     return MethodError(
-        "A question needs no agreement.", todo="The article's author answers it with `zkp prove`."
+        "A question needs no agreement.", todo="The article's author answers it with `zkp publish`."
     )
 
 

@@ -44,7 +44,8 @@ def register_client(method: Method, *, is_typed: bool = False) -> RegisterClient
     if method._site:
         raise MethodError(
             f"That publication is filed in the site {method._site}, which is no server.",
-            todo="Its author corrects it with `zkp prove NOTEBOOK --edition REASON`, or withdraws it with --withdraw.",
+            todo="Its author corrects it with `zkp publish NOTEBOOK --edition REASON`, "
+            "or withdraws it with --withdraw.",
         )
     from zkp_nb.ledger import register  # The HTTP client takes long to import, and most jobs need none.
 

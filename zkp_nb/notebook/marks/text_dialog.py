@@ -4,12 +4,12 @@ from __future__ import annotations
 
 import getpass
 from argparse import Namespace
+from collections.abc import Iterable
 from datetime import UTC, datetime
 from functools import partial
 from pathlib import Path
 from typing import Any
 
-from zkp_nb.compiler.source.script import ShownOptions
 from zkp_nb.errors import ZkpError
 from zkp_nb.notebook import session
 from zkp_nb.notebook.marks import colab
@@ -18,14 +18,9 @@ from zkp_nb.notebook.marks.frames import frame_files, save_variables
 from zkp_nb.notebook.marks.front_end import find_notebook
 from zkp_nb.parties.backup.archive import PASSPHRASE_VARIABLE, given_passphrase
 from zkp_nb.parties.backup.writing import write_backup
-from zkp_nb.parties.publication.asking import publish_after_asking
-from zkp_nb.parties.publication.editions import edition_request
-from zkp_nb.parties.publication.preparing import prepare
+from zkp_nb.parties.publication.asking import Console, finish_job
 from zkp_nb.parties.publication.preview import preview_content
-from zkp_nb.parties.publication.proposing import propose
-from zkp_nb.parties.publication.requesting import write_request
-from zkp_nb.parties.publication.withdrawing import withdraw_publication
-from zkp_nb.parties.sites.choice import site_request
+from zkp_nb.parties.publication.request import PublishRequest, read_request
 from zkp_nb.progress import progress_bar
 from zkp_nb.proving.project import project_folder
 from zkp_nb.util.connection import using_connection
@@ -35,75 +30,38 @@ from zkp_nb.util.text import printable
 def publish_saved_notebook(shell: Any, given: Namespace) -> None:
     """Publishes the notebook's file, withdraws it, or writes a request or a proposal, with the options of the magic."""
     notebook = find_notebook(shell, given.notebook)
-    if given.withdraw is not None:
-        _withdraw(notebook.path, given)
+    options = {
+        name: value for name, value in vars(given).items() if name not in ("notebook", "text", "quiet")
+    }
+    request = read_request(options | {"project": project_folder()}, warn=_say)
+    if request.job == "withdraw":
+        _withdraw(notebook.path, request)
         return
-    if (given.to or given.table) and not given.ask_signer:
-        raise ZkpError("--to and --table are only for a signer.", todo="Add --ask-signer, or leave them out.")
-    edition = edition_request(given.edition, given.edition_of, is_proposal=given.propose)
-    out = Path(given.out) if given.out else None
     _say(f"This uses {notebook}.")
     with session.lock, progress_bar(given.quiet) as progress:
-        publication = prepare(
+        publication = request.prepare(
             notebook.path,
+            progress,
+            can_ask=True,
+            connection=session.open_connection(),
             content=notebook.content,
             frames=frame_files(),
-            shown=ShownOptions(with_code=given.with_code, without=tuple(given.without)),
-            connection=session.open_connection(),
-            progress=progress,
             # Another notebook's variables are not in this kernel.
             kernel_values=None if given.notebook else save_variables,
-            is_attended=not given.yes,
-            project=project_folder(),
-            row_counts=not given.no_row_counts,
-            site=site_request(given.site, given.url, no_site=given.no_site),
-            edition=edition,
         )
-        if given.ask_signer:
-            request = write_request(
-                publication,
-                tables=given.table,
-                to=given.to,
-                by=given.by,
-                setup=given.setup,
-                out=out,
-                progress=progress,
-            )
-            for line in request.lines():
-                _say(line)
-            _offer_downloads(shell, request.path)
-            _offer_backup(shell, may_ask=not given.yes)
-            return
-        if given.propose:
-            proposal = propose(publication, out=out, progress=progress)
-            for line in proposal.lines():
-                _say(line)
-            _offer_downloads(shell, proposal.path)
-            return
-    if getattr(shell, "kernel", None) and not given.yes:
+    if request.job == "publish" and getattr(shell, "kernel", None) and not request.yes:
         AuthorOutput().show("The preview needs HTML.", preview_content(publication))
     with session.lock:
-        published = publish_after_asking(
-            publication,
-            by=given.by,
-            setup=given.setup,
-            out=out,
-            fresh_id=given.fresh_id,
-            edition=edition,
-            is_confirmed=given.yes,
-            say=_say,
-            confirm=_confirm,
-            progress_bar=partial(progress_bar, given.quiet),
-        )
-    if published:
-        _offer_downloads(shell, published.page, published.result)
-        _offer_backup(shell, may_ask=not given.yes)
+        files = finish_job(publication, request, Console(_say, _confirm, partial(progress_bar, given.quiet)))
+    _offer_downloads(shell, files)
+    if files and request.job != "propose":  # A proposal has no key and no dataset.
+        _offer_backup(shell, may_ask=not request.yes)
 
 
-def _offer_downloads(shell: Any, *files: Path | None) -> None:
+def _offer_downloads(shell: Any, files: Iterable[Path]) -> None:
     """Colab deletes its files with the session."""
     if colab.is_colab(shell):
-        for file in filter(None, files):
+        for file in files:
             colab.download(file)
 
 
@@ -141,15 +99,13 @@ def _ask_passphrase() -> str:
     return ""
 
 
-def _withdraw(notebook: Path, given: Namespace) -> None:
+def _withdraw(notebook: Path, request: PublishRequest) -> None:
     # The line may stay in the notebook, and Run All would then withdraw a later edition.
-    if not (given.yes or _confirm(f"Withdraw the publication of {notebook.name}?")):
+    if not (request.yes or _confirm(f"Withdraw the publication of {notebook.name}?")):
         _say("Nothing was withdrawn.")
         return
     with using_connection(session.open_connection()):
-        for line in withdraw_publication(
-            notebook, given.withdraw, project_folder(), Path(given.site) if given.site else None
-        ):
+        for line in request.withdraw_story(notebook):
             _say(line)
 
 

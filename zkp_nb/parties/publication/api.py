@@ -1,4 +1,4 @@
-"""What `zkp prove NOTEBOOK.ipynb` does, for programs. Nothing here asks a question."""
+"""What `zkp publish` does, for programs. Nothing here asks a question."""
 
 from __future__ import annotations
 
@@ -7,17 +7,12 @@ from collections.abc import Sequence
 from pathlib import Path
 from typing import Literal, TypeAlias
 
-from zkp_nb.compiler.source.script import ShownOptions
 from zkp_nb.errors import MethodError
 from zkp_nb.notebook import session
-from zkp_nb.parties.publication.editions import edition_request
-from zkp_nb.parties.publication.preparing import prepare, project_of
 from zkp_nb.parties.publication.published import Published
-from zkp_nb.parties.publication.publishing import publish
-from zkp_nb.parties.publication.requesting import SignatureRequest, write_request
-from zkp_nb.parties.publication.setups import SetupChoice, check_choice
-from zkp_nb.parties.publication.withdrawing import withdraw_publication
-from zkp_nb.parties.sites.choice import site_request
+from zkp_nb.parties.publication.request import read_request
+from zkp_nb.parties.publication.requesting import SignatureRequest
+from zkp_nb.parties.publication.setups import SetupChoice
 from zkp_nb.progress import Progress, with_progress_bar
 from zkp_nb.util.connection import using_connection
 from zkp_nb.util.shared_work import sharing_work
@@ -82,23 +77,32 @@ def publish_notebook(
         >>> published.result.name, [mark.state for mark in published.marks]
         ('pay.result', ['confirmable'])
     """
-    check_choice(setup)
-    request = edition_request(edition, edition_of, is_proposal=False)
-    destination = site_request(site or None, url, no_site=site is False)
+    options = {
+        "by": by,
+        "title": title,
+        "organisation": organisation,
+        "period": period,
+        "setup": setup,
+        "public": public,
+        "person": person,
+        "without": without,
+        "with_rows": with_rows,
+        "with_code": with_code,
+        "no_row_counts": not row_counts,
+        "fresh_id": fresh_id,
+        "edition": edition,
+        "edition_of": edition_of,
+        "site": site,
+        "url": url,
+        "no_site": site is False,
+        "yes": accept_warnings,
+        "out": out,
+        "project": project,
+    }
+    request = read_request(options)
     with session.lock:  # The compiler changes the working directory, which tracking relies on.
-        publication = prepare(
-            Path(path),
-            title=title,
-            public=_names(public),
-            shown=ShownOptions.of(True, with_code, _names(with_rows), _names(without)),
-            person=_names(person),
-            connection=session.open_connection(),
-            progress=progress,
-            is_attended=False,
-            project=_path(project),
-            row_counts=row_counts,
-            site=destination,
-            edition=request,
+        publication = request.prepare(
+            Path(path), progress, can_ask=False, connection=session.open_connection()
         )
         if publication.needs_acceptance and not accept_warnings:
             raise MethodError(
@@ -106,17 +110,7 @@ def publish_notebook(
                 why=" ".join(publication.warnings),
                 todo="Leave results out with without=, or pass accept_warnings=True.",
             )
-        return publish(
-            publication,
-            by=by,
-            setup=setup or publication.usual_setup(fresh_id=fresh_id),
-            organisation=organisation,
-            period=period,
-            out=_path(out),
-            fresh_id=fresh_id,
-            edition=request,
-            progress=progress,
-        )
+        return request.publish(publication, progress)
 
 
 @with_progress_bar
@@ -152,20 +146,21 @@ def request_signature(
         >>> zkp.request_signature("pay.ipynb").tables
         ('staff',)
     """
-    check_choice(setup)
+    options = {
+        "ask_signer": True,
+        "to": to,
+        "table": tables,
+        "by": by,
+        "organisation": organisation,
+        "period": period,
+        "setup": setup,
+        "public": public,
+        "out": out,
+        "project": project,
+    }
+    request = read_request(options)
     with session.lock:
-        publication = prepare(Path(path), public=_names(public), progress=progress, project=_path(project))
-        return write_request(
-            publication,
-            tables=_names(tables),
-            to=to,
-            by=by,
-            setup=setup,
-            organisation=organisation,
-            period=period,
-            out=_path(out),
-            progress=progress,
-        )
+        return request.write_for_signer(request.prepare(Path(path), progress, can_ask=False), progress)
 
 
 def withdraw_story(
@@ -189,16 +184,6 @@ def withdraw_story(
         >>> print(zkp.withdraw_story(link, "The payroll was incomplete"))
         `pay` is withdrawn. Its link says when and why. ...
     """
-    name = os.fspath(story)
+    request = read_request({"withdraw": reason or "", "site": site, "project": project})
     with using_connection(session.open_connection()):
-        return " ".join(
-            withdraw_publication(name, reason, project_of(Path(name), _path(project)), _path(site))
-        )
-
-
-def _names(given: str | Sequence[str]) -> tuple[str, ...]:
-    return (os.fspath(given),) if isinstance(given, str | os.PathLike) else tuple(map(os.fspath, given))
-
-
-def _path(given: _Path | None) -> Path | None:
-    return None if given is None else Path(given)
+        return " ".join(request.withdraw_story(os.fspath(story)))

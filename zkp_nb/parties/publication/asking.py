@@ -4,76 +4,93 @@ from __future__ import annotations
 
 from collections.abc import Callable, Iterator
 from contextlib import AbstractContextManager, contextmanager
+from dataclasses import replace
 from pathlib import Path
+from typing import NamedTuple
 
 from zkp_nb.circuits.naming import fence
 from zkp_nb.errors import MethodError
 from zkp_nb.formats.methods.headline import headline_of
-from zkp_nb.parties.publication.editions import EditionRequest, replaceable_publication
+from zkp_nb.parties.publication.editions import replaceable_publication
 from zkp_nb.parties.publication.preparing import Publication
-from zkp_nb.parties.publication.publishing import Published, publish
+from zkp_nb.parties.publication.proposing import propose
+from zkp_nb.parties.publication.published import Published
 from zkp_nb.parties.publication.registers import Registers
+from zkp_nb.parties.publication.request import PublishRequest
 from zkp_nb.parties.publication.setups import SetupChoice
 from zkp_nb.progress import Progress
 from zkp_nb.util.connection import using_connection
 
 
+class Console(NamedTuple):
+    """How to talk with the author.
+
+    Attributes:
+        confirm: asks a question; None if nobody could answer.
+        prompt: asks for a line of text, after `confirm` has had an answer.
+    """
+
+    say: Callable[[str], object]
+    confirm: Callable[[str], bool] | None
+    progress_bar: Callable[[], AbstractContextManager[Progress | None]]
+    prompt: Callable[[str], str] = input
+
+
+def finish_job(publication: Publication, request: PublishRequest, console: Console) -> list[Path]:
+    """Does what a request asks for with a reviewed notebook, and returns the files to pass on."""
+    files: list[Path] = []
+    lines: list[str] = []
+    if request.job == "dry_run":
+        lines += publication.lines(request.setup, fresh_id=request.fresh_id)
+        lines.append("Dry run, nothing was published.")
+    elif request.job == "ask_signer":
+        with console.progress_bar() as progress:
+            for_signer = request.write_for_signer(publication, progress)
+        files.append(for_signer.path)
+        lines += for_signer.lines()
+    elif request.job == "propose":
+        with console.progress_bar() as progress:
+            proposal = propose(publication, out=request.out, progress=progress)
+        files.append(proposal.path)
+        lines += proposal.lines()
+    elif published := publish_after_asking(publication, request, console):
+        files += filter(None, (published.page, published.result))
+    for line in lines:
+        console.say(line)
+    return files
+
+
 def publish_after_asking(
-    publication: Publication,
-    *,
-    by: str | None = None,
-    setup: SetupChoice | None = None,
-    organisation: str = "",
-    period: str = "",
-    out: Path | None = None,
-    fresh_id: bool = False,
-    edition: EditionRequest | None = None,
-    is_confirmed: bool = False,
-    say: Callable[[str], object],
-    confirm: Callable[[str], bool] | None,
-    prompt: Callable[[str], str] = input,
-    progress_bar: Callable[[], AbstractContextManager[Progress | None]],
+    publication: Publication, request: PublishRequest, console: Console
 ) -> Published | None:
     """Shows what becomes public, and publishes it unless the author declines.
 
-    Args:
-        setup: by default the one of a signature. Without one, it is the public setup if that is installed, or if the
-            author agrees to its download.
-        is_confirmed: the author gave `--yes`, so nothing is asked.
-        confirm: asks a question; None if nobody could answer.
-        prompt: asks for a line of text, after `confirm` has had an answer.
+    If the request names no setup, it is the one of a signature. Without one, it is the public setup if that is
+    installed, or if the author agrees to its download.
 
     Raises:
         MethodError: there are warnings, and nobody can accept them.
     """
-    for line in publication.lines(setup, fresh_id=fresh_id):
+    say = console.say
+    for line in publication.lines(request.setup, fresh_id=request.fresh_id):
         say(line)
-    ask = None if is_confirmed else confirm
-    signed_setup = None if fresh_id else publication.signed_setup
-    role = "wrote it" if signed_setup and setup in (None, signed_setup) else "vouches for the data"
-    say(f"Readers are told that {by or publication.author} {role}. --by NAME changes that name.")
+    ask = None if request.yes else console.confirm
+    signed_setup = None if request.fresh_id else publication.signed_setup
+    role = "wrote it" if signed_setup and request.setup in (None, signed_setup) else "vouches for the data"
+    say(f"Readers are told that {request.by or publication.author} {role}. --by NAME changes that name.")
     if ask and not ask("Publish it?"):
         say("Nothing was published.")
         return None
-    if publication.needs_acceptance and not (ask or is_confirmed):
+    if publication.needs_acceptance and not (ask or request.yes):
         raise MethodError(
             "Nothing was published, because nobody has accepted the lines marked with !.",
             todo="Add --yes to accept them. --without NAME leaves a result out.",
         )
-    setup = setup or signed_setup or _choose_setup(publication, say, ask)
-    edition = edition or _offer_edition(publication, say, ask, prompt)
-    with _saying_notes(say), progress_bar() as progress:
-        published = publish(
-            publication,
-            by=by,
-            setup=setup,
-            organisation=organisation,
-            period=period,
-            out=out,
-            fresh_id=fresh_id,
-            edition=edition,
-            progress=progress,
-        )
+    request = replace(request, setup=request.setup or signed_setup or _choose_setup(publication, say, ask))
+    if request.edition is None:
+        request = replace(request, edition=_offer_edition(publication, say, ask, console.prompt))
+    with _saying_notes(say), console.progress_bar() as progress:
+        published = request.publish(publication, progress)
     for line in published.lines():
         say(line)
     return published
@@ -95,7 +112,8 @@ def _offer_edition(
     say: Callable[[str], object],
     ask: Callable[[str], bool] | None,
     prompt: Callable[[str], str],
-) -> EditionRequest | None:
+) -> str | None:
+    """Returns the reason for an edition, if the author wants to replace their last publication."""
     with using_connection(publication.connection):
         earlier = replaceable_publication(
             publication.notebook, Registers(publication.project, publication.site)
@@ -110,7 +128,7 @@ def _offer_edition(
     say(known)
     if not ask(f"Replace it with a new edition{where}? Otherwise this is a separate publication."):
         return None
-    return EditionRequest(prompt("What changed, and why? Every reader will see this: "))
+    return prompt("What changed, and why? Every reader will see this: ")
 
 
 def _choose_setup(

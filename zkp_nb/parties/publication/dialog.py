@@ -9,28 +9,24 @@ from contextlib import suppress
 from dataclasses import replace
 from math import ceil
 from pathlib import Path
-from typing import Any, Final, NamedTuple, cast
+from typing import Any, Final, NamedTuple
 
-from zkp_nb.compiler.source.script import ShownOptions
 from zkp_nb.errors import LedgerError, ProvingInterrupted, ZkpError
 from zkp_nb.formats.methods.headline import headline_of
 from zkp_nb.methods.marks.marking import Editing, KernelValues
-from zkp_nb.parties.publication.editions import EditionRequest, replaceable_publication
+from zkp_nb.parties.publication.editions import replaceable_publication
 from zkp_nb.parties.publication.preparing import (
     LINKING,
     Publication,
-    prepare,
     with_exact_size,
     with_uncompared,
 )
 from zkp_nb.parties.publication.preview import preview_content
 from zkp_nb.parties.publication.proposing import propose
-from zkp_nb.parties.publication.publishing import publish
 from zkp_nb.parties.publication.registers import Registers
-from zkp_nb.parties.publication.requesting import usual_tables, write_request
-from zkp_nb.parties.publication.setups import SetupChoice
-from zkp_nb.parties.publication.withdrawing import withdraw_publication
-from zkp_nb.parties.sites.choice import Site, SiteRequest, chosen_site, site_request
+from zkp_nb.parties.publication.request import PublishRequest, read_request
+from zkp_nb.parties.publication.requesting import usual_tables
+from zkp_nb.parties.sites.choice import Site, SiteRequest, chosen_site
 from zkp_nb.progress import REDRAW_S
 from zkp_nb.util.connection import Connection, using_connection
 from zkp_nb.util.files import path_from
@@ -128,19 +124,20 @@ class Dialog:
         self._announce_earlier(
             Path(notebook), chosen_site(SiteRequest(), Path(notebook), session.project), session
         )
-        self._publication = prepare(
+        options = {
+            "with_code": _PRIVATE_CODE in without,
+            "no_row_counts": _ROW_COUNTS in without,
+            "without": [name for name in without if name not in _OPTIONS],
+            "project": session.project,
+        }
+        self._publication = read_request(options).prepare(
             Path(notebook),
+            _Reporter(session),
+            can_ask=True,
+            connection=session.connection,
             content=content.encode(),
             frames={variable: Path(file) for variable, file in frames.items()},
-            shown=ShownOptions(
-                with_code=_PRIVATE_CODE in without,
-                without=tuple(name for name in without if name not in _OPTIONS),
-            ),
-            row_counts=_ROW_COUNTS not in without,
-            connection=session.connection,
-            progress=_Reporter(session),
             kernel_values=session.kernel_values,
-            project=session.project,
             editing=session.editing,
         )
         return self._review_update()
@@ -180,11 +177,16 @@ class Dialog:
         folder: str = "",
         url: str = "",
     ) -> dict[str, object]:
-        choice = cast("SetupChoice", setup.removesuffix(_FRESH))
-        edition = None if reason is None else EditionRequest(reason)
         progress = _Reporter(session)
         reviewed = self._reviewed()
-        publication = _with_site(reviewed, folder.strip(), url.strip())
+        options = {
+            "by": author,
+            "setup": setup.removesuffix(_FRESH),
+            "fresh_id": setup.endswith(_FRESH),
+            "edition": reason,
+        }
+        request = read_request(options | _site_options(reviewed, folder.strip(), url.strip()))
+        publication = _with_site(reviewed, request)
         if publication.site and publication.site != reviewed.site:
             publication = with_uncompared(publication, None)
             has_earlier = self._announce_earlier(publication.notebook, publication.site, session)
@@ -192,23 +194,17 @@ class Dialog:
                 self._publication = publication
                 return self._review_update(_OTHER_SITE)
         progress("Building the circuit", 0, 0)
-        published = publish(
-            with_exact_size(publication),
-            by=author,
-            setup=choice,
-            fresh_id=setup.endswith(_FRESH),
-            edition=edition,
-            progress=progress,
-        )
+        published = request.publish(with_exact_size(publication), progress)
         # A site's link leads nowhere until its folder is uploaded.
         link = "" if published.site else published.link
         return self._finish([*published.lines()], published.page.name if published.page else "", link)
 
     def _withdraw(self, session: Session, reason: str) -> dict[str, object]:
         self._publication = None
+        folder = self._site.folder if self._site else None
+        request = read_request({"withdraw": reason, "site": folder, "project": session.project})
         with using_connection(session.connection):
-            folder = self._site.folder if self._site else None
-            lines = withdraw_publication(self._earlier_page, reason, session.project, folder)
+            lines = request.withdraw_story(self._earlier_page)
         return {
             "outcome": {"card": _card(element("p", prose(line)) for line in lines), "page": "", "link": ""}
         }
@@ -219,15 +215,15 @@ class Dialog:
     def _request(
         self, session: Session, author: str, setup: str, tables: Sequence[str] = (), to: str = ""
     ) -> dict[str, object]:
-        request = write_request(
-            self._reviewed(),
-            tables=tables,
-            to=to.split(),
-            by=author,
-            setup=cast("SetupChoice", setup.removesuffix(_FRESH)),
-            progress=_Reporter(session),
-        )
-        return self._finish(list(request.lines()))
+        options = {
+            "ask_signer": True,
+            "by": author,
+            "setup": setup.removesuffix(_FRESH),
+            "table": tables,
+            "to": to.split(),
+        }
+        for_signer = read_request(options).write_for_signer(self._reviewed(), _Reporter(session))
+        return self._finish(list(for_signer.lines()))
 
     def _reviewed(self) -> Publication:
         if self._publication is None:
@@ -250,18 +246,19 @@ def _site_fields(publication: Publication) -> tuple[str, str]:
     )
 
 
-def _with_site(publication: Publication, folder: str, url: str) -> Publication:
-    """Without a folder, a story that was reviewed for a site is only a file: its review has named no server."""
-    if not folder:
-        if url and publication.site is None:
-            raise ZkpError(
-                "A site needs a folder.", todo="Name one, such as site, or leave its address empty."
-            )
-        return replace(publication, site=None)
-    path = publication.notebook.parent / Path(folder).expanduser()
-    site = chosen_site(site_request(path, url, no_site=False), publication.notebook, publication.project)
-    assert site
-    return publication.in_site(site)
+def _site_options(publication: Publication, folder: str, url: str) -> dict[str, Any]:
+    """The options that the two fields for a site stand for. An author who empties the folder wants only a file."""
+    if folder:
+        return {"site": publication.notebook.parent / Path(folder).expanduser(), "url": url}
+    if url and publication.site is None:
+        raise ZkpError("A site needs a folder.", todo="Name one, such as site, or leave its address empty.")
+    return {"no_site": True}
+
+
+def _with_site(publication: Publication, request: PublishRequest) -> Publication:
+    """Without a site, a story that was reviewed for one is only a file: its review has named no server."""
+    site = chosen_site(request.site_request(), publication.notebook, publication.project)
+    return publication.in_site(site) if site else replace(publication, site=None)
 
 
 def _card(*content: Content) -> Element:

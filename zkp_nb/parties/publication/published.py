@@ -66,7 +66,7 @@ class Published:
             yield f"Upload the folder {self.site} to its host, and then give readers this link: {self.link}"
             yield f"To check the file with their own program, they run: {check}"
             name = self.result if self.article else self._origin
-            yield f"To withdraw it, run: zkp prove {shell_word(name.name)} --withdraw REASON"
+            yield f"To withdraw it, run: zkp publish {shell_word(name.name)} --withdraw REASON"
         elif self.link:
             yield f"Give readers this link: {self.link}"
             yield f"To check the file with their own program, they run: {check}"
@@ -76,7 +76,7 @@ class Published:
         if self._backup_advice:
             yield self._backup_advice
         if not (self.article or self._statements()):
-            command = shell_command("zkp", "prove", self._origin.name, "--ask-signer")
+            command = shell_command("zkp", "publish", self._origin.name, "--ask-signer")
             yield f"Next: to have an editor or an auditor sign its data, run: {command}"
 
     def _statements(self) -> list[SignerStatement]:
@@ -115,4 +115,4 @@ class Published:
 
 def withdrawal_advice(method: Method) -> str:
     """How to take a filed publication back."""
-    return f"To withdraw it, run: zkp prove {shell_word(method.page)} --withdraw REASON"
+    return f"To withdraw it, run: zkp publish {shell_word(method.page)} --withdraw REASON"

@@ -86,7 +86,7 @@ class ReceivedQuestion:
             f"{published} {fault}.",
             why=f"An answer needs exactly the values of {fence(name)} that were published."
             + (" No file that you gave has them." if moved else ""),
-            todo="Restore the file, or name a copy of it: zkp prove QUESTION --from FILE. "
+            todo="Restore the file, or name a copy of it: zkp publish QUESTION --from FILE. "
             "Or publish a new edition, and have the question asked about that.",
         )
 
