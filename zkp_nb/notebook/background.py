@@ -15,6 +15,7 @@ from zkp_nb.formats.records import ProofEntry
 from zkp_nb.notebook import session
 from zkp_nb.notebook.derivations import FromCode, TooCostly
 from zkp_nb.notebook.isolation import Isolation
+from zkp_nb.notebook.noting import save_note
 from zkp_nb.notebook.scheduling import Job, Schedule
 from zkp_nb.notebook.versions import Version
 from zkp_nb.progress import Progress
@@ -317,6 +318,8 @@ class Worker:
 def _settle(job: Job, project: Project, name: str, receipt: Receipt) -> None:
     # Empty tables are told apart by their names.
     job.version.dataset = project.dataset(job.frame) if len(job.frame) else project.commit(job.frame, name)
+    if job.version.dataset is not None:
+        save_note(project, job.version.dataset.id, job.version.note)
     job.version.receipt, job.version.state = receipt, receipt.status
 
 

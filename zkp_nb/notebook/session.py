@@ -32,6 +32,7 @@ from zkp_nb.notebook.code.lineage import (
 )
 from zkp_nb.notebook.code.literals import all_literals, query_literals, read_written
 from zkp_nb.notebook.derivations import forget_layouts, from_code, remember_layout
+from zkp_nb.notebook.noting import held_tables, note_new_tables
 from zkp_nb.notebook.shell import cells, current_shell, is_cell, running_line, script_arguments, variables
 from zkp_nb.notebook.sql.calls import with_tables
 from zkp_nb.notebook.sql.running import Queried, queried
@@ -604,9 +605,13 @@ def _places(frame: object, value: object) -> list[object]:
 
 @contextmanager
 def watched(quiet: bool) -> Iterator[Progress | None]:
-    """Holds the project's lock, and yields a progress bar unless `quiet`."""
+    """Holds the project's lock, yields a progress bar unless `quiet`, and notes the code of what is committed."""
     try:
         with lock, progress_bar(quiet) as progress:
+            opened = _override.get() or opened_project()
+            held = held_tables(opened) if opened else set()
             yield progress
+            if opened := _override.get() or opened_project():
+                note_new_tables(opened, held)
     except KeyboardInterrupt:
         raise interrupted() from None

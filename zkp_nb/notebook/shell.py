@@ -4,14 +4,16 @@ from __future__ import annotations
 
 import ast
 import linecache
+import os
 import re
 import sys
 from collections.abc import Mapping
+from datetime import UTC, datetime
 from functools import lru_cache
 from itertools import islice
 from traceback import walk_stack
 from types import FrameType, SimpleNamespace
-from typing import Any, Final
+from typing import Any, Final, NamedTuple
 
 from zkp_nb.frontends.python.files import moved_line, one_per_line, statements_of
 from zkp_nb.notebook.code.marimo import cells_of
@@ -21,7 +23,20 @@ _STRING: Final = r"""('(?:[^'\\\n]|\\.)*'|"(?:[^"\\\n]|\\.)*")"""
 _TIMED_CELL: Final = re.compile(rf"get_ipython\(\)\.run_cell_magic\('time', '', {_STRING}\)\s*")
 _TIMED_LINE: Final = re.compile(rf"get_ipython\(\)\.run_line_magic\('time', {_STRING}\)$", re.MULTILINE)
 
+
+class CellRun(NamedTuple):
+    """One run of a cell: the number that the notebook shows beside it, its id in the file, and when it began."""
+
+    number: int | None = None
+    cell_id: str = ""
+    time: str = ""
+
+
 _cells: list[str] = []
+_runs: dict[int, CellRun] = {}
+"""By position in `cells`, from 1."""
+_numbers: dict[str, int | None] = {}
+"""The latest number of each cell, by its id."""
 _script: Any = None
 """Stands for IPython's shell where a script is followed."""
 
@@ -31,6 +46,9 @@ def watch_cells(shell: Any) -> None:
     if shell_of(shell) is not shell:
         return
     _cells[:] = shell.history_manager.input_hist_parsed
+    _runs.clear()
+    _numbers.clear()
+    _runs.update((number + 1, CellRun(number)) for number in range(1, len(_cells)))
     _cells.extend(_silent_cell(shell.user_ns))
     shell.events.register("pre_run_cell", _remember)
 
@@ -59,6 +77,23 @@ def shell_of(shell: Any) -> Any:
 def cells() -> list[str]:
     """The code of every cell that ran, oldest first, with one statement on each line."""
     return [*map(one_per_line, _typed_cells())]
+
+
+def cell_run(position: int) -> CellRun:
+    """Returns the run of the cell at a position in `cells`, which counts from 1 as in `VariableAt`."""
+    return _runs.get(position, CellRun())
+
+
+def latest_number(cell_id: str) -> int | None:
+    """Returns the number of the last run of a cell; None if it has not run in this session."""
+    return _numbers.get(cell_id)
+
+
+def notebook_path() -> str:
+    """Returns the path of this session's notebook or script; empty if the front end does not tell it."""
+    names = variables()
+    known = names.get("__vsc_ipynb_file__") or names.get("__file__") or os.environ.get("JPY_SESSION_NAME")
+    return known if isinstance(known, str) and known.endswith((".ipynb", ".py", ".ipy")) else ""
 
 
 def running_line(frame: FrameType, instruction: int | None = None) -> int:
@@ -134,3 +169,16 @@ def _marimo() -> Any:
 
 def _remember(info: Any) -> None:
     _cells.append(getattr(info, "transformed_cell", None) or current_shell().transform_cell(info.raw_cell))
+    shell = current_shell()
+    if not hasattr(shell, "displayhook"):
+        return
+    if info.store_history:
+        time = datetime.now(UTC).isoformat(timespec="seconds")
+        run = CellRun(shell.displayhook.prompt_count, getattr(info, "cell_id", None) or "", time)
+    elif any(is_cell(frame, shell.user_ns) for frame, _ in walk_stack(None)):
+        run = cell_run(len(_cells) - 1)  # A magic such as %%capture runs its body as another cell.
+    else:
+        return
+    _runs[len(_cells)] = run
+    if run.cell_id:
+        _numbers[run.cell_id] = run.number

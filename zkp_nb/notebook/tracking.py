@@ -31,6 +31,7 @@ from zkp_nb.notebook.change_detection import Held, Span, exposed_arrays, writes_
 from zkp_nb.notebook.code.lineage import Made, globals_read, read_cell
 from zkp_nb.notebook.derivations import from_code, layout_of, remember_layout
 from zkp_nb.notebook.earlier_steps import earlier_steps
+from zkp_nb.notebook.noting import describe_step
 from zkp_nb.notebook.origins import Origin, Origins
 from zkp_nb.notebook.reads import Read
 from zkp_nb.notebook.scheduling import Job
@@ -539,6 +540,10 @@ class Tracker:
             held,
             table=self._tables.get(version.digest),
             is_displayed=last is not None,
+        )
+        sites = (read.site for file, read in look.read_as.items() if file.digest == version.digest)
+        version.note = describe_step(
+            at, held, is_source=not sources, is_tracked=True, is_displayed=bool(last), read_by=next(sites, "")
         )
         version.constants = job.written.values
         version.explained.clear()

@@ -11,6 +11,7 @@ from zkp_nb.table.frames import is_pandas
 
 if TYPE_CHECKING:
     from zkp_nb.proving.project.committed_tables import VariableAt
+    from zkp_nb.proving.vault.step_notes import StepNote
     from zkp_nb.receipt import Dataset, Receipt
 
 State = Literal["pending", "deferred", "proven", "asserted", "committed", "failed"]
@@ -34,6 +35,7 @@ class Version:
         optional: no variable's frame has it, so it is logged only if it is proven exactly.
         constants: the literals of its code.
         explained: by their `id`, the frames that its receipt is about. Other code can give equal rows by chance.
+        note: its cell, its calls and its file, which the vault gets once it is logged.
     """
 
     name: str
@@ -49,6 +51,7 @@ class Version:
     optional: bool = False
     constants: frozenset[object] = field(default=frozenset(), repr=False)
     explained: WeakValueDictionary[int, object] = field(default_factory=WeakValueDictionary, repr=False)
+    note: StepNote | None = field(default=None, repr=False)
 
 
 def is_followed(value: object) -> bool:

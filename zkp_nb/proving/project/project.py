@@ -41,6 +41,7 @@ from zkp_nb.proving.project.recorder import Recorder
 from zkp_nb.proving.project.step import Chosen, Step
 from zkp_nb.proving.project.workspace import Workspace
 from zkp_nb.proving.vault import Vault
+from zkp_nb.proving.vault.step_notes import StepNotes
 from zkp_nb.proving.vault.vault import FILE_NAME
 from zkp_nb.receipt import Dataset, Receipt, without_project
 from zkp_nb.table.index import omitted_index
@@ -454,6 +455,11 @@ class Project:
     def _digest_of(self, dataset_id: str) -> bytes | None:
         """The content digest of one of this project's own datasets; None for any other."""
         return self._vault._digest_of(dataset_id)
+
+    @property
+    def _step_notes(self) -> StepNotes:
+        """What the user did to make each dataset."""
+        return StepNotes(self._vault)
 
     def _publications(self) -> list[PublicationRecord]:
         """The notebooks that were published from this project, the oldest first."""

@@ -7,7 +7,7 @@ from __future__ import annotations
 
 from collections.abc import Iterator, Mapping, Sequence
 from dataclasses import dataclass, field
-from typing import Final
+from typing import Final, NamedTuple
 
 from zkp_nb.circuits.naming import fence
 from zkp_nb.circuits.wording import count_of
@@ -19,19 +19,31 @@ from zkp_nb.verification.actions.rows import Reader, Relation
 
 _STATISTICS: Final = {"avg": "mean", "min": "minimum", "max": "maximum"}
 
+
+class Wording(NamedTuple):
+    """The words before and after a list of columns. Columns with the same wording share a sentence.
+
+    Attributes:
+        label: the action in two or three words, if "Added columns" or "Changed columns" would say less.
+    """
+
+    before: str
+    after: str = ""
+    label: str = ""
+
+
 _CHANGES: Final = {
-    "lower": ("lowercased ", ""),
-    "upper": ("uppercased ", ""),
-    "title": ("put ", " in title case"),
-    "to_number": ("converted ", " to numbers, or to missing where that fails"),
-    "to_string": ("converted ", " to strings"),
+    "lower": Wording("lowercased ", label="Changed case"),
+    "upper": Wording("uppercased ", label="Changed case"),
+    "title": Wording("put ", " in title case", "Changed case"),
+    "to_number": Wording("converted ", " to numbers, or to missing where that fails", "Converted types"),
+    "to_string": Wording("converted ", " to strings", "Converted types"),
 }
+
+_FILLED: Final = "Filled missing values"
 
 _WHITESPACE: Final = frozenset(" \t\n\r\x0b\x0c\xa0")
 _ZERO, _ONE = (Literal(type="number", value=digit) for digit in "01")
-
-Wording = tuple[str, str]
-"""The words before and after a list of columns. Columns with the same wording share a sentence."""
 
 
 @dataclass
@@ -40,6 +52,7 @@ class _Group:
 
     names: list[str] = field(default_factory=list)
     values: list[str] = field(default_factory=list)
+    is_new: bool = False
 
 
 class ColumnActions:
@@ -52,9 +65,18 @@ class ColumnActions:
     def __init__(self, reader: Reader, rows: Relation, models: Mapping[str, tuple[str, str]]) -> None:
         self._reader, self._formulas, self._rows, self._models = reader, reader.formulas, rows, models
 
-    def __iter__(self) -> Iterator[str]:
+    def labels(self) -> Iterator[str]:
+        """Yields the actions in two or three words each, without names or constants."""
+        groups, dropped = self._changes()
+        for steps, group in groups.items():
+            verb = "Added" if group.is_new else "Changed"
+            yield from (wording.label or f"{verb} columns" for wording in steps)
+        if dropped:
+            yield "Dropped columns"
+
+    def _changes(self) -> tuple[dict[tuple[Wording, ...], _Group], list[str]]:
+        """The new and changed columns by their wordings, and the names of the dropped ones."""
         columns, own = self._rows.columns, self._rows.own
-        same = [name for name, expr in columns.items() if own.get(name) == expr]
         dropped = {expr: name for name, expr in own.items() if name not in columns}
         groups: dict[tuple[Wording, ...], _Group] = {}
         for name, expr in columns.items():
@@ -62,7 +84,9 @@ class ColumnActions:
                 continue
             value = ""
             if name not in own and expr in dropped:
-                wordings: Sequence[Wording] = [(f"renamed {fence(dropped.pop(expr))} to ", "")]
+                wordings: Sequence[Wording] = [
+                    Wording(f"renamed {fence(dropped.pop(expr))} to ", label="Renamed columns")
+                ]
             elif name not in own and (indicator := self._match_indicator(expr)):
                 wordings, value = [indicator[0]], indicator[1]
             else:
@@ -70,8 +94,15 @@ class ColumnActions:
             group = groups.setdefault(tuple(wordings), _Group())
             group.names.append(fence(name))
             group.values += [value] if value else []
+            group.is_new = name not in own
+        return groups, [*dropped.values()]
+
+    def __iter__(self) -> Iterator[str]:
+        columns, own = self._rows.columns, self._rows.own
+        same = [name for name, expr in columns.items() if own.get(name) == expr]
+        groups, dropped = self._changes()
         for steps, group in groups.items():
-            for before, after in steps:
+            for before, after, _ in steps:
                 names = short_list(group.names) if after or before.endswith(" ") else ""
                 values = (
                     short_list(group.values) + ", respectively" * (len(group.values) > 1)
@@ -89,28 +120,28 @@ class ColumnActions:
             yield "formulas read the columns as they were before this step"
         same = [] if self._rows.is_grouped else same
         yield from _describe_dropped_and_kept(
-            [*map(fence, same)], [*map(fence, dropped.values())], has_others=bool(groups)
+            [*map(fence, same)], [*map(fence, dropped)], has_others=bool(groups)
         )
 
     def _column_wordings(self, name: str, expr: Expr) -> Sequence[Wording]:
         rows, formulas = self._rows, self._formulas
         verb = "replaced" if name in rows.own else "computed" if rows.is_grouped else "added"
         if isinstance(expr, Opaque):
-            return [("replaced " if name in rows.own else "added ", " with values that are not proven")]
+            return [
+                Wording("replaced " if name in rows.own else "added ", " with values that are not proven")
+            ]
         leaf = formulas.leaf(expr)
         if leaf and leaf.column == name and name not in rows.own and leaf in self._reader.origins:
-            return [("took ", f" from {fence(leaf.table or self._table_alias(leaf))}")]
+            return [
+                Wording("took ", f" from {fence(leaf.table or self._table_alias(leaf))}", "Joined tables")
+            ]
         if name in rows.own and (changes := self._change_wordings(expr, rows.own[name])):
             return changes
         table, noun = self._models.get(name, (None, ""))
         formula = code_span(f"{identifier(name)} = {formulas.sql(expr)}")
         if not noun and GAP not in formula:
-            return [
-                (
-                    f"{'set' if name in rows.own else verb} {formula}{formulas.scope_notes(rows.scopes, expr)}",
-                    "",
-                )
-            ]
+            verb = "set" if name in rows.own else verb
+            return [Wording(f"{verb} {formula}{formulas.scope_notes(rows.scopes, expr)}")]
         sources = (
             source
             for source in formulas.source_columns(expr)
@@ -119,7 +150,13 @@ class ColumnActions:
         read = [*dict.fromkeys(code_span(it.text) if it.table else fence(it.column or "") for it in sources)]
         how = f"the predictions of the hidden {noun} {fence(self._reader.names[table])}" if table else ""
         how = f", based on {how}{' for ' * bool(read)}" if how else f" by a long formula{' of ' * bool(read)}"
-        return [(f"{verb} ", f"{how}{short_list(read) if read else ''} {GAP}")]
+        return [
+            Wording(
+                f"{verb} ",
+                f"{how}{short_list(read) if read else ''} {GAP}",
+                "Added predictions" if table else "",
+            )
+        ]
 
     def _table_alias(self, leaf: Leaf) -> str:
         aliases = (alias for alias, leaves in self._rows.tables.items() if leaf in leaves)
@@ -129,7 +166,7 @@ class ColumnActions:
         """The idioms that, one after another, turn a column into an expression; None if there are none."""
         if expr == source:
             return []
-        inner, wording = self._match_outer_change(expr) or (None, ("", ""))
+        inner, wording = self._match_outer_change(expr) or (None, Wording(""))
         earlier = None if inner is None else self._change_wordings(inner, source)
         return None if earlier is None else [*earlier, wording]
 
@@ -141,20 +178,24 @@ class ColumnActions:
             case Call(function="trim", args=(inner, Literal(type="string", value=characters))) if {
                 *characters
             } >= _WHITESPACE and characters.isspace():
-                return inner, ("stripped whitespace from ", "")
+                return inner, Wording("stripped whitespace from ", label="Stripped whitespace")
             case Call(
                 function="round" | "round_even", args=(inner, Literal(type="number", value=digits))
             ) if digits.isdecimal() and len(digits) < 3:
-                return inner, ("rounded ", f" to {count_of(int(digits), 'decimal place')}")
+                return inner, Wording(
+                    "rounded ", f" to {count_of(int(digits), 'decimal place')}", "Rounded numbers"
+                )
             case Call(function="coalesce", args=(inner, Literal() as value)):
-                return inner, ("filled missing ", f" with {self._formulas.code_spans(value)[0]}")
+                return inner, Wording(
+                    "filled missing ", f" with {self._formulas.code_spans(value)[0]}", _FILLED
+                )
             case Call(function="coalesce", args=(inner, value)) if fill := self._match_statistic(
                 value, inner
             ):
                 measure, where = fill
                 is_median = measure.function == "quantile" and measure.fraction == "0.5"
                 if noun := "median" if is_median else _STATISTICS.get(measure.function):
-                    return inner, ("filled missing ", f" with its {noun}{where}")
+                    return inner, Wording("filled missing ", f" with its {noun}{where}", _FILLED)
             case Call(function="/", args=(Call(function="-", args=(inner, centre)), scale)):
                 return self._match_scaling(inner, centre, scale)
         return None
@@ -173,9 +214,13 @@ class ColumnActions:
         where = statistics[0][1]
         match [measure.function for measure, _ in statistics]:
             case ["avg", "var_pop" | "var_samp"] if len(parts) == 2:
-                return inner, ("standardized ", f" by the mean and standard deviation{where}")
+                return inner, Wording(
+                    "standardized ", f" by the mean and standard deviation{where}", "Scaled columns"
+                )
             case ["min", "max", "min"]:
-                return inner, ("scaled ", f" from 0 at the minimum to 1 at the maximum{where}")
+                return inner, Wording(
+                    "scaled ", f" from 0 at the minimum to 1 at the maximum{where}", "Scaled columns"
+                )
         return None
 
     def _match_statistic(self, expr: Expr, operand: Expr) -> tuple[Measure, str] | None:
@@ -207,7 +252,8 @@ class ColumnActions:
             case Call(function="=", args=(subject, Literal() as value)):
                 text, constant = self._formulas.code_spans(subject, value)
                 notes = self._formulas.scope_notes(self._rows.scopes, subject)
-                return ("added ", f" to mark where {text}{notes}{',' * bool(notes)} is "), constant
+                after = f" to mark where {text}{notes}{',' * bool(notes)} is "
+                return Wording("added ", after, "Added indicator columns"), constant
         return None
 
 

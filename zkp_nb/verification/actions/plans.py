@@ -12,8 +12,9 @@ from zkp_nb.circuits.plans.statement import PlanStatement
 from zkp_nb.circuits.statement import Records
 from zkp_nb.circuits.wording import count_of, name_of
 from zkp_nb.formats.plan.conditions import has_checks
+from zkp_nb.formats.plan.expressions import has_call
 from zkp_nb.formats.plan.models import Usage
-from zkp_nb.formats.plan.operators import Plan, Project, SortKey, fold, tables_of
+from zkp_nb.formats.plan.operators import Plan, Project, SortKey, fold, names_of, tables_of
 from zkp_nb.formats.plan.positions import top_sort
 from zkp_nb.formats.plan.shuffles import is_free_numbering
 from zkp_nb.formats.records import DatasetRecord
@@ -60,29 +61,64 @@ def plan_actions(
     """
     if is_free_numbering(plan):
         return ["Numbered the rows in an order that the prover chose."]
-    if fold(plan, lambda _, sizes: 1 + sum(sizes))[plan] > _MAX_OPERATORS:
-        return ["Ran a query that is too long to summarize."]
     reader = Reader(records, names)
+    if (read := read_plan(plan, reader, outputs)) is None:
+        return ["Ran a query that is too long to summarize."]
+    rows, result = read
+    sort = top_sort(plan)
+    clauses = _row_actions(rows, reader)
+    keys = reader.inline_keys(sort.keys, rows) if sort else ()
+    if not rows.is_single and not (sort and sort.limit == 1):
+        clauses += _sort_actions(reader, keys, rows, is_limited=bool(sort and (sort.limit or sort.offset)))
+    clauses += _cap_actions([*ColumnActions(reader, result, _model_columns(plan, records, outputs))])
+    if has_checks(plan):
+        clauses.append("checked that the data meet the conditions in the query")
+    return [*map(as_sentence, clauses)]
+
+
+def plan_labels(plan: Plan, records: Mapping[str, DatasetRecord], outputs: Sequence[str]) -> list[str]:
+    """Returns what a plan does, in two or three words for each kind of action. See `plan_actions`."""
+    if is_free_numbering(plan):
+        return ["Shuffled rows"]
+    reader = Reader(records, {table: table for table in records})
+    if (read := read_plan(plan, reader, outputs)) is None:
+        return ["Ran a long query"]
+    rows, result = read
+    labels = [*rows.labels]
+    sort = top_sort(plan)
+    keys = reader.trim_input_order_keys(reader.inline_keys(sort.keys, rows), rows) if sort else ()
+    if keys and has_call([keys[0].expr], "shuffled"):
+        labels += [] if "Sampled rows" in labels else ["Shuffled rows"]
+    elif keys and not rows.is_grouped and "Joined tables" not in labels and "Stacked rows" not in labels:
+        labels.append("Sorted rows")
+    if not rows.is_grouped:
+        labels += ColumnActions(reader, result, _model_columns(plan, records, outputs)).labels()
+    return labels
+
+
+def read_plan(plan: Plan, reader: Reader, outputs: Sequence[str]) -> tuple[Relation, Relation] | None:
+    """Returns the rows that a plan sorts, and its result with these names; None if the plan is too long to read."""
+    if fold(plan, lambda _, sizes: 1 + sum(sizes))[plan] > _MAX_OPERATORS:
+        return None
     sort = top_sort(plan)
     rows = result = reader.read(sort or plan)
     if sort and isinstance(plan, Project):
         result = reader.project(plan, rows)
-    renamed = dict(zip(result.columns, outputs, strict=True))
-    result = replace(result, columns={renamed[name]: expr for name, expr in result.columns.items()})
-    models = {
+    return rows, replace(result, columns=dict(zip(outputs, result.columns.values(), strict=True)))
+
+
+def _model_columns(
+    plan: Plan, records: Mapping[str, DatasetRecord], outputs: Sequence[str]
+) -> dict[str, tuple[str, str]]:
+    """See the `models` of `ColumnActions`."""
+    schemas = {table: [column.name for column in record.data_columns] for table, record in records.items()}
+    renamed = dict(zip(names_of(plan, schemas), outputs, strict=True))
+    return {
         renamed[name]: (table, NOUNS[usage.kind])
         for table in records
         if (usage := Usage(plan, table)).kind == "trees" or has_coefficients(records[table])
         for name in usage.outputs
     }
-    clauses = _row_actions(rows, reader)
-    keys = reader.inline_keys(sort.keys, rows) if sort else ()
-    if not rows.is_single and not (sort and sort.limit == 1):
-        clauses += _sort_actions(reader, keys, rows, is_limited=bool(sort and (sort.limit or sort.offset)))
-    clauses += _cap_actions([*ColumnActions(reader, result, models)])
-    if has_checks(plan):
-        clauses.append("checked that the data meet the conditions in the query")
-    return [*map(as_sentence, clauses)]
 
 
 def _row_actions(rows: Relation, reader: Reader) -> list[str]:

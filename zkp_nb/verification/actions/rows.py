@@ -11,7 +11,18 @@ from zkp_nb.circuits.naming import fence
 from zkp_nb.circuits.wording import count_of
 from zkp_nb.formats.plan import operators as op
 from zkp_nb.formats.plan.expression_text import identifier
-from zkp_nb.formats.plan.expressions import NULL, TRUE, Call, Column, Expr, Literal, all_of, call, conjuncts
+from zkp_nb.formats.plan.expressions import (
+    NULL,
+    TRUE,
+    Call,
+    Column,
+    Expr,
+    Literal,
+    all_of,
+    call,
+    conjuncts,
+    has_call,
+)
 from zkp_nb.formats.plan.measure_text import aggregate_text, window_text
 from zkp_nb.formats.plan.regression_text import estimate_text
 from zkp_nb.formats.plan.select_text import prediction_text
@@ -38,6 +49,7 @@ class Relation:
     Attributes:
         start: the table that its rows come from, in backticks.
         actions: what was done to those rows, as clauses.
+        labels: the same in two or three words each, without names or constants.
         columns: the definition of each column.
         tables: the leaves of each joined table, by its alias.
         own: the columns of the first table, by name; after an aggregate, the columns that are its keys.
@@ -52,6 +64,7 @@ class Relation:
     own: Mapping[str, Expr]
     order: tuple[Expr, ...] = ()
     actions: tuple[str, ...] = ()
+    labels: tuple[str, ...] = ()
     marks: frozenset[object] = frozenset()
     is_grouped: bool = False
     is_single: bool = False
@@ -72,9 +85,9 @@ class Relation:
         """See `Leaf.scopes`."""
         return self.identity | self.marks
 
-    def with_action(self, action: str) -> Relation:
+    def with_action(self, action: str, label: str) -> Relation:
         """The relation with one more action."""
-        return replace(self, actions=(*self.actions, action), is_single=False)
+        return replace(self, actions=(*self.actions, action), labels=(*self.labels, label), is_single=False)
 
 
 class Reader:
@@ -140,10 +153,11 @@ class Reader:
         inlined = (self.formulas.inline(term, rows.columns) for term in conjuncts(plan.predicate))
         terms = [term for whole in inlined for term in conjuncts(whole)]
         if action := self._row_range_action(terms, rows):
-            return rows.with_action(action)
+            is_shuffled = any(has_call([term], "shuffled") for term in terms)
+            return rows.with_action(action, "Sampled rows" if is_shuffled else "Took a range of rows")
         for term in terms:
             if action := self._dedup_action(term, rows):
-                rows = rows.with_action(action)
+                rows = rows.with_action(action, "Removed duplicates")
                 terms.remove(term)
                 break
         present = [
@@ -152,7 +166,8 @@ class Reader:
         if present and len(present) == len(terms):
             missing = short_list(self.formulas.code_spans(*present), "or")
             return rows.with_action(
-                f"dropped the rows with missing {missing}{self._scope_notes(rows, *present)}"
+                f"dropped the rows with missing {missing}{self._scope_notes(rows, *present)}",
+                "Dropped rows with missing values",
             )
         # A long condition becomes several actions. Only the first of them is about all of these rows.
         while terms:
@@ -161,7 +176,9 @@ class Reader:
                 size += 1
             condition, terms = all_of(terms[:size]), terms[size:]
             noun = "groups" if rows.is_grouped else "rows"
-            rows = rows.with_action(f"kept the {noun} where {self._condition_text(condition, rows)}")
+            rows = rows.with_action(
+                f"kept the {noun} where {self._condition_text(condition, rows)}", f"Filtered {noun}"
+            )
         return rows
 
     def _condition_text(self, condition: Expr, rows: Relation) -> str:
@@ -258,7 +275,9 @@ class Reader:
         by = "" if keys else " in an arbitrary order"
         if shown := self.trim_input_order_keys(keys, rows):
             by = f" by {self.formulas.order_text(shown)}{self._scope_notes(rows, *(key.expr for key in shown))}"
-        return rows.with_action(_slice_action(plan.offset, plan.limit and plan.offset + plan.limit) + by)
+        return rows.with_action(
+            _slice_action(plan.offset, plan.limit and plan.offset + plan.limit) + by, "Took a range of rows"
+        )
 
     def _measure_leaf(self, measure: op.Measure, rows: Relation, partition: tuple[Expr, ...] | None) -> Leaf:
         """The leaf of a window function or, without a partition, of an aggregate."""
@@ -300,6 +319,7 @@ class Reader:
         rows = self.read(source)
         keys, mark = self._inline_columns(plan.keys, rows), object()
         action, per = "aggregated all rows into one", ""
+        label = "Aggregated rows" if plan.measures else "Removed duplicates"
         if keys:
             by = short_list(self.formulas.code_spans(*keys.values())) + self._scope_notes(
                 rows, *keys.values()
@@ -316,7 +336,7 @@ class Reader:
             value.meaning = per + value.meaning
             columns[measure.name] = self.formulas.add(value)
         return replace(
-            rows.with_action(action),
+            rows.with_action(action, label),
             columns=columns,
             own={
                 leaf.column: expr
@@ -362,7 +382,7 @@ class Reader:
             for output in plan.outputs
         }
         return replace(
-            rows.with_action(f"fitted {model}"),
+            rows.with_action(f"fitted {model}", "Fitted a regression"),
             columns=columns,
             own={},
             order=(),
@@ -396,13 +416,22 @@ class Reader:
         else:
             actions += (_PAIRED + other,)
         if plan.how in ("semi", "anti"):
-            return replace(left, actions=actions, is_single=False)
+            return replace(left, actions=actions, labels=(*left.labels, "Filtered rows"), is_single=False)
+        labels = left.labels
+        if (
+            plan.how != "left"
+            or not right.is_grouped
+            or not {*op.tables_of(plan.right)} <= {*op.tables_of(plan.left)}
+        ):
+            labels += ("Joined tables",)  # Otherwise it looks up statistics of the same rows.
         columns = {
             **(self._null_unless_matched(left) if plan.how in ("right", "full") else left.columns),
             **(self._null_unless_matched(right) if plan.how in ("left", "full") else right.columns),
         }
         order = left.order + (() if right.is_single else right.order)
-        return replace(left, columns=columns, tables=tables, order=order, actions=actions, is_single=False)
+        return replace(
+            left, columns=columns, tables=tables, order=order, actions=actions, labels=labels, is_single=False
+        )
 
     def _alias_join_tables(self, left: Relation, right: Relation) -> tuple[dict[str, Sequence[Leaf]], str]:
         """The tables of a join, and the phrase for its right side, whose ambiguous columns get their table's name."""
@@ -463,7 +492,9 @@ class Reader:
         both = (order["part"], order["row"]) if len(order) == 2 else ()
         keys = tuple(key for key in both if not isinstance(key, Literal))
         actions = (f"stacked {stacked}",)
-        return Relation("several parts", columns, tables, own, keys, actions, frozenset([number]))
+        return Relation(
+            "several parts", columns, tables, own, keys, actions, ("Stacked rows",), frozenset([number])
+        )
 
     def _is_row_number(self, expr: Expr, rows: Relation) -> bool:
         return ((expr,) == rows.order and expr in self._positions) or (rows.is_single and expr == _FIRST)

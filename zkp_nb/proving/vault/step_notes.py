@@ -1,0 +1,115 @@
+"""What the user did to make each dataset, in their own words. It is private, so only the vault has it."""
+
+from __future__ import annotations
+
+import hashlib
+import json
+import re
+from contextlib import suppress
+from dataclasses import asdict, dataclass, fields
+from typing import Final
+
+from zkp_nb.proving.vault.vault import Vault
+from zkp_nb.util.addresses import base_name
+
+_PREFIX: Final = "step note "
+
+_MAX_NAMED_CALLS: Final = 3
+_MAX_QUERY: Final = 60
+
+
+@dataclass(frozen=True)
+class StepNote:
+    """The code that made a dataset, and where it ran. No part of it is proven.
+
+    Attributes:
+        variable: the one that held the frame; empty if a cell only displayed it.
+        code: the statements, without the credentials and query strings of addresses.
+        calls: the functions and methods that they apply to frames, in order.
+        cell: the number that the notebook shows beside the last statement's cell; None in a script.
+        first_cell: the same for the first statement. Without tracking, a step may span cells.
+        cell_id: the id of `cell` in the notebook's file, if the front end sends it.
+        notebook: the path of the notebook or script, if it is known.
+        time: when the code ran, in ISO 8601.
+        is_source: no committed table went into it.
+        files: the paths or addresses that a source was read from.
+        query: the SQL that it was read by.
+        is_as_read: the code did nothing to a source but read it.
+    """
+
+    variable: str = ""
+    code: str = ""
+    calls: tuple[str, ...] = ()
+    cell: int | None = None
+    first_cell: int | None = None
+    cell_id: str = ""
+    notebook: str = ""
+    time: str = ""
+    is_source: bool = False
+    files: tuple[str, ...] = ()
+    query: str = ""
+    is_as_read: bool = False
+
+    @property
+    def called(self) -> str:
+        """The last few calls, such as "dropna, drop_duplicates"; empty if there are none."""
+        shown = ", ".join(self.calls[-_MAX_NAMED_CALLS:])
+        return f"…, {shown}" if len(self.calls) > _MAX_NAMED_CALLS else shown
+
+    @property
+    def place(self) -> str:
+        """Its cells, such as "cell 7" or "cells 3 to 7"; empty if they are not known."""
+        if self.cell is None:
+            return ""
+        if self.first_cell in (None, self.cell):
+            return f"cell {self.cell}"
+        return f"cells {self.first_cell} to {self.cell}"
+
+    @property
+    def origin(self) -> str:
+        """A source's file without its folder, or the start of its query; empty if neither is known."""
+        if self.files:
+            return ", ".join(map(base_name, self.files))
+        query = re.sub(r"\s+", " ", self.query).strip()
+        return query if len(query) <= _MAX_QUERY else f"{query[: _MAX_QUERY - 1]}…"
+
+
+class StepNotes:
+    """The notes in a vault. A dataset has one for each notebook that made it."""
+
+    def __init__(self, vault: Vault) -> None:
+        self._vault = vault
+
+    def put(self, dataset_id: str, note: StepNote) -> None:
+        """Stores a note, unless the dataset has one that says more of its origin."""
+        notes = self.all_of(dataset_id)
+        # A saved frame that is read back is no source, and a source that code happens to reproduce is no step.
+        if any(known.code and known.is_source != note.is_source for known in notes):
+            return
+        known = next((known for known in notes if known.notebook == note.notebook), None)
+        if known is not None and ((known.code and not note.code) or (known.origin and not note.origin)):
+            return
+        notebook = hashlib.sha256(note.notebook.encode(errors="surrogatepass")).hexdigest()[:16]
+        self._vault.put_note(f"{_PREFIX}{dataset_id}{notebook}", dataset_id, json.dumps(asdict(note)))
+
+    def get(self, dataset_id: str, notebook: str = "") -> StepNote | None:
+        """Returns a dataset's note from a notebook, or else its newest one."""
+        notes = self.all_of(dataset_id)
+        return next((note for note in notes if note.notebook == notebook), next(iter(notes), None))
+
+    def all_of(self, dataset_id: str) -> list[StepNote]:
+        """Returns a dataset's notes, the newest first. A damaged one is left out, since no proof needs it."""
+        notes = []
+        for text in self._vault.notes(_PREFIX + dataset_id):
+            with suppress(ValueError, TypeError):
+                notes.append(_parse(text))
+        return notes
+
+
+def _parse(text: str) -> StepNote:
+    """Reads a note. Fields of later releases are ignored."""
+    stored = json.loads(text)
+    values = {field.name: stored[field.name] for field in fields(StepNote) if field.name in stored}
+    for name in ("calls", "files"):
+        values[name] = tuple(values.get(name, ()))
+    return StepNote(**values)
