@@ -37,6 +37,7 @@ from zkp_nb.proving.disclosure.policy import Policy, unpadded_error
 from zkp_nb.proving.project.adopted import AdoptedTable, AdoptedTables
 from zkp_nb.proving.project.committing import commit_table
 from zkp_nb.proving.project.kept_datasets import KeptDataset, is_published, note_record
+from zkp_nb.proving.project.outlines import Outline
 from zkp_nb.proving.project.setup_change import warn_of_recommit
 from zkp_nb.proving.project.string_types import with_default_encodings
 from zkp_nb.proving.setup_size import capacity_of
@@ -99,6 +100,7 @@ class Content:
         lookalike: an adopted table that this source was probably meant to be, and the source with its dates.
         needs_padding: its row count must not become public.
         reading: for its record.
+        outline: by which a saved copy of it is recognized; None for a table on Dask workers.
     """
 
     table: Table
@@ -108,6 +110,7 @@ class Content:
     lookalike: tuple[AdoptedTable, Table] | None = None
     needs_padding: bool = False
     reading: str = ""
+    outline: Outline | None = None
 
 
 class CommittedTables:
@@ -251,7 +254,8 @@ class CommittedTables:
             table = adopted.with_adopted_date_types(table, frame)
         # Declared scales may round, so a frame is identified by its unrounded content.
         is_rounded = any(column.type.rounded for column in table.columns)
-        digest = from_frame(frame).digest if is_rounded else table.digest
+        unrounded = from_frame(frame) if is_rounded else table
+        digest = unrounded.digest
         known = self._ranked_datasets(digest, variable, adopted)
         own = _recorded_types(known)
         parents = [self._held[name].table for name in sources]
@@ -271,7 +275,25 @@ class CommittedTables:
             others = [self._held[name].table for name in self if name not in sources]
             table = with_default_encodings(table, {*types, *(widths or ())}, parents, others)
         lookalike = None if sources else adopted.find_lookalike(table, frame)
-        return Content(table, known, digest, lookalike=lookalike)
+        return Content(table, known, digest, lookalike=lookalike, outline=Outline.of(unrounded))
+
+    @property
+    def vault(self) -> Vault:
+        """The project's vault."""
+        return self._vault
+
+    def load(self, table: Table, dataset_id: str) -> DatasetRecord | None:
+        """Loads a dataset from its values; None if it is not this table under the setup in use."""
+        for known in self._datasets_by_digest(table.digest, made_for_a_proof=False):
+            if known.record.id == dataset_id:
+                return known.record if self._cache_as_recorded(table, known) else None
+        return None
+
+    def _cache_as_recorded(self, table: Table, known: Known) -> bool:
+        """Caches a table under the names and in the types of a dataset's record, if it can take them."""
+        types = _recorded_types([known])
+        typed = as_recorded(table, [*types]).aligned(types)
+        return self._cache_if_types_match(Content(typed, [known], table.digest), known)
 
     def adopted(self) -> AdoptedTables:
         """The tables that this project has adopted so far."""
@@ -328,11 +350,8 @@ class CommittedTables:
         known = self._ranked_datasets(table.digest, variable, adopted)
         if not known:
             return None
-        record = known[0].record
-        types = _recorded_types(known)
-        typed = as_recorded(table, [*types]).aligned(types)
-        self._cache_if_types_match(Content(typed, known, table.digest), known[0])
-        return record
+        self._cache_as_recorded(table, known[0])
+        return known[0].record
 
     def datasets_of(self, frame: object) -> list[str]:
         """Ids of all datasets with a frame's content, in whatever types."""
@@ -517,6 +536,8 @@ class CommittedTables:
         record, seed = new.record, new.seed
         check_receipt_size(self._prover.verification_key(), [record])
         self._vault.put_opening(record.id, seed, content.digest, record.name)
+        if content.outline:
+            content.outline.save(self._vault, record.id)
         if not (labels or isinstance(self._ledger, Ledger)):
             note_record(self._vault, record)  # The preview of a publication asks no server.
         return Known(record, seed)

@@ -70,8 +70,18 @@ class Step:
             self._frame = KnownStrings(held.table)
             self._content = Content(held.table, [Known(held.record, held.seed)], b"")
         else:
-            content = self._tables.read(self._frame, sources=[*sources, *others], variable=self._variable)
+            read = partial(
+                self._tables.read, self._frame, sources=[*sources, *others], variable=self._variable
+            )
+            content = read()
+            if not (sources or others or hints or content.known):
+                # Without claims, the search may still find a parent among the loaded tables.
+                explains = bool(claims) or not any(self._tables)
+                if workspace.continue_trail(frame, content, name, written, progress, explains=explains):
+                    content = read()
             self._content = workspace.streams.with_table_version(content, frame)
+        if not (self._named or self._dataset):
+            name = workspace.name_that_continues_trail(self._content, name, self._variable)
         self._name = name or (None if self._content.known else file_name(frame))
         self._sources = [source for source in sources if self._tables[source].table.n_rows]
         if written is None and self._content.table.is_remote and claims:
@@ -120,6 +130,11 @@ class Step:
         unchanged = subject.dataset_id in sources
         if unchanged and (known := self._latest_receipt(subject, ProofEntry)):
             return known
+        if self._variable and not (sources or self._hints):
+            # It may have been saved and read back.
+            known = self._latest_receipt(subject, ProofEntry)
+            if known and known.exact:
+                return known
         evidence = self._collect_evidence(subject, origins, None if unchanged else planning, chosen)
         try:
             outcome = self._prove_origin(evidence)

@@ -18,6 +18,7 @@ from zkp_nb.proving.disclosure.gate import Gate
 from zkp_nb.proving.disclosure.written import Written
 from zkp_nb.proving.inference.empty import with_rows
 from zkp_nb.proving.inference.origin import strongest
+from zkp_nb.proving.project import read_back
 from zkp_nb.proving.project.committed_tables import CommittedTables, Content, VariableAt
 from zkp_nb.proving.project.parent_resolution import Parentage
 from zkp_nb.proving.project.partitions.routing import Streams, file_name
@@ -64,12 +65,64 @@ class Workspace:
     ) -> tuple[DatasetRecord, float | None]:
         """Commits a frame unless it is known; see `CommittedTables.commit`."""
         content, name, variable = self._read(frame, name, scales, widths, written)
+        if content.known:
+            name = self.name_that_continues_trail(content, name, variable)
+        elif not (scales or widths or self.parentage.parents_in_code(variable)):
+            if self.continue_trail(frame, content, name, written, progress):
+                content, name, variable = self._read(frame, name, written=written)
         if not self.gate.policy.outputs_only or (variable and self.parentage.is_derived(variable)):
             return self.tables.commit(content, name, variable, progress)
         with self.gate.releasing():
             return self.tables.commit(
                 self.tables.apply_padding_policy(content, scales or ()), name, variable, progress
             )
+
+    def continue_trail(
+        self,
+        frame: object,
+        content: Content,
+        name: str | None,
+        written: Written | None,
+        progress: Progress | None,
+        *,
+        explains: bool = True,
+    ) -> bool:
+        """Proves a new frame without parents from the earlier result that it is a saved copy of, if there is one.
+
+        Args:
+            explains: if it only resembles one, the user is told why it is a new source.
+        """
+        with self.streams.cache_reads():
+            if read_back.continue_trail(self, self.streams.rows(frame), content, name, progress):
+                return True
+        if explains:
+            variable = self.variable_of(frame)
+            has_code = (written or self.code_literals(variable, frame)).known
+            is_source = has_code and not (variable and self.parentage.is_derived(variable))
+            name = name or (variable.name if variable else "data")
+            read_back.explain_new_source(self, content, name, is_source=is_source)
+        return False
+
+    def name_that_continues_trail(
+        self, content: Content, name: str | None, variable: VariableAt | None
+    ) -> str | None:
+        """The name under which to commit known content. An earlier result keeps its own, unless the user chose one."""
+        if name is None or variable is None or not (content.known and content.table.n_rows):
+            return name
+        if any(known.is_adopted or known.has_name(name) for known in content.known):
+            return name
+        earlier_id = content.known[0].record.id
+        has_parents = any(parent != earlier_id for parent in self.parentage.parents_in_code(variable))
+        if (
+            has_parents
+            or self.parentage.is_derived(variable)
+            or not read_back.is_result_of_a_step(self, earlier_id)
+        ):
+            return name
+        if name == variable.name:
+            return None
+        read_back.explain_new_name(self, content, name)
+        return name
 
     def commit_with_step(
         self, content: Content, name: str | None, variable: VariableAt | None, progress: Progress | None

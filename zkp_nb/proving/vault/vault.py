@@ -218,6 +218,12 @@ class Vault:
             query = "SELECT note FROM notes WHERE key > ? AND key < ? ORDER BY rowid DESC"
             return [note for (note,) in connection.execute(query, (prefix, f"{prefix}~")).fetchall()]
 
+    def _notes_matching(self, pattern: str) -> list[str]:
+        """The notes whose keys match a pattern in which `*` stands for any text, the newest first."""
+        with self._database.reading() as connection:
+            query = "SELECT note FROM notes WHERE key GLOB ? ORDER BY rowid DESC"
+            return [note for (note,) in connection.execute(query, (pattern,)).fetchall()]
+
     def forget(self, dataset_id: str) -> None:
         """Erase what is kept of a dataset, its seed also from the disk blocks of the file.
 

@@ -1,0 +1,225 @@
+"""Continues the trail of a frame that was saved and is read back, or says why it is a new source.
+
+A frame with the same values and types is the same dataset, and needs nothing from here. A CSV file loses the types of
+dates, though. The earlier table is then rebuilt from the frame, and one step proves the conversion.
+"""
+
+from __future__ import annotations
+
+import re
+import sys
+import threading
+from collections.abc import Iterator, Mapping
+from contextlib import suppress
+from dataclasses import dataclass, replace
+from typing import TYPE_CHECKING, Final
+
+import pyarrow as pa
+import pyarrow.compute as pc
+
+from zkp_nb.circuits.naming import fence
+from zkp_nb.errors import TableError
+from zkp_nb.formats.records import DatasetRecord
+from zkp_nb.proving.disclosure.written import Written
+from zkp_nb.proving.project.committed_tables import Content
+from zkp_nb.proving.project.outlines import Outline
+from zkp_nb.table import Table, column_of, from_frame
+from zkp_nb.util.reasons import Reason
+from zkp_nb.util.text import printable
+
+if TYPE_CHECKING:
+    from zkp_nb.progress import Progress
+    from zkp_nb.proving.project.derivations import Inputs, Reading
+    from zkp_nb.proving.project.workspace import Workspace
+
+_NOTE: Final = "new source "
+_TIME_KINDS: Final = frozenset({"text", "date", "timestamp"})
+_ISO_TIME: Final = re.compile(
+    r"\d{4}-\d\d-\d\d(?:(?P<separator>[ T])\d\d:\d\d:\d\d(?:\.(?P<fraction>\d{3}|\d{6}))?)?"
+)
+
+
+@dataclass(frozen=True)
+class _Conversion:
+    """How a column was saved and read: the kinds before and after, and the format of its strings, if it has any."""
+
+    saved_kind: str
+    read_kind: str
+    time_format: str
+
+
+@dataclass(frozen=True)
+class _ReadBack:
+    """The derivation of a frame that has the rows of a dataset, with some dates in another type.
+
+    Attributes:
+        columns: the name that the dataset has for each column of the frame.
+    """
+
+    dataset_id: str
+    columns: Mapping[str, str]
+    conversions: Mapping[str, _Conversion]
+
+    def readings(self, inputs: Inputs) -> list[Reading]:
+        """See `Derivation`."""
+        # Imported on first use, like the front ends themselves.
+        from zkp_nb.formats.plan.expressions import Column
+        from zkp_nb.frontends.pandas import times
+        from zkp_nb.frontends.pandas.cols import Col
+        from zkp_nb.frontends.relations.rows import Rows
+        from zkp_nb.frontends.symbolic import CONTEXT, Context, Source
+        from zkp_nb.proving.project.derivations import Reading
+
+        name, saved = inputs.add_dataset(self.dataset_id)
+        token = CONTEXT.set(Context())
+        try:
+            rows = Rows.scan(Source(name, saved.table.names, None, saved.table.n_rows))
+            columns = []
+            for label, committed in self.columns.items():
+                col = Col(Column(name=committed), "time")
+                conversion = self.conversions.get(label)
+                if conversion and conversion.read_kind == "text":
+                    col = times.strftime(col, conversion.time_format)
+                elif conversion and conversion.saved_kind == "text":
+                    col = times.to_datetime(replace(col, kind="string"), format=conversion.time_format)
+                columns.append((label, col.expr))
+            return [Reading(rows.result(columns), computed=False)]
+        finally:
+            CONTEXT.reset(token)
+
+
+def continue_trail(
+    workspace: Workspace, frame: object, content: Content, name: str | None, progress: Progress | None
+) -> bool:
+    """Proves a new frame from the result of an earlier step, if only the types of their dates differ."""
+    from zkp_nb.proving.project.step import Step  # A step calls this function.
+
+    if (outline := content.outline) is None or workspace.gate.policy.outputs_only:
+        return False
+    for earlier in outline.lookalikes(workspace.tables.vault):
+        restored = _restore_dates(frame, outline, earlier)
+        if restored is None or not is_result_of_a_step(workspace, earlier.dataset_id):
+            continue
+        table, conversions = restored
+        if (saved := workspace.tables.load(table, earlier.dataset_id)) is None:
+            continue
+        derivation = _ReadBack(saved.id, workspace.committed_names(saved.id, table.names), conversions)
+        written = Written(known=True, closed=True, header=True)
+        with workspace.tables.step_scope():
+            step = Step(workspace, frame, name, saved, (), (), written, progress)
+            if not step.why_inexact(derivation):
+                step.prove_derivation(derivation, (), "")
+                return True
+    return False
+
+
+def is_result_of_a_step(workspace: Workspace, dataset_id: str) -> bool:
+    """Whether the log has a step that made a dataset."""
+    return bool(workspace.ledger.find(dataset_id, ("outputs",)))
+
+
+def explain_new_source(workspace: Workspace, content: Content, name: str, *, is_source: bool) -> None:
+    """Tells the user why a frame does not continue the trail of the earlier result that it resembles, if any.
+
+    Args:
+        is_source: its code shows that no frame of this session led to it. Otherwise a loaded table may be its parent.
+    """
+    if (outline := content.outline) is None:
+        return
+    lookalikes = outline.lookalikes(workspace.tables.vault)
+    # An earlier failed copy may resemble it more than the original does.
+    lookalikes = [other for other in lookalikes if not why_new_source(workspace, other.dataset_id)]
+    closest = [
+        other for other in lookalikes if outline.similarity(other) == outline.similarity(lookalikes[0])
+    ]
+    results = [other for other in closest if is_result_of_a_step(workspace, other.dataset_id)]
+    if not results or (not is_source and any(other.dataset_id in workspace.tables for other in lookalikes)):
+        return
+    earlier = results[0]
+    # With other rows under the same names, it is as likely to be a new version of an earlier source.
+    if earlier.n_rows == outline.n_rows or results == closest:
+        _tell(
+            workspace,
+            content,
+            name,
+            workspace.ledger.dataset(earlier.dataset_id),
+            outline.difference(earlier),
+        )
+
+
+def explain_new_name(workspace: Workspace, content: Content, name: str) -> None:
+    """Tells the user that an earlier result becomes a new source, because they commit it under another name."""
+    reason = Reason("Its values are equal, but it got another name.", "Commit it without a name.")
+    _tell(workspace, content, name, content.known[0].record, reason)
+
+
+def why_new_source(workspace: Workspace, dataset_id: str) -> str:
+    """Why a source does not continue the trail of an earlier result that it resembles; "" if it resembles none."""
+    vault = workspace.tables.vault
+    digest = vault._digest_of(dataset_id)
+    note = vault.note(_NOTE + digest.hex()) if digest else None
+    return note if note and not is_result_of_a_step(workspace, dataset_id) else ""
+
+
+def _tell(
+    workspace: Workspace, content: Content, name: str, earlier: DatasetRecord, difference: Reason
+) -> None:
+    message = f"{fence(name)} is a new source, and does not continue the trail of {fence(earlier.name)}. {difference}"
+    workspace.tables.vault.put_note(_NOTE + content.digest.hex(), earlier.id, message)
+    # What tracking's thread prints would appear under an unrelated cell. Its status has the note.
+    if threading.current_thread() is threading.main_thread():
+        print(printable(f"Note: {message}"), file=sys.stderr)
+
+
+def _restore_dates(
+    frame: object, outline: Outline, earlier: Outline
+) -> tuple[Table, dict[str, _Conversion]] | None:
+    """The earlier table and the conversions since, if the frame differs only in its dates and column order."""
+    if outline.n_rows != earlier.n_rows or outline.digests.keys() != earlier.digests.keys():
+        return None
+    restored_columns, conversions = {}, {}
+    for name in outline.changed_columns(earlier):
+        saved_kind, read_kind = earlier.kinds[name], outline.kinds[name]
+        if saved_kind == read_kind or not {saved_kind, read_kind} <= _TIME_KINDS:
+            return None
+        for form, time_format in _forms_of_dates(frame, name):
+            if Outline.of(form).digests[name] == earlier.digests[name]:
+                restored_columns[name] = form.column(name)
+                conversions[name] = _Conversion(saved_kind, read_kind, time_format)
+                break
+        else:
+            return None
+    table = from_frame(frame)
+    columns = tuple(restored_columns.get(name) or table.column(name) for name in earlier.digests)
+    return Table(table.n_rows, columns), conversions
+
+
+def _forms_of_dates(frame: object, name: str) -> Iterator[tuple[Table, str]]:
+    """Yields a column as timestamps, dates and strings, each with the format of the strings that it is or came from."""
+    with suppress(pa.ArrowException, TableError, KeyError, TypeError, OverflowError):
+        values = pa.table({name: column_of(frame, name)})[name].combine_chunks()
+        timestamps = values.cast(pa.timestamp("us"))
+        days = timestamps.cast(pa.date32())
+        forms = [timestamps]
+        if days.cast(timestamps.type).equals(timestamps):
+            forms += [days, days.cast(pa.string())]
+        for form in forms:
+            yield from_frame(pa.table({name: form})), _format_of(values) or _format_of(form)
+        texts = timestamps.cast(pa.timestamp("s")).cast(pa.string())
+        for form in (texts, pc.replace_substring(texts, " ", "T")):
+            yield from_frame(pa.table({name: form})), _format_of(form)
+
+
+def _format_of(values: pa.Array[pa.Scalar[pa.DataType]]) -> str:
+    """The format of a column of ISO 8601 strings; "" for any other column."""
+    present = values.drop_null()
+    first = present[0].as_py() if len(present) else None
+    match = _ISO_TIME.fullmatch(first) if isinstance(first, str) else None
+    if match is None:
+        return ""
+    time_format = "%Y-%m-%d"
+    if match["separator"]:
+        time_format += f"{match['separator']}%H:%M:%S"
+    if match["fraction"]:
+        time_format += f".%{len(match['fraction'])}f"
+    return time_format
