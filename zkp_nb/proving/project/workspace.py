@@ -65,11 +65,10 @@ class Workspace:
     ) -> tuple[DatasetRecord, float | None]:
         """Commits a frame unless it is known; see `CommittedTables.commit`."""
         content, name, variable = self._read(frame, name, scales, widths, written)
-        if content.known:
-            name = self.name_that_continues_trail(content, name, variable)
-        elif not (scales or widths or self.parentage.parents_in_code(variable)):
-            if self.continue_trail(frame, content, name, written, progress):
-                content, name, variable = self._read(frame, name, written=written)
+        name = self.name_that_continues_trail(content, name, variable)
+        is_new_source = not (content.known or scales or widths or self.parentage.parents_in_code(variable))
+        if is_new_source and self.continue_trail(frame, content, name, written, progress):
+            content, name, variable = self._read(frame, name, written=written)
         if not self.gate.policy.outputs_only or (variable and self.parentage.is_derived(variable)):
             return self.tables.commit(content, name, variable, progress)
         with self.gate.releasing():
