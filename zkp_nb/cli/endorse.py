@@ -12,8 +12,10 @@ from click.core import ParameterSource
 
 from zkp_nb.cli.common import open_project
 from zkp_nb.cli.output import data_file, project_option, say
+from zkp_nb.cli.reading import FileOptions, file_options
 from zkp_nb.cli.signing import OPTIONS, RequestOptions, sign_after_asking
 from zkp_nb.errors import LedgerError, ReceiptError, ZkpError
+from zkp_nb.util.flags import flag_of
 
 if TYPE_CHECKING:
     from zkp_nb.formats.receipt import ReceiptFile
@@ -143,11 +145,13 @@ def site(folder: Path, withdraw: str | None, reason: str) -> None:
 @click.option(
     "--tables", is_flag=True, help="For receipts: also sign the commitments of the tables that they name."
 )
-def sign(paths: Sequence[Path], tables: bool, **options: Unpack[RequestOptions]) -> int:
+@file_options
+def sign(paths: Sequence[Path], tables: bool, reading: FileOptions, **options: Unpack[RequestOptions]) -> int:
     """Sign an author's tables, or add your signature to saved receipts.
 
-    Given an author's .request, it shows each table and how its file is read. None of the author's code is run. With
-    --statement it signs them, and writes a reply for the author. Every story on those tables then shows your signature.
+    Given an author's .request, it shows each table, and --compare compares it with your own file. None of the author's
+    code is run. With --statement it signs them, and writes a reply for the author. Every story on those tables then
+    shows your signature.
 
     Given receipts or their folder, it signs them, as for receipts from before you had a key. If any receipt does not
     verify, none is changed.
@@ -164,9 +168,9 @@ def sign(paths: Sequence[Path], tables: bool, **options: Unpack[RequestOptions])
     if any(kinds):
         if len(paths) > 1 or tables:
             raise click.UsageError("Give one request. To sign only some of its tables, use --table NAME.")
-        return sign_after_asking(paths[0], options)
-    if given := [name for name, value in options.items() if value]:
-        raise click.UsageError(f"--{given[0]} is only for a .request file. Leave it out.")
+        return sign_after_asking(paths[0], options, reading)
+    if given := [name for name, value in {**options, **reading.values}.items() if value]:
+        raise click.UsageError(f"{flag_of(given[0])} is only for a .request file. Leave it out.")
     _sign_receipts(paths, tables=tables)
     return 0
 

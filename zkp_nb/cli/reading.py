@@ -69,7 +69,6 @@ _OPTIONS: Final = {
         "An option for the store or catalog, such as profile=work. May be repeated.",
     ),
 }
-_COUNTS: Final = ("skip_rows", "header_rows", "skip_footer")
 
 
 @dataclass(frozen=True)
@@ -88,31 +87,17 @@ class FileOptions:
             among: all files of the command.
         """
         from zkp_nb.table import DataFile
+        from zkp_nb.table.readers.flags import options_of
 
         files = {path, *among}
-        options: dict[str, Any] = {"types": {}, "null_values": [], "storage_options": {}}
+        given = []
         for name, values in self.values.items():
             scoped = [_scope(value, files) for value in values]
             # Those for one file come last, and so override those for all.
-            for value in [value for scope in (None, path) for each, value in scoped if each == scope]:
-                if name == "types":
-                    column, equals, kind = value.rpartition("=")
-                    if not equals:
-                        raise click.BadParameter(
-                            "Write COLUMN=TYPE, such as zip=text.", param_hint=flag_of(name)
-                        )
-                    options[name][column] = kind
-                elif name == "storage_options":
-                    key, equals, setting = value.partition("=")
-                    if not equals:
-                        raise click.BadParameter("Write KEY=VALUE.", param_hint=flag_of(name))
-                    options[name][key] = setting
-                elif name == "null_values":
-                    options[name].append(value)
-                else:
-                    options[name] = int(value) if name in _COUNTS and value.isdecimal() else value
+            given += [(name, value) for scope in (None, path) for each, value in scoped if each == scope]
         try:
-            return DataFile(path, flag_prefix=f"{redacted(path)}:" if len(files) > 1 else "", **options)
+            prefix = f"{redacted(path)}:" if len(files) > 1 else ""
+            return DataFile(path, flag_prefix=prefix, **options_of(given))
         except TableError as error:
             raise click.UsageError(str(error)) from None
 

@@ -2,6 +2,7 @@
 
 from __future__ import annotations
 
+import base64
 from collections.abc import Callable, Sequence
 from pathlib import Path
 from typing import Final
@@ -11,10 +12,13 @@ from zkp_nb.ledger.keys import own_signer
 from zkp_nb.parties.file_pages import Reporter, card, paragraphs, run_action, send
 from zkp_nb.parties.publication.adopting import adopt_signatures
 from zkp_nb.parties.publication.author import default_author, ensure_key
-from zkp_nb.parties.signing.inspecting import LASTING, InspectedRequest, inspect_request
+from zkp_nb.parties.signing.inspecting import LASTING, InspectedRequest, InspectedTable, inspect_request
 from zkp_nb.parties.signing.records import usual_domain
 from zkp_nb.parties.signing.signing import parse_statement, sign_request
-from zkp_nb.views.markup import element, prose
+from zkp_nb.table.readers.flags import file_with_flags
+from zkp_nb.util.scratch import confidential_folder
+from zkp_nb.views import markup
+from zkp_nb.views.markup import Element, element, prose
 from zkp_nb.views.parties import heading
 
 
@@ -23,6 +27,7 @@ class _RequestPage:
 
     def __init__(self) -> None:
         self._inspected: InspectedRequest | None = None
+        self._own_file = bytearray()
 
     def inspect(self, name: str) -> None:
         self._inspected = None
@@ -32,7 +37,8 @@ class _RequestPage:
         tables = [
             {
                 "name": table.name,
-                "card": card(element("p", prose(sentence)) for sentence in table.sentences()),
+                "card": _table_card(table),
+                "comparison": element("p", prose(table._not_compared())),
             }
             for table in inspected.tables.values()
         ]
@@ -48,10 +54,29 @@ class _RequestPage:
 
     def save(self, table: str) -> None:
         inspected = self._shown()
-        path = inspected.tables[table].save(inspected.path.parent)
+        folder = inspected.path.parent
         send(
-            saved=f"Wrote {path.name} beside the request. In a spreadsheet program, import its columns as text."
+            saved=element("div", paragraphs(inspected.tables[table]._save_both(folder), folder)), table=table
         )
+
+    def receive(self, offset: int, content: str) -> None:
+        """Takes a part of the signer's own file, in base64. One message to a kernel holds only a few megabytes."""
+        self._own_file[offset:] = base64.b64decode(content)
+
+    def compare(self, table: str, name: str, size: int, flags: str) -> None:
+        """Compares a table with the file that was received."""
+        inspected = self._shown().tables[table]
+        content, self._own_file = self._own_file, bytearray()
+        if len(content) != size:
+            raise ZkpError(f"{name} did not arrive whole.", todo="Choose it again.")
+        Reporter()("Comparing", 0, 0)
+        with confidential_folder() as scratch:
+            path = scratch / Path(name).name
+            path.write_bytes(content)
+            comparison = inspected.compare(file_with_flags(path, flags))
+        verdict, *details = comparison.lines()
+        said = element("div", element("p", element("strong", prose(verdict))), markup.bullets(details))
+        send(comparison=said, table=table, matches=comparison.matches)
 
     def sign(self, statement: str, tables: Sequence[str], domain: str, name: str) -> None:
         inspected = self._shown()
@@ -67,6 +92,18 @@ class _RequestPage:
         if self._inspected is None:
             raise ZkpError("This page is out of date.", todo="Close the request, and open it again.")
         return self._inspected
+
+
+def _table_card(table: InspectedTable) -> Element:
+    sentences = [element("p", prose(sentence)) for sentence in table.sentences()]
+    warnings = [element("p", prose(warning), class_="zkp-warning") for warning in table.warnings()]
+    grids = []
+    for grid in table._grids():
+        cells = markup.table(grid.caption, grid.heads, grid.rows)
+        grids.append(
+            element("div", cells, class_="zkp-scroll", tabindex="0", role="group", aria_label=grid.caption)
+        )
+    return card(sentences, warnings, grids)
 
 
 def _check_reply(name: str) -> None:
@@ -88,6 +125,8 @@ _REQUEST_PAGE: Final = _RequestPage()
 _ACTIONS: Final[dict[str, Callable[..., None]]] = {
     "inspect": _REQUEST_PAGE.inspect,
     "save": _REQUEST_PAGE.save,
+    "receive": _REQUEST_PAGE.receive,
+    "compare": _REQUEST_PAGE.compare,
     "sign": _REQUEST_PAGE.sign,
     "check": _check_reply,
     "adopt": _adopt_reply,

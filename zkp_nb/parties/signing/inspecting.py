@@ -5,6 +5,7 @@ from __future__ import annotations
 import os
 from collections.abc import Iterator, Mapping, Sequence
 from dataclasses import dataclass
+from functools import cached_property
 from pathlib import Path
 from typing import Final
 
@@ -13,6 +14,7 @@ from zkp_nb.circuits.wording import count_of, listed
 from zkp_nb.errors import TableError, ZkpError
 from zkp_nb.formats.bundles import FILES, REQUEST, BundleError
 from zkp_nb.formats.methods.document import file_stem
+from zkp_nb.parties.signing.comparison.outcome import TableComparison, compare_table
 from zkp_nb.parties.signing.messages import (
     Request,
     RequestedTable,
@@ -20,11 +22,12 @@ from zkp_nb.parties.signing.messages import (
     damaged,
     open_message,
 )
+from zkp_nb.parties.signing.overview import Grid, column_ranges, file_warnings, first_rows
+from zkp_nb.parties.signing.saving import formula_warning, write_csv, write_workbook
+from zkp_nb.parties.signing.values import TableValues
 from zkp_nb.parties.sizes import unpacked_size
 from zkp_nb.proving.project.source_files import ReadTable
-from zkp_nb.table.cell_texts import cell_texts
 from zkp_nb.table.files import data_file
-from zkp_nb.util.files import write_private
 from zkp_nb.util.memory import available_memory
 from zkp_nb.util.scratch import confidential_folder
 from zkp_nb.util.text import printable
@@ -43,11 +46,38 @@ class InspectedTable:
     _requested: RequestedTable
     _file_name: str
     _read: ReadTable
+    _file_warnings: Sequence[str] = ()
 
     @property
     def name(self) -> str:
         """Its name in the request."""
         return self._requested.name
+
+    @cached_property
+    def _values(self) -> TableValues:
+        return TableValues(self._read)
+
+    def warnings(self) -> list[str]:
+        """Returns what your own program finds doubtful in its file and its cells."""
+        formulas = formula_warning(self._values)
+        return [*self._file_warnings, formulas] if formulas else [*self._file_warnings]
+
+    def _grids(self) -> list[Grid]:
+        return [first_rows(self._values), column_ranges(self._values)]
+
+    def compare(self, file: str | os.PathLike[str]) -> TableComparison:
+        """Compares its values with your own file, in any order of rows and columns.
+
+        Args:
+            file: a path, or a `DataFile` if it needs reading options.
+
+        Raises:
+            TableError: the file cannot be read, or is ambiguous.
+        """
+        return compare_table(self.name, self._values, data_file(file), self._read.reading.part)
+
+    def _not_compared(self) -> str:
+        return f"No comparison of {fence(self.name)} with a file of yours was made."
 
     def sentences(self) -> Iterator[str]:
         """Yields its size, its columns, and how its file was read."""
@@ -74,14 +104,29 @@ class InspectedTable:
             TableError: the file exists with other content, cannot be written, or a column has no text form.
         """
         path = Path(folder) / f"{file_stem(self.name)}.values.csv"
-        content = _csv_of(self._read)
-        try:
-            if path.exists() and path.read_bytes() != content:
-                raise TableError(f"{path} exists already.", todo="Move it away, or name another folder.")
-            write_private(path, content)
-        except OSError as error:
-            raise TableError(f"{path} cannot be written.", why=f"{error.strerror}.") from None
+        write_csv(self._values, path)
         return path
+
+    def save_workbook(self, folder: str | os.PathLike[str]) -> Path:
+        """Writes its values as a workbook whose cells are text, and returns the path.
+
+        Raises:
+            TableError: as for `save`, or the table exceeds the limits of a workbook.
+        """
+        path = Path(folder) / f"{file_stem(self.name)}.values.xlsx"
+        write_workbook(self._values, path)
+        return path
+
+    def _save_both(self, folder: str | os.PathLike[str]) -> Iterator[str]:
+        """Writes the CSV file and the workbook, and yields what to tell the signer."""
+        exact = self.save(folder)
+        try:
+            yield f"Wrote {self.save_workbook(folder)}. Open this one in a spreadsheet program."
+        except TableError as error:
+            yield f"No workbook was written. {error}"
+        yield f"Wrote {exact}, which has the exact values for other programs."
+        if formulas := formula_warning(self._values):
+            yield f"Do not open {exact.name} in a spreadsheet program. {formulas}"
 
 
 @dataclass(frozen=True, repr=False)
@@ -110,6 +155,9 @@ class InspectedRequest:
             first, *others = table.sentences()
             yield first
             yield from (f"  {sentence}" for sentence in others)
+            for grid in table._grids():
+                yield from (f"  {line}" for line in grid.lines())
+            yield from (f"! {warning}" for warning in table.warnings())
         yield LASTING
 
     def _chosen(self, names: Sequence[str]) -> list[InspectedTable]:
@@ -125,7 +173,8 @@ class InspectedRequest:
 def inspect_request(path: str | os.PathLike[str]) -> InspectedRequest:
     """Reads the tables in an author's request for a signature, and returns them for you to inspect.
 
-    None of the author's code runs. `tables[NAME].save(FOLDER)` writes the exact values of a table as CSV.
+    None of the author's code runs. `tables[NAME].compare(FILE)` compares a table with your own file, and
+    `tables[NAME].save_workbook(FOLDER)` writes its values for a spreadsheet program.
 
     Raises:
         ZkpError: the file is damaged, or is encrypted to another key.
@@ -134,6 +183,11 @@ def inspect_request(path: str | os.PathLike[str]) -> InspectedRequest:
         >>> list(zkp.inspect_request("pay.request").tables)
         ['staff']
     """
+    return open_request(path, inspects_files=True)
+
+
+def open_request(path: str | os.PathLike[str], *, inspects_files: bool) -> InspectedRequest:
+    """Reads the tables of a request. Inspecting their files for warnings reads each a second time."""
     with confidential_folder() as scratch, open_message(path, "request", REQUEST, Request, scratch) as opened:
         bundle, request = opened
         if len(bundle.manifest.tables) != len(request.tables):
@@ -141,7 +195,7 @@ def inspect_request(path: str | os.PathLike[str]) -> InspectedRequest:
         folder = bundle.extract(FILES, scratch)
         _check_size(bundle.name, folder)
         tables = {
-            table.name: _read(bundle.name, table, folder / place)
+            table.name: _read(bundle.name, table, folder / place, inspects_files)
             for table, place in zip(request.tables, bundle.manifest.tables, strict=True)
         }
     return InspectedRequest(Path(path), request, tables)
@@ -158,7 +212,7 @@ def _check_size(name: str, folder: Path) -> None:
             )
 
 
-def _read(name: str, table: RequestedTable, file: Path) -> InspectedTable:
+def _read(name: str, table: RequestedTable, file: Path, inspects_file: bool) -> InspectedTable:
     check_self_contained(table)
     try:
         read = ReadTable(table.reading, *table.reading.read(data_file(file)))
@@ -175,16 +229,5 @@ def _read(name: str, table: RequestedTable, file: Path) -> InspectedTable:
             why="Its file was changed, or your version of its reader differs from theirs.",
             todo="Ask for the request again, or for the table as Parquet.",
         )
-    return InspectedTable(table, file.name, read)
-
-
-def _csv_of(table: ReadTable) -> bytes:
-    """Every value is quoted, so that null differs from an empty string."""
-
-    def line_of(texts: Sequence[str | None]) -> str:
-        return (
-            ",".join("" if text is None else '"' + text.replace('"', '""') + '"' for text in texts) + "\r\n"
-        )
-
-    rows = zip(*map(cell_texts, table.cells.columns), strict=True)
-    return "".join([line_of(table.cells.names), *map(line_of, rows)]).encode()
+    warnings = list(file_warnings(file, read)) if inspects_file else []
+    return InspectedTable(table, file.name, read, warnings)

@@ -24,7 +24,7 @@ from zkp_nb.formats.signed_datasets import SignerStatement, parse_domain
 from zkp_nb.ledger.keys import required_signer
 from zkp_nb.parties.custody.committing import commit_tables, offline_project
 from zkp_nb.parties.encryption import parse_recipients
-from zkp_nb.parties.signing.inspecting import InspectedRequest, InspectedTable, inspect_request
+from zkp_nb.parties.signing.inspecting import InspectedRequest, InspectedTable, open_request
 from zkp_nb.parties.signing.messages import CONTRIBUTOR, Reply, Request, SignedTable, damaged, write_message
 from zkp_nb.parties.signing.plain_records import record_fault
 from zkp_nb.parties.signing.records import OwnSignature, own_setups_folder, own_signatures, usual_domain
@@ -118,7 +118,9 @@ def sign_request(
         >>> zkp.sign_request("pay.request", "Compared with the payroll export of 3 May").path.name
         'pay.signed'
     """
-    inspected = request if isinstance(request, InspectedRequest) else inspect_request(request)
+    inspected = (
+        request if isinstance(request, InspectedRequest) else open_request(request, inspects_files=False)
+    )
     asked = inspected._request
     signer = required_signer()
     if str(signer.key) == asked.author:

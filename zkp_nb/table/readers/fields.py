@@ -33,7 +33,7 @@ _TIMES: Final = (
     pa.date32(),
     *(pa.timestamp(unit, zone) for zone in (None, "UTC") for unit in ("us", "ns")),
 )
-_DATE_FORMATS: Final = (
+DATE_FORMATS: Final = (
     *("%d/%m/%Y", "%m/%d/%Y", "%d.%m.%Y", "%d-%m-%Y", "%m-%d-%Y", "%Y/%m/%d", "%Y.%m.%d", "%Y-%m-%d"),
     *(
         "%d/%m/%y",
@@ -277,7 +277,7 @@ class _Parser:
         if not pc.utf8_trim_whitespace(self.fields.text).equals(self.fields.text):
             self.reading.notes.append(f"In column {self.name!r}, spaces around values were kept.")
         if all_match(sample, r"\d.*\d{2}"):
-            formats = (day + time for day in _DATE_FORMATS for time in ("", " %H:%M", " %H:%M:%S"))
+            formats = (day + time for day in DATE_FORMATS for time in ("", " %H:%M", " %H:%M:%S"))
             options = [
                 self.file.type_option(self.name, f"{'timestamp' if '%H' in each else 'date'}:{each}")
                 for each in formats

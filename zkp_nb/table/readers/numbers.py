@@ -41,16 +41,17 @@ def with_ascii_signs(text: Any) -> Any:
 
 def decimal_separators(text: Any, file: DataFile) -> str:
     """The decimal separators under which every value is a number: none, `.`, `,`, or both."""
-    found = ""
-    for mark in file.known_decimal or ".,":
-        groups = ".,' ".replace(mark, "") if file.thousands is None else file.thousands
-        whole = [r"\d+", *(rf"[1-9]\d{{0,2}}(?:[{each}]\d{{3}})+" for each in groups)]
-        if "," in groups:
-            whole.append(r"[1-9]\d?(?:,\d\d)+,\d{3}")  # lakhs and crores
-        digits = rf"(?:(?:{'|'.join(whole)})(?:[{mark}]\d*)?|[{mark}]\d+)"
-        if all_match(text, rf"^[+-]?(?:{digits}(?:[eE][+-]?\d+)?|(?i:inf|infinity))$"):
-            found += mark
-    return found
+    return "".join(mark for mark in file.known_decimal or ".," if all_match(text, number_pattern(mark, file)))
+
+
+def number_pattern(mark: str, file: DataFile) -> str:
+    """Returns the regular expression of a number with this decimal separator."""
+    groups = ".,' ".replace(mark, "") if file.thousands is None else file.thousands
+    whole = [r"\d+", *(rf"[1-9]\d{{0,2}}(?:[{each}]\d{{3}})+" for each in groups)]
+    if "," in groups:
+        whole.append(r"[1-9]\d?(?:,\d\d)+,\d{3}")  # lakhs and crores
+    digits = rf"(?:(?:{'|'.join(whole)})(?:[{mark}]\d*)?|[{mark}]\d+)"
+    return rf"^[+-]?(?:{digits}(?:[eE][+-]?\d+)?|(?i:inf|infinity))$"
 
 
 def without_separators(text: Any, mark: str) -> Any:

@@ -1,0 +1,143 @@
+"""Writes the values of a requested table for its signer: exactly as CSV, and as a workbook of text cells."""
+
+from __future__ import annotations
+
+import io
+import re
+import zipfile
+from collections.abc import Callable, Iterator, Sequence
+from datetime import datetime
+from itertools import islice
+from pathlib import Path
+from typing import Final
+
+from zkp_nb.circuits.naming import fence
+from zkp_nb.circuits.wording import count_of, listed
+from zkp_nb.errors import TableError
+from zkp_nb.parties.signing.values import NUMBER_KINDS, TableValues, Texts
+from zkp_nb.util.files import write_private
+
+_SHEET_ROWS: Final = 1_048_575
+"""Below the header. Further rows go into further sheets."""
+
+_SHEET_COLUMNS: Final = 16_384
+_CELL_LENGTH: Final = 32_767
+_NEEDS_ESCAPE: Final = re.compile(r"[\x00-\x08\x0b-\x1f\ufffe\uffff]|_(?=x[0-9A-Fa-f]{4}_)")
+"""What XML cannot hold or would change, and text that looks like the escape for it."""
+
+_FORMULA: Final = re.compile(r"\s*(?:=|[-+@](?![\d.,\s]*$))")
+"""What a spreadsheet program evaluates in a CSV file, with or without quotes. A signed number is no formula."""
+
+_NAMED_CELLS: Final = 10
+
+
+def write_csv(values: TableValues, path: Path) -> None:
+    """Writes the values exactly. Each is quoted, so that null differs from an empty string."""
+    lines = []
+    for row in _rows(values):
+        cells = ("" if text is None else '"' + text.replace('"', '""') + '"' for text in row)
+        lines.append(",".join(cells) + "\r\n")
+    _write_once(path, "".join(lines).encode(), bytes)
+
+
+def write_workbook(values: TableValues, path: Path) -> None:
+    """Writes the values as text cells, which no spreadsheet program converts or evaluates."""
+    from openpyxl import Workbook
+    from openpyxl.cell import WriteOnlyCell
+    from openpyxl.writer.excel import ExcelWriter
+
+    def text_cell(text: str) -> object:
+        cell = WriteOnlyCell(sheet, _NEEDS_ESCAPE.sub(_escape, text))
+        cell.data_type = "s"
+        cell.number_format = "@"
+        return cell
+
+    rows = _rows(values)
+    header = next(rows)
+    _check_fits_workbook(values)
+    workbook = Workbook(write_only=True)
+    # Without a time in it, a second call can recognise the file.
+    workbook.properties.created = workbook.properties.modified = datetime(2000, 1, 1)
+    for number, _ in enumerate(range(0, values.n_rows or 1, _SHEET_ROWS), 1):
+        sheet = workbook.create_sheet(f"Values {number}" if values.n_rows > _SHEET_ROWS else "Values")
+        sheet.freeze_panes = "A2"
+        sheet.append([text_cell(name or "") for name in header])
+        for row in islice(rows, _SHEET_ROWS):
+            sheet.append([text_cell(text) if text else None for text in row])
+    content = io.BytesIO()
+    ExcelWriter(workbook, zipfile.ZipFile(content, "w", zipfile.ZIP_DEFLATED)).save()
+    _write_once(path, content.getvalue(), _members_of)
+
+
+def formula_warning(values: TableValues) -> str:
+    """Returns a sentence that names the cells which a spreadsheet program would run as formulas, or ""."""
+    places = []
+    for column in values.columns:
+        if _FORMULA.match(column.name):
+            places.append(f"the heading {fence(column.name)}")
+        if column.texts is None or column.kind in NUMBER_KINDS or column.kind == "duration":
+            continue
+        for row, text in enumerate(column.texts, 1):
+            if text and _FORMULA.match(text):
+                places.append(f"{fence(column.name)} in data row {row:,}")
+    if not places:
+        return ""
+    named = places[:_NAMED_CELLS]
+    if len(places) > _NAMED_CELLS:
+        named.append(f"{len(places) - _NAMED_CELLS:,} more")
+    return (
+        f"In a CSV file, a spreadsheet program would run {count_of(len(places), 'cell')} as a formula, "
+        f"and show something else than what you sign: {listed(named)}."
+    )
+
+
+def _rows(values: TableValues) -> Iterator[Sequence[str | None]]:
+    """Yields the header and the rows."""
+    columns: list[Texts] = []
+    for column in values.columns:
+        if column.texts is None:
+            raise TableError(
+                f"The column {fence(column.name)} cannot be written as text.",
+                why=f"Its type is {column.kind}, or it has a date outside the years 1 to 9999.",
+                todo="Ask the author for a request without that column.",
+            )
+        columns.append(column.texts)
+    yield [column.name for column in values.columns]
+    yield from zip(*columns, strict=True)
+
+
+def _escape(found: re.Match[str]) -> str:
+    return f"_x{ord(found[0]):04X}_"
+
+
+def _check_fits_workbook(values: TableValues) -> None:
+    advice = "Read the CSV file with another program, or compare the table with your own file."
+    if len(values.columns) > _SHEET_COLUMNS:
+        raise TableError(f"A workbook holds at most {_SHEET_COLUMNS:,} columns.", todo=advice)
+    for column in values.columns:
+        for text in filter(None, (column.name, *(column.texts or ()))):
+            if len(text) > _CELL_LENGTH // 7 and len(_NEEDS_ESCAPE.sub(_escape, text)) > _CELL_LENGTH:
+                raise TableError(
+                    f"A text in {fence(column.name[:100])} is too long for a workbook.",
+                    why=f"A cell holds at most {_CELL_LENGTH:,} characters.",
+                    todo=advice,
+                )
+
+
+def _members_of(workbook: bytes) -> object:
+    """Returns the content of a workbook without the times in its archive."""
+    try:
+        with zipfile.ZipFile(io.BytesIO(workbook)) as archive:
+            return [(name, archive.read(name)) for name in archive.namelist()]
+    except zipfile.BadZipFile:
+        return None
+
+
+def _write_once(path: Path, content: bytes, essence_of: Callable[[bytes], object]) -> None:
+    """Writes a file, unless that would replace one with other content."""
+    try:
+        if path.exists() and essence_of(path.read_bytes()) != essence_of(content):
+            raise TableError(f"{path} exists already.", todo="Move it away, or name another folder.")
+        write_private(path, content)
+    except OSError as error:
+        raise TableError(f"{path} cannot be written.", why=f"{error.strerror}.") from None
