@@ -104,7 +104,7 @@ class OwnFile:
     def _read_typed(self, signed: TextColumn, cells: pa.ChunkedArray[Any]) -> None:
         """Reads a column to which its file, or the signer, has given a type."""
         try:
-            (column,) = from_frame(pa.table({"cells": cells})).columns
+            (column,) = from_frame(pa.table([cells], names=["cells"])).columns
             own = TextColumn(signed.name, column.type.kind, cell_texts(column))
         except TableError:
             self.skipped[signed.name] = "Its values in your file have no text."
