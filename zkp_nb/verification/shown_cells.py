@@ -26,6 +26,7 @@ from zkp_nb.formats.methods.notebook import (
 )
 from zkp_nb.formats.methods.questions import writer_of
 from zkp_nb.formats.records import DatasetRecord
+from zkp_nb.verification.authors_numbers.figures import typed_figures
 from zkp_nb.verification.output_files.grid import Published
 from zkp_nb.verification.output_files.proven_digits import ProvenDigits
 from zkp_nb.verification.output_files.shown import Block, Showing, showings_of
@@ -34,7 +35,6 @@ from zkp_nb.verification.prepared import PreparedSource, prepared_results, prepa
 from zkp_nb.verification.published import PublishedTable
 from zkp_nb.verification.row_flow import RowFlow
 from zkp_nb.verification.shown_values import shown_outputs
-from zkp_nb.verification.typed_figures import typed_figures
 
 if TYPE_CHECKING:
     from zkp_nb.formats.methods.document import Method
@@ -185,10 +185,11 @@ def notebook_with(
         if method.author_vouches:
             if passage.status == "withheld" and passage.reason in REASONS:
                 passage.known_reason = passage.reason
-            figures = [typed_figures(method, name) for name in passage.outputs]
-            passage.typed = [column for own in figures for column in own.typed]
-            passage.partly_typed = [column for found in figures for column in found.partly_typed]
-            passage.is_typed = bool(passage.typed) and all(own.typed == own.columns for own in figures)
+            figures = [typed_figures(method)[name] for name in passage.outputs]
+            typed = [column for output in figures for column in output.typed.items()]
+            passage.typed = [name for name, column in typed if column.is_constant]
+            passage.partly_typed = [name for name, column in typed if not column.is_constant]
+            passage.is_typed = bool(figures) and all(output.is_constant for output in figures)
     return notebook
 
 

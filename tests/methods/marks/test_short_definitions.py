@@ -5,7 +5,7 @@ import pytest
 from tests.methods.marks.authoring import READ, run_notebook
 from zkp_nb.methods.evaluation.outputs import Evaluation
 from zkp_nb.methods.marks.marking import Editing, mark_notebook
-from zkp_nb.verification.typed_figures import typed_figures
+from zkp_nb.verification.authors_numbers.figures import typed_figures
 
 MEANS = "means = staff.groupby('sex').pay.mean()\n"
 CELLS = {
@@ -59,8 +59,7 @@ def test_a_figure_of_several_sets_does_not_rest_on_one(flow):
 
 @pytest.mark.parametrize("cell", CELLS)
 def test_typed_numbers_among_figures_are_named(marked, flow, cell):
-    has_typed_cells = cell in ("typed row", "typed cell", "typed gaps")
-    assert bool(typed_figures(marked.method, output(cell)).partly_typed) == has_typed_cells
+    assert bool(typed_figures(marked.method)[output(cell)].typed) == cell.startswith("typed")
 
 
 @pytest.mark.parametrize("cell", [cell for cell in CELLS if cell.startswith("typed")])

@@ -39,7 +39,7 @@ from zkp_nb.compiler.shown.lines import without_unknown_lines
 from zkp_nb.compiler.shown.log import LOG, Formatted, Shown, ShownFrame, Tabulated
 from zkp_nb.compiler.shown.pieces import attempt
 from zkp_nb.compiler.shown.tables import shown_rows
-from zkp_nb.formats.methods.notebook import Part, ShownResult, ValuePart, iteration_column
+from zkp_nb.formats.methods.notebook import IS_SHOWN, Part, ShownResult, ValuePart, iteration_column
 from zkp_nb.frontends.pandas import cols as c
 from zkp_nb.frontends.pandas.cols import Col
 from zkp_nb.frontends.pandas.frame import DataFrame
@@ -255,7 +255,7 @@ def _value_names(count: int) -> list[str]:
 def _values_frame(call: _Placed, fields: Sequence[Formatted]) -> tuple[DataFrame, bool]:
     named = {iteration_column(depth): around.counter for depth, around in enumerate(call.loops)}
     named |= zip(_value_names(len(fields)), (field.col for field in fields), strict=True)
-    named = named or {"is shown": c.constant(True)}
+    named = named or {IS_SHOWN: c.constant(True)}
     rows, cols = stack_records(call.entries(call.shown), lambda _: [*named.values()], [*named])
     return DataFrame(rows, None, named, cols), False
 

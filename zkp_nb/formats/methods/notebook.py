@@ -30,6 +30,9 @@ FORMAT_SPEC: Final = r"^( ?[<>^][-+ ]?|[-+ ]?0?)([1-9][0-9]?)?[,_]?(\.1?[0-9][f%
 ROW_COUNT: Final = "(rows)"
 """The column that holds the full length of a table which may be shortened."""
 
+IS_SHOWN: Final = "is shown"
+"""The only column behind a text that has no figure, and that the data show or hide."""
+
 Kind: TypeAlias = Literal["value", "text", "chart", "file"]
 Status: TypeAlias = Literal["confirmed", "withheld", "unconfirmed", "constant"]
 TableStyle: TypeAlias = Literal["frame", "series", "markdown", "list", "dict"]

@@ -92,15 +92,14 @@ def _edition_json(audit: Audit) -> dict[str, object]:
 
 
 def _typed_columns(audit: Audit) -> dict[str, list[str]]:
-    """For an author's own method, the columns of each output in which some or all figures are typed."""
+    """For an author's own method, the columns of each output that the author's numbers or rows enter."""
     if not (audit.method and audit.method.author_vouches):
         return {}
-    from zkp_nb.verification.typed_figures import typed_figures
+    from zkp_nb.verification.authors_numbers.figures import typed_figures
 
+    figures = typed_figures(audit.method)
     outputs = (name for name in audit._outputs if name != audit.method.row_counts)
-    figures = {name: typed_figures(audit.method, name) for name in outputs}
-    typed = {name: [*columns.typed, *columns.partly_typed] for name, columns in figures.items()}
-    return {name: columns for name, columns in typed.items() if columns}
+    return {name: list(figures[name].typed) for name in outputs if figures[name].typed}
 
 
 def _outputs_json(audit: Audit) -> tuple[dict[str, object], dict[str, object]]:
