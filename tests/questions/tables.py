@@ -97,7 +97,8 @@ class Desk:
 
     def consents(self, question):
         check_question(question)
-        return needed_consents(question, self.article, question.schemas)
+        records = {name: table.record for name, table in self._tables(question).items()}
+        return needed_consents(question, self.article, records)
 
     def answer(self, *queries):
         """Publishes the answer unless it has a finding, and returns the findings."""

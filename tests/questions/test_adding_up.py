@@ -250,3 +250,38 @@ def test_no_allowed_questions_give_a_persons_value_without_a_finding(seed):
         leaks += is_leak
     assert len(answered) >= 2
     assert leaks
+
+
+def test_a_count_that_leaves_out_two_people_of_an_articles_group():
+    table = staff_table().assign(age=lambda staff: staff.age.replace(49, 48))
+    table.loc[[0, 1], "age"] = 49
+    desk = published_desk(
+        table, ["SELECT age < 50 young, count(*) n, sum(is_ill) ill, avg(age) a FROM staff GROUP BY 1"]
+    )
+    (finding,) = desk.answer("SELECT count(*) n FROM staff WHERE is_ill = 0 AND age <= 48")
+    assert finding == "`line_1` tells about 2 people when it is combined with the figures of article 1."
+
+
+@pytest.mark.parametrize("has_ids", [True, False])
+def test_an_export_with_a_new_date_and_a_new_first_row(has_ids):
+    table = staff_table(121).drop(columns=[] if has_ids else ["name"])
+    desk = published_desk(table[:120].assign(exported="January"))
+    later = table[::-1].assign(exported=[f"February {row}" for row in range(121)] if has_ids else "February")
+    desk.frames["staff"] = later
+    assert (
+        "`line_1` tells about one person when it is combined with the figures of article 1."
+        in desk.publish(*ARTICLE)
+    )
+
+
+def test_a_footprint_without_identities_is_still_compared(tmp_path):
+    desk = published_desk()
+    (tmp_path / "new").write_bytes(desk.footprints[0][1].to_bytes())
+    with np.load(tmp_path / "new") as arrays:
+        np.savez(
+            tmp_path / "old",
+            **{name: arrays[name] for name in arrays if name not in ("identities 0", "names 0")},
+        )
+    desk.footprints = [("article 1", Footprint.read(tmp_path / "old.npz"))]
+    desk.frames["staff"] = staff_table(121).assign(office="north")
+    assert any("one person" in finding for finding in desk.publish(*ARTICLE))

@@ -286,6 +286,12 @@ class Circuit:
         """The least and the greatest number that the prover's window of a committed column must hold."""
         return int(cells.min(initial=0)), int(cells.max(initial=0))
 
+    def note_limits(self, sizes: Callable[[], Integers], limits: Sequence[int]) -> None:
+        """Notes that the statement may tell whether the greatest size reaches 2^limit, for each limit.
+
+        No constraint depends on it. Only a privacy review reads the sizes, which are those of the live rows, or -1.
+        """
+
     def add(self, constraint: Constraint) -> None:
         """Adds a constraint; a repeated one is added once."""
         self.constraints[constraint] = None

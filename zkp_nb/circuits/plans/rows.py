@@ -10,7 +10,7 @@ from math import prod
 from typing import Final, TypeVar, cast
 
 from zkp_nb.circuits.plans import integers
-from zkp_nb.circuits.plans.circuit import SMALL, Space, TooNarrow
+from zkp_nb.circuits.plans.circuit import SMALL, WIDTHS, Space, TooNarrow
 from zkp_nb.circuits.plans.constraints import IsZero, Nonnegative, Side, Zero
 from zkp_nb.circuits.plans.integers import Integers
 from zkp_nb.circuits.plans.leaks import Leak, exponent_range_leak
@@ -139,6 +139,9 @@ class Rows:
         if max(term.size, 1 << count * bits) >= LIMIT:
             raise overflow_error()
         values = self._check_range(term, count * bits)
+        if values is not None:
+            limbs = range(1, count + 1) if self.count > SMALL else [-(-width // bits) for width in WIDTHS]
+            self.note_limits(lambda: values, [number * bits for number in limbs])
         if term.constant is None and self.count > SMALL and count > 1 and not self.circuit.is_part:
             most = count - 1
 
@@ -152,6 +155,12 @@ class Rows:
 
             count = 1 + self.circuit.choose(count, pick_limbs, partial(self._width_leak, bits, most))
         return count * bits
+
+    def note_limits(self, sizes: Callable[[], Integers], limits: Sequence[int]) -> None:
+        """As `Circuit.note_limits`, for sizes that are given on all rows."""
+        self.circuit.note_limits(
+            lambda: sizes() if self.live == ONE else np.where(self.mask, sizes(), -1), limits
+        )
 
     def _require_limbs(self, term: Term, width: int) -> None:
         if term.constant is not None:

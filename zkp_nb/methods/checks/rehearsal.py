@@ -42,17 +42,20 @@ from zkp_nb.table import from_frame
 
 
 class CircuitSize(NamedTuple):
-    """The rows of a circuit's largest witness table, and the cells of all."""
+    """The rows of a circuit's largest witness table, and the cells of all. The rest is as in its evaluation."""
 
     rows: int
     cells: int
+    width: int
+    deviations: Sequence[str]
 
     @classmethod
     def of(cls, evaluation: CircuitEvaluation) -> CircuitSize:
         """The size of a circuit that was built."""
         tables = evaluation.witnesses
         rows = max((table.n_rows for table in tables), default=1)
-        return cls(rows, sum(table.n_rows * len(table.columns) for table in tables))
+        cells = sum(table.n_rows * len(table.columns) for table in tables)
+        return cls(rows, cells, evaluation.fields["width"], evaluation.deviations)
 
 
 Circuit: TypeAlias = CircuitSize | str
@@ -84,6 +87,12 @@ def rehearse(evaluation: Evaluation, report: CheckReport) -> CheckReport:
 def rehearse_figures(evaluation: Evaluation) -> CheckReport:
     """The cheap part of `rehearse`, for a method without an output rule. It builds no circuit."""
     return CheckReport().with_differences(_rehearse_files(evaluation.method, _claims_of(evaluation), {}))
+
+
+def rehearse_withheld(evaluation: Evaluation) -> dict[str, Circuit]:
+    """The circuits of a method without an output rule, if its prover withholds its choices. No witness is kept."""
+    with withholding_choices():
+        return _build_circuits(evaluation.method, _claims_of(evaluation), evaluation.tables, {})
 
 
 def rehearse_for_proof(evaluation: Evaluation) -> dict[str, Circuit]:

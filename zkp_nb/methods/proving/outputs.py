@@ -98,8 +98,8 @@ def _proving_for(project: Project, method: Method) -> Iterator[None]:
         settings.strict_plans(),
         # A server verifies a proof without the values, so the proof must not rely on them.
         settings.publishing_values() if isinstance(project.ledger, Ledger) else nullcontext(),
-        # The prover's choices could tell what a custodian's padding or a suppressed cell hides.
-        settings.withholding_choices() if hides_values(project, method) else nullcontext(),
+        # The prover's choices could tell what padding or a suppressed cell hides, or answer an asker's guess.
+        settings.withholding_choices() if hides_values(project, method) or method.about else nullcontext(),
     ):
         yield
 

@@ -49,6 +49,10 @@ _BYTES_PER_COLUMN: Final = 400
 
 def can_share_proofs(method: Method) -> bool:
     """Whether `Batches.together` suits a method."""
+    if (
+        method.about
+    ):  # Which outputs can share a circuit depends on the data, and an answer must not show that.
+        return False
     is_large = len(method._result_outputs) >= MIN_OUTPUTS
     return is_large and method.version > 1 and settings.max_proof() == MAX_LARGE_PROOF
 

@@ -4,7 +4,7 @@ from __future__ import annotations
 
 from collections.abc import Collection, Iterable, Iterator, Mapping
 from contextlib import suppress
-from dataclasses import dataclass, field
+from dataclasses import dataclass, field, replace
 
 from zkp_nb._core import Srs
 from zkp_nb.circuits.naming import fence
@@ -19,6 +19,7 @@ from zkp_nb.formats.plan import operators as op
 from zkp_nb.formats.plan.conditions import has_checks
 from zkp_nb.formats.plan.expressions import TRUE
 from zkp_nb.methods.assembly.output_rules import check_rule, check_together
+from zkp_nb.methods.checks.review.enclosures import enclosure_findings
 from zkp_nb.methods.checks.review.reviewing import Review, Reviewer, people_in, traced_evaluation
 from zkp_nb.methods.checks.sizing.evaluated import proof_sizes
 from zkp_nb.methods.evaluation.doubtful import DoubtfulOutput
@@ -101,7 +102,10 @@ class Trial:
         if not self.optional:
             check_rule(method, self._tables)
         reviewer.errors |= failures
-        self.review = reviewer.review()
+        review = reviewer.review()
+        # Only here did someone else pick the constants of a proof that is fitted to the data.
+        enclosures = enclosure_findings(method, reviewer.evaluated)
+        self.review = replace(review, findings=(*review.findings, *enclosures))
         return [*dict.fromkeys(notes)]
 
     def doubt_warnings(self, left_out: Collection[str]) -> list[str]:

@@ -4,7 +4,7 @@ The privacy review counts the people behind a figure, and a formula can defeat t
 `(1000 * age + pay * (age == 44)).sum()` are one person's pay. So on source rows, only these are allowed by default:
 
 - a *value*: a column or a formula of the article;
-- a *test*: comparisons of one value with constants, in any combination, which includes bins;
+- a *test*: comparisons of one value with `constants` that suit any row, in any combination, which includes bins;
 - filters that require some tests, and groups by values or tests;
 - counts, sums, means, variances and quartiles of a value, over the rows that pass some tests;
 - the article's own joins, unions, windows and conditions.
@@ -14,7 +14,7 @@ Above the first aggregates, nearly anything is allowed, because those are review
 
 from __future__ import annotations
 
-from collections.abc import Iterable, Iterator
+from collections.abc import Iterable, Iterator, Mapping
 from typing import Final
 
 from zkp_nb.circuits.naming import fence
@@ -26,7 +26,9 @@ from zkp_nb.formats.plan import operators as op
 from zkp_nb.formats.plan.conditions import has_one_row, is_guard, without_checks
 from zkp_nb.formats.plan.expressions import TRUE, Call, Column, Expr, Literal, call, columns_of
 from zkp_nb.formats.plan.sharing import tree_size
+from zkp_nb.formats.records import DatasetRecord
 from zkp_nb.parties.questions.conditions import FALSE, ONE, ZERO, required_parts, split_measured
+from zkp_nb.parties.questions.constants import AnyRow
 from zkp_nb.parties.questions.joins import Joins, optional_sides
 from zkp_nb.parties.questions.ranges import splits_into_ranges, tests_of_summands
 from zkp_nb.parties.questions.terms import (
@@ -58,16 +60,17 @@ _MEASURE_NAMES: Final = {
 _SHOWS_POSITIONS: Final = "It computes with the places of rows in the file."
 
 
-def needed_consents(question: Method, article: Method, schemas: op.Schemas) -> list[str]:
+def needed_consents(question: Method, article: Method, records: Mapping[str, DatasetRecord]) -> list[str]:
     """A sentence for each item that the author must allow. The question must be within the `limits`.
 
     Args:
-        schemas: all columns of each source.
+        records: of its sources.
 
     Raises:
         MethodError: an item is too long to be shown.
     """
-    rules = _Rules(Terms(schemas), Vocabulary(article))
+    schemas = {name: [column.name for column in record.data_columns] for name, record in records.items()}
+    rules = _Rules(Terms(schemas), Vocabulary(article), AnyRow(records))
     plans = [plan for template in question.outputs.values() for plan in grouping_plans(template)]
     operators = dict.fromkeys(operator for plan in plans for operator in op.operators_of(plan))
     try:
@@ -81,9 +84,10 @@ def needed_consents(question: Method, article: Method, schemas: op.Schemas) -> l
 class _Rules:
     """Each method yields the items in one part of a plan."""
 
-    def __init__(self, terms: Terms, vocabulary: Vocabulary) -> None:
+    def __init__(self, terms: Terms, vocabulary: Vocabulary, any_row: AnyRow) -> None:
         self._terms = terms
         self._vocabulary = vocabulary
+        self._any_row = any_row
 
     def of_output(self, plan: op.Plan) -> Iterator[str]:
         relation = self._terms.relation(plan)
@@ -241,6 +245,8 @@ class _Rules:
             yield from self._of_value(value)
         if len(tested) > 1:
             yield f"It tests several columns in one condition: {_shown(term)}."
+        elif all(map(self._is_value, tested)) and not self._any_row.can_prove(term):
+            yield f"Its proof could tell single values, since only some would fit this test: {_shown(term)}."
 
     def _tested_values(self, term: Expr) -> list[Expr]:
         """What is left of a term without its comparisons, logic and constants."""

@@ -30,6 +30,7 @@ from zkp_nb.parties.questions.free_text import unseen_text_sentences
 from zkp_nb.parties.questions.receiving import ReceivedQuestion
 from zkp_nb.parties.questions.reviewing import ReviewedQuestion
 from zkp_nb.progress import Progress
+from zkp_nb.proving.statements.plans.settings import allowing_deviations
 from zkp_nb.util.connection import current_connection, using_connection
 from zkp_nb.util.scratch import confidential_folder
 from zkp_nb.util.shared_work import sharing_work
@@ -46,7 +47,8 @@ class Answer:
         shown: the figures as readers would get them.
         warnings: what the author accepts by publishing.
         reviewed: the part of the review that no other publication changes.
-        is_covered: the guarantee for answers holds for it.
+        is_covered: it follows from the counts and sums of cells.
+        has_deviations: its proofs tell more than its figures, as the warnings say.
         setup_rows: of the largest table that the proofs commit.
     """
 
@@ -56,6 +58,7 @@ class Answer:
     warnings: Sequence[str]
     reviewed: ReviewedQuestion
     is_covered: bool
+    has_deviations: bool
     file_findings: Mapping[str, Sequence[Finding]]
     values: Mapping[str, SourceValues]
     digests: Mapping[str, str]
@@ -120,7 +123,7 @@ def review_answer(
     method = question.method
     _require_current(question)
     draft = make(QuestionSource(question, moved), ANSWER, progress)
-    review = replace(draft.reviewed.review, findings=draft.comparison.findings)
+    review = replace(draft.reviewed.review, findings=(*draft.comparison.findings, *draft.deviations))
     published = {name: published_values(result, name) for name, result in review.results.items()}
     warnings = [
         *(finding.summary() for findings in draft.file_findings.values() for finding in findings),
@@ -135,6 +138,7 @@ def review_answer(
         warnings,
         draft.reviewed,
         draft.comparison.is_covered,
+        bool(draft.deviations),
         draft.file_findings,
         draft.values,
         draft.digests,
@@ -174,6 +178,8 @@ def publish_answer(answer: Answer, out: Path | None = None, progress: Progress |
             for number, (name, own) in enumerate(answer.values.items())
         }
         stack.enter_context(using_setup(answer.setup, answer.setup_rows, progress))
+        if answer.has_deviations:
+            stack.enter_context(allowing_deviations())
         method = answer_method(question.method, article)
         files = ReviewedFiles(
             origin=question.path,

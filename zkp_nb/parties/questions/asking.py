@@ -96,9 +96,9 @@ def ask(
     question = _as_question(compiled, article)
     check_limit(len(question.to_bytes()), MAX_BYTES, "bytes")
     check_question(question)
-    check_growth(question, {table: article.records[table].n_rows for table in question.sources})
-    schemas = {table: list(article.families(table)) for table in question.sources}
-    consents = needed_consents(question, article.method, schemas)
+    records = {table: article.records[table] for table in question.sources}
+    check_growth(question, {table: record.n_rows for table, record in records.items()})
+    consents = needed_consents(question, article.method, records)
     return AskedQuestion(
         save(target, SUFFIX, question.to_bytes(), "The question"), question, article, consents
     )

@@ -14,10 +14,9 @@ import numpy as np
 
 from zkp_nb.errors import MethodError
 from zkp_nb.methods.checks.cumulative.footprint import Footprint
-from zkp_nb.methods.checks.rehearsal import rehearse
-from zkp_nb.methods.checks.report import CheckReport
+from zkp_nb.methods.checks.rehearsal import CircuitSize, rehearse_figures, rehearse_withheld, report_on
+from zkp_nb.methods.checks.review import ReviewFinding
 from zkp_nb.methods.checks.review.people import People, find_people
-from zkp_nb.methods.checks.sizing.evaluated import proof_sizes
 from zkp_nb.methods.evaluation.outputs import Evaluation
 from zkp_nb.methods.making.draft import Draft
 from zkp_nb.methods.making.pipeline import Purpose
@@ -30,11 +29,12 @@ from zkp_nb.parties.publication.earlier import (
 from zkp_nb.parties.publication.registers import Registers
 from zkp_nb.parties.publication.setups import UsableSetup, setup_of_datasets
 from zkp_nb.parties.publication.sources import SourceValues, inspect_sources
+from zkp_nb.parties.questions.coverage import deviation_findings
 from zkp_nb.parties.questions.receiving import ReceivedQuestion
 from zkp_nb.parties.questions.released import released_footprints
 from zkp_nb.parties.questions.reviewing import Comparison, ReviewedQuestion, review_question
 from zkp_nb.progress import Progress
-from zkp_nb.proving.evaluation.plans import Tables, bind_frames, unwrap
+from zkp_nb.proving.evaluation.plans import Tables, bind_frames
 from zkp_nb.srs import MAX_SMALL_ROWS
 
 
@@ -45,12 +45,14 @@ class AnswerDraft(Draft):
         reviewed: the part of the review that no other publication changes.
         comparison: with the project's earlier figures.
         uncompared: warnings of the earlier figures that are missing.
+        deviations: findings on what the proofs would tell beyond the figures.
         setup_rows: of the largest table that the proofs commit.
     """
 
     reviewed: ReviewedQuestion
     comparison: Comparison
     uncompared: Sequence[str]
+    deviations: Sequence[ReviewFinding]
     setup: UsableSetup
     setup_rows: int
 
@@ -100,20 +102,25 @@ def check_setup(draft: AnswerDraft, progress: Progress | None) -> None:
     """Finds the article's trusted setup. Raises `ZkpError` if it is missing or too small."""
     question = draft.question
     srs_id = next(iter(question.records.values())).srs_id
-    draft.setup_rows = _setup_rows(draft.evaluation())
     draft.setup = setup_of_datasets(srs_id, question.article, question.project, draft.setup_rows)
 
 
 def check_provable(draft: AnswerDraft, progress: Progress | None) -> None:
-    """Raises `MethodError` if a figure has no circuit."""
-    if differences := rehearse(draft.evaluation(), CheckReport()).differences:
+    """Builds the circuits with withheld choices, as the proof will. Raises `MethodError` if a figure has none."""
+    evaluation = draft.evaluation()
+    circuits = rehearse_withheld(evaluation)
+    if differences := (*rehearse_figures(evaluation).differences, *report_on(circuits).differences):
         raise MethodError(
             "The answer cannot be proven.", why=next(differences[0].lines()), todo="Decline it."
         )
+    sizes = {name: size for name, size in circuits.items() if isinstance(size, CircuitSize)}
+    draft.deviations = list(deviation_findings(evaluation.method, sizes))
+    source_rows = (bound.table.n_rows for bound in evaluation.tables.values())
+    draft.setup_rows = max(MAX_SMALL_ROWS, *source_rows, *(size.rows for size in sizes.values()))
 
 
 ANSWER: Final = Purpose[AnswerDraft](
-    "answer", checks=(check_privacy, check_earlier_figures, check_setup, check_provable)
+    "answer", checks=(check_privacy, check_earlier_figures, check_provable, check_setup)
 )
 
 
@@ -159,9 +166,3 @@ def _people_of(question: ReceivedQuestion, tables: Tables) -> dict[str, People]:
         )
         for name, own in known.items()
     }
-
-
-def _setup_rows(evaluation: Evaluation) -> int:
-    outputs = evaluation.evaluated(evaluation.method.outputs).values()
-    sizes = (max(proof_sizes(evaluation.method, unwrap(output), evaluation.tables)) for output in outputs)
-    return max(MAX_SMALL_ROWS, *sizes, *(bound.table.n_rows for bound in evaluation.tables.values()))

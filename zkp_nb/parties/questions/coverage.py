@@ -2,10 +2,15 @@
 
 from __future__ import annotations
 
-from collections.abc import Iterator
+from collections.abc import Iterator, Mapping
 from typing import Final, NamedTuple
 
+from zkp_nb.circuits.naming import fence
+from zkp_nb.circuits.plans.circuit import DEFAULT_WIDTH
+from zkp_nb.formats.methods.document import Method
+from zkp_nb.formats.methods.left_out import outputs_by_result
 from zkp_nb.methods.checks.cumulative.cells import Risks
+from zkp_nb.methods.checks.rehearsal import CircuitSize
 from zkp_nb.methods.checks.review import ReviewFinding
 
 GUARANTEE: Final = (
@@ -63,6 +68,21 @@ def risk_findings(risks: Risks, *, is_alone: bool) -> Iterator[ReviewFinding]:
         people = _people_text(risks.dominant)
         sentence = f"The cells have sums that one or two people dominate, which can tell about {people}."
         yield ReviewFinding("extreme", _ANSWER, sentence)
+
+
+def deviation_findings(question: Method, circuits: Mapping[str, CircuitSize]) -> Iterator[ReviewFinding]:
+    """Yields a finding for each result whose proof tells something although its choices are withheld."""
+    for result, outputs in outputs_by_result(question).items():
+        clauses: list[str] = []
+        for circuit in (circuits[output] for output in outputs):
+            clauses += circuit.deviations
+            # The constants of tests are harmless only at the default width, and a formula can force a narrower one.
+            if circuit.width < DEFAULT_WIDTH:
+                clauses.append(f"each compared or calculated number fits {circuit.width} bits")
+        if clauses:
+            told = "; ".join(dict.fromkeys(clauses))
+            sentence = f"The proof of {fence(result)} would tell more than its figures: that {told}."
+            yield ReviewFinding("unreviewed", result, sentence)
 
 
 def _people_text(count: int) -> str:

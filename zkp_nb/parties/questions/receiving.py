@@ -126,8 +126,7 @@ def receive(
             todo="Set ZKP_NB_OUTPUTS_ONLY=1, as when you published it.",
         )
     check_growth(question, {name: own.n_rows for name, own in records.items()})
-    schemas = {name: [column.name for column in own.data_columns] for name, own in records.items()}
-    consents = needed_consents(question, article, schemas)
+    consents = needed_consents(question, article, records)
     site = None
     if article._site:
         site = (

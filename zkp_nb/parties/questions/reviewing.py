@@ -117,7 +117,7 @@ def review_question(
 
     splitting = _Splitting(tables, people, terms, Vocabulary(article), recorder, reviewer.tracer)
     causes = []
-    if needed_consents(question, article, terms.schemas):
+    if needed_consents(question, article, {name: bound.record for name, bound in tables.items()}):
         causes.append("it has steps that needed your consent")
     for aggregate, result in results.items():
         if measure := uncovered_measure(aggregate):

@@ -39,7 +39,7 @@ from zkp_nb.proving.project.output_rules import check_overlaps, fit_with_rule, r
 from zkp_nb.proving.project.source_files import SIGN_FOR_METHOD
 from zkp_nb.proving.project.workspace import Workspace
 from zkp_nb.proving.statements.plans.distinct import distinct_values
-from zkp_nb.proving.statements.plans.settings import strict_plans, withholds_choices
+from zkp_nb.proving.statements.plans.settings import allows_deviations, strict_plans, withholds_choices
 from zkp_nb.proving.statements.plans.strict_types import with_strict_types
 from zkp_nb.receipt import Receipt
 from zkp_nb.table import ColumnType, Table, from_frame
@@ -480,7 +480,8 @@ class OutputStep:
 
     def _refuse_leaking_choices(self, planned: Planned) -> None:
         """Refuses a proof whose choices were to be withheld, but reveal something."""
-        if not withholds_choices() or "properties" in self._workspace.gate.policy.publish:
+        is_accepted = allows_deviations() or "properties" in self._workspace.gate.policy.publish
+        if not withholds_choices() or is_accepted:
             return
         if deviations := planned.evaluate(self._output_content(planned.tables).table).deviations:
             raise MethodError(

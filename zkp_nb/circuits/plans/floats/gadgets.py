@@ -139,6 +139,7 @@ def tighten(rows: Rows, term: Term, unit: Fraction = Fraction(1), default: int =
         return exponent_range_leak(LARGEST, low, high, term, unit)
 
     def make() -> tuple[int, int]:
+        rows.note_limits(lambda: np.abs(rows.values(term)), range(STEP - 1, most, STEP))
         bits = pick_int(
             rows,
             STEP,

@@ -14,7 +14,7 @@ from zkp_nb.circuits.naming import fence
 from zkp_nb.circuits.plans.integers import Places
 from zkp_nb.circuits.wording import first_few, listed
 from zkp_nb.formats.cells.vectors import Mask
-from zkp_nb.methods.checks.cumulative.footprint import NO_AMOUNTS, TESTS, Amounts, Figure, Footprint
+from zkp_nb.methods.checks.cumulative.footprint import NO_AMOUNTS, Amounts, Figure, Footprint
 from zkp_nb.methods.checks.cumulative.isolation import new_isolations
 from zkp_nb.methods.checks.cumulative.row_keys import Keys, Population, classes_of
 from zkp_nb.methods.checks.review.findings import ReviewFinding
@@ -81,8 +81,8 @@ def cumulative_findings(
                 families[family].append(_Member(source, figure))
     exposures: dict[str, _Exposure] = defaultdict(_Exposure)
     skipped: dict[str, None] = {}
-    for family, members in families.items():
-        most = FEW_ROWS - 1 if is_strict and not family.startswith(TESTS) else 1
+    most = FEW_ROWS - 1 if is_strict else 1
+    for members in families.values():
         totals = [member for member in members if member.figure.amounts != NO_AMOUNTS]
         # Sums of the same rows can still differ by one person, as a mean and a capped mean do.
         for chosen, by_amounts in ((members, False), (totals, True)):

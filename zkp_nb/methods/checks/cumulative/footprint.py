@@ -123,7 +123,11 @@ class Footprint:
         index = _Index.model_validate_json(arrays["index"].tobytes())
         sources = {}
         for number, (name, (column, assumption)) in enumerate(index.sources.items()):
-            rows = TableRows._make(arrays[f"{field} {number}"] for field in TableRows._fields)
+            required = [arrays[f"{field} {number}"] for field in ("keys", "heads", "people")]
+            optional = [
+                arrays.get(f"{field} {number}", np.zeros(0, np.uint64)) for field in ("identities", "names")
+            ]
+            rows = TableRows._make(required + optional)
             sources[name] = SourceRows(rows, column, assumption)
         members = arrays["members"].astype(np.int64)
         weights = arrays["weights"].astype(np.int64)

@@ -118,7 +118,9 @@ class Recorder:
             counts = np.ones(len(picked), np.int64) if weights is None else weights[picked]
             figures.append(Figure(result, families, classes[rows[picked]], counts, amounts))
         sources = {
-            name: SourceRows(TableRows.of(self._tables[name].table, own.numbers), own.column, own.sentence)
+            name: SourceRows(
+                TableRows.of(self._tables[name].table, own.numbers, own.column), own.column, own.sentence
+            )
             for name, own in self._people.items()
         }
         return Footprint(sources, classes, self._amounts, figures)

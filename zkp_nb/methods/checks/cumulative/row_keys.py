@@ -30,22 +30,32 @@ class TableRows(NamedTuple):
         keys: a hash of each row's values, whatever their declared types. It is 0 in a table that is not about people.
         heads: a hash of the first values of each column.
         people: the person of each row, or -1.
+        identities: a hash of each row's id, or without one, of its values in the columns that are not constant.
+        names: a hash of each column's name. Footprints of earlier releases have neither names nor identities.
     """
 
     keys: Keys
     heads: Keys
     people: Places
+    identities: Keys
+    names: Keys
 
     @classmethod
-    def of(cls, table: Table, people: Places) -> TableRows:
-        """Hashes a table."""
+    def of(cls, table: Table, people: Places, person_column: str) -> TableRows:
+        """Hashes a table. `person_column` is "" if no column identifies its people."""
         keys = np.zeros(table.n_rows, np.uint64)
+        identities = np.zeros(table.n_rows, np.uint64)
         heads = []
+        names = []
         for column in table.columns if (people >= 0).any() else ():
             cells = _cell_keys(column)
             keys += cells
             heads.append(int(mix(cells[:_HEAD_ROWS].cumsum()).sum()))
-        return cls(keys, np.array(heads, np.uint64), people)
+            names.append(_name_key(column))
+            is_identifying = column.name == person_column if person_column else (cells != cells[0]).any()
+            if is_identifying:
+                identities += cells
+        return cls(keys, np.array(heads, np.uint64), people, identities, np.array(names, np.uint64))
 
 
 class Population:
@@ -75,7 +85,7 @@ class Population:
         for known, rows in self._known:
             if len(known.heads) and np.array_equal(known.keys, table.keys):
                 return rows
-        if match := self._match(table, [_equal_rows, _rows_in_place]):
+        if match := self._match(table, [_equal_rows, _rows_with_same_identity, _rows_in_place]):
             return self._add(table, *match)
         return np.full(len(table.keys), -1)
 
@@ -124,6 +134,10 @@ def mix(numbers: Keys) -> Keys:
     return numbers ^ (numbers >> np.uint64(32))
 
 
+def _name_key(column: Column) -> np.uint64:
+    return np.uint64(int.from_bytes(sha256(column.name.encode(errors="replace")).digest()[:8], "little"))
+
+
 def _cell_keys(column: Column) -> Keys:
     column = natural(column)
     type_ = column.type
@@ -135,15 +149,30 @@ def _cell_keys(column: Column) -> Keys:
     elif type_.unit:
         cells = cells * (UNITS["ns"] // UNITS[type_.unit])
     words = cells.view(np.uint64) if cells.itemsize == 8 else cells.astype(np.uint64)
-    name = np.frombuffer(sha256(column.name.encode(errors="replace")).digest()[:8], np.uint64)
+    name = _name_key(column)
     keys = mix(words ^ name)
     return keys if column.null is None else np.where(column.null, name, keys)
 
 
 def _equal_rows(table: TableRows, known: TableRows) -> Places:
     """For each row, the row of the known table that has the same values, or -1."""
-    own = _distinct_keys(table.keys)
-    others = _distinct_keys(known.keys)
+    return _partners(table.keys, known.keys)
+
+
+def _rows_with_same_identity(table: TableRows, known: TableRows) -> Places:
+    """A later export may change a column throughout, and move the rows. Unrelated tables can have equal ids too."""
+    if not (len(table.names) and len(known.names) and _share_half(table.names, known.names)):
+        return np.full(len(table.keys), -1)
+    return _partners(table.identities, known.identities)
+
+
+def _share_half(keys: Keys, others: Keys) -> bool:
+    return bool(2 * np.isin(keys, others).sum() >= min(len(keys), len(others)))
+
+
+def _partners(keys: Keys, known_keys: Keys) -> Places:
+    own = _distinct_keys(keys)
+    others = _distinct_keys(known_keys)
     order = np.argsort(others)
     nearest = order[np.searchsorted(others[order], own) % len(others)]
     return np.where(others[nearest] == own, nearest, -1)
@@ -152,7 +181,7 @@ def _equal_rows(table: TableRows, known: TableRows) -> Places:
 def _rows_in_place(table: TableRows, known: TableRows) -> Places:
     """If a column was added, dropped or changed throughout, the others still begin alike."""
     places = np.arange(len(table.keys))
-    is_alike = 2 * np.isin(table.heads, known.heads).sum() >= min(len(table.heads), len(known.heads))
+    is_alike = _share_half(table.heads, known.heads)
     return np.where(is_alike & (places < len(known.keys)), places, -1)
 
 

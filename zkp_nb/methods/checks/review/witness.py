@@ -2,9 +2,10 @@
 
 from __future__ import annotations
 
-from collections.abc import Collection, Sequence
+from collections.abc import Callable, Collection, Iterator, Sequence
+from contextlib import contextmanager
 from functools import cached_property
-from typing import NamedTuple
+from typing import Final, NamedTuple, cast
 
 import numpy as np
 import numpy.typing as npt
@@ -12,7 +13,7 @@ import numpy.typing as npt
 from zkp_nb.circuits.plans import integers
 from zkp_nb.circuits.plans.floats.decisions import as_key
 from zkp_nb.circuits.plans.floats.decoding import floats_of
-from zkp_nb.circuits.plans.integers import Places
+from zkp_nb.circuits.plans.integers import Integers, Places
 from zkp_nb.circuits.plans.joins import inner_join, outer_join
 from zkp_nb.circuits.plans.lowering import MAX_JOINED
 from zkp_nb.circuits.plans.relation import Relation
@@ -20,8 +21,14 @@ from zkp_nb.circuits.plans.terms import ONE
 from zkp_nb.circuits.plans.values import Value
 from zkp_nb.formats.cells.vectors import Mask
 from zkp_nb.formats.plan import operators as op
-from zkp_nb.formats.plan.expressions import Expr, conjuncts
+from zkp_nb.formats.plan.conditions import Condition
+from zkp_nb.formats.plan.expressions import Expr, cached_on_node, conjuncts
 from zkp_nb.proving.evaluation.plans import Evaluator
+from zkp_nb.proving.statements.plans.witness import Witness
+from zkp_nb.verification.disclosure.small_groups import FEW_ROWS
+
+_CLOSENESS: Final = 16
+"""A limit is close to the greatest of some numbers if it is within this fraction of their range."""
 
 
 class JoinedInput(NamedTuple):
@@ -31,8 +38,68 @@ class JoinedInput(NamedTuple):
     row_numbers: Value
 
 
+class CloseLimit(NamedTuple):
+    """A public limit that the number of one row only just reaches, or only just misses."""
+
+    row_count: int
+    row: int
+    is_reached: bool
+
+
+class _TracedWitness(Witness):
+    """Keeps the close limits of each step that reads the rows of a source."""
+
+    _step: op.Plan | None = None
+
+    @cached_property
+    def close_limits(self) -> dict[op.Plan, set[CloseLimit]]:
+        return {}
+
+    @contextmanager
+    def step_scope(self, step: op.Plan) -> Iterator[None]:
+        outer_step = self._step
+        self._step = step if any(map(_has_source_rows, op.inputs_of(step))) else None
+        try:
+            yield
+        finally:
+            self._step = outer_step
+
+    def note_limits(self, sizes: Callable[[], Integers], limits: Sequence[int]) -> None:
+        if self._step is None:
+            return
+        numbers = sizes()
+        row = int(numbers.argmax())
+        greatest = int(numbers[row])
+        for limit in (1 << bits for bits in limits):
+            distance = _CLOSENESS * abs(greatest - limit)
+            if distance > greatest:  # It saves finding the range.
+                continue
+            is_close = distance <= greatest - int(numbers[numbers >= 0].min())
+            if is_close and (numbers == greatest).sum() < FEW_ROWS:
+                close = CloseLimit(len(numbers), row, greatest >= limit)
+                self.close_limits.setdefault(self._step, set()).add(close)
+
+
+@cached_on_node
+def _has_source_rows(plan: op.Plan) -> bool:
+    if isinstance(plan, op.Aggregate | op.Regress):
+        return False
+    return isinstance(plan, op.Scan) or any(map(_has_source_rows, op.inputs_of(plan)))
+
+
 class TracedLowering(Evaluator):
     """An evaluation that keeps which rows each join pairs, and all keys of each group."""
+
+    witness_class = _TracedWitness
+
+    @property
+    def close_limits(self) -> dict[op.Plan, set[CloseLimit]]:
+        """Those of each step that has any."""
+        return self._witness.close_limits
+
+    @property
+    def _witness(self) -> _TracedWitness:
+        return cast("_TracedWitness", self._circuit)
 
     @cached_property
     def joined(self) -> dict[op.Plan, list[JoinedInput]]:
@@ -55,6 +122,14 @@ class TracedLowering(Evaluator):
         return self._names
 
     def _lower_operator(self, plan: op.Plan, needed: Collection[str]) -> Relation:
+        with self._witness.step_scope(plan):
+            return self._trace_operator(plan, needed)
+
+    def _require_condition(self, condition: Condition, test: op.Plan) -> None:
+        with self._witness.step_scope(test):
+            super()._require_condition(condition, test)
+
+    def _trace_operator(self, plan: op.Plan, needed: Collection[str]) -> Relation:
         match plan:
             case op.Aggregate():
                 needed = {*needed, *(key.name for key in plan.keys)}
