@@ -87,6 +87,9 @@ class VaultError(ZkpError):
 class LedgerError(ZkpError):
     """The ledger cannot be read or written, or refuses an entry."""
 
+    _is_outage = False
+    """Whether the server is down or too busy, so that the same request may succeed later."""
+
 
 class EntryTooLarge(LedgerError):
     """A statement and its proofs would exceed the size of a log entry."""

@@ -23,6 +23,7 @@ export class KernelGraph implements IDisposable {
   private _graph: IGraph | null = null;
   private _trouble = '';
   private _server = '';
+  private _away = false;
   private _wanted = false;
   private readonly _changed = new Signal<this, void>(this);
   private _disposed = false;
@@ -60,6 +61,11 @@ export class KernelGraph implements IDisposable {
   /** The address of the server whose ledger the kernel uses; empty for a local ledger. */
   get server(): string {
     return this._comm === null ? '' : this._server;
+  }
+
+  /** Whether the pending steps wait for a server that does not answer. */
+  get isServerAway(): boolean {
+    return this._comm !== null && this._away;
   }
 
   /** Says whether anybody looks: the kernel draws only then. */
@@ -133,6 +139,7 @@ export class KernelGraph implements IDisposable {
     this._graph = data.graph ?? this._graph;
     this._trouble = data.trouble ?? '';
     this._server = typeof content.data.server === 'string' ? content.data.server : '';
+    this._away = content.data.away === true;
     this._changed.emit();
   }
 

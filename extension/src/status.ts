@@ -40,7 +40,8 @@ export class StatusItem extends Widget {
   private _show(): void {
     const counts = this._graphs.current?.counts ?? null;
     const server = this._graphs.current?.server ?? '';
-    const ledger = server === '' ? '' : ` · ${server}`;
+    const away = this._graphs.current?.isServerAway ? 'waiting for ' : '';
+    const ledger = server === '' ? '' : ` · ${away}${server}`;
     this._button.textContent = counts === null ? '' : countWords(counts) + ledger;
   }
 }

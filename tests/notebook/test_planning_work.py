@@ -44,7 +44,7 @@ def test_a_query_with_private_constants_is_evaluated_once(notebook, evaluations,
 
 
 def test_a_displayed_result_is_evaluated_once(notebook, evaluations):
-    notebook.run("%zkp_track on")
+    notebook.run("%zkp_track on --log-all")
     for cell in ("sales.groupby('shop').units.sum()", "%zkp_track wait", "%zkp_track off"):
         notebook.run(cell)
     assert current().versions()[-1].receipt.exact

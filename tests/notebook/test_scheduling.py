@@ -15,7 +15,7 @@ CHEAP = "cheap = sales[sales.units > 3]"
 
 @pytest.fixture
 def tracked(notebook):
-    notebook.run("import pandas as pd, zkp_nb as zkp\nsales = pd.DataFrame({'units': range(12)})")
+    notebook.run("import pandas as pd, zkp_nb as zkp\nsales = pd.DataFrame({'units': range(42)})")
     notebook.run("%zkp_track on --budget 0.2")
     yield notebook
     notebook.run("%zkp_track off")
@@ -33,7 +33,7 @@ def states_after(notebook, *cells):
 
 
 def test_a_costly_step_and_its_children_wait(tracked):
-    assert states_after(tracked, COSTLY, "top = costly.head(3)", CHEAP) == ["deferred", "deferred", "proven"]
+    assert states_after(tracked, COSTLY, "top = costly.head(13)", CHEAP) == ["deferred", "deferred", "proven"]
     assert not any("costly" in str(line) for line in session.project().log())
     for text in map(str, (current().status(), session.graph())):
         assert "deferred" in text
@@ -54,7 +54,7 @@ def test_a_costly_step_and_its_children_wait(tracked):
 )
 def test_a_request_proves_what_it_needs(tracked, request_, other):
     states_after(
-        tracked, COSTLY, "top = costly.head(3)", COSTLY.replace("costly", "other").replace("21", "23")
+        tracked, COSTLY, "top = costly.head(13)", COSTLY.replace("costly", "other").replace("21", "23")
     )
     tracked.run(request_)
     assert states_after(tracked) == ["proven", "proven", other]
@@ -63,20 +63,20 @@ def test_a_request_proves_what_it_needs(tracked, request_, other):
 def test_cheap_steps_go_first_and_versions_keep_their_order(tracked, monkeypatch):
     monkeypatch.setattr("zkp_nb.notebook.scheduling._CHEAP", 0.2)
     tracked.run("%zkp_track on")
-    states_after(tracked, "first = sales.head(2)", COSTLY, "costly = sales.head(4)", CHEAP)
+    states_after(tracked, "first = sales.head(12)", COSTLY, "costly = sales.head(14)", CHEAP)
     ledger = session.project().ledger
     logged = sorted(current().versions()[2:], key=lambda version: ledger.index_of(version.receipt.file.entry))
     assert [(version.dataset.name, version.dataset.n_rows) for version in logged] == [
-        ("cheap", 8),
-        ("costly", 12),
-        ("costly, version 2", 4),
+        ("cheap", 38),
+        ("costly", 42),
+        ("costly, version 2", 14),
     ]
 
 
 def test_the_parent_of_a_deferred_step_stays_loaded(tracked, monkeypatch):
     states_after(tracked, COSTLY)
     monkeypatch.setattr("zkp_nb.proving.project.committed_tables.HELD_BYTES", 0)
-    states_after(tracked, CHEAP, "top = cheap.head(3)")
+    states_after(tracked, CHEAP, "top = cheap.head(13)")
     tracked.run("%zkp_track wait")
     assert states_after(tracked) == ["proven"] * 3
 

@@ -19,7 +19,7 @@ for name, start in (("a.csv", 0), ("b.csv", 12)):
 @pytest.fixture
 def tracked(notebook):
     notebook.run(FILES)
-    notebook.run("%zkp_track on")
+    notebook.run("%zkp_track on --log-all")
 
     def run(*cells):
         for cell in cells:
@@ -115,6 +115,6 @@ def test_a_displayed_result_has_the_number_of_its_cell(notebook, tracked):
 def test_displayed_results_can_be_skipped(notebook, tracked):
     cells = "%zkp_track on --skip-displayed", "raw = pd.read_csv('a.csv')", "raw.head(3)", "twice = raw.n * 2"
     assert [*tracked(*cells)] == ["raw", "twice"]
-    assert len(tracked("%zkp_track on", "raw.head(3)")) == 3
+    assert len(tracked("%zkp_track on", "raw.n.sum()")) == 3
     with pytest.raises(ZkpError, match="option of `on`"):
         notebook.run("%zkp_track wait --skip-displayed")

@@ -20,6 +20,7 @@ from zkp_nb.formats.records import UnreadableEntry
 from zkp_nb.ledger.certificates import certificate_problem
 from zkp_nb.ledger.connections import client_for, is_loopback, proxy_for
 from zkp_nb.util.connection import split_addresses
+from zkp_nb.util.interruption import is_cancelled
 from zkp_nb.verification.register.fetching import other_addresses
 
 MAX_ANSWER: Final = 64 * 1024 * 1024
@@ -44,6 +45,8 @@ class Refused(LedgerError):
 
 class Unreachable(LedgerError):
     """The server could not be reached before the timeout."""
+
+    _is_outage = True
 
 
 class AnswerTooLarge(LedgerError):
@@ -154,10 +157,11 @@ class Http:
             Unreachable: there was no answer.
             LedgerError, or the class that the problem document stands for.
         """
+        is_late = stop_after_delay(self._patience if patience is None else patience)
+        has_tried_all = stop_after_attempt(len(self._addresses))
         attempts = Retrying(
             retry=retry_if_exception_type(_Again),
-            stop=stop_after_delay(self._patience if patience is None else patience)
-            & stop_after_attempt(len(self._addresses)),
+            stop=lambda state: is_cancelled() or (is_late(state) and has_tried_all(state)),
             wait=self._wait,
             before_sleep=None if waiting is None else lambda _: waiting(),
             reraise=True,
@@ -165,6 +169,8 @@ class Http:
         try:
             return attempts(self._attempt, method, path, missing, request)
         except _Again as again:
+            if isinstance(again.error, Refused):
+                again.error._is_outage = True
             raise again.error from None
 
     def _wait(self, state: RetryCallState) -> float:

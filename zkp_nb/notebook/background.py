@@ -2,7 +2,10 @@
 
 from __future__ import annotations
 
+import math
+import sys
 import threading
+import time
 from bisect import insort
 from collections.abc import Callable, Collection, Iterator, Sequence
 from contextlib import contextmanager, nullcontext
@@ -10,6 +13,8 @@ from dataclasses import replace
 from functools import partial
 from typing import Any, Final
 
+from zkp_nb.circuits.naming import fence
+from zkp_nb.circuits.wording import first_few, listed
 from zkp_nb.errors import LedgerError, ProvingInterrupted, VaultError, ZkpError
 from zkp_nb.formats.records import ProofEntry
 from zkp_nb.notebook import session
@@ -24,7 +29,9 @@ from zkp_nb.proving.project import Project
 from zkp_nb.proving.project.step import Step
 from zkp_nb.receipt import Dataset, Receipt
 from zkp_nb.table.exports import is_of
-from zkp_nb.util.interruption import Cancelled, OutOfTime, Watchdog
+from zkp_nb.util.interruption import Cancelled, OutOfTime, Watchdog, interruptible
+from zkp_nb.util.text import printable
+from zkp_nb.verification.disclosure.small_groups import FEW_ROWS
 from zkp_nb.verification.verdict import output_ids
 
 _MOST_PARTS: Final = 5
@@ -44,29 +51,53 @@ _LOADING_PER_CELL: Final = 0.05
 _SMALL_ROWS: Final = 100_000
 """The garbage of steps on larger tables holds too much memory to be collected rarely."""
 
+_RETRY_PAUSE: Final = 2.0
+"""Seconds between two attempts to reach a server that is away. An attempt has retries of its own."""
+
+_PROVING_PER_REDRAW: Final = 20
+"""While jobs are ready, they get this many times as long as the last redraw took."""
+
+
+class _Withheld(Exception):
+    """Ends the job of a look that nobody has asked for, before anything is committed."""
+
 
 class Worker:
     """The queue of one tracker, and its thread.
 
     Args:
         versions: the tracker's, by digest.
-        tell: called whenever the state of a version changes.
+        count: called whenever the state of a version changes. It must be quick, and ask no server.
+        redraw: called some time after such changes, and before a wait for them ends.
 
     Attributes:
         isolation: must be told when the user's code runs.
+        logs_all: looks are logged like any other step; see looks.py.
+        outage: why the server is away. Until it is back, all jobs wait in their order.
+        skipped_looks: how many displayed results were left out as looks.
         unwritten: jobs that failed because the vault or the ledger could not be written.
         unlogged: why the latest optional results were not logged, a line each.
     """
 
-    def __init__(self, versions: dict[bytes, Version], tell: Callable[[], None]) -> None:
-        self._versions, self._tell = versions, tell
+    def __init__(
+        self, versions: dict[bytes, Version], count: Callable[[], None], redraw: Callable[[], None]
+    ) -> None:
+        self._versions = versions
+        self._count = count
+        self._redraw = redraw
         self._schedule = Schedule()
         self._changed = threading.Condition()
         self._running: Job | None = None
         self._needs_redraw = False
+        self._next_redraw = 0.0
+        self._next_attempt = 0.0
+        self._logged_looks: list[str] = []
         self._stop = threading.Event()
         self._thread: threading.Thread | None = None
         self.isolation = Isolation()
+        self.logs_all = False
+        self.outage: LedgerError | None = None
+        self.skipped_looks = 0
         self.unwritten: list[Job] = []
         self.unlogged: list[str] = []
 
@@ -104,25 +135,44 @@ class Worker:
         if self._schedule.jobs:
             self.isolation.preload(_LOADING_PER_CELL)
 
-    def wait(self, progress: Progress | None) -> None:
-        """Retries failed writes, and waits for all jobs."""
+    def wait(self, progress: Progress | None, needed: Collection[Version] | None = None) -> None:
+        """Retries failed writes, and waits for all jobs. See `wait_for`; by default all versions are needed."""
         self._finish_stopping()
         for job in sorted(self.unwritten, key=lambda failed: failed.number):
             self.unwritten.remove(job)
             job.version.state, job.version.trouble = "pending", ""
             self.put(job)
-        self.wait_for([job.version for job in [*self._schedule.jobs]], progress)
+        versions = [job.version for job in [*self._schedule.jobs]]
+        self.wait_for(versions, versions if needed is None else needed, progress)
 
-    def wait_for(self, versions: Collection[Version], progress: Progress | None) -> None:
-        """Waits for the jobs of some versions and of their ancestors, whatever they cost."""
+    def wait_for(
+        self, versions: Collection[Version], needed: Collection[Version], progress: Progress | None
+    ) -> None:
+        """Waits for the jobs of some versions and of their ancestors, whatever they cost.
+
+        Args:
+            needed: the looks among these versions and their ancestors are logged too, with a warning.
+
+        Raises:
+            LedgerError: the server is away. The jobs go on waiting for it.
+        """
         with self.isolation.paused(), self._changed:
             with self._editing() as schedule:
-                schedule.request(versions)
-            steps = sum(job.is_requested for job in schedule.jobs)
-            while left := sum(job.is_requested for job in schedule.jobs):
+                schedule.request(versions, needed)
+            steps = schedule.count_requested()
+            earlier_outage = self.outage
+            self._next_attempt = 0.0
+            while left := schedule.count_requested():
+                if self.outage is not None and self.outage is not earlier_outage:
+                    raise self.outage
                 if progress is not None:
-                    progress("Proving steps", steps - left, steps)
+                    progress(
+                        "Waiting for the server" if self.outage else "Proving steps", steps - left, steps
+                    )
                 self._changed.wait(0.1)
+            looks, self._logged_looks = self._logged_looks, []
+        if looks:
+            print(printable(_looks_warning(looks)), file=sys.stderr)
 
     def stop(self) -> None:
         """Interrupts the running step, drops the queued ones, and ends the thread."""
@@ -138,13 +188,16 @@ class Worker:
         self.unwritten.clear()
         with self._editing() as schedule:
             for job in schedule.jobs:
-                self._fail(job, _SWITCHED_OFF)
+                self._fail(job, self.outage.what if self.outage else _SWITCHED_OFF)
                 job.version.frame = None
             was_busy, schedule.jobs = bool(schedule.jobs), []
         self.isolation.close()
         self._stop.clear()
+        outage, self.outage = self.outage, None
         if was_busy:
-            self._tell()
+            self._count()
+            if outage is None:
+                self._redraw()
 
     def _finish_stopping(self) -> None:
         """Completes a `stop` that Ctrl-C cut short. Its jobs would otherwise wait for a thread that has ended."""
@@ -167,11 +220,10 @@ class Worker:
     def _work(self) -> None:
         is_loading = False
         while not self._stop.is_set():
-            if self._needs_redraw:
-                self._needs_redraw = False
-                self.isolation.run(self._tell)
+            if self._needs_redraw and (time.monotonic() >= self._next_redraw or not self._next_job()):
+                self._redraw_now()
             with self._changed:
-                job = self._schedule.next_job()
+                job = self._next_job()
                 if job is None and not is_loading and self._changed.wait(0.2):
                     continue
             # While the user waits, a job can import just what it needs.
@@ -179,18 +231,40 @@ class Worker:
             if job and not is_loading:
                 self._run(job)
 
+    def _next_job(self) -> Job | None:
+        with self._changed:
+            return self._schedule.next_job() if time.monotonic() >= self._next_attempt else None
+
+    def _redraw_now(self) -> None:
+        if self.outage is not None:  # The graph is read from the ledger.
+            return
+        self._needs_redraw = False
+        started = time.monotonic()
+        self.isolation.run(self._redraw)
+        self._next_redraw = started + _PROVING_PER_REDRAW * (time.monotonic() - started)
+
     def _run(self, job: Job) -> None:
         with self._editing() as schedule:
             self._running = job
             job.code = job.code and replace(job.code, max_seconds=schedule.limit(job))
         is_postponed = False
+        spent_before = job.spent
         try:
+            self.isolation.run(self._reach_server)
             self.isolation.run(partial(self._prove_locked, job))
         except TooCostly as estimate:
             job.seconds, is_postponed = estimate.seconds, True
+        except _Withheld:
+            is_postponed = True
         except (VaultError, LedgerError) as error:
-            job.version.state, job.version.trouble = "failed", f"{error.what} {error.why}"
-            self.unwritten.append(job)
+            if isinstance(error, LedgerError) and error._is_outage:
+                is_postponed = True
+                job.spent = spent_before
+                self._next_attempt = time.monotonic() + _RETRY_PAUSE
+                self.outage = error.with_traceback(None)
+            else:
+                job.version.state, job.version.trouble = "failed", f"{error.what} {error.why}"
+                self.unwritten.append(job)
         except ZkpError as error:
             self._fail(job, error.what)
         except Cancelled:
@@ -198,15 +272,38 @@ class Worker:
         except BaseException as error:  # noqa: BLE001 - the thread outlives one odd frame, and a panic of native code
             self._fail(job, _bug(error))
         finally:
-            with self._editing():
-                self._running = None
-            self.isolation.run(self._tell)
-            if not is_postponed:
-                job.version.frame = None
-                with self._editing() as schedule:
-                    schedule.jobs.remove(job)
+            self._finish(job, is_postponed=is_postponed)
+
+    def _finish(self, job: Job, *, is_postponed: bool) -> None:
+        with self._editing() as schedule:
+            self._running = None
+            ends_a_wait = job.is_requested and schedule.count_requested() <= 1
+        self._needs_redraw = True
+        self.isolation.run(self._count)
+        if ends_a_wait:
+            self._redraw_now()
+        if not is_postponed:
+            job.version.frame = None
+            with self._editing() as schedule:
+                schedule.jobs.remove(job)
+
+    def _reach_server(self) -> None:
+        """Ends an outage if the server answers. That needs neither the project's lock nor the work of a job."""
+        if self.outage is None:
+            return
+        with Watchdog(self._stop, math.inf).watching():
+            try:
+                _ = session.project().ledger.size
+            except ZkpError as error:
+                if isinstance(error, LedgerError) and error._is_outage:
+                    raise
+        self.outage = None
 
     def _prove_locked(self, job: Job) -> None:
+        # Without its parent, a frame would be logged as a source.
+        for failed in [*self.unwritten]:
+            if failed.version in job.version.parents:
+                raise LedgerError(failed.version.trouble)
         rows = max([len(job.frame), *(parent.n_rows for parent in committed(job.version.parents))])
         with session.lock, self.isolation.collecting_rarely() if rows <= _SMALL_ROWS else nullcontext():
             project = session.project()
@@ -228,6 +325,9 @@ class Worker:
         if version.optional:
             self._fail(job, _TOO_SLOW)
             return
+        if job.is_look is None and len(job.frame) < FEW_ROWS and not (self.logs_all or job.is_needed):
+            job.is_look = True
+            raise _Withheld
         known, parents = project.dataset(job.frame) if len(job.frame) else None, committed(version.parents)
         name = known.name if known is not None else version.name
         with workspace.tables.step_scope():
@@ -241,9 +341,16 @@ class Worker:
     def _fail(self, job: Job, why: str) -> None:
         version = job.version
         version.state, version.trouble = "failed", why
-        if version.optional and self._versions.get(version.digest) is version:
-            self._versions.pop(version.digest, None)
+        if version.optional and self._drop(version):
             self.unlogged = [*self.unlogged, f"{version.name}: not logged. {why}"][-_MOST_NOTES:]
+
+    def _drop(self, version: Version) -> bool:
+        """Forgets an optional version. False if a variable has got its content meanwhile."""
+        version.state = "failed"
+        is_current = self._versions.get(version.digest) is version
+        if is_current:
+            self._versions.pop(version.digest, None)
+        return is_current
 
     def _prove(self, job: Job, project: Project) -> None:
         version = job.version
@@ -256,6 +363,8 @@ class Worker:
         if known is not None:
             told = (each for each in project.history(known) if _tells(each, known.id, version.code))
             receipt = min(told, key=lambda each: (not each.exact, each.status != "proven"), default=None)
+        if receipt is None and self._skips_as_look(job, project):
+            return
         if receipt is None and version.optional:
             receipt = self._derive_exactly(job, project, name)
             if receipt is None:
@@ -267,6 +376,33 @@ class Worker:
         _settle(job, project, name, receipt)
         for part in parts:
             _tell_of_split(part, receipt)
+        if job.is_look:
+            self._logged_looks.append(name)
+
+    def _skips_as_look(self, job: Job, project: Project) -> bool:
+        """Drops a displayed look, and says so. Raises `_Withheld` for a variable that must wait."""
+        # A script's steps are all logged when it ends, and its summary has the warnings.
+        if self.logs_all or not (job.is_displayed or self.has_budget) or not job.version.parents:
+            return False
+        if job.is_look is None:
+            from zkp_nb.notebook.looks import is_look  # The planner is slow to import.
+
+            derivation = _derivation(job)
+            job.is_look = interruptible(is_look)(
+                project.workspace,
+                len(job.frame),
+                [parent.id for parent in committed(job.version.parents)],
+                derivation and replace(derivation, max_seconds=None),
+                job.written,
+                is_displayed=job.is_displayed,
+            )
+        if job.is_look and job.is_displayed:
+            self._drop(job.version)
+            self.skipped_looks += 1
+            return True
+        if job.is_look and not job.is_needed:
+            raise _Withheld
+        return False
 
     def _derive_exactly(self, job: Job, project: Project, name: str) -> Receipt | None:
         """Proves an optional job if that can be done exactly, and otherwise fails it."""
@@ -313,6 +449,14 @@ class Worker:
     def _progress(self, stage: str, done: int, total: int) -> None:
         if self._stop.is_set():
             raise ProvingInterrupted(_SWITCHED_OFF)
+
+
+def _looks_warning(names: Sequence[str]) -> str:
+    frames = listed(first_few([*map(fence, dict.fromkeys(names))], _MOST_NOTES))
+    return (
+        f"Warning: the ledger now has steps about a few people: {frames}. "
+        "Their conditions and row counts can identify those people to its readers."
+    )
 
 
 def _settle(job: Job, project: Project, name: str, receipt: Receipt) -> None:

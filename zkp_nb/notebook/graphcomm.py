@@ -4,19 +4,24 @@ The kernel pushes an update at each change, so the graph also grows during a lon
 asserted and pending frames, and the graph itself while the panel is shown. A page that loads later finds the
 comm by its target name. Outside a kernel this costs nothing.
 
-    kernel to page: {"counts": {state: number}, "server": url}, while it is shown with "graph" (`graph_json`) or the
-                    "trouble" with it; {"receipt": entry} with the bytes of the `.zkp` file
+The kernel's main thread never asks a server here, since all cells would wait with it.
+
+    kernel to page: {"counts": {state: number}, "server": url, "away": bool}, while it is shown with "graph"
+                    (`graph_json`) or the "trouble" with it; {"receipt": entry} with the bytes of the `.zkp` file
     page to kernel: {"show": bool}, {"receipt": entry}
 """
 
 from __future__ import annotations
 
 from collections import Counter
+from collections.abc import Callable
 from contextlib import suppress
+from functools import partial
 from typing import Any, Final
 
 from zkp_nb.errors import ZkpError
 from zkp_nb.notebook import session
+from zkp_nb.notebook.errands import Errands
 from zkp_nb.notebook.tracking import Tracker, current
 from zkp_nb.views.graph import Graph
 from zkp_nb.views.graphview import graph_json
@@ -32,42 +37,87 @@ cells that run now are done. Drawing takes 70 ms at most."""
 class GraphComm:
     """Tells pages about this session's graph."""
 
-    def __init__(self, comm: Any) -> None:
+    def __init__(self, comm: Any, shell: Any) -> None:
         self._comm = comm
+        self._errands = Errands(shell)
         self._shown: bool | None = None
+        self._has_page = False
         self._tracker: Tracker | None = None
         self._size = 0
         self._server = ""
+        self._told: dict[str, Any] = {}
         comm.on_msg(self._asked)
 
-    def look(self, *_: Any) -> None:
-        """After each cell: whether the ledger grew, and whether frames are followed now."""
+    def look(self, result: Any = None) -> None:
+        """After each cell: tells the page what has changed."""
+        # nbconvert and papermill send no cell ids, and show no panel.
+        self._has_page |= bool(getattr(getattr(result, "info", None), "cell_id", None))
         tracker = current()
         if tracker is not None and tracker is not self._tracker:
             self._tracker = tracker
-            tracker.listeners.append(self.tell)
+            tracker.listeners.append(self._redraw)
+            tracker.counters.append(self._count)
+        self._count()
+        if self._is_watched:
+            self._read_ledger(self._tell_if_grown)
+
+    def tell(self) -> None:
+        """Says what the graph is now."""
+        # Of a project that cannot be read, or a folder that is gone, the user's own verbs tell.
+        with suppress(ZkpError, OSError):
+            self._send(self._state())
+
+    def close(self) -> None:
+        """Ends it: nothing is said any more."""
+        if self._tracker is not None:
+            self._tracker.listeners.remove(self._redraw)
+            self._tracker.counters.remove(self._count)
+        self._errands.close()
+        self._comm.close()
+
+    @property
+    def _is_watched(self) -> bool:
+        """Whether a page may show something that is read from the ledger."""
+        if self._shown is None:
+            return self._has_page
+        return self._shown or not self._tracked_state()
+
+    def _read_ledger(self, work: Callable[[], None]) -> None:
+        if session.uses_server():
+            self._errands.add(work)
+        else:
+            work()
+
+    def _tell_if_grown(self) -> None:
         # A server that is away, or a folder that is gone, is told of by the user's own verbs.
         with suppress(ZkpError, OSError):
             size = session.log_size()
             if size != self._size or session.server_url() != self._server:
                 self._server = session.server_url()
                 self._size = size
-                if tracker is not None and tracker.on:
-                    tracker.redraw_soon()
+                if self._tracker is not None and self._tracker.on and not self._server:
+                    self._tracker.redraw_soon()
                 else:
                     self.tell()
 
-    def tell(self) -> None:
-        """Says what the graph is now."""
-        # Of a project that cannot be read, or a folder that is gone, the user's own verbs tell.
-        with suppress(ZkpError, OSError):
-            self._comm.send(self._state())
+    def _redraw(self) -> None:
+        if self._is_watched:
+            self.tell()
 
-    def close(self) -> None:
-        """Ends it: nothing is said any more."""
-        if self._tracker is not None:
-            self._tracker.listeners.remove(self.tell)
-        self._comm.close()
+    def _count(self) -> None:
+        if (state := self._tracked_state()) and state != self._told:
+            self._send(state)
+
+    def _tracked_state(self) -> dict[str, Any]:
+        """The counts of `%zkp_track status`, which need no ledger. Empty unless tracking logs the steps."""
+        tracker = self._tracker
+        if tracker is None or not (tracker.on and tracker.logs_steps):
+            return {}
+        return {"counts": tracker.counts(), "server": session.server_url(), "away": tracker.is_server_away}
+
+    def _send(self, state: dict[str, Any]) -> None:
+        self._told = {key: state[key] for key in ("counts", "server", "away")}
+        self._comm.send(state)
 
     def _state(self) -> dict[str, Any]:
         # A project is not made only because somebody looks.
@@ -75,23 +125,28 @@ class GraphComm:
         empty = self._tracker is None and not self._size
         graph = Graph(()) if empty else session.graph().read()
         state: dict[str, Any] = {"counts": Counter(node.state for node in graph.nodes)}
-        state["server"] = session.server_url()
+        state |= {"server": session.server_url(), "away": False}
         if self._shown or (self._shown is None and len(graph.nodes) <= MAX_UNASKED):
             try:
                 state["graph"] = graph_json(graph, down=True)
             except ImportError:
                 state["trouble"] = "The picture needs the package quickjs-ng: pip install quickjs-ng."
-        return state
+        return state | self._tracked_state()
+
+    def _send_receipt(self, entry: int) -> None:
+        with suppress(ZkpError, OSError):
+            self._comm.send({"receipt": entry}, buffers=[session.graph().receipt(entry)])
 
     def _asked(self, message: Any) -> None:
         data = message["content"]["data"]
         entry = data.get("receipt")
         if isinstance(entry, int):
-            with suppress(ZkpError, OSError):
-                self._comm.send({"receipt": entry}, buffers=[session.graph().receipt(entry)])
+            self._read_ledger(partial(self._send_receipt, entry))
         if "show" in data:
             self._shown = bool(data["show"])
-            self.tell()
+            self._told = {}
+            self._count()
+            self._read_ledger(self._redraw)
 
 
 _open: GraphComm | None = None
@@ -110,5 +165,5 @@ def open_comm(shell: Any) -> None:
     if _open is not None:
         shell.events.unregister("post_run_cell", _open.look)
         _open.close()
-    _open = GraphComm(create_comm(target_name=TARGET))
+    _open = GraphComm(create_comm(target_name=TARGET), shell)
     shell.events.register("post_run_cell", _open.look)

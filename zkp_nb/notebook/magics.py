@@ -14,6 +14,7 @@ import inspect
 import linecache
 import sys
 from collections.abc import Callable, Sequence
+from contextlib import suppress
 from functools import partial
 from pathlib import Path
 from typing import TYPE_CHECKING, Any, TypeVar
@@ -22,7 +23,7 @@ from IPython.core.magic import Magics, cell_magic, line_magic, magics_class, no_
 from IPython.core.magic_arguments import argument, magic_arguments
 from IPython.display import display
 
-from zkp_nb.errors import ProvingInterrupted, StatementError, ZkpError
+from zkp_nb.errors import LedgerError, ProvingInterrupted, StatementError, ZkpError
 from zkp_nb.notebook import session
 from zkp_nb.notebook.accessors import ZkpAccessor
 from zkp_nb.notebook.code.claimtext import (
@@ -269,6 +270,11 @@ class ZkpMagics(Magics):
         "--skip-displayed", action="store_true", help="with on: do not prove results that cells only display"
     )
     @argument(
+        "--log-all",
+        action="store_true",
+        help="with on: also log displayed rows and results about a few people, which can identify them",
+    )
+    @argument(
         "--budget",
         type=float,
         metavar="SECONDS",
@@ -278,9 +284,11 @@ class ZkpMagics(Magics):
     def zkp_track(self, line: str) -> TrackingStatus:
         """Controls tracking, which proves each cell's changes in the background, and returns its status.
 
-        `wait` blocks until every step found so far is logged, including those that were deferred for their cost.
-        It covers the earlier lines of its own cell, and retries steps that failed on a full disk or an unreachable
-        server. `on` commits the existing frames, and resets the options that it is not given; `--budget inf` defers
+        `wait` blocks until every step found so far is logged, including those that were deferred for their cost or
+        because they are about a few people. It covers the earlier lines of its own cell, and retries steps that failed
+        on a full disk. If the server stays away, it returns and the steps stay pending.
+
+        `on` commits the existing frames, and resets the options that it is not given; `--budget inf` defers
         nothing. `off` cancels running, pending and deferred proofs.
 
         Examples:
@@ -296,6 +304,8 @@ class ZkpMagics(Magics):
             raise ZkpError(
                 "--skip-displayed is an option of `on`.", todo="Write %zkp_track on --skip-displayed."
             )
+        if given.log_all and given.switch != "on":
+            raise ZkpError("--log-all is an option of `on`.", todo="Write %zkp_track on --log-all.")
         if given.budget is not None and not (given.switch == "on" and given.budget >= 0):
             raise ZkpError(
                 "--budget is an option of `on`, and takes a number of seconds from 0.",
@@ -305,13 +315,14 @@ class ZkpMagics(Magics):
         match given.switch:
             case "on":
                 budget = DEFAULT_BUDGET if given.budget is None else given.budget
-                tracking.start(displayed=not given.skip_displayed, budget=budget)
+                tracking.start(displayed=not given.skip_displayed, budget=budget, logs_all=given.log_all)
             case "off":
                 tracking.stop()
             case "wait":
                 try:
                     tracking.scan_running_cell()
-                    with progress_bar() as progress:
+                    # The status says if the server is away.
+                    with suppress(LedgerError), progress_bar() as progress:
                         tracking.wait(progress)
                 except KeyboardInterrupt:
                     raise ProvingInterrupted(

@@ -32,7 +32,7 @@ _PACKAGES: Final = (
     "verification.disclosure",
     "legacy",  # for the entries of a project that an earlier release wrote
 )
-_MODULES: Final = ("zkp_nb.verification.verifiers.native", "encodings.utf_8_sig")
+_MODULES: Final = ("zkp_nb.verification.verifiers.native", "zkp_nb.notebook.looks", "encodings.utf_8_sig")
 
 _ONLY_WITH: Final = {
     "frontends.datasets": {"datasets"},

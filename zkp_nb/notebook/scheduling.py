@@ -1,4 +1,7 @@
-"""The order in which tracking proves its steps: cheap ones and variables first, and very costly ones on request."""
+"""The order in which tracking proves its steps: cheap ones and variables first, and very costly ones on request.
+
+A step about a few people is *withheld*, with the steps that come from it, until the user asks for one of them.
+"""
 
 from __future__ import annotations
 
@@ -14,6 +17,7 @@ from zkp_nb.proving.disclosure.written import Written
 from zkp_nb.proving.planner.sources import Layout
 from zkp_nb.proving.project.committed_tables import VariableAt
 from zkp_nb.table import Table
+from zkp_nb.util.graphs import reachable
 
 DEFAULT_BUDGET: Final = 30.0
 """Estimated processor seconds above which a notebook's step is deferred."""
@@ -23,6 +27,8 @@ _ROWS_PER_BUDGET: Final = 20_000
 
 _CHEAP: Final = 3.0
 """Steps up to this estimate keep the order of their cells."""
+
+_ABOUT_FEW: Final = "It is about a few people, and its entry in the ledger could identify them."
 
 
 @dataclass(eq=False)
@@ -36,6 +42,8 @@ class Job:
         seconds: its estimated cost, once it has been postponed for that.
         spent: what its earlier attempts used of `Schedule.time_limit`.
         is_requested: somebody waits for it, so no budget applies.
+        is_look: it is about a few people; None until that is examined.
+        is_needed: the user asked for its frame or a descendant, so it is logged even if it is a look.
         number: keeps its place in the schedule if it is retried.
     """
 
@@ -51,6 +59,8 @@ class Job:
     seconds: float = 0
     spent: float = 0
     is_requested: bool = False
+    is_look: bool | None = None
+    is_needed: bool = False
     number: int = field(default_factory=count().__next__)
 
     @property
@@ -75,10 +85,29 @@ class Schedule:
         self.jobs: list[Job] = []
         self.budget: float | None = None
 
+    def withheld(self) -> dict[Version, str]:
+        """The versions that wait for the user's word, each with the name of the look that it comes from."""
+        looks: dict[Version, str] = {}
+        for job in self.jobs:
+            if job.is_look and not job.is_needed:
+                looks[job.version] = job.version.name
+            elif looks and (parent := next(filter(looks.__contains__, job.version.parents), None)):
+                looks[job.version] = looks[parent]
+        return looks
+
+    def active_jobs(self) -> list[Job]:
+        """The jobs that are not withheld. A later version of a variable does not wait for a look."""
+        withheld = self.withheld()
+        return [job for job in self.jobs if job.version not in withheld]
+
+    def count_requested(self) -> int:
+        """The number of jobs that somebody waits for."""
+        return sum(job.is_requested for job in self.active_jobs())
+
     def next_job(self) -> Job | None:
         """The job to start now, if any."""
         ready, unfinished = list[Job](), set[object]()
-        for job in self.jobs:
+        for job in self.active_jobs():
             if unfinished.isdisjoint(job.needs) and not self._is_over_budget(job):
                 ready.append(job)
             unfinished.update(job.provides)
@@ -88,7 +117,7 @@ class Schedule:
         """The estimate above which a job that has started must be postponed."""
         if self.budget is None or job.seconds:
             return None
-        if len(self.jobs) > 1:
+        if len(self.active_jobs()) > 1:
             return min(self.budget, _CHEAP)
         return None if job.is_requested else self.budget
 
@@ -98,19 +127,30 @@ class Schedule:
             return math.inf
         return max(self.budget, DEFAULT_BUDGET) * (1 + rows / _ROWS_PER_BUDGET)
 
-    def request(self, versions: Collection[Version]) -> None:
-        """Marks as requested the jobs of some versions, and those that they wait for."""
-        needed: set[object] = {*versions}
+    def request(self, versions: Collection[Version], needed: Collection[Version]) -> None:
+        """Marks as requested the jobs of some versions, and those that they wait for.
+
+        Args:
+            needed: these versions and their ancestors are not withheld any more.
+        """
+        ancestors = reachable(needed, lambda version: version.parents)
+        awaited: set[object] = {*versions}
         for job in reversed(self.jobs):
-            job.is_requested |= not needed.isdisjoint(job.provides)
+            job.is_needed |= job.version in ancestors
+            job.is_requested |= not awaited.isdisjoint(job.provides)
             if job.is_requested:
-                needed.update(job.needs)
+                awaited.update(job.needs)
 
     def update_states(self, running: Job | None) -> None:
         """Marks each waiting version as pending, or as deferred with the reason."""
         causes: dict[object, str] = {}
+        withheld = self.withheld()
         for job in self.jobs:
             version, reason = job.version, ""
+            if version in withheld:
+                version.state = "deferred"
+                version.trouble = _ABOUT_FEW if job.is_look else f"It waits for `{withheld[version]}`."
+                continue
             if cause := next(filter(None, map(causes.get, job.needs)), ""):
                 reason = f"It waits for {'an earlier version of ' * (cause == version.name)}`{cause}`."
             elif job is not running and self._is_over_budget(job):

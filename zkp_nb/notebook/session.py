@@ -190,7 +190,7 @@ def set_disclosure(
     policy = Policy(label_rows, publish, is_outputs_only() if outputs_only is None else outputs_only)
     # Steps that tracking has found but not yet logged were run under the old settings.
     if tracking is not None:
-        tracking.wait()
+        tracking.wait(logs_looks=False)
     with lock:
         project().policy = policy
     return policy
@@ -251,6 +251,11 @@ def server_url() -> str:
     """The address of the server whose ledger this session uses, or "". It opens no project."""
     opened = _projects.get(project_folder())
     return getattr(opened.ledger, "url", "") if opened else ""
+
+
+def uses_server() -> bool:
+    """Whether this session's ledger is a server's, or will be once its project is open. It opens no project."""
+    return bool(server_url() if opened_project() else current_connection().server)
 
 
 def open_connection() -> Connection:

@@ -146,6 +146,11 @@ def is_cell(frame: FrameType, variables: Mapping[str, Any] | None) -> bool:
     return not is_timed(frame) or bool(frame.f_back and frame.f_back.f_locals.get("cell"))
 
 
+def is_in_cell(variables: Mapping[str, Any]) -> bool:
+    """Whether this thread is running a cell. A magic such as %%capture runs a nested one, and then continues."""
+    return any(is_cell(frame, variables) for frame, _ in walk_stack(None))
+
+
 def is_timed(frame: FrameType) -> bool:
     """Whether a frame runs the code of `%%time` or `%time`."""
     return frame.f_code.co_filename.startswith("<timed ")

@@ -14,15 +14,16 @@ from __future__ import annotations
 
 import atexit
 import os
+import re
 import weakref
 from collections import Counter
 from collections.abc import Callable, Collection, Mapping
 from contextlib import suppress
 from dataclasses import dataclass, replace
 from functools import partial
-from traceback import walk_stack
 from typing import Any, Final
 
+from zkp_nb.circuits.wording import count_of
 from zkp_nb.errors import ZkpError
 from zkp_nb.frontends.python.files import one_per_line
 from zkp_nb.notebook import reads, session
@@ -35,7 +36,7 @@ from zkp_nb.notebook.noting import describe_step
 from zkp_nb.notebook.origins import Origin, Origins
 from zkp_nb.notebook.reads import Read
 from zkp_nb.notebook.scheduling import Job
-from zkp_nb.notebook.shell import cells, is_cell, is_timed, running_line, shell_of, untimed
+from zkp_nb.notebook.shell import cells, is_cell, is_in_cell, is_timed, running_line, shell_of, untimed
 from zkp_nb.notebook.shown import SHOWN, LastExpression, as_table, is_plain_column, last_expression
 from zkp_nb.notebook.sql.calls import with_tables
 from zkp_nb.notebook.versions import State, Version, copy_of, is_followed
@@ -104,7 +105,12 @@ class _Look:
 
 
 class Tracker:
-    """Tracking of one IPython shell. Costs nothing until it is started."""
+    """Tracking of one IPython shell. Costs nothing until it is started.
+
+    Attributes:
+        listeners: called in the background after changes, to redraw the graph.
+        counters: called at each change. They must be quick, and ask no server.
+    """
 
     def __init__(self, shell: Any) -> None:
         self._shell = shell
@@ -119,7 +125,7 @@ class Tracker:
         self._exposed: set[Span] = set()
         self._bare = False  # some code writes to memory directly, so addresses do not show every change
         self._troubles: dict[str, str] = {}
-        self._worker = Worker(self._versions, self._tell)
+        self._worker = Worker(self._versions, self._count, self._tell)
         self._watcher = reads.Watcher()
         self._silent = False
         self._unread = ""
@@ -128,10 +134,18 @@ class Tracker:
         self.on = False
         self.origins = Origins()
         self.listeners: list[Callable[[], None]] = []
+        self.counters: list[Callable[[], None]] = []
 
     # -- switching ----------------------------------------------------------------------------
 
-    def start(self, *, displayed: bool = True, logs_steps: bool = True, budget: float | None = None) -> None:
+    def start(
+        self,
+        *,
+        displayed: bool = True,
+        logs_steps: bool = True,
+        budget: float | None = None,
+        logs_all: bool = False,
+    ) -> None:
         """Commits the existing frames, and tracks all frames from now on.
 
         Args:
@@ -139,8 +153,10 @@ class Tracker:
             logs_steps: if false, nothing is committed or proven, and only `origins` are noted. The setting
                 `outputs_only` has the same effect, until tracking is started again without it.
             budget: see `Schedule`. It applies even if tracking is on already.
+            logs_all: displayed listings and results about a few people are logged too. It applies likewise.
         """
         self._displayed = displayed
+        self._worker.logs_all = logs_all
         if not self.on:
             self.origins = Origins(logs_steps=logs_steps)
             self._worker.isolation.resume()
@@ -189,12 +205,22 @@ class Tracker:
         self.origins.clear()
         self._worker.stop()
 
-    def wait(self, progress: Progress | None = None) -> None:
+    def wait(self, progress: Progress | None = None, *, logs_looks: bool = True) -> None:
         """Waits until everything found so far is proven or asserted, and retries failed writes.
 
         Ctrl-C stops the wait, but not the proofs.
+
+        Args:
+            logs_looks: if false, a variable about a few people is logged only if the running cell uses it.
+
+        Raises:
+            LedgerError: the server is away. The steps go on waiting for it.
         """
-        self._worker.wait(progress)
+        self._worker.wait(progress, None if logs_looks else self._used_by_running_cell())
+
+    def _used_by_running_cell(self) -> frozenset[Version]:
+        names = re.findall(r"\w+", cells()[-1]) if cells() else ()
+        return _NONE.union(*(self._values.get(name, _NONE) for name in names))
 
     def redraw_soon(self) -> None:
         """Calls the listeners in the background. Tracking must be on."""
@@ -230,20 +256,27 @@ class Tracker:
         if not unfinished or not self._worker.has_budget:
             return
         wanted: list[Version] = []
+        needed: list[Version] = []
         for frame in frames:
-            if is_followed(frame) or is_labelled_series(frame) or is_plain_column(frame):
-                own = self.version_of(frame)
-                wanted += (
-                    [own]
-                    if isinstance(own, Version)
-                    else (other for other in unfinished if not other.optional)
-                )
-        self._worker.wait_for(wanted, progress)
+            if not (is_followed(frame) or is_labelled_series(frame) or is_plain_column(frame)):
+                continue
+            if isinstance(own := self.version_of(frame), Version):
+                wanted.append(own)
+                needed.append(own)
+            else:
+                wanted += (other for other in unfinished if not other.optional)
+                needed += self._used_by_running_cell()
+        self._worker.wait_for(wanted, needed, progress)
 
     @property
     def logs_steps(self) -> bool:
         """See `Origins.logs_steps`."""
         return self.origins.logs_steps
+
+    @property
+    def is_server_away(self) -> bool:
+        """Whether the pending steps wait for a server that does not answer."""
+        return self._worker.outage is not None
 
     def follows(self, shell: object) -> bool:
         """Whether it is on, and in this shell."""
@@ -274,6 +307,10 @@ class Tracker:
                 return Tracked(each.variables, [parent.id for parent in committed(each.parents)])
         return Tracked()
 
+    def counts(self) -> Counter[str]:
+        """The number of versions in each state. Weak steps are counted apart from the proven ones."""
+        return Counter("weak" if version.is_weak else version.state for version in self.versions())
+
     def status(self) -> TrackingStatus:
         """The number of versions in each state, and one line for each problem."""
         counts = Counter(version.state for version in self.versions())
@@ -286,12 +323,25 @@ class Tracker:
         skipped = [f"{name}: {why}" for name, why in self._troubles.items()]
         notes = filter(None, (self._unread, self._undrawn))
         again = ("%zkp_track wait tries again what could not be written.",) if self._worker.unwritten else ()
+        outage = self._worker.outage
+        away = (f"{outage.what} The pending steps are logged when it is back.",) if outage else ()
+        looks = (_skipped_looks_note(self._worker.skipped_looks),) if self._worker.skipped_looks else ()
         proven = (each.receipt for each in self.versions() if each.state == "proven" and each.receipt)
         weak = sum(not each.exact for each in proven)
         return TrackingStatus(
             self.on,
             counts,
-            (*failed, *again, *deferred, *reasons[-_MAX_REASONS:], *skipped, *self._worker.unlogged, *notes),
+            (
+                *away,
+                *failed,
+                *again,
+                *deferred,
+                *reasons[-_MAX_REASONS:],
+                *skipped,
+                *self._worker.unlogged,
+                *looks,
+                *notes,
+            ),
             weak,
             self.logs_steps,
         )
@@ -313,8 +363,7 @@ class Tracker:
         self._silent = True
 
     def _after_any(self) -> None:
-        # A magic such as %%capture runs a nested cell, after which the outer cell continues.
-        if not any(is_cell(frame, self._shell.user_ns) for frame, _ in walk_stack(None)):
+        if not is_in_cell(self._shell.user_ns):
             self._worker.isolation.pause()
 
     def _before(self, info: Any) -> None:
@@ -588,6 +637,11 @@ class Tracker:
         followed = (pair for pair in found if is_followed(pair[1]) or is_labelled_series(pair[1]))
         return {name: each for name, each in followed if not name.startswith("_")}
 
+    def _count(self) -> None:
+        for counter in list(self.counters):
+            with suppress(Exception):  # as in `_tell`
+                counter()
+
     def _tell(self) -> None:
         trouble = ""
         for listener in list(self.listeners):
@@ -664,6 +718,13 @@ def tracker(shell: Any) -> Tracker:
 def current() -> Tracker | None:
     """The tracker of this session; None if tracking was never used."""
     return session.tracking
+
+
+def _skipped_looks_note(count: int) -> str:
+    return (
+        f"Not logged: {count_of(count, 'displayed result')} with single rows, or about a few people. "
+        "To log one, call .zkp.prove() on it."
+    )
 
 
 def _not_tracked(why: str) -> Reason:

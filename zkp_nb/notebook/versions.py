@@ -53,6 +53,11 @@ class Version:
     explained: WeakValueDictionary[int, object] = field(default_factory=WeakValueDictionary, repr=False)
     note: StepNote | None = field(default=None, repr=False)
 
+    @property
+    def is_weak(self) -> bool:
+        """Whether its step is proven, but leaves the prover a choice."""
+        return self.state == "proven" and self.receipt is not None and not self.receipt.exact
+
 
 def is_followed(value: object) -> bool:
     """Whether it is a frame whose changes are seen. A query may find other rows each time, and a stream none."""

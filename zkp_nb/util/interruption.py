@@ -114,6 +114,12 @@ def _mark(function: Callable[_Parameters, _Result], is_interruptible: bool) -> C
     return call
 
 
+def is_cancelled() -> bool:
+    """Whether this thread's work is no longer wanted. Code that waits for a server should then give up."""
+    watchdog: Watchdog | None = getattr(_local, "watchdog", None)
+    return watchdog is not None and watchdog._cancelled.is_set()
+
+
 def is_importing(thread: int) -> bool:
     """Whether a thread is in the middle of an import."""
     top = sys._current_frames().get(thread)

@@ -6,6 +6,7 @@ from collections.abc import Sequence
 from pathlib import Path
 
 from zkp_nb.compiler.source.script import Script
+from zkp_nb.errors import LedgerError
 from zkp_nb.notebook import session
 from zkp_nb.notebook.scripts.outputs import Input, published_receipt, saved
 from zkp_nb.notebook.scripts.recording import Followed as Followed
@@ -69,7 +70,10 @@ def run(
         tracking.stop()
         return Followed(code)
     with progress_bar(quiet) as progress:
-        tracking.wait(progress)
+        try:
+            tracking.wait(progress)
+        except LedgerError:  # The server is away. The steps that wait for it fail, and the summary says why.
+            tracking.stop()
     made = {each.dataset.id: each for each in tracking.versions() if each.dataset is not None}
     committed = ((file, each.dataset) for file, each in ran.read.items() if isinstance(each, Version))
     inputs = (Input(file, each.name, each.id) for file, each in committed if each is not None)

@@ -387,11 +387,12 @@ class Gate:
     def note_aggregates(self, entry: ProofEntry | AssertedEntry, records: Records) -> None:
         """Remembers which outputs of a step are aggregates, which the receipt of a later step does not show."""
         steps = parse(entry.statement).parts if isinstance(entry, ProofEntry) else [entry]
-        aggregates = aggregate_table_ids(steps, records, self._aggregates_among(records))
+        aggregates = aggregate_table_ids(steps, records, self.aggregates_among(records))
         for table in aggregates.intersection(entry.named()["outputs"]):
             self._vault.put_note(f"aggregate {table}", table, "true")
 
-    def _aggregates_among(self, tables: Iterable[str]) -> tuple[str, ...]:
+    def aggregates_among(self, tables: Iterable[str]) -> tuple[str, ...]:
+        """The ids of those tables whose rows are groups, and not individuals."""
         return tuple(table for table in tables if self._vault.note(f"aggregate {table}"))
 
     def notes(self, file: ReceiptFile) -> Notes:
@@ -408,7 +409,7 @@ class Gate:
                     f"The names of {count_of(hidden, 'column')} of {fence(record.name)} are private cell values. "
                     "The record calls them `hidden 1` and so on."
                 )
-        return Notes(bases, tuple(dict.fromkeys(withheld)), aggregates=self._aggregates_among(file.records()))
+        return Notes(bases, tuple(dict.fromkeys(withheld)), aggregates=self.aggregates_among(file.records()))
 
 
 def _keys(entry: object) -> list[str]:

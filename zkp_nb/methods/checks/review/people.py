@@ -29,7 +29,9 @@ from zkp_nb.circuits.wording import first_few, listed
 from zkp_nb.errors import MethodError
 from zkp_nb.formats.cells.columns import Column
 from zkp_nb.formats.cells.vectors import Mask
-from zkp_nb.methods.checks.review.headings import (
+from zkp_nb.table import Table
+from zkp_nb.table.cell_texts import cell_texts
+from zkp_nb.util.headings import (
     Heading,
     classify_heading,
     is_label,
@@ -37,8 +39,6 @@ from zkp_nb.methods.checks.review.headings import (
     is_post,
     is_role,
 )
-from zkp_nb.table import Table
-from zkp_nb.table.cell_texts import cell_texts
 
 EACH_ROW: Final = "each-row"
 NO_PEOPLE: Final = "none"

@@ -22,7 +22,6 @@ from zkp_nb.formats.cells.vectors import Mask
 from zkp_nb.formats.plan import operators as op
 from zkp_nb.formats.plan.expressions import Call, Column, Expr, Literal, Unsupported, columns_of, substitute
 from zkp_nb.methods.checks.review.groups import Groups
-from zkp_nb.methods.checks.review.headings import is_life_date
 from zkp_nb.methods.checks.review.influence import ExactFit, exactly_fitted_rows
 from zkp_nb.methods.checks.review.origins import (
     COLUMN_BITS,
@@ -46,6 +45,7 @@ from zkp_nb.methods.checks.review.witness import (
     magnitudes,
     numbers_of,
 )
+from zkp_nb.util.headings import is_life_date
 from zkp_nb.verification.disclosure.small_groups import FEW_ROWS
 
 _BINNING: Final = ("floor", "ceil", "floor_div", "sign")

@@ -27,7 +27,7 @@ _ADVICE = "Use a group-by, which gives a row for each value, or convert the valu
 @cache
 def empty_output() -> BoundTable:
     """The lowering lets the output guide it among ties, and in counting groups. This one has no row to do so."""
-    return uncommitted(from_frame(pa.table({"none": pa.array([], pa.int64())})), "no output")
+    return uncommitted(from_frame(pa.Table.from_arrays([pa.nulls(0, pa.int64())], ["none"])), "no output")
 
 
 def _lower(plan: Project, tables: Mapping[str, BoundTable]) -> Relation:

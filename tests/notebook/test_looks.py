@@ -1,0 +1,104 @@
+"""Looking at rows, or at a few people, leaves no trace in the ledger."""
+
+import pandas as pd
+import pytest
+
+from zkp_nb.notebook import session
+from zkp_nb.notebook.tracking import current
+
+STAFF = pd.DataFrame(
+    {
+        "number": range(7001, 7121),
+        "team": [row % 3 for row in range(120)],
+        "pay": [30_000 + row * 37 % 101 for row in range(120)],
+        "ill": [row % 2 for row in range(120)],
+    }
+)
+ORDERS = pd.DataFrame({"customer_id": [7030 + row % 20 for row in range(300)], "amount": range(300)})
+
+
+@pytest.fixture
+def tracked(notebook):
+    notebook.set(staff=STAFF.copy(), orders=ORDERS.copy())
+    notebook.run("import zkp_nb as zkp\n%zkp_track on")
+    yield notebook
+    notebook.run("%zkp_track off")
+
+
+def settled(notebook, *cells):
+    """The state of each new version, when the thread has done all that it does unasked."""
+    for cell in cells:
+        notebook.run(cell)
+    worker = current()._worker
+    with worker._changed:
+        assert worker._changed.wait_for(lambda: worker._schedule.next_job() is None, 300)
+    return [(version.name, version.state) for version in current().versions()[2:]]
+
+
+def logged():
+    return " ".join(line.sentence for line in session.project().log())
+
+
+LOOKS = [
+    "staff.head(20)",
+    "staff[staff.ill == 1]",
+    "staff.pay * 2",
+    "staff[(staff.number == 7042) & (staff.ill == 0)]",
+    "staff[staff.number == 7042].pay.mean()",
+    "staff[staff.number == 7042].ill.value_counts()",
+    "len(staff[(staff.number == 7042) & (staff.ill == 0)])",
+    "((staff.number == 7042) & (staff.ill == 1)).sum()",
+    "staff.groupby('number').ill.sum()",
+    "staff.nlargest(3, 'pay').pay.sum()",
+    "orders[orders.customer_id == 7042].amount.sum()",
+]
+
+
+def test_displayed_looks_are_not_logged(tracked):
+    assert settled(tracked, *LOOKS, "%zkp_track wait") == []
+    assert session.project().ledger.size == 2
+    assert f"Not logged: {len(LOOKS)} displayed results" in repr(current().status())
+
+
+def test_displayed_results_about_many_are_logged(tracked):
+    cells = "staff[staff.ill == 1].pay.sum()", "staff.team.value_counts().head(2)", "(staff.ill == 1).sum()"
+    assert [state for _, state in settled(tracked, *cells)] == ["proven"] * 3
+
+
+def test_a_look_is_logged_on_request(tracked):
+    assert tracked.run("staff[staff.number == 7042].zkp.prove()").status == "proven"
+    settled(tracked, "%zkp_track on --log-all", "staff[staff.number == 7043]")
+    assert "7043" in logged()
+
+
+def test_a_variable_about_a_few_people_waits_with_its_descendants(tracked, capsys):
+    cells = (
+        "one = staff[staff.number == 7042]",
+        "rest = staff[~staff.number.isin(one.number)]",
+        "theirs = orders[orders.customer_id == 7042][['amount']]",
+        "total = staff[staff.number == 7042].groupby('team', as_index=False).pay.sum()",
+        "teams = staff.groupby('team', as_index=False).pay.sum()",
+        "best = teams[teams.team == 1]",
+    )
+    assert [state for _, state in settled(tracked, *cells)] == ["deferred"] * 4 + ["proven"] * 2
+    assert "7042" not in logged()
+    assert "one: deferred. It is about a few people" in repr(current().status())
+    assert "rest: deferred. It waits for `one`" in repr(current().status())
+
+    tracked.run("rest.zkp.prove()")
+    assert [state for _, state in settled(tracked)][:4] == ["proven", "proven", "deferred", "deferred"]
+    assert "steps about a few people: `one`." in capsys.readouterr().err
+    assert {state for _, state in settled(tracked, "%zkp_track wait")} == {"proven"}
+    assert "steps about a few people: `theirs` and `total`." in capsys.readouterr().err
+
+
+def test_asking_for_another_frame_does_not_log_a_look(tracked):
+    with session.lock:  # so that no look is examined before the requests are made
+        tracked.run("part = staff[staff.number == 7042]")
+        tracked.run("part = part[['ill']]")
+        tracked.run("part = staff[staff.team == 1]")
+    assert tracked.run("part.zkp.prove()").exact
+    assert tracked.run("fresh = staff[staff.team == 2]\nfresh.zkp.prove()").exact
+    tracked.run("zkp.set_disclosure(label_rows=20)")
+    assert [state for _, state in settled(tracked)] == ["deferred", "deferred", "proven", "proven"]
+    assert "7042" not in logged()
