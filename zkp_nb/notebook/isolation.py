@@ -136,7 +136,7 @@ class Isolation:
 
     def run(self, work: Callable[[], None]) -> None:
         """Does repeatable work in the calling thread, which is the background thread from now on."""
-        self._thread, _local.is_background = threading.get_ident(), True
+        self._thread, _local.isolation = threading.get_ident(), self
         while True:
             _local.was_aborted = False
             try:
@@ -181,7 +181,7 @@ class Isolation:
         self, name: str, path: Sequence[str] | None, target: ModuleType | None = None
     ) -> ModuleSpec | None:
         """The import hook. It finds nothing itself."""
-        if threading.get_ident() != self._thread or not _is_background() or self._is_searching:
+        if getattr(_local, "isolation", None) is not self or self._is_searching:
             return None
         with self._changed:
             # Libraries try optional imports again and again, and one that fails changes nothing.
@@ -205,7 +205,7 @@ _local: Final = threading.local()
 
 
 def _is_background() -> bool:
-    return getattr(_local, "is_background", False)
+    return hasattr(_local, "isolation")
 
 
 class _Warnings(ModuleType):

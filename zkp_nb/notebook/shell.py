@@ -147,8 +147,13 @@ def is_cell(frame: FrameType, variables: Mapping[str, Any] | None) -> bool:
 
 
 def is_in_cell(variables: Mapping[str, Any]) -> bool:
-    """Whether this thread is running a cell. A magic such as %%capture runs a nested one, and then continues."""
-    return any(is_cell(frame, variables) for frame, _ in walk_stack(None))
+    """Whether any thread is running a cell.
+
+    One can go on after IPython's event for the end of code: %%capture runs a nested cell, and a kernel's subshell
+    answers a page meanwhile.
+    """
+    stacks = map(walk_stack, sys._current_frames().values())
+    return any(is_cell(frame, variables) for stack in stacks for frame, _ in stack)
 
 
 def is_timed(frame: FrameType) -> bool:
