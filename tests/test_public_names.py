@@ -46,9 +46,10 @@ except ZkpError as error:
     print(error)
 """
     run = subprocess.run([sys.executable, "-c", code], capture_output=True, text=True, check=False)
-    assert run.stdout == 'Distributed proving needs Dask. Install it: pip install "zkp-nb[distributed]".\n', (
-        run.stderr
-    )
+    assert (
+        run.stdout
+        == 'Distributed proving needs Dask. Install it: pip install "dask[dataframe,distributed]>=2025.1"\n'
+    ), run.stderr
 
 
 def test_with_dask_it_is_the_real_prover():

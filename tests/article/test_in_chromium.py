@@ -126,7 +126,7 @@ def test_the_register(published, notebook_file, tab):
 
 def test_a_link_shows_the_story_and_ends_in_a_verdict(published, notebook_file, tab):
     held, received = [], []
-    tab.route("**/*.part", lambda route: held.append(route))
+    tab.route("**/*.bin", lambda route: held.append(route))
     tab.on("response", lambda response: received.append(int(response.headers.get("content-length", 0))))
     tab.set_viewport_size({"width": 375, "height": 667})
     tab.goto(verdict_link(published.method))

@@ -113,7 +113,7 @@ def test_the_first_link_tells_the_truth_at_each_stage(
     assert "Not yet checked. Draft." in text
     assert "The author says that the marked figures" in text
     assert not re.search("Withheld|✓|cell[ _][0-9]", text)
-    assert not [url for url in reader.requested if url.endswith((".part", ".result"))]
+    assert not [url for url in reader.requested if url.endswith((".bin", ".result"))]
     shoot(reader, "unchecked")
     text = confirm(reader)
     assert "you still have only the author's word" in text

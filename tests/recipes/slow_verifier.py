@@ -78,12 +78,12 @@ def test_the_verifier_is_small_and_verifies(
     stored = [ROOT / "tests" / "compatibility" / each for each in ("v1/receipts", "v2")]
     run(program, "verify", *stored, "--allow-asserted", "--json")
     assert run(python, "-c", "import zkp_nb; print(zkp_nb.trace('receipts').ok)") == "True\n"
-    assert "install zkp-nb in another" in run(program, "commit", "loans.csv", code=1)
+    assert "install the full package in another" in run(program, "commit", "loans.csv", code=1)
 
     check_the_github_action(wheel, monkeypatch)
 
     both = ("verify", "receipts/totals.zkp", "--query", "query.sql", "--verifier", "both")
-    assert "zkp-nb-verifier[" in run(program, *both, code=1)
+    assert 'pip install "' in run(program, *both, code=1)
     run(*install, f"{wheel}[query,reference]")
     run(program, *both)
 

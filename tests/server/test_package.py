@@ -28,4 +28,4 @@ try:
 except ZkpError as error:
     print(error)
 """
-    assert 'pip install "zkp-nb[server]"' in python(code)
+    assert 'pip install "cachetools>=5.5"' in python(code)

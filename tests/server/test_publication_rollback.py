@@ -201,7 +201,7 @@ def test_a_cluster_files_answers_editions_and_withdrawals(deployment, capsys):
         link, answer = publish_with_answer(capsys)
         assert_says(capsys, [*PUBLISH, "--edition", "Checked again"], 0, link)
         assert_says(capsys, ["check", link], 0, "edition 2: same steps, same data.")
-        assert_says(capsys, ["check", answer], 1, "an article that is not current")
+        assert_says(capsys, ["check", answer], 0, "It answers the question")
         assert "1 of 1 reported" in deployment.get("/register/").text
         assert_says(capsys, ["prove", link, "--withdraw", "Wrong"], 0, "1 earlier edition and 1 answer")
         assert "0 of 1 reported" in deployment.get("/register/").text

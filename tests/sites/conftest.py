@@ -29,6 +29,13 @@ REASON = "The <b>age limit</b> was wrong"
 
 
 class QuietHandler(SimpleHTTPRequestHandler):
+    habit = None
+    """Gets the handler of a request, and may answer it in place of the plain server. It then returns True."""
+
+    def do_GET(self):
+        if not (QuietHandler.habit and QuietHandler.habit(self)):
+            super().do_GET()
+
     def log_message(self, *_):
         pass
 

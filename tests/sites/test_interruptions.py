@@ -21,13 +21,17 @@ from zkp_nb.parties.sites import swapping
 SITE = Path("host/news")
 
 KILLED_UPDATES = """
-import json, os, random, shutil, signal, sys
+import errno, json, os, random, shutil, signal, sys
 from pathlib import Path
 from zkp_nb.parties.sites import swapping
 
 can_exchange = sys.argv[1] == "exchange"
 if not can_exchange:
     swapping._exchange = lambda *_: False
+if sys.argv[1] == "no renames":
+    def refuse(*_):
+        raise OSError(errno.EXDEV, "as for a lower layer of overlayfs")
+    swapping._put_in_place = refuse
 old = {f"story{number}/{name}": f"old {name}".encode() for number in range(3) for name in ("page", "result")}
 changes = {"story0/page": b"new", "story0/result": None, "story3/page": b"added"}
 folder, private = Path("site/register"), Path("private")
@@ -64,7 +68,7 @@ print(json.dumps(outcomes))
 """
 
 
-@pytest.mark.parametrize("how", ["exchange", "two renames"])
+@pytest.mark.parametrize("how", ["exchange", "two renames", "no renames"])
 def test_a_kill_at_any_step_leaves_all_old_files_or_all_new_ones(tmp_path, how):
     printed = subprocess.run(
         [sys.executable, "-c", KILLED_UPDATES, how], cwd=tmp_path, capture_output=True, check=True

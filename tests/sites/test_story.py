@@ -10,12 +10,17 @@ from zipfile import ZipFile
 import pytest
 
 import zkp_nb as zkp
+from tests.methods.marks.authoring import READ, run_notebook
 from tests.parties.conftest import party
+from tests.signing.conftest import without_page
 from tests.sites.conftest import REASON, STAFF, files_of, go_back, older_pay
 from zkp_nb import cli
 from zkp_nb.errors import LedgerError, MethodError
 from zkp_nb.formats.history import History
 from zkp_nb.parties.publication.earlier import uncompared_editions
+from zkp_nb.parties.publication.editions import EditionRequest
+from zkp_nb.parties.publication.preparing import prepare
+from zkp_nb.parties.publication.publishing import publish
 from zkp_nb.parties.publication.registers import Registers
 from zkp_nb.parties.sites.choice import SiteRequest, chosen_site, parse_address
 from zkp_nb.parties.sites.log import site_signer
@@ -55,7 +60,7 @@ def test_the_first_link_leads_to_the_correction(story, capsys):
     assert '<meta property="og:description" content="Pay by &quot;age&quot; &amp; more.">' in page
     assert len(page.encode()) < 300_000
     assert story.first.method.reference in page_of(story.second)
-    assert "is about an article that is not current" in page_of(story.answer)
+    assert f"{STAFF[STAFF.age >= 40].pay.mean():.2f}"[:-1] in page_of(story.answer)
     assert (SITE / "register/index.html").read_text().count("Who earns most") == 1
 
     saved = zkp.check_result("first.result", story.first.id)
@@ -63,13 +68,20 @@ def test_the_first_link_leads_to_the_correction(story, capsys):
     assert len(list(story.second.lines())) <= 6 + len(story.second.notes)
 
 
-def test_an_answer_is_confirmed_while_its_article_stands(story, capsys):
-    go_back(story, "answered", "host")
+def test_an_answer_stands_while_the_newest_edition_has_its_data(story, capsys):
     assert check(story.answer.link, capsys)[0] == 0
-    go_back(story, "corrected", "host")
+    with party("author"), without_page():
+        try:
+            STAFF.iloc[1:].to_csv("staff.csv", index=False)
+            notebook = run_notebook(Path.cwd(), [READ, "print(len(staff))"])
+            publish(prepare(notebook), edition=EditionRequest("One has left"))
+        finally:
+            for file in filter(Path.is_file, (story.base / "corrected").iterdir()):
+                shutil.copy(file, file.name)
     status, said = check(story.answer.link, capsys)
     assert status == 1
-    assert REASON in said
+    assert "about an article that is not current" in said
+    assert "is about an article that is not current" in page_of(story.answer)
 
 
 def test_a_withdrawal_deletes_all_figures_and_nothing_else(story, capsys):

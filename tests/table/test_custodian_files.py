@@ -62,7 +62,7 @@ def test_a_statistical_file_is_read_whole_or_refused(suffix):
 def test_the_extra_is_named(monkeypatch):
     name = export("dta", TABLE)
     monkeypatch.setitem(sys.modules, "pyreadstat", None)
-    assert "zkp-nb[readstat]" in refusal(name)
+    assert 'pip install "pyreadstat' in refusal(name)
 
 
 @pytest.mark.parametrize("suffix", ["dta", "sav"])

@@ -33,9 +33,10 @@ def create(name: str) -> None:
 
     NAME, such as your email address, appears in every receipt that you sign.
     """
-    from zkp_nb.ledger.keys import create_key, key_path
+    from zkp_nb.ledger.keys import key_path
+    from zkp_nb.parties.publication.author import create_key_for
 
-    say(create_key(name))
+    say(create_key_for(name))
     say(f"That is your public key: give it to your auditors. Keep {key_path()} secret.", err=True)
 
 
@@ -124,7 +125,9 @@ def _ask_passphrase(*, is_new: bool) -> str:
 @key.command()
 @click.argument("folder", type=data_file)
 @click.option(
-    "--withdraw", metavar="ID|RESULT", help="Take back your signature on this dataset, or in this result."
+    "--withdraw",
+    metavar="ID|STORY",
+    help="Take back your signature on this dataset, or in this file or link.",
 )
 @click.option("--reason", metavar="TEXT", default="", help="Why you take it back. Readers see this.")
 def site(folder: Path, withdraw: str | None, reason: str) -> None:
@@ -138,6 +141,9 @@ def site(folder: Path, withdraw: str | None, reason: str) -> None:
     say(f"Wrote {write_signer_list(folder, withdraw=withdraw, reason=reason)}.")
     say(f"Serve it at https://YOUR-DOMAIN/{LIST_PATH}, without a redirect.")
     say("A story's page can read it only with the header Access-Control-Allow-Origin: *")
+    say(
+        "Open that address afterwards: Jekyll and some upload tools drop a folder whose name starts with a dot."
+    )
 
 
 @click.command(params=[*OPTIONS])

@@ -57,7 +57,7 @@ def section(evidence: Evidence, tables: Sequence[Table], folder: str) -> str:
         "## Verifiable provenance",
         "",
         f"The receipts in [`{folder}`]({folder}) hold zero-knowledge proofs of the statements marked *proven*.",
-        f"This text is only a summary. To check them without the data, install `zkp-nb` and run `zkp audit {folder}`.",
+        f"This text is only a summary. To check them without the data, run `zkp audit {folder}` of zkp_nb.",
     ]
     if evidence.caveats:
         lines += ["", "**Limits**", "", *(f"- {escaped(each)}" for each in evidence.caveats)]

@@ -6,6 +6,7 @@ from collections.abc import Iterator
 from contextlib import contextmanager
 
 from zkp_nb.errors import ZkpError
+from zkp_nb.util.version import install_command
 
 
 class IntegrationError(ZkpError):
@@ -20,5 +21,5 @@ def needs(extra: str) -> Iterator[None]:
     except ImportError as error:
         raise IntegrationError(
             f"This needs {error.name or extra}, which is not installed.",
-            todo=f'Run pip install "zkp-nb[{extra}]".',
+            todo=f"Run {install_command(extra)}",
         ) from None

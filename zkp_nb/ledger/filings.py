@@ -72,10 +72,16 @@ class Filings(ABC):
         """The sentence on a result that was withdrawn or replaced, or whose article was; otherwise ""."""
         if not (state.withdrawal or state.replacement):
             about = state.agreement.about
-            ending = self.ending(self.state(about)) if about else ""
+            ending = self.ending(self.state(about)) if about and not self._keeps_its_data(state) else ""
             return f"This answer is about an article that is not current. {ending}" if ending else ""
         clause = ending_clause(state, is_authors=self.method(state).author_vouches)
         return f"{clause[0].upper()}{clause[1:]}."
+
+    def _keeps_its_data(self, answer: AgreementState) -> bool:
+        """Whether the newest edition of an answer's article still has the answer's datasets."""
+        about = answer.agreement.about
+        datasets = [statement.dataset for statement in answer.handovers.values()]
+        return not self.state(about).withdrawal and self.newest_edition(about).stands_on(datasets)
 
 
 def check_edition(method: Method, previous: Method, state: AgreementState) -> None:

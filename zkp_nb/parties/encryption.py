@@ -3,6 +3,7 @@
 from __future__ import annotations
 
 import os
+import re
 from collections.abc import Iterator, Mapping, Sequence
 from contextlib import contextmanager
 from functools import partial
@@ -21,6 +22,7 @@ from zkp_nb.util.locks import file_lock
 _VARIABLE: Final = "ZKP_NB_ENCRYPTION_KEY"
 _CHUNK_BYTES: Final = 1024 * 1024
 _OTHER_IDENTITIES: Final = ("AGE-SECRET-KEY-PQ-", "AGE-PLUGIN-")
+_OTHER_RECIPIENT: Final = re.compile(r"ssh-(?:ed25519|rsa) |age1(?:pq|tag|tagpq|yubikey|tpm|se)1")
 _OTHER_WAY: Final[Mapping[Kind, str]] = {
     "handover": "Or send the custodian what `zkp key encryption` prints, "
     "and ask for a handover that is made with `--to` that key.",
@@ -59,8 +61,14 @@ def encryption_key() -> str:
 
 def parse_recipients(keys: str | Sequence[str], role: str = "analyst") -> list[x25519.Recipient]:
     """Reads public keys. An empty one, as from an unset shell variable, is an error and never means no encryption."""
+    texts = [key.strip() for key in ([keys] if isinstance(keys, str) else keys)]
+    if any(_OTHER_RECIPIENT.match(text) for text in texts):
+        raise BundleError(
+            f"The {role}'s key is an SSH, post-quantum or plugin key, and zkp_nb takes only age's X25519 keys.",
+            todo=f"Ask the {role} for the key that `zkp key encryption` prints.",
+        )
     try:
-        return [x25519.Recipient.from_str(key.strip()) for key in ([keys] if isinstance(keys, str) else keys)]
+        return [x25519.Recipient.from_str(text) for text in texts]
     except pyrage.RecipientError:
         # The text is not quoted, since it may be a private key.
         raise BundleError(

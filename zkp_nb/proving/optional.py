@@ -8,7 +8,7 @@ except SetupError as error:
     _missing = error
 
     class Distributed:  # type: ignore[no-redef]
-        """A prover on the workers of a Dask cluster. It needs `pip install "zkp-nb[distributed]"`."""
+        """A prover on the workers of a Dask cluster. It needs the extra `distributed`."""
 
         def __init__(self, client: object = None) -> None:
             raise SetupError(_missing.what, todo=_missing.todo)

@@ -151,7 +151,7 @@ def _install_bundled(progress: Progress | None) -> str:
     raise SetupError(
         "The public setup in this installation of zkp-nb is damaged or forged, and was not used.",
         why=f"{BUNDLED_BASES} does not hold the points of the public ceremony.",
-        todo="Install zkp-nb again.",
+        todo="Install this package again, from a source that you trust.",
     )
 
 

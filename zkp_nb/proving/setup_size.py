@@ -41,7 +41,7 @@ def has_room(rows: int, held_lanes: int, lanes: int, depths: Sequence[int]) -> b
 def bases_with_room(folder: Path, rows: int) -> list[Path]:
     """The files of bases in a folder that are named after their setup and hold that many rows, the smallest first."""
     files = []
-    for file in folder.glob("*.bases"):
+    for file in folder.glob("[!.]*.bases"):
         with suppress(OSError):
             key = key_of_bases(file)
             if srs_id_of(key) == file.stem and has_room(rows, held_lanes(file), *key_grids(key)):

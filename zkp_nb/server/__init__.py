@@ -10,6 +10,7 @@ from types import ModuleType
 from typing import TYPE_CHECKING, Any
 
 from zkp_nb.errors import SetupError
+from zkp_nb.util.version import install_command
 
 if TYPE_CHECKING:
     from zkp_nb.server.app import create_app
@@ -41,5 +42,5 @@ def optional_part(place: str, whose: str, extra: str) -> ModuleType:
         raise SetupError(
             f"The libraries of {whose} are not installed.",
             why=f"There is no {error.name}.",
-            todo=f'Run: pip install "zkp-nb[{extra}]"',
+            todo=f"Run: {install_command(extra)}",
         ) from None

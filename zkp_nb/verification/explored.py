@@ -124,9 +124,16 @@ def _analyse(table: ShownTable, translation: Translation, sizes: StepSizes) -> E
     source_rows = _size_of(members.rows, sizes)
     summed = {}
     for column, total in totals.items():
-        if not total.is_count and isinstance(total.arg, t.Field):
-            summed[column] = total.arg.name
+        if not total.is_count and (name := _column_of(total.arg)):
+            summed[column] = name
     return Exploration(labels, figures, base, not totals[base].tests, sources, source_rows, summed)
+
+
+def _column_of(value: t.Value | None) -> str:
+    """The name of the source's column that has the same sum as a value, or "". An empty cell adds as much as 0."""
+    while isinstance(value, t.Apply) and value.function == "coalesce" and value.args[1:] == (t.ZERO,):
+        value = value.args[0]
+    return value.name if isinstance(value, t.Field) else ""
 
 
 def _values_by_column(

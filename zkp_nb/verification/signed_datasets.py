@@ -25,6 +25,12 @@ from zkp_nb.verification.auditing.signed_data import DatasetSignature, SignedDat
 FetchList: TypeAlias = Callable[[str], bytes | None]
 """Returns the file of a domain, or None if it has none. Raises `LedgerError` if the domain gives no answer."""
 
+_SERVE_LIST: Final = (
+    "Its owner should check that the folder `.well-known` was uploaded: Jekyll and some upload tools drop it."
+)
+_NO_LIST: Final = SignerList()
+"""Stands for the list of a domain that has none."""
+
 _UNKNOWN_MAKER: Final = (
     "Unless you know its signer, the author may have made the trusted setup under their name."
 )
@@ -43,6 +49,8 @@ def list_in_response(status: int, body: bytes) -> bytes | None:
         return None
     if status != 200:
         raise LedgerError(f"It answers with the status {status}.")
+    if body.lstrip().startswith(b"<"):
+        raise LedgerError("It answers with a web page.", todo=_SERVE_LIST)
     return body
 
 
@@ -99,6 +107,10 @@ def with_signers(audit: Audit, fetch: FetchList | None) -> Audit:
         )
     if required:
         findings += _required_findings(method, signed)
+    if any(finding.rule == "signer" and not finding.ok for finding in findings):
+        for domain in (domain for domain in lists if lists[domain] is _NO_LIST):
+            detail = f"{fence(domain)} serves no list of signers at /{LIST_PATH}. {_SERVE_LIST}"
+            findings.append(Finding("signer", False, detail))
     if is_authors_draft(method):
         findings = [_with_maker(finding, signed) for finding in findings]
     return replace(audit, findings=tuple(findings), _signed=signed)
@@ -122,7 +134,7 @@ def _ask_domains(
             if fetch is None:
                 raise LedgerError("This check is offline.")
             content = fetch(domain)
-            lists[domain] = SignerList() if content is None else SignerList.parse(content)
+            lists[domain] = _NO_LIST if content is None else SignerList.parse(content)
         except LedgerError as error:
             missing = Unconfirmed("the signer", f"Try again when {domain} answers, or give the signer's key.")
             detail = f"{fence(domain)} did not say who signs for it. {error}"

@@ -81,7 +81,8 @@ def story_view(audit: Audit) -> Element:
 def _how_to_ask() -> Element:
     steps = [
         [
-            "Install the Python package zkp-nb, and list the tables and columns with ",
+            "Get the open-source program zkp_nb from someone you trust: it is in no package index. "
+            "List the tables and columns with ",
             element("code", "zkp agree --about STORY"),
             ". STORY is the link to this story, its saved page, or its result file.",
         ],

@@ -15,6 +15,7 @@ import pyarrow as pa
 import pyarrow.parquet as pq
 
 from zkp_nb.errors import ZkpError
+from zkp_nb.util.version import install_command
 
 SEED: Final = 20130704
 
@@ -57,7 +58,7 @@ def lineitem(rows: int) -> pa.Table:
     tool = shutil.which("tpchgen-cli", path=Path(sys.executable).parent) or shutil.which("tpchgen-cli")
     if tool is None:
         raise ZkpError(
-            "The TPC-H generator is not installed.", todo='Install it: pip install "zkp-nb[bench]".'
+            "The TPC-H generator is not installed.", todo=f"Install it: {install_command('bench')}"
         )
     scale = max(0.01, rows / _LINEITEM_ROWS)
     with TemporaryDirectory(prefix="zkp-bench-") as folder:

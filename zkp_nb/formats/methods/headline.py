@@ -3,6 +3,7 @@
 from __future__ import annotations
 
 import re
+from html import unescape
 from textwrap import shorten
 from typing import Final
 
@@ -30,6 +31,6 @@ def headline_of(method: Method) -> str:
             continue
         text = cell.source[:_SEARCHED_LENGTH].partition("```")[0]  # A comment in code is no heading.
         if heading := _HEADING.search(text):
-            words = _MARKUP.sub("", _LINK.sub(r"\1", heading[1] or heading[2]))
+            words = unescape(_MARKUP.sub("", _LINK.sub(r"\1", heading[1] or heading[2])))
             return shorten(printable(without_ticks(words)), _MAX_LENGTH, placeholder=" …") or name
     return name

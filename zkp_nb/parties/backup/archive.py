@@ -3,22 +3,23 @@
 from __future__ import annotations
 
 import errno
+import io
 import os
 import shutil
 import sqlite3
 import zlib
 from collections.abc import Mapping
-from contextlib import closing
+from contextlib import closing, suppress
 from pathlib import Path
 from typing import Final, Literal
 from zipfile import ZIP_STORED, BadZipFile, ZipFile, ZipInfo
 
-import pyrage
 from pyrage import x25519
 
 from zkp_nb.errors import ZkpError
 from zkp_nb.formats.bundles import is_encrypted
 from zkp_nb.formats.documents import Frozen
+from zkp_nb.parties.backup import passphrases
 from zkp_nb.parties.backup.members import in_safe_order, is_database, is_known
 from zkp_nb.parties.encryption import decrypt_file, write_encrypted
 from zkp_nb.storage.sqlite import BUSY_TIMEOUT
@@ -27,7 +28,9 @@ from zkp_nb.util.files import beginning, write_atomically
 PASSPHRASE_VARIABLE: Final = "ZKP_NB_PASSPHRASE"
 
 _MANIFEST: Final = "backup.json"
-_PASSPHRASE_HEADER: Final = b"age-encryption.org/v1\n-> scrypt "
+_START_BYTES: Final = 2048
+_COPIES: Final = 3
+"""The most copies of a backup's content that the temporary folder holds, in writing or in restoring it."""
 
 
 class BackupError(ZkpError):
@@ -46,7 +49,15 @@ def given_passphrase(passphrase: str | None) -> str:
 
 def needs_passphrase(path: Path) -> bool:
     """Whether a backup is encrypted to a passphrase, and not to keys."""
-    return beginning(path, len(_PASSPHRASE_HEADER), "The backup").startswith(_PASSPHRASE_HEADER)
+    start = beginning(path, _START_BYTES, "The backup")
+    if _is_armored(start):
+        with suppress(passphrases.DamagedFile):
+            start = b"".join(passphrases.without_armor(io.BytesIO(start)))
+    return start.startswith(passphrases.HEADER_START)
+
+
+def _is_armored(start: bytes) -> bool:
+    return start.lstrip().startswith(b"-----BEGIN AGE")
 
 
 def write_archive(
@@ -57,6 +68,11 @@ def write_archive(
     Args:
         secret: a passphrase, or the recipients.
     """
+    size = sum(path.stat().st_size for path in files.values())
+    _check_room(target.parent, size, "written")
+    _check_room(scratch, _COPIES * size, "written")
+    if isinstance(secret, str):
+        passphrases.check_memory()
     plain = scratch / "backup.zip"
     with ZipFile(plain, "x") as archive:
         archive.writestr(ZipInfo(_MANIFEST), _Manifest(kind="backup", version=1).model_dump_json())
@@ -65,9 +81,20 @@ def write_archive(
             with source.open("rb") as file, archive.open(ZipInfo(member), "w", force_zip64=True) as output:
                 shutil.copyfileobj(file, output)
     if isinstance(secret, str):
-        write_atomically(target, pyrage.passphrase.encrypt(plain.read_bytes(), secret), private=True)
+        with plain.open("rb") as source:
+            write_atomically(target, passphrases.encrypt(source, secret), private=True)
     else:
         write_encrypted(plain, target, secret)
+
+
+def _check_room(folder: Path, size: int, action: str) -> None:
+    free = shutil.disk_usage(folder).free
+    if free < size:
+        raise BackupError(
+            f"The backup cannot be {action}, since {folder} lacks room.",
+            why=f"It needs {size / 1e6:,.0f} MB, and has {free / 1e6:,.0f} MB.",
+            todo="Make room there. TMPDIR names another temporary folder.",
+        )
 
 
 def read_archive(path: Path, passphrase: str, identity: Path, scratch: Path) -> dict[str, Path]:
@@ -77,8 +104,10 @@ def read_archive(path: Path, passphrase: str, identity: Path, scratch: Path) -> 
         identity: the file with the private key, for a backup that has no passphrase.
     """
     plain = scratch / "backup.zip"
-    if needs_passphrase(path):
-        plain.write_bytes(_decrypt(path, passphrase))
+    has_passphrase = needs_passphrase(path)
+    _check_room(scratch, _COPIES * path.stat().st_size, "restored")
+    if has_passphrase:
+        _decrypt(path, plain, passphrase)
     elif is_encrypted(path):
         advice = "Name the private key of the person for whom it was made, with --identity FILE."
         decrypt_file(path, plain, identity, advice)
@@ -110,20 +139,31 @@ def _snapshot(database: Path, copy: Path) -> Path:
     return copy
 
 
-def _decrypt(path: Path, passphrase: str) -> bytes:
+def _decrypt(path: Path, plain: Path, passphrase: str) -> None:
     if not passphrase:
         raise BackupError(
             f"{path} needs its passphrase.",
             todo=f"Set {PASSPHRASE_VARIABLE} (passphrase= in Python), or run the command in a terminal.",
         )
+    binary = path
     try:
-        plain: bytes = pyrage.passphrase.decrypt(path.read_bytes(), passphrase)
-    except pyrage.DecryptError:
+        if _is_armored(beginning(path, _START_BYTES, "The backup")):
+            binary = plain.with_suffix(".age")
+            with path.open("rb") as text, binary.open("xb") as output:
+                output.writelines(passphrases.without_armor(text))
+        with binary.open("rb") as source, plain.open("xb") as output:
+            output.writelines(passphrases.decrypt(source, passphrase))
+    except passphrases.WrongPassphrase:
         raise BackupError(
             f"The passphrase does not open {path}, or the file is damaged. Nothing was restored.",
             todo=f"Check the passphrase and {PASSPHRASE_VARIABLE}, or take another copy of the file.",
         ) from None
-    return plain
+    except passphrases.DamagedFile as error:
+        raise BackupError(
+            f"{path} cannot be opened, since the file is damaged. Nothing was restored.",
+            why=error.what,
+            todo="Take another copy of the file.",
+        ) from None
 
 
 def _unpack(plain: Path, folder: Path) -> dict[str, Path]:

@@ -32,7 +32,16 @@ _DATA_ENTRIES: Final = (
 )
 """The data folder may also hold a server's files, or the user's own."""
 
-_TRANSIENT: Final = (".*.lock", ".*.tmp", "*.sqlite-wal", "*.sqlite-shm", "*.sqlite-journal", "exchange-*")
+_TRANSIENT: Final = (
+    ".*.lock",
+    ".*.tmp",
+    "*.sqlite-wal",
+    "*.sqlite-shm",
+    "*.sqlite-journal",
+    "exchange-*",
+    "._*",
+)
+"""On a drive of another format, macOS keeps the attributes of a file in a second one, whose name starts with `._`."""
 
 
 def own_files(project: Path | None) -> dict[str, Path]:

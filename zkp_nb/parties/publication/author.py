@@ -7,8 +7,15 @@ import re
 import unicodedata
 from contextlib import suppress
 from pathlib import Path
+from typing import Final
 
 from zkp_nb.ledger.keys import create_key, key_path, own_signer
+
+_WITHOUT_ACCENT: Final = str.maketrans(
+    {"ß": "ss", "Æ": "Ae", "æ": "ae", "Œ": "Oe", "œ": "oe", "Þ": "Th", "þ": "th"}
+    | dict(zip("ØøŁłĐđÐðı", "OoLlDdDdi", strict=True))
+)
+"""Latin letters that Unicode does not decompose."""
 
 
 def default_author() -> str:
@@ -27,16 +34,29 @@ def ensure_key(author: str) -> str:
     The first name that they give is remembered, so that a register lists them under one spelling.
     """
     signer = own_signer()
-    key = str(signer.key) if signer else create_key(_key_name(author))
-    if not _remembered_name(key) and author != key.partition("+")[0]:
-        with suppress(OSError):  # It only saves typing the name again.
-            _name_file().write_text(f"{key}\n{author}", "utf-8")
+    key = str(signer.key) if signer else create_key(_key_name(author) or "author")
+    _remember_name(key, author)
     return key
 
 
+def create_key_for(name: str) -> str:
+    """Creates the user's key, and returns its public half. A name with accents is spelled in ASCII there."""
+    key = create_key(name if name.isascii() else _key_name(name))
+    _remember_name(key, name)
+    return key
+
+
+def _remember_name(key: str, author: str) -> None:
+    if not _remembered_name(key) and author != key.partition("+")[0]:
+        with suppress(OSError):  # It only saves typing the name again.
+            _name_file().write_text(f"{key}\n{author}", "utf-8")
+
+
 def _key_name(author: str) -> str:
-    letters = unicodedata.normalize("NFKD", author).encode("ascii", "ignore").decode()
-    return re.sub(r"[^\w@.]+", "-", letters).strip("-")[:100] or "author"
+    letters = (
+        unicodedata.normalize("NFKD", author.translate(_WITHOUT_ACCENT)).encode("ascii", "ignore").decode()
+    )
+    return re.sub(r"[^\w@.]+", "-", letters).strip("-")[:100]
 
 
 def _remembered_name(key: str) -> str:

@@ -46,7 +46,7 @@ def own_setups_folder() -> Path:
 def own_signatures(key: str) -> list[OwnSignature]:
     """What a key has signed on this account, the oldest first."""
     signatures = []
-    for path in data_folder().glob("signing/*.json"):
+    for path in data_folder().glob("signing/[!.]*.json"):
         with suppress(OSError, ValidationError, ZkpError):
             signature = OwnSignature.model_validate_json(path.read_bytes())
             if signature.statement.key == key:

@@ -16,6 +16,10 @@ from zkp_nb.ledger.keys import required_signer
 from zkp_nb.parties.custody.corrections import parse_reason
 from zkp_nb.parties.signing.records import own_signatures, signatures_on_same_values
 from zkp_nb.util.files import beginning, save
+from zkp_nb.verification.editions.following import fetch_story
+from zkp_nb.verification.register.downloads import fetch_method
+from zkp_nb.verification.register.fetching import fetch_file
+from zkp_nb.verification.register.links import is_link, parse_link
 
 _ID_START: Final = re.compile("[0-9a-f]{12,64}")
 
@@ -29,7 +33,8 @@ def write_signer_list(
 
     Args:
         folder: the root of the site. The file is `.well-known/zkp-signers.json` below it.
-        withdraw: a signature to take back: the id of its dataset or its first 12 digits, or a result that shows it.
+        withdraw: a signature to take back: the id of its dataset or its first 12 digits, or a story that shows it,
+            as its result file or its link.
             That also takes back your other signatures on the same values, and it is final.
         reason: why you take it back. Every reader sees it.
 
@@ -95,16 +100,31 @@ def _signed_datasets(name: str | os.PathLike[str], key: str) -> set[str]:
     if _ID_START.fullmatch(text):
         signed = {signature.statement.dataset for signature in own_signatures(key)}
         datasets = {dataset for dataset in signed if dataset.startswith(text)}
-    elif bundle_kind(name) == "result":
-        with open_bundle(name, "result") as bundle:
-            sources = Method.in_bundle(bundle).sources.values()
-        statements = [statement for source in sources for statement in source.signatures]
-        datasets = {statement.dataset for statement in statements if statement.key == key}
     else:
-        datasets = set()
+        story = _story_at(name)
+        sources = story.sources.values() if story else ()
+        statements = [statement for source in sources for statement in source.signatures]
+        datasets = {
+            statement.dataset for statement in statements if statement.key == key and statement.is_signed()
+        }
     if not datasets:
         raise MethodError(
             f"{os.fspath(name)} names no dataset that your key is known to have signed.",
-            todo="Give the id that `zkp sign` printed, or the .result file of a story that shows the signature.",
+            todo="Give the id that `zkp sign` printed, or the link or .result file of a story with the signature.",
         )
     return datasets
+
+
+def _story_at(name: str | os.PathLike[str]) -> Method | None:
+    """Returns the method of a result file, or that of the newest edition at a link."""
+    if is_link(name):
+        link = parse_link(os.fspath(name))
+        is_newest = link.position is None
+        reference = (
+            fetch_story(link.address, link.reference, fetch_file).newest if is_newest else link.reference
+        )
+        return fetch_method(link.address, reference, fetch_file)
+    if bundle_kind(name) == "result":
+        with open_bundle(name, "result") as bundle:
+            return Method.in_bundle(bundle)
+    return None

@@ -5,7 +5,7 @@
     register/log.json              the site's own log, from which all else follows
     register/REFERENCE/index.html  the page of a story or an answer
     register/REFERENCE/...         `method`, `history`, `story` and `N.result`, as a server's register serves them
-    register/check/DIGEST.part     the verifier
+    register/check/DIGEST.bin      the verifier
 
 docs/specification/register.md has the rules.
 """

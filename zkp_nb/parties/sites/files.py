@@ -44,7 +44,7 @@ def site_files(register: SiteRegister, story: str, audits: Mapping[str, Audit]) 
     files |= _pages(register, story, list(verifier), audits)
 
     # A page needs the verifier of its own release, so after an upgrade all are drawn again.
-    old_parts = {f"check/{path.name}" for path in register.folder.glob(f"check/{'[0-9a-f]' * 32}.part")}
+    old_parts = {f"check/{path.name}" for path in register.folder.glob(f"check/{'[0-9a-f]' * 32}.*")}
     old_parts -= files.keys()
     if old_parts:
         with suppress(ZkpError):  # A story that cannot be drawn keeps its page and its verifier.

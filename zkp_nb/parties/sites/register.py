@@ -42,7 +42,7 @@ class SiteRegister(Filings):
         for entry in self.log.entries:
             self._states[entry.agreement].apply(entry)
         self._check_known_heads()
-        if not self.log.entries and self.folder.is_dir() and any(self.folder.iterdir()):
+        if not self.log.entries and any(self.folder.glob("[!.]*")):
             raise LedgerError(
                 f"{self.folder} holds other files, and no log of a site.",
                 todo="Choose another folder for the site. If this is one, get it again from its host.",

@@ -1,7 +1,8 @@
 """Changes many files of a folder at once, so that an interruption leaves all of the old ones or all of the new.
 
 The new folder is built elsewhere, from hard links to the files that stay. Linux then exchanges the two in one step.
-Elsewhere that takes two renames, and the next update undoes the first if the second did not follow.
+On other systems, and on file systems such as NFS, that takes two renames, and the next update undoes the first if
+the second did not follow.
 """
 
 from __future__ import annotations
@@ -25,6 +26,8 @@ _RENAME_EXCHANGE: Final = 2
 
 def current_folder(folder: Path) -> Path:
     """The folder itself, or the place where an interrupted update has left it."""
+    if _spare(folder).is_dir():
+        return _spare(folder)
     aside = _aside(folder)
     return aside if aside.is_dir() and not folder.exists() else folder
 
@@ -41,10 +44,12 @@ def change_files(folder: Path, changes: Mapping[str, bytes | None], private_fold
     """
     folder = folder.resolve()
     folder.parent.mkdir(parents=True, exist_ok=True)
-    if current_folder(folder) != folder:
-        _aside(folder).rename(folder)
+    _recover(folder)
     for leftover in (_aside(folder), folder.with_name(_WORK)):
         shutil.rmtree(leftover, ignore_errors=True)
+    is_new = not folder.exists()
+    # Made in its place, a new folder gets the group and the access rules that its parent passes on.
+    folder.mkdir(exist_ok=True)
     try:
         private_folder.mkdir(parents=True, exist_ok=True)
         _rebuild(folder, changes, private_folder / _WORK)
@@ -52,6 +57,19 @@ def change_files(folder: Path, changes: Mapping[str, bytes | None], private_fold
         if error.errno not in (errno.EXDEV, errno.EACCES, errno.EROFS):
             raise
         _rebuild(folder, changes, folder.with_name(_WORK))
+    finally:
+        if is_new:
+            with suppress(OSError):  # It is empty only after a failure.
+                folder.rmdir()
+
+
+def _recover(folder: Path) -> None:
+    """Puts the folder back from where an interrupted update has left it."""
+    current = current_folder(folder)
+    if current != folder:
+        if folder.exists():
+            shutil.rmtree(folder)
+        current.rename(folder)
 
 
 def _rebuild(folder: Path, changes: Mapping[str, bytes | None], work: Path) -> None:
@@ -62,13 +80,31 @@ def _rebuild(folder: Path, changes: Mapping[str, bytes | None], work: Path) -> N
             raise OSError(errno.EXDEV, os.strerror(errno.EXDEV))
         (work / ".gitignore").write_text("*\n")
         new = work / folder.name
-        if folder.exists():
-            shutil.copytree(folder, new, symlinks=True, copy_function=_link_or_copy)
+        _copy_folder(folder, new)
         for name, content in changes.items():
             _change(new / name, content)
-        _put_in_place(new, folder)
+        try:
+            _put_in_place(new, folder)
+        except OSError as error:
+            if error.errno != errno.EXDEV or work.parent != folder.parent:
+                raise
+            # overlayfs cannot rename a folder of a lower layer, as in a container's image, but it can delete one.
+            new.rename(_spare(folder))
+            _recover(folder)
     finally:
         shutil.rmtree(work, ignore_errors=True)
+
+
+def _copy_folder(folder: Path, copy: Path) -> None:
+    """Copies a folder with the groups of its parts, by which a web server may read them."""
+    shutil.copytree(folder, copy, symlinks=True, copy_function=_link_or_copy)
+    for path in (folder, *folder.rglob("*")):
+        copied = copy / path.relative_to(folder)
+        group = path.lstat().st_gid
+        if not path.is_symlink() and copied.stat().st_gid != group:
+            with suppress(OSError):  # Only a member of the group may give it a file.
+                shutil.chown(copied, group=group)
+                shutil.copymode(path, copied)
 
 
 def _link_or_copy(source: str, target: str) -> None:
@@ -90,9 +126,7 @@ def _change(path: Path, content: bytes | None) -> None:
 
 
 def _put_in_place(new: Path, folder: Path) -> None:
-    if not folder.exists():
-        new.rename(folder)
-    elif not _exchange(new, folder):
+    if not _exchange(new, folder):
         aside = _aside(folder)
         try:
             folder.rename(aside)
@@ -116,3 +150,8 @@ def _exchange(first: Path, second: Path) -> bool:
 
 def _aside(folder: Path) -> Path:
     return folder.with_name(f".{folder.name}.before-update")
+
+
+def _spare(folder: Path) -> Path:
+    """A complete new version, which counts from the moment that it has this name."""
+    return folder.with_name(f".{folder.name}.after-update")

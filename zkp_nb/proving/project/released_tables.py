@@ -54,7 +54,7 @@ def note_release(
 def read_releases(project: Path) -> list[ReleasedTable]:
     """The released tables of the project in a folder. A damaged record is skipped."""
     tables = []
-    for path in sorted(project.glob(f"{_FOLDER}/*.json")):
+    for path in sorted(project.glob(f"{_FOLDER}/[!.]*.json")):
         with suppress(OSError, ValidationError):
             tables.append(ReleasedTable.model_validate_json(path.read_bytes()))
     return tables

@@ -39,7 +39,7 @@ class KeptSignature(Frozen):
 def read_signatures(project: Path) -> list[KeptSignature]:
     """The signatures that a project has adopted, the oldest first. A damaged one is skipped."""
     signatures = []
-    for path in project.glob("signatures/*.json"):
+    for path in project.glob("signatures/[!.]*.json"):
         with suppress(OSError, ValidationError, ZkpError):
             signature = KeptSignature.model_validate_json(path.read_bytes())
             if signature.statement.is_signed():

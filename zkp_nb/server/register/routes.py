@@ -124,6 +124,7 @@ async def download_verifier(request: Request) -> Response:
     return await node_of(request).work(whole_page_response, request.headers)
 
 
+@router.get("/register/check/{digest}.bin")
 @router.get("/register/check/{digest}.part")
 async def download_verifier_part(request: Request, digest: str) -> Response:
     """A part of the verifier."""

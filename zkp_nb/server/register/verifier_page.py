@@ -73,7 +73,7 @@ def small_page_response(request_headers: Mapping[str, str], view: FirstView | No
 
 def part_response(digest: str) -> Response:
     """A part of the verifier. Its address changes with its content, so a browser keeps it for good."""
-    content = _assembled(_parts).by_address.get(f"check/{digest}.part")
+    content = _assembled(_parts).by_address.get(f"check/{digest}.bin")
     if content is None:
         raise Problem("not-found", "This server has another version of the verifier. Load the page again.")
     return _streamed(

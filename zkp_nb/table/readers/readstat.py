@@ -16,6 +16,7 @@ from zkp_nb.errors import TableError
 from zkp_nb.table.readers.encoding import decompressed_content
 from zkp_nb.table.readers.options import DataFile, Reading
 from zkp_nb.table.readers.variables import Variable, convert_variables
+from zkp_nb.util.version import install_command
 
 FORMATS: Final = {
     "dta": ("Stata", "read_dta"),
@@ -79,7 +80,7 @@ def _parse(
     except ImportError:
         raise TableError(
             f"Reading {file.name!r} needs a package that is not installed.",
-            todo='Run pip install "zkp-nb[readstat]".',
+            todo=f"Run {install_command('readstat')}",
         ) from None
     encoding = file.encoding and _iconv_name(file.encoding)
     try:

@@ -16,6 +16,7 @@ import pyarrow as pa
 
 from zkp_nb.errors import TableError
 from zkp_nb.util.addresses import base_name, literal_path, redacted, scheme_of
+from zkp_nb.util.version import install_command
 
 S3_SCHEMES: Final = ("s3", "s3a", "s3n")
 READ_THREADS: Final = 16
@@ -272,7 +273,7 @@ def access_error(error: BaseException, path: str | os.PathLike[str]) -> TableErr
         extra = extra or ("s3" if scheme_of(path) in S3_SCHEMES else None)
         return TableError(
             f"Reading {name!r} needs a package that is not installed.",
-            todo=f'Run pip install "zkp-nb[{extra}]".'
+            todo=f"Run {install_command(extra)}"
             if extra
             else f"Install fsspec, and its package for {scheme_of(path)}:// addresses.",
         )

@@ -16,7 +16,8 @@ from zkp_nb.formats.bundles import open_bundle
 from zkp_nb.formats.methods.document import Method
 from zkp_nb.formats.methods.ids import AGREED, reference_of
 from zkp_nb.formats.register import Story
-from zkp_nb.verification.editions.previous import Download, fetch_method, fetch_result, fetch_state
+from zkp_nb.verification.editions.previous import fetch_state
+from zkp_nb.verification.register.downloads import Download, fetch_method, fetch_result
 from zkp_nb.verification.register.links import Link
 from zkp_nb.verification.register.rules import check_later_edition
 from zkp_nb.verification.register.wording import ending_clause

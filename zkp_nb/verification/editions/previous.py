@@ -18,18 +18,16 @@ from zkp_nb.formats.methods.document import Method
 from zkp_nb.formats.register import EditionEvent, RegisterError, ResultEvent
 from zkp_nb.verification.auditing import Audit, Finding
 from zkp_nb.verification.editions.changes import Changes
+from zkp_nb.verification.register.downloads import Download, fetch_method, fetch_result
 from zkp_nb.verification.register.rules import AgreementState, check_later_edition, check_next_edition
 from zkp_nb.verification.register.standing import (
-    Fetch,
     accept_history,
     ask_ledger,
+    history_fetch,
     values_digest,
     without_standing,
 )
 from zkp_nb.verification.register.wording import withdrawal_sentence
-
-Download: TypeAlias = Callable[[str, str], tuple[int, bytes]]
-"""A function like `fetching.fetch_file`."""
 
 CheckOffline: TypeAlias = Callable[[bytes, str], Audit]
 """Checks a result against an id, and asks no ledger."""
@@ -137,44 +135,10 @@ def _precedes(history: History, audit: Audit) -> bool:
     return own is not None and bool(own.entries) and history.time <= own.entries[0].time
 
 
-def fetch_method(address: str, reference: str, download: Download) -> Method:
-    """Raises `LedgerError` unless the register gives the method with that reference."""
-    status, content = download(address, f"{reference}/method")
-    if status != 200:
-        raise LedgerError(f"The register answers with the HTTP status {status}.")
-    try:
-        method = Method.from_bytes(content, "in the register")
-    except ZkpError as error:
-        raise LedgerError("The register gives an unreadable method.", why=str(error)) from None
-    if method.reference != reference or method.ledger is None:
-        raise LedgerError("The register gives another method.")
-    return method
-
-
 def fetch_state(address: str, method: Method, download: Download) -> AgreementState:
     """What the register at an address says about a method now, if that has the signature of the method's ledger."""
     answer = ask_ledger(method, history_fetch(download, address))
     return AgreementState(accept_history(answer, method).entries)
-
-
-def fetch_result(
-    address: str, state: AgreementState, download: Download, position: int | None = None
-) -> bytes:
-    """A result of an agreement, by default its last. Raises `LedgerError` if the register does not give it."""
-    if state.last_result is None:
-        raise LedgerError("The register has no result of it.")
-    entry = state.last_result.position if position is None else position
-    status, content = download(address, f"{state.reference}/{entry}.result")
-    if status in (401, 403, 410) or (status == 404 and state.withdrawal):
-        raise LedgerError("That edition's result is off the register's public pages.")
-    if status != 200:
-        raise LedgerError(f"The register answers with the HTTP status {status}.")
-    return content
-
-
-def history_fetch(download: Download, address: str) -> Fetch:
-    """Asks this address for histories, whichever one a method names. Their signatures show who answered."""
-    return lambda _, reference, challenge: download(address, f"{reference}/history?challenge={challenge}")
 
 
 def _audit_filed(content: bytes, method: Method, state: AgreementState, check: CheckOffline) -> Audit:

@@ -18,9 +18,12 @@ from zkp_nb.errors import LedgerError
 from zkp_nb.formats.history import MAX_HISTORY_BYTES
 from zkp_nb.formats.methods.ledger import server_of
 from zkp_nb.util.connection import current_connection
+from zkp_nb.util.version import package_version
 
 _SECONDS: Final = 15
 _UNAVAILABLE: Final = (502, 503, 504)
+# Cloudflare refuses the agent that urllib names by default.
+_HEADERS: Final = {"Cache-Control": "no-cache", "User-Agent": f"zkp-nb/{package_version()}"}
 
 
 def fetch_history(address: str, reference: str, challenge: str) -> tuple[int, bytes]:
@@ -40,7 +43,7 @@ def fetch_file(address: str, path: str) -> tuple[int, bytes]:
 
 
 def _fetch(address: str, path: str) -> tuple[int, bytes]:
-    asking = request.Request(f"{address}/register/{path}", headers={"Cache-Control": "no-cache"})
+    asking = request.Request(f"{address}/register/{path}", headers=_HEADERS)
     token = (current_connection().token or "").strip()
     if is_own_server(address) and re.fullmatch("[!-~]+", token):
         asking.add_header("Authorization", f"Bearer {token}")
@@ -49,7 +52,7 @@ def _fetch(address: str, path: str) -> tuple[int, bytes]:
 
 def fetch_public(url: str) -> tuple[int, bytes]:
     """Returns the status and the body of a file, without sending any token. Raises as `fetch_history`."""
-    return _send(request.Request(url, headers={"Cache-Control": "no-cache"}), "The site")
+    return _send(request.Request(url, headers=_HEADERS), "The site")
 
 
 def _send(asking: request.Request, called: str) -> tuple[int, bytes]:

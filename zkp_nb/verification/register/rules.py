@@ -112,6 +112,11 @@ class AgreementState:
         results = (entry for entry in self.entries if isinstance(entry.event, ResultEvent))
         return tuple(entry.position for entry in results if entry is not self.result)
 
+    def stands_on(self, datasets: Iterable[str]) -> bool:
+        """Whether it has a current result, and all these datasets are among its sources."""
+        own = {statement.dataset for statement in self.handovers.values()}
+        return self.result is not None and own.issuperset(datasets)
+
     def has_result(self, handovers: tuple[str, ...], values: str) -> bool:
         """Whether the current result has these handovers and values."""
         event = self.result.event if self.result else None

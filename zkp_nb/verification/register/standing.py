@@ -3,7 +3,7 @@
 1. The history that came with the result, if any, must be valid. A newer one that the reader remembers replaces it.
 2. If everything else is confirmed, the ledger is asked. Its answer must be valid, dated now, and extend that history.
 3. In the newer of the two, the current result must have this result's handovers and values.
-4. If it is an answer, its article must have a current result too.
+4. If it is an answer, its article must have a current result too, or a newest edition on the answer's datasets.
 
 A static site signs a history only when it changes. Its answer therefore has no challenge and may be old, and its host
 may serve a stale copy. The known history then decides, and only a contradiction fails the check.
@@ -27,13 +27,19 @@ from zkp_nb.formats.note import VerifierKey
 from zkp_nb.formats.register import HandoverEvent, RegisterError, WithdrawalEvent
 from zkp_nb.verification.auditing.findings import Audit, Finding, Standing, Unconfirmed
 from zkp_nb.verification.auditing.versions import split_version
+from zkp_nb.verification.register.downloads import Download, fetch_method
 from zkp_nb.verification.register.remembered import (
     is_newer,
     remember_history,
     remembered_history,
     remembered_path,
 )
-from zkp_nb.verification.register.rules import AgreementState, statement_ids, verified_state
+from zkp_nb.verification.register.rules import (
+    AgreementState,
+    check_next_edition,
+    statement_ids,
+    verified_state,
+)
 from zkp_nb.verification.register.wording import ending_clause, minute_text, verdict_link
 
 Fetch: TypeAlias = Callable[[str, str, str], tuple[int, bytes]]
@@ -75,24 +81,69 @@ def without_standing(audit: Audit) -> Audit:
 
 
 def with_standing(
-    audit: Audit, carried: bytes | None, online: bool | None = None, fetch: Fetch | None = None
+    audit: Audit,
+    carried: bytes | None,
+    online: bool | None = None,
+    fetch: Fetch | None = None,
+    download: Download | None = None,
 ) -> Audit:
     """Adds whether the result is current. `carried` is the history that came with it."""
     audit = _with_own_standing(audit, carried, online, fetch)
     if audit._article and audit.standing and audit.status == "confirmed":
-        return _with_article_standing(audit, audit._article, audit.standing, fetch)
+        return _with_article_standing(audit, audit._article, audit.standing, fetch, download)
     return audit
 
 
-def _with_article_standing(audit: Audit, article: Method, own: Standing, fetch: Fetch | None) -> Audit:
-    """An answer is current only while its article is. Offline, only a history that the reader remembers can tell."""
+def _current_history(method: Method, fetch: Fetch | None) -> History:
+    answer = ask_ledger(method, fetch)
+    history = accept_history(answer, method)
+    if not _is_timely(answer, method):
+        raise RegisterError("Its history is out of date.")
+    return history
+
+
+def _newest_state(
+    article: Method, state: AgreementState, fetch: Fetch | None, download: Download | None
+) -> AgreementState:
+    """Follows the editions that have replaced an article, and returns the state of the last."""
+    assert article.ledger
+    if download is None:
+        from zkp_nb.verification.register.fetching import fetch_file  # The browser's Python has no sockets.
+
+        download = fetch_file
+    edition = article
+    while state.successor:
+        successor = fetch_method(article.ledger.address, state.successor, download)
+        check_next_edition(successor, edition)
+        # An edition may name another address, and only the confirmed one is asked.
+        state = AgreementState(
+            _current_history(successor, fetch or history_fetch(download, article.ledger.address)).entries
+        )
+        edition = successor
+    return state
+
+
+def history_fetch(download: Download, address: str) -> Fetch:
+    """Asks this address for histories, whichever one a method names. Their signatures show who answered."""
+    return lambda _, reference, challenge: download(address, f"{reference}/history?challenge={challenge}")
+
+
+def _with_article_standing(
+    audit: Audit, article: Method, own: Standing, fetch: Fetch | None, download: Download | None
+) -> Audit:
+    """An answer is current while its article is, or the newest edition has its datasets.
+
+    Offline, only a history that the reader remembers can tell.
+    """
+    assert audit.method
     history = remembered_history(article)
     try:
         if own.is_online:
-            answer = ask_ledger(article, fetch)
-            history = accept_history(answer, article)
-            if not _is_timely(answer, article):
-                raise RegisterError("Its history is out of date.")
+            history = _current_history(article, fetch)
+            state = AgreementState(history.entries)
+            datasets = [source.dataset for source in audit.method.sources.values()]
+            if not state.withdrawal and _newest_state(article, state, fetch, download).stands_on(datasets):
+                return audit
     except ZkpError as error:
         verdict = f"Not confirmed: the ledger does not show that the article is current. {error.what}"
         return _not_confirmed(
@@ -160,6 +211,9 @@ def _with_own_standing(
                 "Ask its operator for a token, and set ZKP_NB_SERVER and ZKP_NB_TOKEN. "
                 "Or use `zkp check --offline`, which cannot show a later correction."
             )
+            if method._site:
+                verdict = "Not confirmed: the site's host refuses to say whether the result is current."
+                next_step = "Check it in its page, or with `--offline`, which cannot show a later correction."
             return _not_confirmed(audit, Standing("unknown", verdict, history), next_step)
         except LedgerError as error:
             why_offline = str(error)

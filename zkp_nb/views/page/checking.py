@@ -24,8 +24,9 @@ from zkp_nb.verification.auditing import Audit, AuditPolicy, PolicyError
 from zkp_nb.verification.auditing.conclusions import trace_as_trusted
 from zkp_nb.verification.auditing.verdicts import Medium
 from zkp_nb.verification.editions.following import id_of_edition
-from zkp_nb.verification.editions.previous import Download, history_fetch, with_changes
-from zkp_nb.verification.register.standing import with_standing
+from zkp_nb.verification.editions.previous import with_changes
+from zkp_nb.verification.register.downloads import Download
+from zkp_nb.verification.register.standing import history_fetch, with_standing
 from zkp_nb.verification.result_check import METHOD_SUFFIXES, check_result, parse_id
 from zkp_nb.verification.signed_datasets import FetchList, list_in_response
 from zkp_nb.verification.slips import check_slip
@@ -124,7 +125,10 @@ def _audit(
     if audit.standing:
         carried = audit.standing.history
         audit = with_standing(
-            audit, carried.canonical() if carried else None, fetch=history_fetch(download, "")
+            audit,
+            carried.canonical() if carried else None,
+            fetch=history_fetch(download, ""),
+            download=download,
         )
     return with_changes(audit, partial(check_result, online=False), download)
 

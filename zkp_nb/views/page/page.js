@@ -25,6 +25,8 @@ const embedded = new Set();
 // The register that serves this page, if one does. A link to it may name a result and an agreement id.
 // A site's page lies in a folder of its own, and names its result itself.
 const { served, siteResult, onRequest } = document.body.dataset;
+// Some hosts redirect a folder's address to the one without a slash, from which relative links lead astray.
+if (siteResult && /\/[0-9a-f]{40}$/.test(location.pathname)) history.replaceState(null, "", `${location.pathname}/${location.search}${location.hash}`);
 const register = served === "true" && location.protocol.startsWith("http") ? new URL(siteResult ? ".." : ".", location.origin + location.pathname).href : undefined;
 const linked = new URLSearchParams(register ? location.hash.slice(1) : "");
 const linkedPath = siteResult || (linked.get("result") ?? (register && new URLSearchParams(location.search).get("result")));
@@ -98,16 +100,28 @@ function fetchedParts() {
     progress.value += (LOADED * chunk.length) / total;
     stream.enqueue(chunk);
   };
+  const download = async (address, cache) => {
+    const response = await fetch(new URL(address, register), { cache });
+    if (!response.ok) throw new Error(`the register answers with the status ${response.status}`);
+    return new Response(response.body.pipeThrough(new TransformStream({ transform: count }))).blob();
+  };
   return Promise.all(
-    links.map(async ({ part, address }) => {
-      // Its address changes with its content, so a copy stays valid whatever the host's headers say.
-      const url = new URL(address, register);
-      let response = await fetch(url, { cache: "force-cache" });
-      if (!response.ok) response = await fetch(url, { cache: "reload" });
-      if (!response.ok) throw new Error(`the register answers with the status ${response.status}`);
-      return [part, await new Response(response.body.pipeThrough(new TransformStream({ transform: count }))).blob()];
+    links.map(async ({ part, address, size }) => {
+      // Its address changes with its content, so a right copy stays valid whatever the host's headers say.
+      const kept = await download(address, "force-cache").catch(() => null);
+      if (kept && (await isPart(kept, address, size))) return [part, kept];
+      const fresh = await download(address, "reload");
+      if (await isPart(fresh, address, size)) return [part, fresh];
+      throw new Error("the register answers with another file");
     }),
   );
+}
+
+// A browser hashes only for a page that came over HTTPS or from this machine.
+async function isPart(blob, address, size) {
+  if (blob.size !== Number(size) || !crypto.subtle) return blob.size === Number(size);
+  const digest = new Uint8Array(await crypto.subtle.digest("SHA-256", await blob.arrayBuffer()));
+  return address.includes([...digest.slice(0, 16)].map((byte) => byte.toString(16).padStart(2, "0")).join(""));
 }
 
 async function start() {
@@ -378,7 +392,9 @@ async function takeLinkedResult(path) {
   try {
     if (!/^[0-9a-f]{40}\/(\d+|latest)\.result$/.test(path)) throw new Error("the link is incomplete");
     const response = await fetch(new URL(path, register), { headers: { "Zkp-For-Page": "1" }, cache: "no-cache" });
-    if (response.status === 404 && siteResult) throw new Error("it may have been withdrawn. Load this page again");
+    // Some hosts answer a missing file with their front page, and S3 with a refusal.
+    const isMissing = [403, 404].includes(response.status) || response.headers.get("Content-Type")?.startsWith("text/html");
+    if (isMissing && siteResult) throw new Error("it may have been withdrawn. Load this page again");
     if (response.status === 410 && !siteResult) {
       const sentence = await response.text();
       hasNoResult = true;

@@ -122,7 +122,7 @@ def linking_page_html(
 def linked_verifier() -> dict[LinkedPart, bytes]:
     """Returns the content of each part. Its address changes with its content, so a browser can keep it for good."""
     return {
-        LinkedPart(name, f"check/{hashlib.sha256(content).hexdigest()[:32]}.part", len(content)): content
+        LinkedPart(name, f"check/{hashlib.sha256(content).hexdigest()[:32]}.bin", len(content)): content
         for name, content in verifier_parts().items()
     }
 

@@ -75,10 +75,14 @@ function readNumbers(texts) {
   return { units, decimals };
 }
 
-// A column's values in their order, and the number of the value in each cell. Inner labels may come in any order.
+// A column's values in their order, and the number of the value in each cell. The table's order stands, unless it is
+// an inner column whose first group lacks some of its labels, so that those come late.
 function readLabels(texts) {
   const values = [...new Set(texts)];
-  if (values.every((value) => /^-?\d/.test(value))) values.sort((a, b) => parseFloat(a) - parseFloat(b) || a.localeCompare(b, "en", { numeric: true }));
+  const runs = texts.filter((text, row) => text !== texts[row - 1]);
+  const isInner = runs.length > values.length && new Set(runs.slice(0, values.length)).size < values.length;
+  const startOf = (value) => parseFloat(value.replace(/,(?=\d{3})/g, ""));
+  if (isInner && values.every((value) => /^-?\d/.test(value))) values.sort((a, b) => startOf(a) - startOf(b) || a.localeCompare(b, "en", { numeric: true }));
   const numbers = new Map(values.map((value, number) => [value, number]));
   return { values, codes: texts.map((text) => numbers.get(text)) };
 }
