@@ -65,6 +65,7 @@ class Passage:
         number: its place among the outputs that have proven figures, from 1.
         writer: who wrote its text and typed its constants; see `writer_of`.
         known_reason: why it is withheld from an author's own story, if that is one of our sentences.
+        is_markdown: its text is Markdown.
     """
 
     names: list[str]
@@ -84,6 +85,7 @@ class Passage:
     number: int = 0
     writer: str = "author"
     known_reason: str = ""
+    is_markdown: bool = False
 
     @property
     def rests_on(self) -> str:
@@ -273,6 +275,7 @@ def _passages_of(showings: Iterable[Showing], prepared: Container[str]) -> list[
     was_prepared = False
     for result, blocks in showings:
         passage = Passage([], result.kind, result.status, file=result.file, reason=result.reason)
+        passage.is_markdown = result.is_markdown
         # Figures from a file never share a mark with figures from prepared data.
         changes_mark = result.status == "confirmed" and (result.name in prepared) != was_prepared
         if passages and _continues(passages[-1], passage) and not (changes_mark and passages[-1].outputs):

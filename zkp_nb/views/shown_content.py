@@ -22,9 +22,16 @@ from zkp_nb.views.charts.reference_lines import is_baseline
 from zkp_nb.views.charts.shared_scales import SharedScales
 from zkp_nb.views.explorer import with_explorer
 from zkp_nb.views.markup import Content, Element, element, folded
+from zkp_nb.views.running_text import running_text
 
 _MAX_DRAWING: Final = 100_000
 """Points that are drawn for one notebook. Later charts are shown as their tables."""
+
+_MAX_MARKDOWN: Final = 400_000
+"""Characters of displayed Markdown that are parsed for one notebook. Later sentences are shown as their source."""
+
+_PARSE_COST: Final = 200
+"""Starting the parser takes as long as parsing so many characters."""
 
 _MAX_LEVELLED: Final = 50
 """Subplots of one figure whose titles are measured."""
@@ -47,6 +54,7 @@ class ContentView:
     def __init__(self, writer: str = "author") -> None:
         self._writer = writer
         self._room = _MAX_DRAWING
+        self._markdown_room = _MAX_MARKDOWN
         self._scales = SharedScales()
 
     def start_cell(self, passages: Iterable[Passage]) -> list[Passage]:
@@ -69,6 +77,10 @@ class ContentView:
             return self._figure_view([part])
         if isinstance(part, ShownTable):
             return with_explorer(_table_view(part), part, passage.flow)
+        if passage.is_markdown:
+            self._markdown_room -= sum(len(str(piece)) for line in part for piece in line) + _PARSE_COST
+            if self._markdown_room >= 0 and (text := running_text(part, _text_view)):
+                return text
         lines = (["\n" if number else "", map(_text_view, line)] for number, line in enumerate(part))
         return element("pre", lines)
 

@@ -67,6 +67,7 @@ class NotebookView:
         self._pictures = PictureViews(method.notebook.pictures if method.notebook else ())
         self._markdown_size = 0
         self._defined: set[str] = set()
+        self._anchored: set[int] = set()
         self._summarised: set[tuple[str, ...]] = set()
 
     def whole(self, shown: ShownNotebook) -> Element:
@@ -142,16 +143,26 @@ class NotebookView:
             ]
             label = element("p", element("small", mark), class_="zkp-quiet") if content else None
             return element("div", label, content, pictures, class_=f"zkp-author zkp-kept {NO_MATH}")
+        if status == "constant" and passage.is_markdown:
+            return element("div", content, title=mark)
         if status == "constant" and not passage.file:
             return element("div", content, class_=f"zkp-author zkp-printed {NO_MATH}", title=mark)
-        return element(
+        mark_line = _mark_line(passage, mark, status, is_story=self._method.author_vouches)
+        is_text = passage.is_markdown and bool(passage.outputs)
+        view = element(
             "div",
-            _mark_line(passage, mark, status, is_story=self._method.author_vouches),
-            content,
+            [content, mark_line] if is_text else [mark_line, content],
             _prepared_steps(passage.prepared) if passage.prepared else None,
             self._definition(passage) if passage.outputs else None,
             class_=f"zkp-shown zkp-shown-{status} {NO_MATH}",
         )
+        if is_text:
+            view.attributes["class"] += " zkp-running-text"
+        # The layers of one chart share a number.
+        if passage.number and passage.number not in self._anchored:
+            self._anchored.add(passage.number)
+            view.attributes["id"] = f"result-{passage.number}"
+        return view
 
     def _cell(self, shown: ShownCell) -> Content:
         source_view = self.markdown if shown.cell.kind == "markdown" else code_view

@@ -10,6 +10,7 @@ from functools import partial
 from pathlib import PurePath
 from typing import Final, NamedTuple
 
+from zkp_nb.compiler.charts.arguments import keeps_looks
 from zkp_nb.compiler.charts.observing import observe_chart_call, observe_display
 from zkp_nb.compiler.control_flow import flow
 from zkp_nb.compiler.control_flow.loops import visit
@@ -102,7 +103,7 @@ def display_value(value: object) -> None:
     if isinstance(value, Choice) and not is_explained:
         flow.for_option(value, display_value)
     elif is_explained or not (value is None or (isinstance(value, Foreign) and value.is_display)):
-        log.show("value", pieces_of(value, is_quoted=True))
+        log.show("value", pieces_of(value, is_quoted=True), is_markdown=id(value) in log.markdown)
 
 
 def _clear(_: Call) -> None:
@@ -186,7 +187,7 @@ def _convert(call: Call) -> None:
 
 
 def _markup(call: Call) -> None:
-    """`Markdown` and `HTML` are shown as their source text, unless a browser may hide a part of that."""
+    """`Markdown` and `HTML` are shown by their source text, unless a browser may hide a part of that."""
 
     def compute() -> list[Piece]:
         pieces = pieces_of(call.args[0])
@@ -197,6 +198,10 @@ def _markup(call: Call) -> None:
         return pieces
 
     note_text(call.result, compute)
+    log = LOG.get()
+    # Only a story is drawn as an article. An agreement keeps its id.
+    if call.name == "Markdown" and keeps_looks() and log.meaning_of(call.result) is not None:
+        log.markdown.add(id(call.result))
 
 
 def _format(call: Call) -> None:

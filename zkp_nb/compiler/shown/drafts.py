@@ -232,6 +232,7 @@ def _with_outputs(compiled: CompiledResult, call: _Placed, is_reached: Guard) ->
         parts=tuple(parts),
         values=name if has_values else None,
         loops=tuple(around.number for around in call.loops),
+        is_markdown=call.shown.is_markdown,
     )
     # Runs are compared by these paths. If the text depends on the categories, another run has no such output.
     digest = hashlib.sha256(repr((compiled.site, result)).encode(errors="replace")).hexdigest()

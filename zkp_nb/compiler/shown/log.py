@@ -60,6 +60,7 @@ class Shown:
     file: Path | None
     layer: Layer | None = None
     is_new: bool = False
+    is_markdown: bool = False
 
 
 class ShownFrame(NamedTuple):
@@ -93,6 +94,7 @@ class Log:
         uncounted: its calls that run an unknown number of times.
         settings: the display options of pandas that the script has set.
         meanings: by its id, a value with what showing it would mean, such as the pieces of an f-string.
+        markdown: the ids of those values that are `Markdown` objects.
         encodings: for each text file, that of each time it was opened; None for appending.
         charts: for the place of a chart among the results, its layer and what compiles it again.
         explored: for each line `# zkp: explore`, the line and the statement that have shown its table.
@@ -105,6 +107,7 @@ class Log:
     cleared_cells: set[int] = field(default_factory=set)
     settings: dict[str, object] = field(default_factory=dict)
     meanings: dict[int, tuple[object, object]] = field(default_factory=dict)
+    markdown: set[int] = field(default_factory=set)
     encodings: dict[Path, dict[int, str | None]] = field(default_factory=dict)
     results: list[CompiledResult] = field(default_factory=list)
     frames: dict[Path, ShownFrame] = field(default_factory=dict)
@@ -132,6 +135,7 @@ class Log:
         layer: Layer | None = None,
         *,
         is_new: bool = False,
+        is_markdown: bool = False,
     ) -> None:
         """Notes that the running line shows these pieces."""
         session = current()
@@ -146,7 +150,7 @@ class Log:
             causes = [piece for piece in pieces if isinstance(piece, Unknown)] or [unknown]
             self.uncounted.setdefault(site, Shown(next(self.numbers), site, causes, file, is_new=is_new))
         else:
-            session.shown.append(Shown(next(self.numbers), site, pieces, file, layer, is_new))
+            session.shown.append(Shown(next(self.numbers), site, pieces, file, layer, is_new, is_markdown))
 
 
 LOG: Final = ContextVar[Log]("shown results")

@@ -56,7 +56,7 @@ from zkp_nb.util.shared_work import shared_by
 from zkp_nb.util.text import printable
 
 SUFFIX: Final = ".method"
-VERSION: Final = 6
+VERSION: Final = 7
 MAX_BYTES: Final = 16 * 1024 * 1024
 MAX_OUTPUTS: Final = 10_000
 MAX_PLANS_BYTES: Final = 3 * 1024 * 1024
@@ -73,12 +73,14 @@ _VERSION_4_FIELDS: Final = ("author_vouches",)
 _Name: TypeAlias = Annotated[str, Field(min_length=1, max_length=180)]
 
 
-def least_version(fields: Mapping[str, object]) -> Literal[2, 3, 4, 5, 6]:
+def least_version(fields: Mapping[str, object]) -> Literal[2, 3, 4, 5, 6, 7]:
     """The earliest version from 2 on that has these fields of a method."""
+    notebook = fields.get("notebook")
+    if isinstance(notebook, Notebook) and any(result.is_markdown for result in notebook.results()):
+        return 7
     sources = fields.get("sources")
     if isinstance(sources, Mapping) and any(source.signatures for source in sources.values()):
         return 6
-    notebook = fields.get("notebook")
     if isinstance(notebook, Notebook) and notebook._has_explored_tables:
         return 6
     ledger = fields.get("ledger")
@@ -243,7 +245,7 @@ class Method(Document):
     """
 
     kind: Literal["method"] = "method"
-    version: Literal[1, 2, 3, 4, 5, 6] = 2
+    version: Literal[1, 2, 3, 4, 5, 6, 7] = 2
     name: _Name
     organisation: Label = Field(default="", exclude_if=lambda text: not text)
     period: Label = Field(default="", exclude_if=lambda text: not text)
@@ -320,7 +322,7 @@ class Method(Document):
         return self
 
     def _check_later_fields(self) -> None:
-        """What versions 3 to 6 added appears only where it is allowed."""
+        """What versions 3 to 7 added appears only where it is allowed."""
         for field in _VERSION_3_FIELDS:
             if self.version < 3 and getattr(self, field):
                 raise MethodError(f"A method of version {self.version} has no field `{field}`.")

@@ -129,6 +129,7 @@ class ShownResult(Frozen):
         values: the output with a row for each time that the result is shown. Without it, it is shown once.
         loops: a number for each loop over the data around it, the outermost first. The results of one loop take turns.
         needs_review: it looked like rows on the dummy data, so the custodian's review decides. From version 4 on.
+        is_markdown: its text is Markdown, as that of `IPython.display.Markdown` is. From version 7 on.
     """
 
     name: Annotated[str, Field(pattern=r"^(cell|line)(_[0-9]{1,9}){1,2}$")]
@@ -140,6 +141,7 @@ class ShownResult(Frozen):
     values: _Name | None = None
     loops: Annotated[tuple[Annotated[int, Field(ge=0, lt=2**31)], ...], Field(max_length=MAX_LOOP_DEPTH)] = ()
     needs_review: bool = False
+    is_markdown: bool = False
 
     @model_validator(mode="after")
     def _check(self) -> Self:
