@@ -14,7 +14,7 @@ from zkp_nb.views.shown_notebook import NotebookView
 
 def drawn(*line):
     view = running_text([list(line)], lambda figure: element("mark", figure.text))
-    return view and to_html(view.children)
+    return view and to_html(view.children).strip()
 
 
 def test_a_sentence_has_its_figure_then_its_mark_and_an_anchor(tmp_path):
