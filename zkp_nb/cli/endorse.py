@@ -126,7 +126,7 @@ def _ask_passphrase(*, is_new: bool) -> str:
 @click.argument("folder", type=data_file)
 @click.option(
     "--withdraw",
-    metavar="ID|STORY",
+    metavar="ID|STORY|TRAIL",
     help="Take back your signature on this dataset, or in this file or link.",
 )
 @click.option("--reason", metavar="TEXT", default="", help="Why you take it back. Readers see this.")

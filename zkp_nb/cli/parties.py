@@ -3,6 +3,7 @@
 from __future__ import annotations
 
 from collections.abc import Sequence
+from functools import partial
 from pathlib import Path
 from typing import TYPE_CHECKING, Final
 
@@ -188,6 +189,10 @@ def write_result(
     "asked. The check fails if a file is unsigned. May be repeated.",
 )
 @click.option(
+    "--table", type=data_file, metavar="FILE", help="For a trail: a data file that must be its frame."
+)
+@click.option("--opening", type=data_file, metavar="FILE", help="The .opening file that came with --table.")
+@click.option(
     "--online/--offline",
     default=None,
     help="Require an answer from the agreement's ledger, or do not ask it. Default: ask, and without an answer "
@@ -216,6 +221,8 @@ def check(
     method: str | None,
     question: str | None,
     signers: Sequence[str],
+    table: Path | None,
+    opening: Path | None,
     policy: Path | None,
     report: Path | None,
     verifier: Verifier,
@@ -228,26 +235,40 @@ def check(
     RESULT may also be a folder, a report, or a link, which supplies the id and leads to the newest edition. The
     command prints the figures, their data and method, what you must still trust, any failed check, and the verdict.
     --details adds the checks that passed, and all that the result makes public.
+
+    The trail of a frame, from df.zkp.save_trail, needs no --method. It is confirmed by its --signer.
     """
     from zkp_nb.cli.step_output import check_lines, next_step_after_check
+    from zkp_nb.cli.trails import trail_lines
     from zkp_nb.verification.auditing import PolicyError
     from zkp_nb.verification.auditing.requirements import with_requirements
     from zkp_nb.verification.register.links import is_link
     from zkp_nb.verification.result_check import check_result
+    from zkp_nb.verification.trails.verdict import TrailAudit
 
+    run_check = partial(
+        check_result,
+        policy=policy,
+        verifier=verifier,
+        question=question,
+        signers=signers,
+        table=table,
+        opening=opening,
+    )
     try:
         if is_link(result):
             content, method = _linked_result(str(result), method, online=online)
-            checked = check_result(
-                content, method, policy, verifier=verifier, online=True, question=question, signers=signers
-            )
+            checked = run_check(content, method, online=True)
         else:
-            checked = check_result(
-                result, method, policy, verifier=verifier, online=online, question=question, signers=signers
-            )
+            checked = run_check(result, method, online=online)
     except (PolicyError, MethodError) as error:
         say(f"Error: {error}", err=True)
         return click.UsageError.exit_code
+    if isinstance(checked, TrailAudit):
+        trail = checked._requiring(requirements)
+        if notebook:
+            say(f"{notebook} was not written, since a trail has no notebook.", err=True)
+        return print_audit(trail, report=report, as_json=as_json, lines=trail_lines(trail, details=details))
     checked = with_requirements(checked, requirements)
     exit_code = print_audit(
         checked, report=report, as_json=as_json, lines=check_lines(checked, details=details)

@@ -23,6 +23,8 @@ _EMBEDDED: Final = re.compile(rb' data-receipt="([^"]*)"(?:>| href="data:[^,"]*,
 
 _RESULT: Final = re.compile(rb'<script type="text/plain" data-result="[^"]*">([^<]*)')
 
+_TRAIL: Final = re.compile(rb'<span data-trail="([^"]*)"')
+
 _CHECKSUM: Final = b"<!-- zkp-nb sha256 "
 
 
@@ -97,6 +99,12 @@ def embedded_result(path: str | PathLike[str]) -> bytes | None:
 def embedded_method(path: str | PathLike[str]) -> bytes | None:
     """Returns the method file in a report, if it has one. Nothing shows that it is the agreed one."""
     return _attribute(path, b"data-method")
+
+
+def embedded_trail(path: str | PathLike[str]) -> bytes | None:
+    """Returns the manifest by which a report names its frame as a trail, if it has one."""
+    match = _TRAIL.search(beginning(path, MAX_HTML_BYTES, "The report"))
+    return _decode_or_empty(match[1]) if match else None
 
 
 def embedded_history(path: str | PathLike[str]) -> bytes | None:

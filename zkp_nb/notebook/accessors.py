@@ -18,6 +18,7 @@ if TYPE_CHECKING:
 
     from zkp_nb.formats.methods.document import AnyMethod
     from zkp_nb.formats.output_rules.rule import AnyOutputRule
+    from zkp_nb.notebook.trails import SavedTrail
     from zkp_nb.proving.claim import Claim
     from zkp_nb.receipt import Dataset, Receipt
     from zkp_nb.verification.disclosure.report import Disclosure
@@ -38,7 +39,10 @@ class ZkpAccessor:
         self._frame = frame
 
     def __repr__(self) -> str:
-        return "df.zkp: commit(name), prove(*claims), verify(), save_opening(path), history(), graph()"
+        return (
+            "df.zkp: commit(name), prove(*claims), verify(), save_trail(path), save_opening(path), "
+            "history(), graph()"
+        )
 
     def commit(
         self,
@@ -213,6 +217,50 @@ class ZkpAccessor:
 
         with under_rule(rule):
             return publish(self._frame, path, method, quiet=quiet)
+
+    def save_trail(self, path: str | PathLike[str], *, quiet: bool = False) -> SavedTrail:
+        """Writes every step from its sources to this frame, with the receipts, as one HTML report for a reader.
+
+        The file discloses the steps with their constants, the names and sizes of the tables, and the facts that you
+        have proven about this frame. If a source is signed, your key seals it. `zkp check PATH` gives the verdict.
+
+        Args:
+            path: `.html` is added if the name has no suffix.
+            quiet: hide the progress bar.
+
+        Raises:
+            ZkpError: the frame cannot be committed, or the file cannot be written.
+
+        Examples:
+            >>> loans = pd.DataFrame({"age": [17, 40, 65]})
+            >>> adults = loans[loans.age >= 18]
+            >>> receipt = adults.zkp.prove(zkp.filter("age >= 18"), parents=loans)
+            >>> zkp.check_result(adults.zkp.save_trail("adults.html")).verdict
+            'draft'
+        """
+        from zkp_nb.notebook.trails import save_trail
+
+        return save_trail(self._frame, path, quiet=quiet)
+
+    def use_signature(self) -> None:
+        """Lets later steps from this frame use the trusted setup under which its values are signed.
+
+        That happens by itself if you work under a development setup. The project remembers the choice.
+
+        Raises:
+            StatementError: the project has adopted no signature on these values.
+
+        Examples:
+            >>> pd.DataFrame({"age": [17, 40, 65]}).zkp.use_signature()
+            Traceback (most recent call last):
+            zkp_nb.errors.StatementError: Nobody has signed the values of this frame for your key. ...
+        """
+        from zkp_nb.notebook import session
+        from zkp_nb.table import from_frame
+
+        with session.lock:
+            project = session.project()
+            project._setups.allow(from_frame(project.workspace.streams.rows(self._frame)).digest)
 
     def save_opening(self, path: str | PathLike[str], *, quiet: bool = False) -> Path:
         """Writes the opening of this frame's commitment and returns its path.

@@ -360,8 +360,9 @@ class Worker:
         known = None if is_empty else project.dataset(job.frame)
         name = known.name if known is not None else version.name
         receipt, parts = None, [] if version.optional else self._parts_beside(version, job.frame)
-        if known is not None:
-            told = (each for each in project.history(known) if _tells(each, known.id, version.code))
+        parent_ids = [parent.id for parent in committed(version.parents)]
+        if known is not None and not project.workspace.is_outdated(known.record, parent_ids):
+            told = (each for each in project.history(known) if _tells(each, known, version.code))
             receipt = min(told, key=lambda each: (not each.exact, each.status != "proven"), default=None)
         if receipt is None and self._skips_as_look(job, project):
             return
@@ -502,10 +503,13 @@ def committed(parents: Collection[Version]) -> list[Dataset]:
     return list(found.values())
 
 
-def _tells(receipt: Receipt, dataset_id: str, code: str) -> bool:
+def _tells(receipt: Receipt, dataset: Dataset, code: str) -> bool:
     """Whether a receipt derives a dataset, and is either exact or was made from this same code."""
     entry = receipt.file.entry
-    return dataset_id in output_ids(entry) and (receipt.exact or session.project().source_of(receipt) == code)
+    project = session.project()
+    if dataset.id not in output_ids(entry) or not project._setups.may_rely_on(entry, dataset.record.srs_id):
+        return False
+    return receipt.exact or project.source_of(receipt) == code
 
 
 def _cell(version: Version) -> int | None:

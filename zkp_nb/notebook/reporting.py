@@ -3,7 +3,7 @@
 from __future__ import annotations
 
 import sys
-from collections.abc import Mapping, Sequence
+from collections.abc import Callable, Mapping, Sequence
 from contextlib import suppress
 from dataclasses import dataclass, field, replace
 from html import escape
@@ -183,33 +183,36 @@ def lineage_receipts(
             waiting = [dataset.id]
         else:
             raise ReceiptError("The frame is not committed, so it has no receipts.", todo="Prove it first.")
-        indices = _needed_entries(
+        indices = needed_entries(
             project.ledger, waiting, result, is_whole_project=frame is None, all_facts=all_facts
         )
-        return _without_steps([project.receipt(index) for index in sorted(indices)])
+        return without_steps([project.receipt(index) for index in sorted(indices)])
 
 
 def _outputs(logged: LoggedEntry) -> Sequence[str]:
     return () if logged.entry.kind == "register" else output_ids(logged.entry)
 
 
-def _needed_entries(
+def needed_entries(
     ledger: Ledger | RemoteLedger,
     subjects: Sequence[str],
-    result: Receipt | None,
+    result: Receipt | None = None,
     *,
-    is_whole_project: bool,
-    all_facts: bool,
+    is_whole_project: bool = False,
+    all_facts: bool = False,
+    accepts: Callable[[LoggedEntry], bool] = lambda logged: True,
 ) -> set[int]:
+    """Returns the indices of the entries behind some tables, among those that it `accepts`. See `lineage_receipts`."""
     indices, seen, waiting = set[int](), {*subjects}, [*subjects]
     while waiting:
         table = waiting.pop()
-        entries = ledger.find(table, ("inputs", "outputs"))
+        entries = [*filter(accepts, ledger.find(table, ("inputs", "outputs")))]
         own = [logged for logged in entries if table in _outputs(logged)]
         # A fact about floats is stated about a rounded copy.
         children = {child for logged in entries for child in _outputs(logged)} - {table}
         copies = [child for child in children if ledger.dataset(child).made_for_a_proof]
-        for logged in (*entries, *(fact for copy in copies for fact in ledger.find(copy, ("inputs",)))):
+        about_copies = (fact for copy in copies for fact in ledger.find(copy, ("inputs",)))
+        for logged in (*entries, *filter(accepts, about_copies)):
             is_wanted = logged.index == result.index if result else all_facts or table in subjects
             if not _outputs(logged) and (is_wanted or _is_supporting(logged.entry)):
                 own.append(logged)
@@ -253,7 +256,7 @@ def _last_versions(project: Project, newest_first: Sequence[str]) -> list[str]:
     return [tables[0] for tables in versions.values()]
 
 
-def _without_steps(receipts: list[Receipt]) -> list[Receipt]:
+def without_steps(receipts: list[Receipt]) -> list[Receipt]:
     """Leaves out the receipts that a later one holds as its steps."""
     held = {step.inclusion.index for each in receipts for step in each.file.steps}
     return [each for each in receipts if each.index not in held]

@@ -42,7 +42,9 @@ from zkp_nb.notebook.sql.calls import with_tables
 from zkp_nb.notebook.versions import State, Version, copy_of, is_followed
 from zkp_nb.progress import Progress
 from zkp_nb.proving.planner.sources import Layout
+from zkp_nb.proving.project import project_folder
 from zkp_nb.proving.project.parent_resolution import Tracked
+from zkp_nb.proving.project.signatures import signatures_revision
 from zkp_nb.table import Table, from_frame
 from zkp_nb.table.frames import as_frame, is_labelled_series
 from zkp_nb.util.graphs import reachable
@@ -524,7 +526,11 @@ class Tracker:
             self._versions.pop(digest, None)  # other frames may depend on this content now, so it cannot wait
         sources = self._with_files(look, name, digest, sources)
         version = self._versions.get(digest)
-        if version is None or _says_more(made, sources, version):
+        if (
+            version is None
+            or _says_more(made, sources, version)
+            or _may_be_signed_now(made, sources, version)
+        ):
             version = self._versions.setdefault(
                 digest, Version(name if session.is_written_name(name) else "data", digest)
             )
@@ -578,6 +584,7 @@ class Tracker:
         version.parents = tuple(sorted(sources, key=self.versions().index, reverse=True))
         version.code = made.code if made is not None else ""
         version.state = "pending"
+        version.signatures = signatures_revision(project_folder())
         held = {variable: parent for parent in sources for variable in parent.variables}
 
         version.frame, at = copy_of(as_frame(frame)), session.at_this_moment(name)
@@ -681,6 +688,15 @@ def _says_more(made: Made | None, sources: Collection[Version], version: Version
     ):
         return False
     return made.code != version.code and version not in reachable(sources, lambda source: source.parents)
+
+
+def _may_be_signed_now(made: Made | None, sources: Collection[Version], version: Version) -> bool:
+    """Whether a version's step has run again since a signer's reply was adopted."""
+    if made is None or version.dataset is None or bool(sources) != bool(version.parents):
+        return False
+    if version.signatures == signatures_revision(project_folder()):
+        return False
+    return version not in reachable(sources, lambda source: source.parents)
 
 
 def _is_same_step(name: str, made: Made | None, sources: Collection[Version], version: Version) -> bool:

@@ -36,6 +36,7 @@ class Version:
         constants: the literals of its code.
         explained: by their `id`, the frames that its receipt is about. Other code can give equal rows by chance.
         note: its cell, its calls and its file, which the vault gets once it is logged.
+        signatures: the `signatures_revision` of the project when its step was queued.
     """
 
     name: str
@@ -52,6 +53,7 @@ class Version:
     constants: frozenset[object] = field(default=frozenset(), repr=False)
     explained: WeakValueDictionary[int, object] = field(default_factory=WeakValueDictionary, repr=False)
     note: StepNote | None = field(default=None, repr=False)
+    signatures: object = field(default=None, repr=False)
 
     @property
     def is_weak(self) -> bool:

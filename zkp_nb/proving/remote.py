@@ -8,6 +8,7 @@ from __future__ import annotations
 
 import base64
 import binascii
+import copy
 import ssl
 import time
 import uuid
@@ -132,6 +133,13 @@ class RemoteProver:
     def close(self) -> None:
         """End the connections."""
         self._http.close()
+
+    def _under(self, setup: SetupOverride) -> RemoteProver:
+        """The same connection for another installed setup, which the server gets as it gets an agreement's."""
+        other = copy.copy(self)
+        other._agreed, other._key = setup, known_key(setup.srs_id)
+        other._tell = lambda _: self._warn()
+        return other
 
     def verification_key(self) -> bytes:
         """The encoded verification key of the agreement's trusted setup, or else of the server's."""

@@ -29,6 +29,7 @@ from zkp_nb.formats.records import (
     first_error_text,
     sha256_hex,
 )
+from zkp_nb.formats.trails import ValuesSeal
 from zkp_nb.util.arrays import np
 from zkp_nb.util.files import beginning, save
 from zkp_nb.util.reason_kinds import join_sentences
@@ -68,24 +69,29 @@ class Opening(Document):
 
     Attributes:
         version: 2; or 1, where the table may be a file as the first release read it; or 3 for a
-            partitioned dataset, with the seeds and the proofs of all partitions, one after another.
+            partitioned dataset, with the seeds and the proofs of all partitions, one after another; or 4, which is 2
+            with a seal.
         dataset: id of the dataset's record.
         seed: of the commitments' randomness, 32 bytes in hexadecimal.
         proof: 96 bytes in hexadecimal.
         reading: how a handover read the file, as JSON.
+        seal: the author's signature on the values, if a signer made the setup and so could forge the proof.
     """
 
-    version: Literal[1, 2, 3] = 2
+    version: Literal[1, 2, 3, 4] = 2
     dataset: Annotated[str, Field(pattern=_HEX, min_length=64, max_length=64)]
     seed: Annotated[str, Field(pattern=_HEX, min_length=_SEED_DIGITS, repr=False)]
     proof: Annotated[str, Field(pattern=_HEX, min_length=_PROOF_DIGITS, repr=False)]
     reading: str = Field(default="", repr=False, exclude_if=lambda text: not text)
+    seal: ValuesSeal | None = Field(default=None, exclude_if=lambda seal: seal is None)
 
     @model_validator(mode="after")
     def _check_lengths(self) -> Self:
         count = len(self.seed) // _SEED_DIGITS if self.version == 3 else 1
         if (len(self.seed), len(self.proof)) != (count * _SEED_DIGITS, count * _PROOF_DIGITS):
             raise ValueError("the seed or the proof has the wrong length")
+        if (self.version == 4) != (self.seal is not None):
+            raise ValueError("an opening has a seal if and only if it has version 4")
         return self
 
     @classmethod
@@ -251,6 +257,11 @@ class Opening(Document):
             )
         raise ProofRejected(failure.what, why=failure.why, todo=" ".join(hints))
 
+    def _check_seal(self, opened: OpenedTable) -> None:
+        """Raises `ProofRejected` if it has a seal for other cells."""
+        if self.seal and not self.seal.covers(self.dataset, opened.columns):
+            raise ProofRejected("The author has signed other values.")
+
     def _check_frame(
         self, frame: object, record: DatasetRecord, verification_key: bytes, verifier: Verifier
     ) -> None:
@@ -263,6 +274,7 @@ class Opening(Document):
         opened = opened_table(table, record, bytes.fromhex(self.seed))
         try:
             check_table(verification_key, opened, bytes.fromhex(self.proof), verifier=verifier)
+            self._check_seal(opened)
         except ProofRejected:
             raise ProofRejected(
                 f"Your table is not {_table_name(record)}.",

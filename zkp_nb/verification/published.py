@@ -108,8 +108,10 @@ def published_record(
     return record
 
 
-def check_values(values: PublishedValues, record: DatasetRecord, key: bytes, verifier: Verifier) -> None:
-    """Checks that values of a record's shape open its commitments.
+def check_values(
+    values: PublishedValues, record: DatasetRecord, key: bytes, verifier: Verifier
+) -> OpenedTable:
+    """Checks that values of a record's shape open its commitments, and returns their cells.
 
     Raises:
         ProofRejected: they do not.
@@ -134,6 +136,7 @@ def check_values(values: PublishedValues, record: DatasetRecord, key: bytes, ver
             f"The published values are not those of {fence(record.name)}.",
             why=f"The check says: {error.what.rstrip('.')}.",
         ) from None
+    return table
 
 
 def _encode_value(column: ColumnRecord, type_: ColumnType, text: str | None) -> tuple[int, ...]:

@@ -25,7 +25,7 @@ from zkp_nb.formats.bundles import (
     bundle_kind,
     open_bundle,
 )
-from zkp_nb.formats.embedded import embedded_method, is_html, refuse_result_page
+from zkp_nb.formats.embedded import embedded_method, embedded_trail, is_html, refuse_result_page
 from zkp_nb.formats.handovers import METHOD_ID
 from zkp_nb.formats.methods.document import AnyMethod, Method
 from zkp_nb.formats.methods.files import with_default_files
@@ -33,6 +33,7 @@ from zkp_nb.formats.methods.ids import AGREED, is_mistyped, reference_of, with_c
 from zkp_nb.formats.methods.left_out import narrowed, unread_sources
 from zkp_nb.formats.receipt import SUFFIX
 from zkp_nb.formats.seals import is_sealed_by, needs_seal
+from zkp_nb.formats.trails import TrailManifest
 from zkp_nb.util.files import is_apple_double
 from zkp_nb.util.reasons import edit_parts
 from zkp_nb.util.shared_work import sharing_work
@@ -44,9 +45,11 @@ from zkp_nb.verification.auditing.rules import audit_unpacked_result
 from zkp_nb.verification.auditing.setups import request_for_id
 from zkp_nb.verification.edges import order_edges, read_edges
 from zkp_nb.verification.editions.previous import with_changes
+from zkp_nb.verification.openings import AnyOpening
 from zkp_nb.verification.register.carried import carried_history
 from zkp_nb.verification.register.standing import with_standing
 from zkp_nb.verification.signed_datasets import FetchList, fetch_list, with_signers
+from zkp_nb.verification.trails.checking import HAS_NO_METHOD, check_trail, with_file
 from zkp_nb.verification.verdict import Verifier
 
 METHOD_SUFFIXES: Final = (".method", ".agreement")
@@ -73,6 +76,8 @@ def check_result(
     online: bool | None = None,
     question: AnyMethod | None = None,
     signers: str | Sequence[str] = (),
+    table: str | os.PathLike[str] | None = None,
+    opening: AnyOpening | None = None,
     _fetch_list: FetchList | None = None,
 ) -> Audit:
     """Returns the audit of a result. It needs no data, and runs no code of the sender.
@@ -80,7 +85,8 @@ def check_result(
     If your agreement names a ledger, this asks it over the network, unless `online` is False.
 
     Args:
-        result: the file of `prove_result`, or its bytes; or the paths of folders, receipts and reports.
+        result: the file of `prove_result`, or its bytes; or the paths of folders, receipts and reports. The
+            trail of a frame, from `df.zkp.save_trail`, needs no method, and is confirmed by its `signers`.
         method: what you have confirmed: an agreement, a method, or the id of either. Only an agreement id also
             confirms a private setup to which you did not contribute. Without it, no result is confirmed.
         policy, verifier: as in `zkp_nb.audit`.
@@ -91,6 +97,7 @@ def check_result(
             article's id.
         signers: the public keys or the web domains of those whom you trust to sign an author's tables. The check then
             fails if a result reads a file that none of them has signed. A domain is asked over HTTPS.
+        table, opening: for a trail, a data file that must be its frame, and the `.opening` file that came with it.
 
     Raises:
         BundleError: the file is damaged, or is no result.
@@ -120,6 +127,19 @@ def check_result(
     demanded = AuditPolicy() if policy is None else AuditPolicy.read(policy)
     demanded = demanded._with_dataset_signers([signers] if isinstance(signers, str) else signers)
     paths = _paths_of(result)
+    fetch = _fetch_list or (None if online is False else fetch_list)
+    if (table is None) != (opening is None):
+        raise MethodError("A data file is checked with its opening.", todo="Give both --table and --opening.")
+    if manifest := trail_manifest(paths):
+        receipts = audit(paths, demanded.model_copy(update={"method": None}), verifier=verifier)
+        if method is not None or question is not None or demanded.method:
+            receipts = replace(receipts, findings=(HAS_NO_METHOD, *receipts.findings))
+        trail = check_trail(receipts, manifest, fetch, verifier)
+        return trail if table is None or opening is None else with_file(trail, Path(table), opening, verifier)
+    if table is not None:
+        raise MethodError(
+            "Only the trail of a frame takes a data file.", todo="Leave out --table and --opening."
+        )
     bundle = result if isinstance(result, bytes) else paths[0] if _is_one_bundle(paths) else None
     enclosed = None if bundle is None else read_enclosed(bundle)
     if enclosed and method is not None:
@@ -145,7 +165,7 @@ def check_result(
 
     # 6. signers
     if bundle is not None:
-        checked = with_signers(checked, _fetch_list or (None if online is False else fetch_list))
+        checked = with_signers(checked, fetch)
 
     # 7. ledger
     if checked.method and checked.method.ledger:
@@ -161,6 +181,12 @@ def check_result(
         missing = Finding("method", False, "No method was given.", unconfirmed=checked.unconfirmed[0])
         return replace(checked, findings=(missing, *checked.findings))
     return checked
+
+
+def trail_manifest(paths: Sequence[Path]) -> TrailManifest | None:
+    """The manifest if the paths are one report that names its frame as a trail. Nothing in it is verified."""
+    content = embedded_trail(paths[0]) if len(paths) == 1 and is_html(paths[0]) else None
+    return None if content is None else TrailManifest.parse(content, paths[0].name)
 
 
 def _with_edition_hint(checked: Audit, given_id: str) -> Audit:

@@ -108,12 +108,17 @@ def with_signers(audit: Audit, fetch: FetchList | None) -> Audit:
     if required:
         findings += _required_findings(method, signed)
     if any(finding.rule == "signer" and not finding.ok for finding in findings):
-        for domain in (domain for domain in lists if lists[domain] is _NO_LIST):
-            detail = f"{fence(domain)} serves no list of signers at /{LIST_PATH}. {_SERVE_LIST}"
-            findings.append(Finding("signer", False, detail))
+        findings += missing_lists(lists)
     if is_authors_draft(method):
         findings = [_with_maker(finding, signed) for finding in findings]
     return replace(audit, findings=tuple(findings), _signed=signed)
+
+
+def missing_lists(lists: Mapping[str, SignerList]) -> Iterator[Finding]:
+    """Yields a failure for each domain that has no list, which may be why a signature does not count."""
+    for domain in (domain for domain in lists if lists[domain] is _NO_LIST):
+        detail = f"{fence(domain)} serves no list of signers at /{LIST_PATH}. {_SERVE_LIST}"
+        yield Finding("signer", False, detail)
 
 
 def _faults(method: Method) -> Iterator[Finding]:

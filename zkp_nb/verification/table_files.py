@@ -52,12 +52,12 @@ def check_file(
     is_small = (
         not (record.partitions or record.is_padded) and 0 < record.n_rows * len(record.columns) <= MAX_CELLS
     )
-    if is_small and evidence.version == 2 and is_plain_csv(file):
+    if is_small and evidence.version in (2, 4) and is_plain_csv(file):
         with suppress(TableError):  # The full reader knows more dialects.
             rows, note = read_rows(file, record)
             values = PublishedValues(rows=rows, labels=0, seed=evidence.seed, proof=evidence.proof)
             try:
-                check_values(values, record, key, verifier)
+                evidence._check_seal(check_values(values, record, key, verifier))
                 return note
             except ProofRejected:
                 mismatch = ProofRejected("At least one value differs, or stands in another row.")

@@ -109,7 +109,7 @@ def verdict_banner(
         link = element("a", "Open its page in the register", href=audit.standing.page, rel="noreferrer")
         lines.append(element("p", link))
     is_open = audit.status != "confirmed" or medium == "report"
-    words = verdict_words(audit._conclusion, medium)
+    words = audit._words(medium)
     if not has_count:
         words = words._replace(checks=tuple(note for note in words.checks if note.label))
     return words_banner(audit.status, words, lines, is_open=is_open)

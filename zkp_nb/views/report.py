@@ -12,7 +12,7 @@ from importlib.resources import files
 from operator import methodcaller
 from os import PathLike
 from pathlib import Path, PurePath
-from typing import Final
+from typing import Final, TypeVar
 
 from zkp_nb.circuits.models.roles import NOUNS
 from zkp_nb.circuits.naming import fence
@@ -67,6 +67,8 @@ from zkp_nb.views.published import all_values
 from zkp_nb.views.summary import summarize
 from zkp_nb.views.traceview import trace_graph
 from zkp_nb.views.words import made_with_lines
+
+_Audit = TypeVar("_Audit", bound=Audit)
 
 _POLICY: Final = (
     "default-src 'none'; style-src 'unsafe-inline'; img-src data:; base-uri 'none'; form-action 'none'"
@@ -146,7 +148,7 @@ def standalone_page(title: str, body: str) -> str:
     )
 
 
-def for_others(audit: Audit) -> Audit:
+def for_others(audit: _Audit) -> _Audit:
     """The audit without what is true only on this machine: whom its user knows, and where its files are."""
     paths = (PurePath(receipt.name) for receipt in audit.trace.receipts)
     folders = {f"{path.parent}{os.sep}" for path in paths if path.is_absolute() and path.parent.name}

@@ -14,6 +14,7 @@ from zkp_nb.verification.auditing.findings import Unconfirmed
 from zkp_nb.verification.auditing.verdicts import SHAPES, Medium, Words, unconfirmed_sentence, with_senders_id
 from zkp_nb.verification.handovers import PLAIN_SIGNATURE, handover_sentence
 from zkp_nb.verification.slips import Slip
+from zkp_nb.verification.trails.verdict import TrailAudit
 from zkp_nb.views.editions import changes_view
 from zkp_nb.views.frontpage import (
     banner,
@@ -35,10 +36,13 @@ from zkp_nb.views.plain_words import proven_view
 from zkp_nb.views.published import key_line
 from zkp_nb.views.report import all_published, checks_table, claims_and_results
 from zkp_nb.views.signatures import signatures_view
+from zkp_nb.views.trail import trail_view
 
 
 def audit_view(audit: Audit, medium: Medium = "page", *, can_ask: bool = False) -> Content:
     """Returns the verdict, the values, and their origin. A report's other sections are folded."""
+    if isinstance(audit, TrailAudit):
+        return trail_view(audit, medium, can_ask=can_ask)
     trace = audit.trace
     basis = data_and_method(audit) if has_basis(audit) else None
     is_story = is_publication(audit.method)

@@ -76,6 +76,7 @@ class AdoptedSignatures:
         yield f"Their key is {statement.key}"
         if self.is_kept:
             yield "Every story on these values now carries the signature. One that is already out needs a new edition."
+            yield "A frame's trail gets it when the cells run again."
 
 
 @with_progress_bar
@@ -87,7 +88,7 @@ def adopt_signatures(
     dry_run: bool = False,
     progress: Progress | None = None,
 ) -> AdoptedSignatures:
-    """Checks a signer's reply, and keeps its signatures. Every later story on those values then carries them.
+    """Checks a signer's reply, and keeps its signatures. Later stories and trails on those values carry them.
 
     Args:
         reply: the file of `sign_request`.

@@ -9,6 +9,7 @@ from typing import Literal, TypeAlias
 
 from zkp_nb.errors import MethodError
 from zkp_nb.notebook import session
+from zkp_nb.parties.publication.frame_requests import write_frame_request
 from zkp_nb.parties.publication.published import Published
 from zkp_nb.parties.publication.request import read_request
 from zkp_nb.parties.publication.requesting import SignatureRequest
@@ -116,7 +117,7 @@ def publish_notebook(
 @with_progress_bar
 @sharing_work()
 def request_signature(
-    path: _Path,
+    path: _Path | object,
     *,
     to: str | Sequence[str] = (),
     tables: str | Sequence[str] = (),
@@ -129,14 +130,15 @@ def request_signature(
     project: _Path | None = None,
     progress: Progress | None = None,
 ) -> SignatureRequest:
-    """RUNS a saved notebook, and returns a CONFIDENTIAL file with its data, for a signer. Nothing is published.
+    """Returns a CONFIDENTIAL file with the data of a frame or a notebook, for a signer. Nothing is published.
 
     Args:
+        path: a frame; or the path of a saved notebook, which is RUN.
         to: the signer's `encryption_key`, or several keys. Only their owners can then open the file.
-        tables: the names of the tables to send; by default all that are read from files.
+        tables: the names of the tables to send; by default all that are read from files. For a frame, its public name.
         organisation, period: what the signer is asked to state that the tables cover.
         setup: "public" keeps the datasets' ids, and may be a download. With "draft", the signer makes the setup.
-        out: the file; by default the notebook's name with `.request`.
+        out: the file; by default the name of the notebook or the frame with `.request`.
         by, public, project, progress: as in `publish_notebook`.
 
     Raises:
@@ -145,6 +147,9 @@ def request_signature(
     Examples:
         >>> zkp.request_signature("pay.ipynb").tables
         ('staff',)
+        >>> loans = pd.DataFrame({"age": [17, 40, 65]})
+        >>> zkp.request_signature(loans).path.name
+        'loans.request'
     """
     options = {
         "ask_signer": True,
@@ -160,6 +165,8 @@ def request_signature(
     }
     request = read_request(options)
     with session.lock:
+        if not isinstance(path, str | os.PathLike):
+            return write_frame_request(path, request, progress)
         return request.write_for_signer(request.prepare(Path(path), progress, can_ask=False), progress)
 
 

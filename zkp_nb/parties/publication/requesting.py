@@ -7,7 +7,9 @@ import os
 from collections.abc import Iterator, Mapping, Sequence
 from dataclasses import dataclass
 from pathlib import Path
-from typing import Final
+from typing import Final, NamedTuple
+
+from pyrage import x25519
 
 from zkp_nb import srs
 from zkp_nb.circuits.naming import fence
@@ -20,7 +22,6 @@ from zkp_nb.parties.custody.committing import commit_tables, offline_project, op
 from zkp_nb.parties.data_files import enclosed_files, relative_path
 from zkp_nb.parties.encryption import check_stays_encrypted, encryption_key, parse_recipients
 from zkp_nb.parties.publication.author import ensure_key
-from zkp_nb.parties.publication.datasets import DatasetPlan
 from zkp_nb.parties.publication.preparing import Publication
 from zkp_nb.parties.publication.setups import SetupChoice, UsableSetup, new_setup, using_setup
 from zkp_nb.parties.publication.sources import copy_source
@@ -34,7 +35,7 @@ from zkp_nb.parties.signing.messages import (
 )
 from zkp_nb.progress import Progress
 from zkp_nb.proving.disclosure.policy import Policy
-from zkp_nb.proving.project.kept_datasets import ensure_project, keep_dataset
+from zkp_nb.proving.project.kept_datasets import KeptDataset, ensure_project, keep_dataset
 from zkp_nb.proving.project.signatures import request_folder
 from zkp_nb.proving.project.source_files import ReadTable, read_checked_source
 from zkp_nb.table.files import data_file
@@ -65,6 +66,40 @@ class PendingRequest(Frozen):
     files: dict[str, str]
 
 
+class RequestTerms(NamedTuple):
+    """The file of a request, the keys that can open it, its author's name, and what its tables are said to cover."""
+
+    target: Path
+    recipients: list[x25519.Recipient]
+    author: str
+    organisation: str
+    period: str
+
+    @classmethod
+    def read(
+        cls, target: Path, to: str | Sequence[str], author: str, organisation: str, period: str
+    ) -> RequestTerms:
+        """Checks them before any long work."""
+        recipients = parse_recipients(to, "signer")
+        check_stays_encrypted(target, recipients, "request", "signer")
+        return cls(target, recipients, author, check_label(organisation.strip()), check_label(period.strip()))
+
+
+class TableToSign(NamedTuple):
+    """A table of a request.
+
+    Attributes:
+        file: the copy that the signer gets, from which it was `read`.
+        origin: the author's own file; None if their notebook made the table.
+        kept: its dataset under the request's setup, if it has one.
+    """
+
+    file: Path
+    read: ReadTable
+    origin: Path | None
+    kept: KeptDataset | None
+
+
 @dataclass(frozen=True, repr=False)
 class SignatureRequest:
     """The outcome of `request_signature`. It can be passed wherever its path can.
@@ -79,6 +114,7 @@ class SignatureRequest:
     tables: tuple[str, ...]
     left_out: tuple[str, ...]
     is_encrypted: bool
+    _is_of_frame: bool = False
 
     def __fspath__(self) -> str:
         return str(self.path)
@@ -90,7 +126,8 @@ class SignatureRequest:
         """Yields what the file holds, and the next steps."""
         yield f"Wrote {self.path}. Nothing was published."
         protection = "encrypted to the signer" if self.is_encrypted else "and is NOT encrypted"
-        yield f"It holds the data of {listed(map(fence, self.tables))}, with their whole files, {protection}."
+        extent = "with every row and column" if self._is_of_frame else "with their whole files"
+        yield f"It holds the data of {listed(map(fence, self.tables))}, {extent}, {protection}."
         if self.left_out:
             yield (
                 f"It does not hold {listed(map(fence, self.left_out))}. Prepared data may stay unsigned, "
@@ -123,68 +160,83 @@ def write_request(
 ) -> SignatureRequest:
     """Writes the request for a reviewed notebook. The arguments are those of `request_signature`."""
     target = bundle_path(out or publication.notebook.with_suffix(".request"), "request")
-    recipients = parse_recipients(to, "signer")
-    check_stays_encrypted(target, recipients, "request", "signer")
+    terms = RequestTerms.read(target, to, (by or "").strip() or publication.author, organisation, period)
     names = _chosen_tables(publication, tables)
-    terms = check_label(organisation.strip()), check_label(period.strip())
     choice = setup or publication.usual_setup()
     plan = publication.dataset_plan(choice)
-    is_padded = Policy.from_environment().pads_sources
     with confidential_folder() as scratch:
-        copies = {
-            name: copy_source(
+        to_sign = {}
+        for number, name in enumerate(names):
+            copy = copy_source(
                 publication.marked.sources[name], publication.digests[name], scratch / str(number)
             )
-            for number, name in enumerate(names)
-        }
-        read = {
-            name: read_checked_source(data_file(copies[name]), publication.method, name) for name in names
-        }
+            read = read_checked_source(data_file(copy), publication.method, name)
+            is_prepared = publication.method.sources[name].prepared is not None
+            origin = None if is_prepared else Path(publication.values[name].file)
+            to_sign[name] = TableToSign(copy, read, origin, plan.kept.get(name))
 
-        # Under a setup that the signer can trust, the datasets are committed here, and so keep their ids.
         shared = plan.setup if plan.setup and plan.setup.is_signers else None
         if choice == "public":
             shared = plan.setup or new_setup(choice, publication.setup_rows, scratch, progress)
-        offered = _offer(publication, plan, read, shared, scratch, is_padded, progress) if shared else {}
-        key = srs.known_key(shared.srs_id) if shared else None
-
-        request = Request(
-            id=os.urandom(16).hex(),
-            title=publication.method.name,
-            author=ensure_key((by or "").strip() or publication.author),
-            organisation=terms[0],
-            period=terms[1],
-            reply_to=encryption_key(),
-            rows=min(_ROOM * publication.largest_table_rows, srs.MAX_ROWS) or 1,
-            is_padded=is_padded,
-            verification_key=base64.b64encode(key or b"").decode(),
-            tables=tuple(
-                RequestedTable(
-                    name=name,
-                    reading=read[name].reading,
-                    digest=read[name].cells.digest.hex(),
-                    is_prepared=publication.method.sources[name].prepared is not None,
-                    dataset=offered.get(name),
-                )
-                for name in names
-            ),
-        )
-        for table in request.tables:
-            check_self_contained(table)
-        _keep(request, publication, copies)
-        members: dict[str, Path | bytes] = {
-            NOTICE: f"{_CONFIDENTIAL}\n".encode(),
-            REQUEST: request.model_dump_json().encode(),
-        }
-        places = []
-        for number, file in enumerate(map(data_file, copies.values())):
-            places.append(f"{number}/{relative_path(file)}")
-            members.update(
-                {f"{FILES}/{number}/{place}": path for place, path in enclosed_files(file).items()}
-            )
-        write_message(target, "request", members, recipients, places)
+        sizes = publication.setup_rows, publication.largest_table_rows
+        send_request(terms, publication.method.name, to_sign, publication.project, shared, *sizes, progress)
     left_out = tuple(name for name in publication.method.sources if name not in names)
-    return SignatureRequest(target, tuple(names), left_out, bool(recipients))
+    return SignatureRequest(target, tuple(names), left_out, bool(terms.recipients))
+
+
+def send_request(
+    terms: RequestTerms,
+    title: str,
+    tables: Mapping[str, TableToSign],
+    project: Path,
+    shared: UsableSetup | None,
+    setup_rows: int,
+    largest_rows: int,
+    progress: Progress | None,
+) -> None:
+    """Writes a request, and keeps in the project what is needed to check its reply.
+
+    Args:
+        shared: a setup that the signer can trust. Under it, the datasets are committed here, and so keep their ids.
+        setup_rows, largest_rows: the size of setup that the proofs need, and their largest table.
+    """
+    is_padded = Policy.from_environment().pads_sources
+    offered = _offer(tables, project, shared, setup_rows, is_padded, progress) if shared else {}
+    key = srs.known_key(shared.srs_id) if shared else None
+    request = Request(
+        id=os.urandom(16).hex(),
+        title=title,
+        author=ensure_key(terms.author),
+        organisation=terms.organisation,
+        period=terms.period,
+        reply_to=encryption_key(),
+        rows=min(_ROOM * largest_rows, srs.MAX_ROWS) or 1,
+        is_padded=is_padded,
+        verification_key=base64.b64encode(key or b"").decode(),
+        tables=tuple(
+            RequestedTable(
+                name=name,
+                reading=table.read.reading,
+                digest=table.read.cells.digest.hex(),
+                is_prepared=table.origin is None,
+                dataset=offered.get(name),
+            )
+            for name, table in tables.items()
+        ),
+    )
+    for requested in request.tables:
+        check_self_contained(requested)
+    _keep(request, tables, project.absolute())
+    members: dict[str, Path | bytes] = {
+        NOTICE: f"{_CONFIDENTIAL}\n".encode(),
+        REQUEST: request.model_dump_json().encode(),
+    }
+    places = []
+    for number, table in enumerate(tables.values()):
+        file = data_file(table.file)
+        places.append(f"{number}/{relative_path(file)}")
+        members.update({f"{FILES}/{number}/{place}": path for place, path in enclosed_files(file).items()})
+    write_message(terms.target, "request", members, terms.recipients, places)
 
 
 def _chosen_tables(publication: Publication, tables: Sequence[str]) -> list[str]:
@@ -209,44 +261,41 @@ def _chosen_tables(publication: Publication, tables: Sequence[str]) -> list[str]
 
 
 def _offer(
-    publication: Publication,
-    plan: DatasetPlan,
-    tables: Mapping[str, ReadTable],
+    tables: Mapping[str, TableToSign],
+    folder: Path,
     setup: UsableSetup,
-    scratch: Path,
+    setup_rows: int,
     is_padded: bool,
     progress: Progress | None,
 ) -> dict[str, OfferedDataset]:
     """Commits the tables that have no dataset yet, keeps them in the project, and returns all with their openings."""
-    kept = {name: plan.kept[name] for name in tables if name in plan.kept}
+    read = {name: table.read for name, table in tables.items()}
+    kept = {name: table.kept for name, table in tables.items() if table.kept}
     offered = {}
     with (
-        using_setup(setup, publication.setup_rows, progress),
+        confidential_folder() as scratch,
+        using_setup(setup, setup_rows, progress),
         offline_project(scratch / "project", is_padded=is_padded) as project,
     ):
-        for name, dataset in commit_tables(project, tables, kept, progress).items():
-            opening = opening_of(project, tables[name], dataset, progress)
+        for name, dataset in commit_tables(project, read, kept, progress).items():
+            opening = opening_of(project, read[name], dataset, progress)
             offered[name] = OfferedDataset(record=dataset.record, opening=opening)
             if name not in kept:
-                keep_dataset(
-                    publication.project, dataset, tables[name].cells.digest, is_logged=True, is_fresh=False
-                )
+                keep_dataset(folder, dataset, read[name].cells.digest, is_logged=True, is_fresh=False)
     return offered
 
 
-def _keep(request: Request, publication: Publication, copies: Mapping[str, Path]) -> None:
+def _keep(request: Request, tables: Mapping[str, TableToSign], project: Path) -> None:
     """A reply is checked against the author's own values, so the project must find them again."""
-    project = publication.project.absolute()
     folder = request_folder(project, request.id)
     files = {}
     try:
         ensure_project(project)
-        for number, table in enumerate(request.tables):
-            file = Path(publication.values[table.name].file)
-            if table.is_prepared:
-                file = folder / f"{number}.parquet"
-                write_private(file, copies[table.name].read_bytes())
-            files[table.name] = path_from(project, file)
+        for number, (name, table) in enumerate(tables.items()):
+            file = table.origin or folder / f"{number}{table.file.suffix}"
+            if table.origin is None:
+                write_private(file, table.file.read_bytes())
+            files[name] = path_from(project, file)
         write_private(folder / PENDING_FILE, PendingRequest(request=request, files=files).model_dump_json())
     except OSError as error:
         raise VaultError(

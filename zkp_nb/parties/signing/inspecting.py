@@ -35,7 +35,8 @@ from zkp_nb.verification.auditing.signed_data import terms_phrase
 
 LASTING: Final = (
     "You vouch for the tables, and not for a story. Every story that this author publishes from them, now or later, "
-    "will show your signature, the date and your statement, and you will not be asked again."
+    "and the trail of every frame that they derive from them, will show your signature, the date and your statement. "
+    "You will not be asked again."
 )
 
 

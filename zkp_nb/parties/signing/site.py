@@ -11,7 +11,13 @@ from zkp_nb.errors import MethodError, ZkpError
 from zkp_nb.formats.bundles import bundle_kind, open_bundle
 from zkp_nb.formats.documents import utc_now
 from zkp_nb.formats.methods.document import Method
-from zkp_nb.formats.signed_datasets import LIST_PATH, MAX_LIST_BYTES, SignerList, WithdrawnSignature
+from zkp_nb.formats.signed_datasets import (
+    LIST_PATH,
+    MAX_LIST_BYTES,
+    SignerList,
+    SignerStatement,
+    WithdrawnSignature,
+)
 from zkp_nb.ledger.keys import required_signer
 from zkp_nb.parties.custody.corrections import parse_reason
 from zkp_nb.parties.signing.records import own_signatures, signatures_on_same_values
@@ -20,6 +26,7 @@ from zkp_nb.verification.editions.following import fetch_story
 from zkp_nb.verification.register.downloads import fetch_method
 from zkp_nb.verification.register.fetching import fetch_file
 from zkp_nb.verification.register.links import is_link, parse_link
+from zkp_nb.verification.result_check import trail_manifest
 
 _ID_START: Final = re.compile("[0-9a-f]{12,64}")
 
@@ -33,8 +40,8 @@ def write_signer_list(
 
     Args:
         folder: the root of the site. The file is `.well-known/zkp-signers.json` below it.
-        withdraw: a signature to take back: the id of its dataset or its first 12 digits, or a story that shows it,
-            as its result file or its link.
+        withdraw: a signature to take back: the id of its dataset or its first 12 digits, a frame's trail, or a story
+            that shows it, as its result file or its link.
             That also takes back your other signatures on the same values, and it is final.
         reason: why you take it back. Every reader sees it.
 
@@ -101,18 +108,25 @@ def _signed_datasets(name: str | os.PathLike[str], key: str) -> set[str]:
         signed = {signature.statement.dataset for signature in own_signatures(key)}
         datasets = {dataset for dataset in signed if dataset.startswith(text)}
     else:
-        story = _story_at(name)
-        sources = story.sources.values() if story else ()
-        statements = [statement for source in sources for statement in source.signatures]
+        statements = _statements_at(name)
         datasets = {
             statement.dataset for statement in statements if statement.key == key and statement.is_signed()
         }
     if not datasets:
         raise MethodError(
             f"{os.fspath(name)} names no dataset that your key is known to have signed.",
-            todo="Give the id that `zkp sign` printed, or the link or .result file of a story with the signature.",
+            todo="Give the id that `zkp sign` printed, or a trail or a story with the signature, as its file or link.",
         )
     return datasets
+
+
+def _statements_at(name: str | os.PathLike[str]) -> list[SignerStatement]:
+    """Returns the statements that a trail or a story encloses."""
+    if os.path.isfile(name) and (manifest := trail_manifest([Path(name)])):
+        return [*manifest.statements]
+    story = _story_at(name)
+    sources = story.sources.values() if story else ()
+    return [statement for source in sources for statement in source.signatures]
 
 
 def _story_at(name: str | os.PathLike[str]) -> Method | None:

@@ -31,7 +31,7 @@ from zkp_nb.ledger import Ledger
 from zkp_nb.ledger.log import AnyEntry
 from zkp_nb.ledger.sizes import check_receipt_size
 from zkp_nb.progress import Progress
-from zkp_nb.proving import CommittedTable, Prover
+from zkp_nb.proving import CommittedTable
 from zkp_nb.proving.bound_table import BoundTable
 from zkp_nb.proving.disclosure.policy import Policy, unpadded_error
 from zkp_nb.proving.project.adopted import AdoptedTable, AdoptedTables
@@ -39,6 +39,7 @@ from zkp_nb.proving.project.committing import commit_table
 from zkp_nb.proving.project.kept_datasets import KeptDataset, is_published, note_record
 from zkp_nb.proving.project.outlines import Outline
 from zkp_nb.proving.project.setup_change import warn_of_recommit
+from zkp_nb.proving.project.setups import Setups
 from zkp_nb.proving.project.string_types import with_default_encodings
 from zkp_nb.proving.setup_size import capacity_of
 from zkp_nb.proving.vault import Vault
@@ -79,11 +80,16 @@ class VariableAt(NamedTuple):
 
 @dataclass(frozen=True)
 class Known:
-    """A dataset that was committed before, and the seed that opens it."""
+    """A dataset that was committed before, and the seed that opens it.
+
+    Attributes:
+        is_logged: False for a dataset that a signer has committed, before its first use.
+    """
 
     record: DatasetRecord
     seed: bytes
     is_adopted: bool = False
+    is_logged: bool = True
 
     def has_name(self, name: str) -> bool:
         """Whether the dataset has that name, in any version."""
@@ -124,24 +130,26 @@ class CommittedTables:
         packs_sources: whether strings of tables without parents are packed by default. They are not beside
             partitioned datasets and Dask DataFrames, whose strings are hashed.
         pinned: returns the ids of the tables that postponed steps will read, which are not evicted.
+        copy_of: see `Copies.copy_of`.
     """
 
     def __init__(
         self,
         vault: Vault,
         ledger: Ledger | RemoteLedger,
-        prover: Prover,
+        setups: Setups,
         append: Callable[[AnyEntry], int],
         policy: Callable[[], Policy] = Policy,
     ) -> None:
         self._policy = policy
         self._vault = vault
         self._ledger = ledger
-        self._prover = prover
+        self.setups = self._prover = setups
         self._append = append
-        self._read_on_workers: Callable[[object], Natural] | None = getattr(prover, "read", None)
+        self._read_on_workers: Callable[[object], Natural] | None = getattr(setups.usual, "read", None)
         self.packs_sources = self._read_on_workers is None
         self.pinned: Callable[[], Collection[str]] = tuple
+        self.copy_of: Callable[[str, str], str] = lambda dataset_id, srs_id: dataset_id
         self._held: OrderedDict[str, CommittedTable] = OrderedDict()
         self._named: dict[str, bytes] = {}
         self._variables: dict[str, set[VariableAt]] = {}
@@ -171,6 +179,8 @@ class CommittedTables:
         """The cells of a loaded table, without padding."""
         loaded = self._held[dataset_id]
         table = unpad(loaded.table) if loaded.record.is_padded else loaded.table
+        if not self.is_in_setup(dataset_id):
+            return Content(table, self._ranked_datasets(table.digest, None, self.adopted()), table.digest)
         return Content(
             table, [Known(loaded.record, loaded.seed, self._is_adopted(loaded.record))], table.digest
         )
@@ -194,23 +204,63 @@ class CommittedTables:
         return dataset_id in self._held
 
     def bound_table(self, dataset_id: str) -> BoundTable:
-        """A loaded table as statements take it, without parents."""
+        """A loaded table as statements take it, without parents. One under another setup is copied first."""
+        return self.as_committed(self.in_setup(dataset_id))
+
+    def as_committed(self, dataset_id: str) -> BoundTable:
+        """A loaded table under its own setup."""
         held = self._held[dataset_id]
         return BoundTable(dataset_id, held.record, held.table)
 
     def bound_tables(self) -> list[BoundTable]:
         """The same for each of the user's own loaded tables, newest first."""
-        return [*map(self.bound_table, self)]
+        return [*map(self.as_committed, self)]
+
+    def is_in_setup(self, dataset_id: str) -> bool:
+        """Whether a loaded table is under the setup of the running step."""
+        return not self.setups.signed_datasets() or self._held[dataset_id].record.srs_id == self._srs_id()
+
+    def in_setup(self, dataset_id: str) -> str:
+        """The id of a loaded table under the setup of the running step: its own, or that of a signed one or a copy."""
+        return dataset_id if self.is_in_setup(dataset_id) else self.copy_of(dataset_id, self._srs_id())
+
+    def load_signed(self, dataset_id: str) -> str:
+        """Loads the signed dataset with the values of a loaded table, and returns its id; "" if this setup has none."""
+        table = self._held[dataset_id].table
+        for known in self._datasets_by_digest(table.digest, made_for_a_proof=False):
+            if known.record.id in self.setups.signed_datasets() and self._cache_as_recorded(table, known):
+                return known.record.id
+        return ""
+
+    @uninterruptible
+    def commit_copy(self, dataset_id: str) -> str:
+        """Commits a loaded table under the setup of the running step, and returns the id. It is logged with a step."""
+        held = self._held[dataset_id]
+        original = held.record
+        digest = self._vault._digest_of(dataset_id) or held.table.digest
+        content = Content(held.table, [], digest, source=original.source, reading=original.reading)
+        earlier = self._datasets_by_digest(digest, made_for_a_proof=original.made_for_a_proof)
+        namesakes = (known for known in earlier if known.record.name == original.name)
+        copy = next((known for known in namesakes if self._cache_if_types_match(content, known)), None)
+        if copy is None:
+            copy = self._commit_new(content, original.name, original.labels, None)
+            if not original.made_for_a_proof:
+                self._unlogged[copy.record.id] = copy.record
+            self._cache_if_types_match(content, copy)
+        if hidden_names := self._vault.note(dataset_id):
+            self._vault.put_note(copy.record.id, copy.record.id, hidden_names)
+        self.setups.note_copied(dataset_id, copy.record.id)
+        return copy.record.id
 
     def variables(self, dataset_id: str) -> set[VariableAt]:
         """The variables that held its content when it was committed in this session."""
         return self._variables.get(dataset_id, set())
 
     def copy(
-        self, vault: Vault, ledger: Ledger, prover: Prover, append: Callable[[AnyEntry], int]
+        self, vault: Vault, ledger: Ledger, setups: Setups, append: Callable[[AnyEntry], int]
     ) -> CommittedTables:
         """The same loaded tables in another project, whose ledger must have their records."""
-        other = CommittedTables(vault, ledger, prover, append)
+        other = CommittedTables(vault, ledger, setups, append)
         other._held.update((each, self._held[each]) for each in reversed([*self]))
         other._read_on_workers, other.packs_sources = self._read_on_workers, self.packs_sources
         other._named = {**self._named}
@@ -347,7 +397,7 @@ class CommittedTables:
             )
         adopted = self.adopted()
         table = adopted.with_adopted_date_types(from_frame(frame), frame)
-        known = self._ranked_datasets(table.digest, variable, adopted)
+        known = self._ranked_datasets(table.digest, variable, adopted, in_any_setup=True)
         if not known:
             return None
         self._cache_as_recorded(table, known[0])
@@ -358,7 +408,8 @@ class CommittedTables:
         digest = (
             self._read_if_dask(frame) or self.adopted().with_adopted_date_types(from_frame(frame), frame)
         ).digest
-        return [each.record.id for each in self._datasets_by_digest(digest, made_for_a_proof=False)]
+        datasets = self._datasets_by_digest(digest, made_for_a_proof=False, in_any_setup=True)
+        return [known.record.id for known in datasets]
 
     @uninterruptible
     def commit(
@@ -385,7 +436,8 @@ class CommittedTables:
         def matches_name(known: Known) -> bool:
             # A variable whose frame got a name of its own is not another table.
             names = {each.name for each in self.variables(known.record.id)}
-            return name is None or known.is_adopted or known.has_name(name) or name in names
+            is_named_by_others = known.is_adopted or known.record.id in self.setups.signed_datasets()
+            return name is None or is_named_by_others or known.has_name(name) or name in names
 
         known = filter(matches_name, content.known)
         record = next((each.record for each in known if self._cache_if_types_match(content, each)), None)
@@ -404,7 +456,9 @@ class CommittedTables:
             # A publication chooses its own setup, so its datasets show no change of the user's.
             same_content = self._vault.datasets_of(content.digest)
             unpublished = [dataset for dataset in same_content if not is_published(self._vault, dataset)]
-            warn_of_recommit(self._ledger, record, unpublished)
+            if not self.setups.signed_datasets():  # Nor do those under a signer's setup.
+                warn_of_recommit(self._ledger, record, unpublished)
+        self.setups.note_committed(record.id)
         self._warn_if_resembles_adopted(content, record)
         if variable is not None:
             self._variables.setdefault(record.id, set()).add(variable)
@@ -412,10 +466,14 @@ class CommittedTables:
 
     @contextmanager
     def step_scope(self) -> Iterator[None]:
-        """Forgets, at the end, the tables whose step was not logged. Their records alone would look like sources."""
+        """Forgets, at the end, the tables whose step was not logged. Their records alone would look like sources.
+
+        The step's choice of a setup ends with it.
+        """
         outer = {*self._unlogged}
         try:
-            yield
+            with self.setups.scope():
+                yield
         finally:
             for dataset_id in self._unlogged.keys() - outer:
                 record = self._unlogged.pop(dataset_id)
@@ -558,43 +616,58 @@ class CommittedTables:
         )
 
     def _ranked_datasets(
-        self, digest: bytes, variable: VariableAt | None, candidates: AdoptedTables
+        self,
+        digest: bytes,
+        variable: VariableAt | None,
+        candidates: AdoptedTables,
+        *,
+        in_any_setup: bool = False,
     ) -> list[Known]:
         """The user's datasets with this content digest, in order of preference: those that a variable held or named,
         then the loaded ones (another process may commit the same content concurrently), then the newest.
-        An adopted table comes before all that the variable did not hold in this session.
+        An adopted table comes before all that the variable did not hold in this session, and a signed one before all.
         """
         adopted = [*candidates.names]
 
-        def sort_key(known: Known) -> tuple[int, bool, bool]:
+        def sort_key(known: Known) -> tuple[int, int, bool, bool]:
             names = {each.name for each in self.variables(known.record.id)}
             named = variable is not None and (variable.name in names or known.has_name(variable.name))
             rank = adopted.index(known.record.id) if known.is_adopted else len(adopted)
             is_held = bool(adopted) and variable is not None and variable.name in names
-            return -1 if is_held else rank, not named, known.record.id not in self._held
+            is_loaded = known.record.id in self._held
+            return self.setups.rank(known.record), -1 if is_held else rank, not named, not is_loaded
 
-        datasets = self._datasets_by_digest(digest, made_for_a_proof=False)
+        datasets = self._datasets_by_digest(digest, made_for_a_proof=False, in_any_setup=in_any_setup)
         return sorted(
             (replace(known, is_adopted=known.record.id in adopted) for known in datasets), key=sort_key
         )
 
-    def _datasets_by_digest(self, digest: bytes, *, made_for_a_proof: bool) -> list[Known]:
-        """The datasets with the content of this digest that can be opened and are logged, the newest first."""
+    def _datasets_by_digest(
+        self, digest: bytes, *, made_for_a_proof: bool, in_any_setup: bool = False
+    ) -> list[Known]:
+        """The datasets with the content of this digest that can be opened and are logged or signed, the newest first.
+
+        Args:
+            in_any_setup: also those under the setups of signers that steps may use.
+        """
         datasets = []
+        signed = self.setups.signed_datasets()
         for dataset_id in reversed(self._vault.datasets_of(digest)):
             loaded = self._held.get(dataset_id)
             seed = self._vault.opening(dataset_id)
             if loaded is not None:  # logged, as this session saw
                 datasets.append(Known(loaded.record, loaded.seed))
             elif seed is not None:
-                logged = (each.entry for each in self._ledger.find(dataset_id, ("dataset",)))
+                logged = [each.entry for each in self._ledger.find(dataset_id, ("dataset",))]
                 datasets += [Known(each.record, seed) for each in logged if isinstance(each, DatasetEntry)]
-        srs_id = self._srs_id()
+                if dataset_id in signed and not logged:
+                    datasets.append(Known(signed[dataset_id].record, seed, is_logged=False))
+        srs_ids = self.setups.usable() if in_any_setup else {self._srs_id()}
         # An earlier release may have committed it with another depth.
         return [
             known
             for known in datasets
-            if known.record.srs_id == srs_id
+            if known.record.srs_id in srs_ids
             and known.record.depth == table_depth(known.record.n_rows)
             and known.record.made_for_a_proof == made_for_a_proof
             and self._is_padding_allowed(known.record)
@@ -610,6 +683,8 @@ class CommittedTables:
         same = schema == [(column["type"], column["nullable"]) for column in table.schema_json()]
         if same:
             held = self._held.pop(known.record.id, None)
+            if not known.is_logged:
+                self._unlogged[known.record.id] = known.record
             self._held[known.record.id] = held or CommittedTable(known.record, table, known.seed)
             self._named[known.record.name] = content.digest
         return same

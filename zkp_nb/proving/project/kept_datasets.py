@@ -41,6 +41,12 @@ def note_record(vault: Vault, record: DatasetRecord) -> None:
     vault.put_note(_RECORD_NOTE + record.id, record.id, record.canonical().decode())
 
 
+def noted_record(vault: Vault, dataset_id: str) -> DatasetRecord | None:
+    """The copy that `note_record` has kept, if there is one."""
+    note = vault.note(_RECORD_NOTE + dataset_id)
+    return DatasetRecord.model_validate_json(note) if note else None
+
+
 def is_published(vault: Vault, dataset_id: str) -> bool:
     """Whether a publication has used the dataset."""
     return vault.note(_USE_NOTE + dataset_id) is not None
@@ -72,7 +78,7 @@ def kept_dataset(folder: Path, dataset_id: str) -> KeptDataset:
     """A dataset of one of the project's publications. Raises `VaultError` if its seed is lost."""
     if is_project(folder):
         with closing(Vault.open(folder / FILE_NAME)) as vault:
-            record = _record_of(dataset_id, vault, None)
+            record = noted_record(vault, dataset_id)
             seed = vault.opening(dataset_id)
         if record and seed:
             return KeptDataset(record, seed, is_published=True)
@@ -126,8 +132,8 @@ def _fresh_digest(digest: bytes) -> bytes:
 
 
 def _record_of(dataset_id: str, vault: Vault, ledger: Ledger | None) -> DatasetRecord | None:
-    if note := vault.note(_RECORD_NOTE + dataset_id):
-        return DatasetRecord.model_validate_json(note)
+    if record := noted_record(vault, dataset_id):
+        return record
     if ledger is not None:
         with suppress(UnknownDataset):
             return ledger.dataset(dataset_id)

@@ -51,6 +51,8 @@ def commit_model(
     from zkp_nb.frontends.sklearn.tables import table_of  # It needs pandas.
 
     frame = table_of(model)
+    # It was most likely fitted to the newest table.
+    workspace.choose_setup(frame, [*workspace.tables][:1] if derivation else ())
     name = name or (None if workspace.tables.find(frame) else "model")
     record, seconds = workspace.commit(frame, name, progress=progress)
     if derivation is None:

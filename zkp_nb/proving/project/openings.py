@@ -7,14 +7,17 @@ from typing import TYPE_CHECKING, Final
 from zkp_nb.errors import ReceiptError, SetupError, StatementError
 from zkp_nb.formats.receipt import ReceiptFile
 from zkp_nb.formats.records import DatasetRecord
+from zkp_nb.formats.trails import ValuesSeal
 from zkp_nb.ledger.endorser import Endorser
+from zkp_nb.ledger.keys import required_signer
 from zkp_nb.progress import Progress
-from zkp_nb.proving import Prover
+from zkp_nb.proving import CommittedTable, Prover
+from zkp_nb.proving.project.setups import Setups
 from zkp_nb.proving.project.workspace import Workspace
 from zkp_nb.proving.runner import Job, Runner, Site
 from zkp_nb.receipt import Dataset
 from zkp_nb.srs import DEVELOPMENT, known_key, srs_id_of
-from zkp_nb.verification.openings import AnyOpening, Opening
+from zkp_nb.verification.openings import AnyOpening, Opening, opened_table
 from zkp_nb.verification.verdict import AnyReceipt, read_receipt, verify
 
 if TYPE_CHECKING:
@@ -42,7 +45,7 @@ def make_opening(workspace: Workspace, prover: Prover, frame: object, progress: 
         )
     if not record.partitions:
         table = workspace.tables[workspace.resolve(record)]
-        return Opening(dataset=record.id, seed=table.seed.hex(), proof=prover.open(table, progress).hex())
+        return _open_table(workspace.tables.setups, table, progress)
     dataset = frame if isinstance(frame, Dataset) else workspace.recorder.dataset(record)
     partitions = workspace.streams.commit_partitioned(workspace, dataset, None, progress).partitions
     proofs = Runner(prover, progress).results(
@@ -50,6 +53,21 @@ def make_opening(workspace: Workspace, prover: Prover, frame: object, progress: 
     )
     seeds = b"".join(partition.seed for partition in partitions)
     return Opening(version=3, dataset=record.id, seed=seeds.hex(), proof=b"".join(proofs).hex())
+
+
+def _open_table(setups: Setups, held: CommittedTable, progress: Progress | None) -> Opening:
+    """A signer could forge an opening under their own setup, so the author then signs the values too."""
+    record = held.record
+    with setups.scope():
+        setups.choose([record.srs_id])
+        proof = setups.open(held, progress)
+    opening = Opening(dataset=record.id, seed=held.seed.hex(), proof=proof.hex())
+    if not setups.is_signers(record.srs_id):
+        return opening
+    cells = opened_table(held.table, record, held.seed).columns
+    return opening.model_copy(
+        update={"version": 4, "seal": ValuesSeal.of(record.id, cells, required_signer())}
+    )
 
 
 def _prove_partition_opening(site: Site, partition: Partition) -> bytes:

@@ -38,6 +38,7 @@ from zkp_nb.proving.project.parent_resolution import Parentage
 from zkp_nb.proving.project.partitions.routing import Streams
 from zkp_nb.proving.project.publications import PublicationRecord, read_publications
 from zkp_nb.proving.project.recorder import Recorder
+from zkp_nb.proving.project.setups import Setups
 from zkp_nb.proving.project.step import Chosen, Step
 from zkp_nb.proving.project.workspace import Workspace
 from zkp_nb.proving.vault import Vault
@@ -115,13 +116,12 @@ class Project:
         self._logs.observe(self._ledger)
         self.endorser = Endorser(folder, self._ledger)
         self._prover: Prover = prover or LocalProver()
+        self._setups = Setups(folder, self._vault, self._prover)
         self._tables = CommittedTables(
-            self._vault, self._ledger, self._prover, self._append, lambda: self.policy
+            self._vault, self._ledger, self._setups, self._append, lambda: self.policy
         )
         self._gate = Gate(self._vault, policy, self._tables.bound_tables)
-        self._recorder = Recorder(
-            self._ledger, self._prover, self._tables, self._gate, self.endorser, self._logs
-        )
+        self._recorder = Recorder(self._ledger, self._tables, self._gate, self.endorser, self._logs)
         self.variable_of: Callable[[object], VariableAt | None] = lambda frame: None
         self.written_of: Callable[[VariableAt], Written] = lambda variable: Written()
         self.watched: Callable[[bool], AbstractContextManager[Progress | None]] = lambda quiet: nullcontext()
@@ -210,8 +210,9 @@ class Project:
 
         if isinstance(prover, str):
             prover = RemoteProver(url, token, tell=tell) if prover == "remote" else LocalProver()
-        ledger = RemoteLedger(url, token, verification_key=prover.verification_key)
-        project = cls(project_folder(folder), prover, ledger)
+        # A step may be under a signer's setup, whose key the server then needs.
+        ledger = RemoteLedger(url, token, verification_key=lambda: project._setups.verification_key())
+        project: Project = cls(project_folder(folder), prover, ledger)
         is_remote = isinstance(prover, RemoteProver) and prover.url == ledger.url
         fallbacks = tuple(split_addresses(url)[1:] or other_addresses(ledger.url))
         chosen = "remote" if is_remote else "local"
@@ -264,7 +265,7 @@ class Project:
             []
         """
         self._is_closed = True
-        for part in (self._streams, self._prover, self._ledger, self._vault, self._logs, self.endorser):
+        for part in (self._streams, self._setups, self._ledger, self._vault, self._logs, self.endorser):
             part.close()
 
     def commit(
@@ -361,9 +362,10 @@ class Project:
 
         self._gate.check_scope()
         self._tables.evict_oldest()
-        record, seconds, note = commit_model(
-            self.workspace, model, name, derivation, written or Written(), progress
-        )
+        with self._setups.scope():
+            record, seconds, note = commit_model(
+                self.workspace, model, name, derivation, written or Written(), progress
+            )
         return self._attach_prover(self._recorder.dataset(record, seconds), note)
 
     def dataset(self, frame: object) -> Dataset | None:
@@ -569,14 +571,19 @@ class Project:
                 )
         self._gate.check_scope()
         self._tables.evict_oldest()
-        with self._streams.cache_reads(), self._tables.step_scope():
+
+        def prove_step() -> Receipt:
             named = [*parents] if isinstance(parents, (list, tuple)) else [parents]
             others = [other for claim in claims for other in claim.others]
             others += [claim.compared.frame for claim in claims if claim.compared]
             if any(map(self._streams.is_large, [frame, *named, *others])):
+                self._setups.keep_usual("Partitioned tables are proven under your usual setup.")
                 return self._streams.prove(self.workspace, frame, claims, name, named, progress)
             step = Step(self.workspace, frame, name, parents, claims, hints, written, progress)
             return step.prove_claims() if claims else step.prove_derivation(derivation, chosen, code)
+
+        with self._streams.cache_reads():
+            return self.workspace.in_a_setup_with_room(prove_step)
 
     @contextmanager
     def dry_run(self) -> Iterator[Project]:
@@ -595,9 +602,10 @@ class Project:
         with temporary_storage(self._vault, self.folder) as (vault, ledger):
             dry = copy.copy(self)
             dry._vault, dry._ledger, dry._prover = vault, ledger, DryProver(self._prover)
-            dry._tables = self._tables.copy(vault, ledger, dry._prover, dry._append)
+            dry._setups = Setups(self.folder, vault, dry._prover, DryProver)
+            dry._tables = self._tables.copy(vault, ledger, dry._setups, dry._append)
             dry._gate, dry.published = self._gate.copy(vault, dry._tables.bound_tables), {*self.published}
-            dry._recorder = self._recorder.for_dry_run(ledger, dry._prover, dry._tables, dry._gate)
+            dry._recorder = self._recorder.for_dry_run(ledger, dry._tables, dry._gate)
             dry.parentage = self.parentage.with_tables(dry._tables)
             dry._streams = self._streams.copy(vault, dry._prover)
             dry.workspace = dry._new_workspace(self.workspace.models)

@@ -24,7 +24,7 @@ from zkp_nb.ledger import Ledger
 from zkp_nb.ledger.endorser import Endorser
 from zkp_nb.ledger.log import AnyEntry
 from zkp_nb.progress import Progress
-from zkp_nb.proving import Prover, Task
+from zkp_nb.proving import Task
 from zkp_nb.proving.disclosure.gate import Gate
 from zkp_nb.proving.project.committed_tables import CommittedTables
 from zkp_nb.proving.project.row_order import unordered_inputs
@@ -64,24 +64,23 @@ class Recorder:
     def __init__(
         self,
         ledger: Ledger | RemoteLedger,
-        prover: Prover,
         tables: CommittedTables,
         gate: Gate,
         endorser: Endorser,
         logs: KnownLogs,
     ) -> None:
         self._ledger = ledger
-        self._prover = prover
+        self._prover = tables.setups
         self._tables = tables
         self._gate = gate
         self.endorser = endorser
         self._logs = logs
-        self._types = TypeProver(prover, ledger.find)
+        self._types = TypeProver(self._prover, ledger.find)
         self.is_dry = False
 
-    def for_dry_run(self, ledger: Ledger, prover: Prover, tables: CommittedTables, gate: Gate) -> Recorder:
+    def for_dry_run(self, ledger: Ledger, tables: CommittedTables, gate: Gate) -> Recorder:
         """The recorder of a dry run, which neither verifies nor signs."""
-        other = Recorder(ledger, prover, tables, gate, self.endorser, self._logs)
+        other = Recorder(ledger, tables, gate, self.endorser, self._logs)
         other.is_dry = True
         return other
 
@@ -90,6 +89,8 @@ class Recorder:
         outputs = statement.outputs or statement.inputs
         for logged in self._ledger.find(outputs[0]):
             if isinstance(logged.entry, ProofEntry) and statement.says_the_same(logged.entry.statement):
+                if not self._prover.may_rely_on(logged.entry, self._dataset_record(outputs[0]).srs_id):
+                    continue
                 receipt = self.receipt(logged.index)
                 if not assumes_types(receipt.file):  # an entry of format version 1 may, and is proven again
                     return receipt
@@ -153,6 +154,8 @@ class Recorder:
             entries = (*self._tables.unlogged_entries(named), *entries)
         self._gate.check_scope(self._tables[table].record for table in named if table in self._tables)
         self._gate.admit(entries)
+        if not isinstance(last, DatasetEntry):
+            self._prover.note_own(last)
         extend = partial(self._ledger.extend, entries, verifier=self.verify)
         *_, index = extend() if self.is_dry else self.endorser.signing(entries, extend)
         self._tables.mark_logged(entries)

@@ -149,7 +149,7 @@ def _reprove_entry(
     new_datasets = {table.id: table for table, _ in new.values()}
     try:
         claims = [
-            Claim("the earlier statement", partial(_restate, part, new_datasets))
+            Claim("the earlier statement", partial(restate, part, new_datasets))
             for part in parse(from_json(text)).parts
         ]
         return project.prove(frame, claims, name=dataset.name, progress=progress)
@@ -157,7 +157,9 @@ def _reprove_entry(
         return None
 
 
-def _restate(statement: Statement, datasets: Mapping[str, Dataset], subject: BoundTable) -> Statement:
+def restate(
+    statement: Statement, datasets: Mapping[str, Dataset | DatasetRecord], subject: BoundTable
+) -> Statement:
     """The statement itself; for a plan, with new witness tables."""
     if not statement.is_plan:
         return statement

@@ -1,12 +1,15 @@
 """What a project remembers of the signatures on its datasets. All of it is private.
 
 signatures/DATASET.KEY.json     a `KeptSignature`
+signatures/ID.use               an empty file, by which the user lets frames use that setup
 signatures/setups/ID.bases      a trusted setup that a signer made
 signatures/requests/ID/         a request that was written, with the rows of any prepared table
 """
 
 from __future__ import annotations
 
+import os
+from collections.abc import Hashable
 from contextlib import suppress
 from pathlib import Path
 
@@ -45,6 +48,15 @@ def read_signatures(project: Path) -> list[KeptSignature]:
             if signature.statement.is_signed():
                 signatures.append(signature)
     return sorted(signatures, key=lambda signature: (signature.statement.date, signature.statement.key))
+
+
+def signatures_revision(project: Path) -> Hashable:
+    """A value that changes whenever a reply is adopted, also by another process."""
+    try:
+        with os.scandir(project / "signatures") as files:
+            return frozenset((file.name, file.stat().st_mtime_ns) for file in files if file.is_file())
+    except OSError:
+        return frozenset()
 
 
 def signers_setups_folder(project: Path) -> Path:

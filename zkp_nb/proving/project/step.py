@@ -65,6 +65,13 @@ class Step:
         sources = self._named or workspace.parentage.parents_in_code(self._variable)
         others = [workspace.resolve(other) for claim in claims for other in claim.others]
         self._dataset = frame.record if isinstance(frame, Dataset) else None
+        if self._dataset is None:
+            workspace.choose_setup(self._frame, [*sources, *others], searches=True)
+        elif self._tables.setups.must_choose:
+            self._tables.setups.choose([self._dataset.srs_id])
+        self._named, sources, others = (
+            [*map(self._tables.in_setup, ids)] for ids in (self._named, sources, others)
+        )
         if self._dataset:
             held = self._tables[workspace.resolve(self._dataset)]
             self._frame = KnownStrings(held.table)
@@ -251,9 +258,14 @@ class Step:
                 content, self._sources, self._written, self._claims, independent
             )
             record = workspace.commit_with_step(content, self._name, self._variable, self._progress)
-        sources = self._named or parentage.tracked(record.id).parents or self._sources
+        tables = self._tables
+        sources = (
+            self._named or [*map(tables.in_setup, parentage.tracked(record.id).parents)] or self._sources
+        )
         origins = [source for source in sources if source != record.id]
-        candidates = origins or ([] if self._named else parentage.candidate_parents(record.id))
+        candidates = origins or (
+            [] if self._named else [*filter(tables.is_in_setup, parentage.candidate_parents(record.id))]
+        )
         if self._claims and record.id in sources:  # a step may have changed nothing
             candidates = [*candidates, record.id]
         parents = [parent for parent in candidates if self._tables[parent].table.n_rows]
@@ -266,7 +278,7 @@ class Step:
         return subject, sources
 
     def _code_planning(self, derivation: Derivation | None) -> Planning | None:
-        like = next(chain(self._named, self._sources, self._tables), None)
+        like = next(chain(self._named, self._sources, filter(self._tables.is_in_setup, self._tables)), None)
         if derivation is None or like is None:
             return None
         if self._code is None or self._code[0] is not derivation:
@@ -306,6 +318,10 @@ class Step:
             chosen = chosen()
         elif chosen is None and (self._named or self._variable):
             chosen = self._named or workspace.parentage.selection_parents(self._variable)
+        if chosen:
+            chosen = [
+                self._tables.in_setup(parent) if parent in self._tables else parent for parent in chosen
+            ]
         hints = [*predictions(workspace.models, subject), *self._hints, *(code.filter_hints if code else ())]
         return self._gate.find_origin(
             subject, self._written, self._tables.bound_table, hints, chosen, made_from=made_from
@@ -314,7 +330,10 @@ class Step:
     def _latest_receipt(self, subject: BoundTable, kind: type[ProofEntry | AssertedEntry]) -> Receipt | None:
         """The newest receipt of that kind that says where the table came from."""
         entries = self._workspace.ledger.find(subject.dataset_id, ("outputs",))
-        indices = [logged.index for logged in entries if type(logged.entry) is kind]
+        may_rely_on = partial(self._tables.setups.may_rely_on, srs_id=subject.record.srs_id)
+        indices = [
+            logged.index for logged in entries if isinstance(logged.entry, kind) and may_rely_on(logged.entry)
+        ]
         return self._recorder.receipt(max(indices)) if indices else None
 
     def _is_intermediate(self, dataset_id: str) -> bool:

@@ -8,7 +8,7 @@ from functools import partial
 from typing import TYPE_CHECKING
 
 from zkp_nb.circuits.statement import Records, Statement
-from zkp_nb.errors import VaultError
+from zkp_nb.errors import SetupError, VaultError
 from zkp_nb.formats.records import DatasetRecord
 from zkp_nb.ledger import Ledger
 from zkp_nb.progress import Progress
@@ -20,12 +20,16 @@ from zkp_nb.proving.inference.empty import with_rows
 from zkp_nb.proving.inference.origin import strongest
 from zkp_nb.proving.project import read_back
 from zkp_nb.proving.project.committed_tables import CommittedTables, Content, VariableAt
+from zkp_nb.proving.project.copies import Copies
+from zkp_nb.proving.project.outlines import Outline
 from zkp_nb.proving.project.parent_resolution import Parentage
 from zkp_nb.proving.project.partitions.routing import Streams, file_name
 from zkp_nb.proving.project.recorder import Recorder
 from zkp_nb.proving.project.rounding import round_if_needed
-from zkp_nb.receipt import Dataset
-from zkp_nb.table import ColumnType, Table
+from zkp_nb.proving.project.setups import loss_by
+from zkp_nb.receipt import Dataset, Receipt
+from zkp_nb.table import ColumnType, Table, from_frame
+from zkp_nb.table.frames import is_dask
 
 if TYPE_CHECKING:
     from zkp_nb.ledger.remote import RemoteLedger
@@ -54,6 +58,71 @@ class Workspace:
     models: Sequence[Claim] = ()
     deferred: dict[str, Deferred] = field(default_factory=dict)
 
+    def __post_init__(self) -> None:
+        self.tables.copy_of = Copies(self).copy_of
+
+    def choose_setup(self, frame: object, parents: Sequence[str], *, searches: bool = False) -> None:
+        """Takes the setup for a step that makes a frame from some loaded tables. Requires `Setups.scope`.
+
+        Args:
+            searches: without parents, they will be searched for among the loaded tables.
+        """
+        setups = self.tables.setups
+        if not setups.must_choose:
+            return
+        if self.gate.policy.outputs_only or is_dask(frame):
+            setups.keep_usual()
+            return
+        table = from_frame(self.streams.rows(frame))
+        wanted = self._setups_of(parents)
+        if signed_setup := setups.setup_for(table.digest, wanted):
+            wanted.add(signed_setup)
+        elif not parents:
+            wanted = self._setups_of_earlier(table, searches=searches)
+        setups.choose(wanted, max([table.n_rows, *(self.tables[parent].record.n_rows for parent in parents)]))
+
+    def _setups_of(self, dataset_ids: Sequence[str]) -> set[str]:
+        """The setups of some loaded tables. Values that have been signed since count under the signer's."""
+        tables = [self.tables[dataset_id] for dataset_id in dataset_ids]
+        own = {held.record.srs_id for held in tables}
+        return {self.tables.setups.setup_for(held.table.digest, own) or held.record.srs_id for held in tables}
+
+    def _setups_of_earlier(self, table: Table, *, searches: bool) -> set[str]:
+        """The setup of the trail that a table without known parents is likely to continue, if there is one."""
+        vault = self.tables.vault
+        same_values = vault.datasets_of(table.digest)
+        earlier = same_values or [outline.dataset_id for outline in Outline.of(table).lookalikes(vault)]
+        if setups := [*filter(None, map(self.tables.setups.setup_of_trail, earlier))]:
+            return {setups[0]}
+        if same_values or not searches:
+            return set()
+        related = [other for other in self.tables if {*table.names} & {*self.tables[other].table.names}]
+        return self._setups_of(related[:1])
+
+    def is_outdated(self, dataset: DatasetRecord, parents: Sequence[str]) -> bool:
+        """Whether a step from these parents would now be under a signer's setup, and its earlier result is not."""
+        setups = self.tables.setups
+        if not setups.signed_datasets():
+            return False
+        signed = setups.signed_setups() & self._setups_of(
+            [parent for parent in parents if parent in self.tables]
+        )
+        return bool(signed) and dataset.srs_id not in signed
+
+    def in_a_setup_with_room(self, prove_step: Callable[[], Receipt]) -> Receipt:
+        """Runs a step in its own `step_scope`. If it outgrows a signer's setup, it runs again under the usual one."""
+        setups = self.tables.setups
+        with self.tables.step_scope():
+            try:
+                return prove_step()
+            except SetupError as error:
+                if not setups.is_changed:
+                    raise
+                loss = loss_by(error)
+        with self.tables.step_scope():
+            setups.keep_usual(loss)
+            return prove_step()
+
     def commit(
         self,
         frame: object,
@@ -64,6 +133,24 @@ class Workspace:
         written: Written | None = None,
     ) -> tuple[DatasetRecord, float | None]:
         """Commits a frame unless it is known; see `CommittedTables.commit`."""
+        with self.tables.setups.scope():
+            if not (scales or widths):  # A signed dataset has its own types.
+                self._choose_setup_by_code(frame)
+            return self._commit(frame, name, scales, widths, progress, written)
+
+    def _choose_setup_by_code(self, frame: object) -> None:
+        if self.tables.setups.must_choose:
+            self.choose_setup(frame, self.parentage.parents_in_code(self.variable_of(frame)))
+
+    def _commit(
+        self,
+        frame: object,
+        name: str | None,
+        scales: Mapping[str, int] | None,
+        widths: Mapping[str, int | str] | None,
+        progress: Progress | None,
+        written: Written | None,
+    ) -> tuple[DatasetRecord, float | None]:
         content, name, variable = self._read(frame, name, scales, widths, written)
         name = self.name_that_continues_trail(content, name, variable)
         is_new_source = not (content.known or scales or widths or self.parentage.parents_in_code(variable))
@@ -134,7 +221,9 @@ class Workspace:
 
     def commit_sibling_output(self, frame: object, name: str, progress: Progress | None) -> DatasetRecord:
         """As `commit_with_step`, for another output of the step that is about to be proven."""
-        return self.commit_with_step(*self._read(frame, name), progress)
+        with self.tables.setups.scope():
+            self._choose_setup_by_code(frame)
+            return self.commit_with_step(*self._read(frame, name), progress)
 
     def _read(
         self,
@@ -146,6 +235,8 @@ class Workspace:
     ) -> tuple[Content, str | None, VariableAt | None]:
         variable = self.variable_of(frame)
         sources = self.parentage.parents_in_code(variable)
+        if not (scales or widths):
+            sources = [*map(self.tables.in_setup, sources)]
         with self.streams.cache_reads():
             content = self.tables.read(self.streams.rows(frame), scales, widths, sources, variable)
             content = self.streams.with_table_version(content, frame)
@@ -179,7 +270,7 @@ class Workspace:
         independent: Container[object] = (),
     ) -> Content:
         """The content under column names that may be public, and the datasets that have it under these."""
-        table, parents = content.table, [*map(self.tables.bound_table, sources)]
+        table, parents = content.table, [*map(self.tables.as_committed, sources)]
         if content.known and "values" not in self.gate.policy.publish:
             naming = self.gate.naming_of(content.known[0].record.id)
         else:

@@ -18,7 +18,7 @@ from zkp_nb.verification.auditing.conclusions import METHOD_SUBJECT, Risk, is_dr
 from zkp_nb.verification.auditing.endorsements import Endorsement
 from zkp_nb.verification.auditing.policy import AuditPolicy
 from zkp_nb.verification.auditing.signed_data import SignedData
-from zkp_nb.verification.auditing.verdicts import Conclusion, Verdict, conclude, verdict_words
+from zkp_nb.verification.auditing.verdicts import Conclusion, Medium, Verdict, Words, conclude, verdict_words
 from zkp_nb.verification.handovers import coverage_sentence
 from zkp_nb.verification.provenance import Trace
 from zkp_nb.verification.standard.description import CUSTOM, StandardMethod
@@ -337,11 +337,14 @@ class Audit:
     @property
     def summary(self) -> str:
         """The verdict in words."""
-        return verdict_words(self._conclusion).summary
+        return self._words().summary
+
+    def _words(self, medium: Medium = "terminal", *, who_has: str = "") -> Words:
+        return verdict_words(self._conclusion, medium, who_has=who_has)
 
     def headline(self, who_has: str = "you have") -> str:
         """The verdict, with any correction or accepted finding on its data."""
-        return verdict_words(self._conclusion, who_has=who_has).headline
+        return self._words(who_has=who_has).headline
 
     def verdict_lines(self) -> Iterator[str]:
         """Yields the summary, then the next steps unless the audit failed."""

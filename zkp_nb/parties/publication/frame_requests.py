@@ -1,0 +1,145 @@
+"""Writes an author's request for a signature on a frame. It is the request of a story, with the values as its file."""
+
+from __future__ import annotations
+
+import warnings
+from collections.abc import Callable, Iterator, Sequence
+from contextlib import suppress
+from pathlib import Path
+from typing import Any
+
+import pyarrow as pa
+import pyarrow.parquet as pq
+
+from zkp_nb import srs
+from zkp_nb.circuits.naming import fence
+from zkp_nb.errors import MethodError, TableError, ZkpError
+from zkp_nb.formats.bundles import bundle_path
+from zkp_nb.formats.datasets import MAX_NAME
+from zkp_nb.formats.documents import is_printable
+from zkp_nb.formats.methods.document import file_stem
+from zkp_nb.formats.methods.reading import SourceReading
+from zkp_nb.notebook import session
+from zkp_nb.parties.publication.author import default_author
+from zkp_nb.parties.publication.request import PublishRequest
+from zkp_nb.parties.publication.requesting import RequestTerms, SignatureRequest, TableToSign, send_request
+from zkp_nb.parties.publication.setups import (
+    SetupChoice,
+    UsableSetup,
+    default_setups,
+    new_setup,
+    signers_setups,
+)
+from zkp_nb.parties.signing.plain_records import record_fault
+from zkp_nb.progress import Progress
+from zkp_nb.proving.disclosure.policy import Policy
+from zkp_nb.proving.project import project_folder
+from zkp_nb.proving.project.kept_datasets import KeptDataset, find_datasets
+from zkp_nb.proving.project.source_files import ReadTable
+from zkp_nb.table import Table, from_frame
+from zkp_nb.table.exports import is_of
+from zkp_nb.table.files import data_file
+from zkp_nb.table.frames import at_hand, is_pandas
+from zkp_nb.table.index import name_text
+from zkp_nb.table.recorded.stored import StoredReading
+from zkp_nb.util.scratch import confidential_folder
+from zkp_nb.verification.auditing.versions import split_version
+
+
+def write_frame_request(
+    frame: object, options: PublishRequest, progress: Progress | None
+) -> SignatureRequest:
+    """Writes the request for a frame, given the options of `request_signature`."""
+    if options.public:
+        raise MethodError("A frame has no public files.", todo="Leave out public=.")
+    rows = at_hand(frame)
+    table = from_frame(rows)
+    if not table.n_rows:
+        raise TableError("The frame has no rows, so there is nothing to sign.")
+    srs.table_depth(table.n_rows)  # It refuses a table that no setup holds.
+    folder = project_folder(options.project)
+    datasets = find_datasets(folder, table.digest)
+    name = _public_name(frame, options.table, datasets)
+    target = bundle_path(options.out or Path(f"{file_stem(name)}.request"), "request")
+    author = (options.by or "").strip() or default_author()
+    terms = RequestTerms.read(target, options.to, author, options.organisation, options.period)
+    with confidential_folder() as scratch:
+        file, read = _write_values(rows, table, name, scratch)
+        shared, kept = _shared_setup(table, datasets, folder, options.setup)
+        if shared is None and options.setup == "public":
+            shared = new_setup("public", table.n_rows, scratch, progress)
+        to_sign = TableToSign(file, read, origin=None, kept=kept)
+        send_request(terms, name, {name: to_sign}, folder, shared, table.n_rows, table.n_rows, progress)
+    return SignatureRequest(target, (name,), (), bool(terms.recipients), _is_of_frame=True)
+
+
+def _public_name(frame: object, names: Sequence[str], datasets: Sequence[KeptDataset]) -> str:
+    """The name that is given, or else that of the frame's dataset or of its variable."""
+    if len(names) > 1:
+        raise MethodError("A frame is one table.", todo='Give it one name, as in tables="staff".')
+    variable = session.variable_of(frame)
+    committed = [split_version(dataset.record.name)[0] for dataset in reversed(datasets)]
+    name = next(iter([*names, *committed]), variable or "data")
+    if not (0 < len(name) <= MAX_NAME and is_printable(name)):
+        raise MethodError(f"The name of a table has 1 to {MAX_NAME} characters, all printable.")
+    return name
+
+
+def _shared_setup(
+    table: Table, datasets: Sequence[KeptDataset], project: Path, choice: SetupChoice | None
+) -> tuple[UsableSetup | None, KeptDataset | None]:
+    """The setup under which a signer can take the author's own commitment, and the dataset that then keeps its id."""
+    public = default_setups("public", project, table.n_rows) if choice != "draft" else []
+    signers = signers_setups(project, table.n_rows) if choice != "public" else []
+    is_padded = Policy.from_environment().pads_sources
+    for setup in (*public, *signers):
+        for dataset in reversed(datasets):
+            with suppress(ZkpError):
+                if not record_fault(dataset.record, table, setup.srs_id, is_padded=is_padded):
+                    return setup, dataset
+    if choice == "public":
+        return next(iter(public), None), None
+    in_use = srs.chosen()
+    return next((setup for setup in public if setup.srs_id == in_use), None), None
+
+
+def _write_values(frame: Any, table: Table, name: str, folder: Path) -> tuple[Path, ReadTable]:
+    """Writes the frame in the first format from which a library reads the same values back."""
+    for suffix, write, reader, options in _formats(frame):
+        file = folder / f"{file_stem(name)}{suffix}"
+        library = SourceReading(file=file.name, reader=reader, options=options)
+        reading = StoredReading(suffix=suffix, library=library)
+        # The errors of the libraries quote cells.
+        with suppress(Exception), warnings.catch_warnings(action="ignore"):
+            write(file)
+            read = ReadTable(reading, *reading.read(data_file(file)))
+            if read.cells.digest == table.digest:
+                return file, read
+    mixed = [column.name for column in table.columns if column.type.kind == "mixed"]
+    raise TableError(
+        f"{fence(name)} cannot be saved for a signer without a change of its values.",
+        why=f"Its column {mixed[0]!r} mixes kinds of values." if mixed else "",
+        todo="Read such columns as strings, as with dtype=str, and convert them in a later step.",
+    )
+
+
+def _formats(frame: Any) -> Iterator[tuple[str, Callable[[Path], object], str, dict[str, str]]]:
+    """Yields a suffix, a writer, a reader and its options. Every signer has pandas, so its readers come first."""
+    is_polars = is_of(frame, "polars", "DataFrame")
+
+    def write_parquet(file: Path) -> None:
+        if is_pandas(frame):
+            frame.rename(columns=name_text).to_parquet(file)
+        else:
+            pq.write_table(frame.to_arrow() if is_polars else pa.table(frame), file)
+
+    def write_json(file: Path) -> None:
+        frame.to_json(file, orient="records", double_precision=15)
+
+    yield ".parquet", write_parquet, "pandas.read_parquet", {}
+    yield ".parquet", write_parquet, "pandas.read_parquet", {"dtype_backend": "'pyarrow'"}
+    if is_polars:
+        yield ".parquet", write_parquet, "polars.read_parquet", {}
+    if is_pandas(frame):  # Parquet holds no column of both numbers and strings.
+        as_written = {"dtype": "False", "convert_dates": "False", "precise_float": "True"}
+        yield ".json", write_json, "pandas.read_json", as_written

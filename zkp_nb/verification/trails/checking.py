@@ -1,0 +1,223 @@
+"""Checks a trail: its seal, its steps, the signatures on its sources, and a file that is said to be its frame."""
+
+from __future__ import annotations
+
+import base64
+from collections.abc import Iterator, Sequence
+from dataclasses import fields, replace
+from pathlib import Path
+from typing import Final
+
+from zkp_nb.circuits.naming import fence
+from zkp_nb.circuits.wording import listed
+from zkp_nb.errors import ProofRejected, ReceiptError, ZkpError
+from zkp_nb.formats.signed_datasets import SignerList, is_key
+from zkp_nb.formats.trails import TrailManifest, receipt_digests
+from zkp_nb.srs import srs_id_of
+from zkp_nb.util.reasons import as_reason
+from zkp_nb.verification.agreed_setup import describe_setup
+from zkp_nb.verification.auditing.findings import Audit, Finding, Unconfirmed
+from zkp_nb.verification.auditing.rules import SIGNERS_NOT_CHECKED
+from zkp_nb.verification.auditing.signed_data import SignedData
+from zkp_nb.verification.openings import AnyOpening, Opening
+from zkp_nb.verification.provenance import Trace
+from zkp_nb.verification.signed_datasets import (
+    FetchList,
+    _as_known,
+    _ask_domains,
+    missing_lists,
+    statement_fault,
+)
+from zkp_nb.verification.table_files import check_file
+from zkp_nb.verification.trails.course import Course, course_of
+from zkp_nb.verification.trails.verdict import TrailAudit
+from zkp_nb.verification.trust import setup_trust
+from zkp_nb.verification.verdict import Verifier
+
+HAS_NO_METHOD: Final = Finding(
+    "method",
+    False,
+    "This is the trail of a frame, whose steps its author chose. It follows no agreed method.",
+)
+
+_ASK_AGAIN: Final = "Ask for the file as zkp-nb wrote it."
+_EXACT_STEPS: Final = Unconfirmed("the steps", "Ask the author for a trail in which every step is exact.")
+_NO_TYPED_ROWS: Final = Unconfirmed("the rows", "Ask the author for a trail without typed rows.")
+_UNSIGNED: Final = Unconfirmed(
+    "the data", "Ask the author to have every source signed by someone whom you trust."
+)
+_UNKNOWN_SIGNER: Final = Unconfirmed(
+    "the signer",
+    "If you trust the signer, get their key or their web domain from them, and not from the author.",
+    "zkp check FILE --signer KEY|DOMAIN",
+)
+
+
+def check_trail(
+    audit: Audit, manifest: TrailManifest, fetch: FetchList | None = None, verifier: Verifier = "auto"
+) -> TrailAudit:
+    """Returns the verdict on a trail, given the audit of its receipts.
+
+    Args:
+        fetch: asks the domains in the policy. Without it, they stay unconfirmed.
+    """
+    # The audit judges every table in the receipts, and the trail only what its frame depends on.
+    kept = (
+        finding for finding in audit.findings if finding.rule != "lineage" and finding != SIGNERS_NOT_CHECKED
+    )
+    common = {field.name: getattr(audit, field.name) for field in fields(Audit)}
+    trail = replace(TrailAudit(**common, _manifest=manifest), findings=tuple(kept))
+    if any(finding.rule == "receipt" for finding in trail.failures):
+        return trail
+    try:
+        key = _check_seal(manifest, audit.trace)
+        sources = audit.trace.roots(manifest.frame, *(statement.dataset for statement in manifest.statements))
+        is_public = _check_statements(manifest, sources, key, audit.trace, verifier)
+        course = course_of(audit.trace, manifest.frame, sources)
+    except ZkpError as error:
+        return _with_findings(trail, Finding("file", False, str(error)))
+    trail = _with_findings(replace(trail, _course=course, _is_public=is_public), *_check_steps(course))
+    # No domain learns of a check that has failed anyway.
+    return trail if trail.status == "failed" else _with_signers(trail, course, fetch)
+
+
+def _with_findings(trail: TrailAudit, *findings: Finding) -> TrailAudit:
+    return replace(trail, findings=(*trail.findings, *findings))
+
+
+def _check_seal(manifest: TrailManifest, trace: Trace) -> bytes:
+    """Returns the verification key of the trail's setup. Raises `ReceiptError` unless the receipts are the author's."""
+    files = [receipt.file for receipt in trace.receipts if receipt.file]
+    if manifest.statements and not manifest.is_sealed():
+        raise ReceiptError(
+            "The author has not sealed this trail, so the maker of the setup could have forged it.",
+            todo=_ASK_AGAIN,
+        )
+    if receipt_digests(files) != manifest.receipts:
+        raise ReceiptError("A receipt was added to the trail, changed or left out.", todo=_ASK_AGAIN)
+    if manifest.frame not in trace.records:
+        raise ReceiptError("No receipt of the trail names its frame.", todo=_ASK_AGAIN)
+    srs_id = trace.records[manifest.frame].srs_id
+    if any(setup != srs_id for file in files for setup in file.setups):
+        raise ReceiptError("The receipts of the trail are under different trusted setups.", todo=_ASK_AGAIN)
+    return _verification_key(trace, srs_id)
+
+
+def _verification_key(trace: Trace, srs_id: str) -> bytes:
+    for receipt in trace.receipts:
+        key = base64.b64decode(receipt.file.verification_key or "") if receipt.file else b""
+        if srs_id_of(key) == srs_id:
+            return key
+    raise ReceiptError("No receipt of the trail has the verification key of its setup.", todo=_ASK_AGAIN)
+
+
+def _check_statements(
+    manifest: TrailManifest, sources: Sequence[str], key: bytes, trace: Trace, verifier: Verifier
+) -> bool:
+    """Returns whether the setup is public. Raises `ReceiptError` for an invalid statement, whoever its signer is."""
+    trust = setup_trust(key, verifier)
+    setup = describe_setup(trust.origin == "ptau", trust.contributions)
+    for statement in manifest.statements:
+        if statement.dataset not in sources:
+            raise ReceiptError("A signature in the trail is for a table that the frame does not come from.")
+        if fault := statement_fault(statement, statement.dataset, manifest.author or "", setup):
+            raise ReceiptError(f"A signature on the table {fence(trace.names[statement.dataset])} {fault}.")
+    return trust.origin == "ptau"
+
+
+def _check_steps(course: Course) -> Iterator[Finding]:
+    if course.gap:
+        yield Finding("lineage", False, course.gap, unconfirmed=_EXACT_STEPS)
+    else:
+        yield Finding("lineage", True, course.origin)
+    if course.typed_rows:
+        detail = f"Rows that the author typed enter {fence(course.typed_rows)}."
+        yield Finding("lineage", False, detail, unconfirmed=_NO_TYPED_ROWS)
+
+
+def _with_signers(trail: TrailAudit, course: Course, fetch: FetchList | None) -> TrailAudit:
+    required = trail.policy.trust.dataset_signers
+    names = {source.id: source.name for source in course.sources}
+    statements = [statement for statement in trail._manifest.statements if statement.dataset in names]
+    lists, unanswered = _ask_domains(
+        [signer for signer in required if statements and not is_key(signer)], fetch
+    )
+    if unanswered:  # A withdrawal may be missing, so no signature counts yet.
+        lists = {domain: SignerList(withdrawn=listing.withdrawn) for domain, listing in lists.items()}
+    known = () if unanswered else required
+    signed = SignedData(
+        tuple(_as_known(names[statement.dataset], statement, known, lists) for statement in statements)
+    )
+    trail = replace(trail, _signed=signed)
+    on_signers = unanswered or [*_check_sources(trail, course)]
+    if any(finding.status == "failed" for finding in on_signers):
+        on_signers += missing_lists(lists)
+    next_step = next((finding.unconfirmed for finding in on_signers), None)
+    findings = (_with_maker(finding, signed, next_step) for finding in trail.findings)
+    return replace(trail, findings=(*findings, *on_signers))
+
+
+def _check_sources(trail: TrailAudit, course: Course) -> Iterator[Finding]:
+    """A signed decoy must not cover an unsigned source, so each needs its own signature."""
+    unsigned = trail._unsigned_sources()
+    if not unsigned:
+        yield Finding("signer", True, "A signer whom you gave vouches for every source.")
+        return
+    names = listed(fence(source.name) for source in unsigned)
+    signatures = trail._signed.signatures
+    if trail.policy.trust.dataset_signers:
+        yield from (
+            Finding("signer", False, signature.sentence) for signature in signatures if signature.withdrawal
+        )
+        yield Finding("signer", False, f"No signer whom you gave vouches for {names}.")
+        return
+    enclosed = {signature.statement.dataset for signature in signatures}
+    if bare := [fence(source.name) for source in course.sources if source.id not in enclosed]:
+        yield Finding("signer", False, f"Nobody has signed {listed(bare)}.", unconfirmed=_UNSIGNED)
+    else:
+        detail = f"No signer whom you know vouches for {names}."
+        yield Finding("signer", False, detail, unconfirmed=_UNKNOWN_SIGNER)
+
+
+def _with_maker(finding: Finding, signed: SignedData, next_step: Unconfirmed | None) -> Finding:
+    """Whoever trusts a signer about the data can trust them about the setup, unless a policy refuses that setup."""
+    if finding.rule != "setup" or finding.status != "unconfirmed":
+        return finding
+    if signed.setup_maker:
+        return Finding("setup", True, f"{fence(signed.setup_maker)} made the trusted setup.")
+    # A signature settles the setup too.
+    return replace(finding, unconfirmed=next_step or finding.unconfirmed)
+
+
+def with_file(trail: TrailAudit, file: Path, opening: AnyOpening, verifier: Verifier = "auto") -> TrailAudit:
+    """Adds the check that a data file holds the trail's frame."""
+    if trail.status == "failed" or trail._course is None:
+        return trail
+    frame = trail._course.frame
+    try:
+        parsed = Opening.read(opening)
+        if parsed.dataset != frame.id:
+            raise ProofRejected("The opening is that of another table.")
+        is_signers_setup = any(statement.contribution for statement in trail._manifest.statements)
+        if is_signers_setup and (parsed.seal is None or parsed.seal.author != trail._manifest.author):
+            raise ProofRejected(
+                "The author has not signed the opening, so the maker of the setup could have forged it."
+            )
+        note = check_file(
+            file, frame.record, parsed, _verification_key(trail.trace, frame.record.srs_id), verifier
+        )
+        if as_reason(note).code == "skipped-content":
+            raise ProofRejected(f"It holds more than that table. {note}")
+    except ImportError:
+        missing = Unconfirmed(
+            f"the file {file.name}", "Check it with `zkp check` of the full zkp-nb package."
+        )
+        detail = f"{fence(file.name)} was not checked: only small CSV files can be read here."
+        return _with_findings(trail, Finding("file", False, detail, unconfirmed=missing))
+    except ZkpError as error:
+        why = error.why if isinstance(error, ProofRejected) and error.why else str(error)
+        detail = f"{fence(file.name)} is not shown to be {fence(frame.name)}. {why}"
+        return _with_findings(trail, Finding("file", False, detail))
+    findings = [Finding("file", True, f"{fence(file.name)} holds {fence(frame.name)}.")]
+    findings += [Finding("unchecked", True, note)] if note else []
+    return _with_findings(replace(trail, _file=file.name), *findings)

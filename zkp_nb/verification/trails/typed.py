@@ -1,0 +1,100 @@
+"""Follows the author's numbers, text and rows through the steps of a trail."""
+
+from __future__ import annotations
+
+from collections.abc import Mapping, Sequence
+from typing import Final
+
+from zkp_nb.circuits.plans.statement import PlanStatement
+from zkp_nb.circuits.statement import Records, Statement
+from zkp_nb.formats.plan.operators import Scan, tables_of
+from zkp_nb.verification.authors_numbers.plans import AuthorsPart, authors_part
+from zkp_nb.verification.authors_numbers.values import Kind, Value, combined, one_of, with_uneven_units
+from zkp_nb.verification.edges import ProvenanceEdge
+from zkp_nb.verification.provenance.copies import Flow, flow_of
+
+_TYPED: Final = Value(Kind.CHOICE, has_words=True)
+_LABEL_FIELDS: Final = {"labelled-concat": "into", "melt": "variable"}
+"""The parameter that names the column into which a kind writes typed labels."""
+
+
+def authors_parts(steps: Sequence[ProvenanceEdge], records: Records) -> dict[str, AuthorsPart]:
+    """Returns what the author has put into each table that these steps make, given parents first."""
+    parts: dict[str, AuthorsPart] = {}
+    for step in steps:
+        statement = step.statement
+        if statement is None:  # It is reported as unproven.
+            continue
+        for output in step.outputs:
+            if isinstance(statement, PlanStatement) and statement.kind != "trained":
+                part = _part_of_plan(statement, parts, records)
+            else:
+                part = _part_of_circuit(statement, output, parts, records)
+            parts.setdefault(output, part)
+    return parts
+
+
+def typed_columns(part: AuthorsPart) -> list[str]:
+    """Returns the columns that may hold the author's numbers or text, in their order."""
+    typed = {*part.columns, *part.text_columns}
+    return [name for name in part.values if name in typed]
+
+
+def _column_names(table: str, records: Records) -> list[str]:
+    return [column.name for column in records[table].data_columns]
+
+
+def _part_of_plan(
+    statement: PlanStatement, parts: Mapping[str, AuthorsPart], records: Records
+) -> AuthorsPart:
+    plan = statement.traced_plan
+    ids = dict(zip(tables_of(plan), statement.inputs, strict=True))
+    schemas = {name: _column_names(table, records) for name, table in ids.items()}
+    part = authors_part(plan, schemas, {name: parts[table] for name, table in ids.items() if table in parts})
+    names = _column_names(statement.outputs[0], records)
+    return AuthorsPart(dict(zip(names, part.values.values(), strict=True)), part.rows)
+
+
+def _part_of_circuit(
+    statement: Statement, output: str, parts: Mapping[str, AuthorsPart], records: Records
+) -> AuthorsPart:
+    """For a kind with a circuit of its own. Of those, only the retired ones calculate with constants."""
+    inputs = {table: parts.get(table) or _data_part(table, records) for table in statement.inputs}
+    values = {}
+    for name in _column_names(output, records):
+        flow = _flow(statement, name, records)
+        operands = [inputs[table].values[column] for table, column in flow.copied or flow.deciding]
+        if name == dict(statement).get(_LABEL_FIELDS.get(statement.kind, "")):
+            values[name] = _TYPED
+        elif flow.copied:
+            values[name] = with_uneven_units(one_of(operands, is_chosen=False), operands)
+        else:
+            constants = _TYPED if statement.is_legacy else Value(Kind.AMOUNT)
+            values[name] = with_uneven_units(combined([constants, *operands]), operands)
+    first, *others = inputs.values()
+    # Rows that a plan lists become typed rows once they are stacked on, or joined to, other rows.
+    meets_listed_rows = bool(others) and any(part.rows.are_listed for part in inputs.values())
+    has_typed = meets_listed_rows or any(part.has_typed_rows for part in inputs.values())
+    return AuthorsPart(values, first.rows._replace(has_typed=has_typed))
+
+
+def _data_part(table: str, records: Records) -> AuthorsPart:
+    return authors_part(Scan(table=table), {table: _column_names(table, records)})
+
+
+def _flow(statement: Statement, name: str, records: Records) -> Flow:
+    """As `flow_of`, which lets everything decide in these kinds."""
+    fields, first = dict(statement), statement.inputs[0]
+    match statement.kind:
+        case "labelled-concat" if name != fields["into"]:
+            return Flow([(table, name) for table in statement.inputs], ())
+        case "rows-without" if name in _column_names(first, records):
+            return Flow([(first, name)], ())
+        case "melt" if name in fields["kept"]:
+            return Flow([(first, name)], ())
+        case "group-table" | "unstack" if name in fields["by"]:
+            return Flow([(first, name)], ())
+        case "group-table":
+            read = [aggregate.column for aggregate in fields["aggregates"] if aggregate.name == name]
+            return Flow((), [(first, column) for column in read if column])
+    return flow_of(statement, name, records)

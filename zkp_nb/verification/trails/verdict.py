@@ -1,0 +1,222 @@
+"""The audit of a trail, and its verdict in words.
+
+Confirmed. `raised` (113 rows) came from `staff` (120 rows) by 2 steps, all exact. `example.org` signed `staff`.
+The author's own numbers or text are in 'pay'.
+"""
+
+from __future__ import annotations
+
+from collections.abc import Iterator, Sequence
+from dataclasses import dataclass, replace
+from typing import Any, Final
+
+from zkp_nb.circuits.freedom import UNLIMITED
+from zkp_nb.circuits.naming import fence
+from zkp_nb.circuits.wording import first_few, listed, rows_text
+from zkp_nb.formats.trails import TrailManifest
+from zkp_nb.util.text import printable
+from zkp_nb.verification.auditing.findings import Audit, Finding, Unconfirmed, _bullet_lines
+from zkp_nb.verification.auditing.signed_data import DatasetSignature
+from zkp_nb.verification.auditing.verdicts import SHAPES, Medium, Note, Tone, Verdict, Words
+from zkp_nb.verification.provenance import Table
+from zkp_nb.verification.trails.course import Course, Figure, step_title
+
+SCOPE: Final = "A signer vouches for a table. The author chose the steps, so read them."
+
+_MAX_NAMES: Final = 8
+_COULD_FORGE: Final = "The proofs are valid, but the author could have forged them."
+
+
+@dataclass(frozen=True, eq=False, repr=False, kw_only=True)
+class TrailAudit(Audit):
+    """The audit of a frame's trail. It asks for no method.
+
+    Attributes:
+        _course: None if the trail was refused before its steps were read.
+        _file: the name of a file that was shown to be the frame, or "".
+        _is_public: its trusted setup is the public one.
+    """
+
+    _manifest: TrailManifest
+    _course: Course | None = None
+    _file: str = ""
+    _is_public: bool = False
+
+    @property
+    def unconfirmed(self) -> tuple[Unconfirmed, ...]:
+        """What the reader has yet to confirm, or the author to prove."""
+        return tuple(dict.fromkeys(finding.unconfirmed for finding in self.failures if finding.unconfirmed))
+
+    @property
+    def is_draft(self) -> bool:
+        """Whether the steps are exact, but the reader gave no signer, and so the author may have made the setup."""
+        rules = {finding.rule for finding in self.failures}
+        is_unasked = self.status == "unconfirmed" and not self.policy.trust.dataset_signers
+        return is_unasked and "setup" in rules and rules <= {"setup", "signer"}
+
+    @property
+    def verdict(self) -> Verdict:
+        """As `status`, or "draft"."""
+        return "draft" if self.is_draft else self.status
+
+    def _words(self, medium: Medium = "terminal", *, who_has: str = "") -> Words:
+        if self.status == "failed" or self._course is None:
+            cause = next(finding for finding in self.failures if finding.status == "failed")
+            return Words("failed", SHAPES["failed"], f"The check FAILED. {cause.detail}")
+        course = self._course
+        tone: Tone
+        if self.status == "confirmed":
+            tone = "vouched" if course.typed_columns else "confirmed"
+            status = "Confirmed by the report's writer." if medium == "report" else "Confirmed."
+            basis = [_who_signed([signature for signature in self._signed.signatures if signature.counts])]
+        else:
+            tone = "draft" if self.is_draft else "unconfirmed"
+            status = "Draft." if self.is_draft else "Not confirmed."
+            basis = [finding.detail for finding in self.failures if finding.rule != "setup"]
+            basis += [_COULD_FORGE] if any(finding.rule == "setup" for finding in self.failures) else []
+        is_frame = f"{fence(self._file)} is that frame." if self._file else ""
+        sentences = [status, course.origin, *basis, _typed_sentence(course), is_frame]
+        return Words(tone, SHAPES[tone], " ".join(filter(None, sentences)), tuple(self._notes(course)))
+
+    def _notes(self, course: Course) -> Iterator[Note]:
+        signed = self._signed
+        if course.changed_columns and not course.gap:
+            names = listed(first_few([*map(fence, course.changed_columns)], _MAX_NAMES))
+            yield Note(f"The steps calculate, rename or repeat the values of {names}.", "changed columns")
+        if course.loose_bounds and not course.gap:
+            errors = [
+                f"{fence(name)} {'without a limit' if bound == UNLIMITED else f'by {bound}'}"
+                for name, bound in course.loose_bounds.items()
+            ]
+            yield Note(
+                f"Rounding lets values be off: {listed(first_few(errors, _MAX_NAMES))}.", "rounded values"
+            )
+        yield from (Note(signature.sentence) for signature in signed.signatures if signature.is_known)
+        if any(signature.counts for signature in signed.signatures):
+            yield Note(SCOPE)
+            yield Note(f"The author's key is {self._manifest.author}")
+        if signed.setup_maker:
+            maker = fence(signed.setup_maker)
+            yield Note(
+                f"{maker} made the trusted setup: with their help, the author could have forged the proofs."
+            )
+        if any(signature.counts and not signature.domain for signature in signed.signatures):
+            yield Note("You gave a signer's key and not their domain, so a withdrawal would not show.")
+        if signed.unknown_signers:
+            yield Note(signed.unknown_signers)
+        for finding in self.findings:
+            if finding.waived or finding.rule == "unchecked":
+                yield Note(finding.detail, "an exception" if finding.waived else "not all checked")
+
+    @property
+    def _claim(self) -> str:
+        """What its author says, whomever the reader knows."""
+        if self.status == "failed" or self._course is None:
+            return self._words().line
+        course, signatures = self._course, self._signed.signatures
+        signed_ids = {signature.statement.dataset for signature in signatures}
+        unsigned = [fence(source.name) for source in course.sources if source.id not in signed_ids]
+        sentences = [
+            course.origin,
+            _who_signed([signature._replace(domain=signature.statement.domain) for signature in signatures]),
+            *(finding.detail for finding in self.failures if finding.rule == "lineage"),
+            f"Nobody has signed {listed(unsigned)}." if unsigned else "",
+            _typed_sentence(course),
+        ]
+        return " ".join(filter(None, sentences))
+
+    def _unsigned_sources(self) -> list[Table]:
+        """The sources without a signature that counts."""
+        counting = {signature.statement.dataset for signature in self._signed.signatures if signature.counts}
+        return [
+            source for source in (self._course.sources if self._course else ()) if source.id not in counting
+        ]
+
+    def _mark_of(self, figure: Figure) -> str:
+        """The mark of a figure. Only on a source does its sentence say all that was done."""
+        if self.status != "confirmed" or self._course is None or not figure.is_on_trail:
+            return "? Not confirmed"
+        if figure.is_typed:
+            return "◐ With the author's numbers"
+        return "○ Proven after the steps" if self._course.derived else "✓ Confirmed"
+
+    def _requiring(self, requirements: Sequence[str]) -> TrailAudit:
+        """The audit with a failed check for each requirement of `zkp check` that it does not meet."""
+        if self.status == "failed" or self._course is None:
+            return self
+        unproven = self._course.gap
+        unsigned = "A source has no signer whom you gave." if self._unsigned_sources() else ""
+        shortfalls = {
+            "public-setup": "" if self._is_public else "The trusted setup is not the public one.",
+            "custodian": unsigned,
+            "no-prepared-data": unproven,
+            "all-results": unproven,
+            "all-signed": unsigned or _typed_sentence(self._course),
+        }
+        failures = [
+            Finding("required", False, f"You require {requirement}. {shortfalls[requirement]}")
+            for requirement in dict.fromkeys(requirements)
+            if shortfalls[requirement]
+        ]
+        return replace(self, findings=(*self.findings, *failures))
+
+    def verdict_lines(self) -> Iterator[str]:
+        """Yields the verdict, its notes, and the next steps."""
+        words = self._words()
+        yield printable(words.line)
+        yield from (printable(f"  {note.sentence}") for note in words.notes)
+        if self.status == "unconfirmed":
+            yield from (printable(f"Next: {missing}") for missing in self.unconfirmed)
+
+    def _course_lines(self, *, details: bool = False) -> Iterator[str]:
+        """Yields the sources, the steps and the figures. With `details`, each step has its actions."""
+        if self._course is None or self.status == "failed":
+            return
+        for table in self._course.tables:
+            title = step_title(table) if table.steps else "Source"
+            yield printable(f"• {title}: {fence(table.name)}, {rows_text(table.record)}")
+            actions = [action for step in table.steps for action in step.actions]
+            yield from _bullet_lines(actions if details else [], "action")
+        for figure in self._course.figures:
+            yield printable(f"{self._mark_of(figure)}: {figure.sentence}")
+
+    def lines(self) -> Iterator[str]:
+        """Yields the steps with their actions, the figures, and each finding."""
+        yield from self._course_lines(details=True)
+        yield from map(str, self.findings)
+
+    def to_json(self) -> dict[str, Any]:
+        """Returns the audit as JSON values, with the field `trail`."""
+        trail: dict[str, object] = {"frame": self._manifest.frame}
+        if self._course and self.status != "failed":
+            course = self._course
+            trail |= {
+                "name": course.frame.name,
+                "author": self._manifest.author,
+                "sources": [source.id for source in course.sources],
+                "unsigned": [source.id for source in self._unsigned_sources()],
+                "steps": len(course.derived),
+                "exact": not course.gap,
+                "typed_rows": bool(course.typed_rows),
+                "typed_columns": list(course.typed_columns),
+                "changed_columns": list(course.changed_columns),
+                "file": self._file or None,
+            }
+        return super().to_json() | ({"draft": True} if self.is_draft else {}) | {"trail": trail}
+
+
+def _who_signed(signatures: Sequence[DatasetSignature]) -> str:
+    tables_by_signer: dict[str, list[str]] = {}
+    for signature in signatures:
+        tables_by_signer.setdefault(signature.signer, []).append(fence(signature.source))
+    return " ".join(
+        f"{fence(signer)} signed {listed(dict.fromkeys(tables))}."
+        for signer, tables in tables_by_signer.items()
+    )
+
+
+def _typed_sentence(course: Course) -> str:
+    """It names every column, since any that it left out would pass for signed."""
+    if not course.typed_columns:
+        return ""
+    return f"The author's own numbers or text are in {listed(map(fence, course.typed_columns))}."

@@ -1,0 +1,133 @@
+"""Draws a frame's trail: as the report that its author sends, and as the verdict that a reader gets."""
+
+from __future__ import annotations
+
+import base64
+from datetime import UTC, datetime
+from typing import Final
+
+from zkp_nb.circuits.naming import fence
+from zkp_nb.circuits.wording import rows_text
+from zkp_nb.formats.embedded import with_checksum
+from zkp_nb.formats.methods.explanation.shown_results import without_ticks
+from zkp_nb.util.version import package_version
+from zkp_nb.verification.auditing.verdicts import Medium, Words
+from zkp_nb.verification.provenance import Table
+from zkp_nb.verification.trails.course import step_title
+from zkp_nb.verification.trails.verdict import TrailAudit
+from zkp_nb.views import report
+from zkp_nb.views.cards import quiet, warnings
+from zkp_nb.views.frontpage import has_more_values, next_steps, published_values, words_banner
+from zkp_nb.views.markup import Content, bullets, element, folded, prose, table, to_html
+from zkp_nb.views.published import key_line
+from zkp_nb.views.signatures import signatures_view
+
+_WHAT_A_READER_DOES: Final = (
+    "Open the verifier page `check-receipts.html` from the manual or a release of zkp-nb, and not from "
+    "whoever sent you this. It works offline.",
+    "Drop this HTML file on it. If you have the data and their `.opening` file, drop those too.",
+)
+_ADD_THE_SIGNER: Final = (
+    "Enter the signer's key, which you get from the signer, or have the page ask their site."
+)
+
+
+def trail_report(audit: TrailAudit) -> bytes:
+    """Returns the HTML file of a trail, which holds its receipts and its seal."""
+    audit = report.for_others(audit)
+    trace = audit.trace
+    title = f"The trail of {without_ticks(trace.names.get(audit._manifest.frame, 'a frame'))}"
+    written = f"Written on {datetime.now(UTC):%Y-%m-%d at %H:%M} UTC by zkp-nb {package_version()}"
+    claim = Words("unconfirmed", "…", f"Not yet checked. The author says: {audit._claim}")
+    header = to_html(element("h1", title), quiet([written]), words_banner("unconfirmed", claim))
+    manifest = element("span", data_trail=base64.b64encode(audit._manifest.canonical()).decode())
+    sections = {
+        "Lineage": report._picture(trace)[0],
+        "Steps": to_html(_steps(audit)),
+        "Figures": to_html(_figures(audit, has_marks=False)),
+        "Signatures": to_html(_statements(audit)),
+        "Check it yourself": to_html(_how_to_check(audit)),
+        "What is disclosed": to_html(report._disclosed(trace)),
+        "Claims and results": to_html(report.claims_and_results(trace)),
+        "Who and when": to_html(report._who_and_when(audit)),
+        "Receipts": to_html(report._receipts(trace), manifest),
+    }
+    return with_checksum(report.standalone_page(title, header + report._sections(sections)).encode())
+
+
+def trail_view(audit: TrailAudit, medium: Medium = "page", *, can_ask: bool = False) -> Content:
+    """Returns the verdict on a trail, with its steps. The checks are folded."""
+    is_open = audit.status != "confirmed"
+    advice = next_steps(audit.unconfirmed, medium) if audit.status == "unconfirmed" else None
+    course: Content = None
+    if audit.status != "failed":
+        figures = _figures(audit, has_marks=True)
+        course = [
+            element("h3", "The steps"),
+            _steps(audit),
+            [element("h3", "The figures"), figures] if figures else None,
+        ]
+    return [
+        element("h3", "The trail", class_="zkp-trail"),
+        words_banner(audit.status, audit._words(medium), advice, is_open=is_open),
+        signatures_view(audit, can_ask=can_ask),
+        course,
+        folded("Checks", report.checks_table(audit)),
+    ]
+
+
+def _steps(audit: TrailAudit) -> Content:
+    if audit._course is None:
+        return None
+    rows = [(prose(fence(made.name)), rows_text(made.record), _step(made)) for made in audit._course.tables]
+    return table("", ("Table", "Size", "What was done"), rows, "zkp-ruled zkp-trail-steps")
+
+
+def _step(made: Table) -> Content:
+    if not made.steps:
+        return "A model, whose training is not proven." if made.model else "A source."
+    caveats = [text for step in made.steps for text in (step.doubt, step.weakness) if text]
+    actions = [action for step in made.steps for action in step.actions]
+    return [element("b", step_title(made)), bullets(actions), warnings(caveats)]
+
+
+def _figures(audit: TrailAudit, *, has_marks: bool) -> list[Content]:
+    """A report has no ticks, since its reader has checked nothing. It still marks the author's numbers."""
+    figures: list[Content] = []
+    for figure in audit._course.figures if audit._course else ():
+        mark = (
+            audit._mark_of(figure) if has_marks else "◐ With the author's numbers" if figure.is_typed else ""
+        )
+        figures.append(element("p", element("b", f"{mark}: ") if mark else None, prose(figure.sentence)))
+    if audit.trace.published:
+        figures += [published_values(audit), report.all_published(audit) if has_more_values(audit) else None]
+    return figures
+
+
+def _statements(audit: TrailAudit) -> Content:
+    signatures = audit._signed.signatures
+    if not signatures:
+        return None
+    return [
+        [
+            element("p", prose(signature.sentence), key_line(signature.statement.key))
+            for signature in signatures
+        ],
+        element("p", "The author has sealed the trail.", key_line(audit._manifest.author or "")),
+        quiet(
+            [
+                "Anyone can sign under any name. So take the signer's key from the signer, and not from this file."
+            ]
+        ),
+    ]
+
+
+def _how_to_check(audit: TrailAudit) -> Content:
+    is_signed = bool(audit._manifest.statements)
+    steps = [*_WHAT_A_READER_DOES, *([_ADD_THE_SIGNER] if is_signed else [])]
+    command = "zkp check FILE --signer KEY|DOMAIN" if is_signed else "zkp check FILE"
+    return [
+        element("p", "Anyone can write a report. A browser is enough to get your own verdict:"),
+        element("ol", (element("li", prose(step)) for step in steps)),
+        quiet([f"With zkp-nb installed, `{command}` does the same."]),
+    ]
