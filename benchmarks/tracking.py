@@ -3,8 +3,8 @@
     python benchmarks/tracking.py --runs 3 [--baseline CHECKOUT] [CASE ...]
 
 `block` is the longest that tracking's hooks hold up a cell of a tutorial, whose cells run without a pause. Its
-processor time is that of all threads meanwhile. Each other case is the time to prove the last cell of a notebook.
-Runs and CHECKOUT are as in steps.py.
+processor time is that of all threads meanwhile. `cells:N` is a whole notebook of N steps. Each other case is the time
+to prove the last cell of a notebook. Runs and CHECKOUT are as in steps.py.
 """
 
 from __future__ import annotations
@@ -72,6 +72,14 @@ NOTEBOOKS: Final = {
     ),
 }
 TUTORIALS: Final = {"block": "02-tracking", "block:preparing": "03-preparing-data"}
+LENGTHS: Final = {"cells:30": 30, "cells:300": 300}
+_STEPS: Final = (
+    "df = df[df.id != {number}]",
+    'df["score"] = df.deck * {number}',
+    "part_{number} = df[df.id > {number}]",
+    "df.head()",
+    'totals_{number} = df[df.id > {number}].groupby("deck", as_index=False).score.sum()',
+)
 
 
 def run(shell: Any, *cells: str) -> Any:
@@ -90,6 +98,20 @@ def measure_step(shell: Any, *cells: str) -> dict[str, object]:
     receipt = run(shell, "out.zkp.history()[-1]")
     is_proven = receipt.status == "proven" and receipt.verify().ok
     return {"wall": wall, "cpu": cpu, "proven": ("yes" if receipt.exact else "weakly") if is_proven else "no"}
+
+
+def measure_notebook(shell: Any, length: int) -> dict[str, object]:
+    """The time for a notebook of so many cells, after a first few have loaded the prover."""
+    cells = [_STEPS[number % len(_STEPS)].format(number=number) for number in range(len(_STEPS) + length)]
+    run(shell, _START, _PASSENGERS, "df = train", *cells[: len(_STEPS)], _WAIT)
+    started, busy = time.perf_counter(), time.process_time()
+    counts = run(shell, *cells[len(_STEPS) :], _WAIT).counts
+    wall, cpu = time.perf_counter() - started, time.process_time() - busy
+    return {
+        "wall": wall,
+        "cpu": cpu,
+        "proven": f"{counts['proven']} of {sum(counts.values()) - counts['committed']}",
+    }
 
 
 def measure_block(shell: Any, tutorial: str) -> dict[str, object]:
@@ -115,12 +137,14 @@ def measure_block(shell: Any, tutorial: str) -> dict[str, object]:
 def main() -> None:
     parser = argparse.ArgumentParser(description=__doc__.splitlines()[0])
     parser.add_argument("--here", action="store_true", help=argparse.SUPPRESS)
-    options = parse_options(parser, [*NOTEBOOKS, *TUTORIALS])
+    options = parse_options(parser, [*NOTEBOOKS, *TUTORIALS, *LENGTHS])
     if not options.here:
         columns = {"Wall (s)": "{wall:.2f}", "CPU (s)": "{cpu:.2f}", "Proven": "{proven}"}
         print_table(options, columns, __file__, "--here")
     elif (case := options.cases[0]) in TUTORIALS:
         print(json.dumps(measure_block(InteractiveShell.instance(), TUTORIALS[case])))
+    elif case in LENGTHS:
+        print(json.dumps(measure_notebook(InteractiveShell.instance(), LENGTHS[case])))
     else:
         print(json.dumps(measure_step(InteractiveShell.instance(), *NOTEBOOKS[case])))
 

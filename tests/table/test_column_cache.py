@@ -135,11 +135,30 @@ def _vector(values: list[float], kind: type) -> npt.NDArray[Any]:
 def test_what_is_read_does_not_depend_on_what_is_at_hand(values: list[float], kinds: list[type]) -> None:
     frames = [pd.DataFrame({"x": _vector(values, kind)}) for kind in kinds]
     held = [from_frame(frame) for frame in frames]
-    column_cache._read.clear()
+    column_cache._buckets.clear()
     for frame, table in zip(frames, held, strict=True):
         alone = from_frame(frame)
-        column_cache._read.clear()
+        column_cache._buckets.clear()
         assert alone.schema_json() == table.schema_json()
         for ours, theirs in zip(table.columns[0].parts, alone.columns[0].parts, strict=True):
             assert ours.cells.dtype == theirs.cells.dtype
             assert np.array_equal(ours.cells, theirs.cells)
+
+
+def test_a_wide_frame_compares_each_column_with_few_others(monkeypatch):
+    flags = pd.get_dummies(pd.Series(np.arange(5000) % 200))
+    first = from_frame(flags)
+    compared = []
+    for name in ("_holds", "same_values"):
+        real = getattr(column_cache, name)
+        monkeypatch.setattr(column_cache, name, lambda *given, real=real: compared.append(1) or real(*given))
+    again = from_frame(flags.copy())
+    assert all(old.parts[0] is new.parts[0] for old, new in zip(first.columns, again.columns, strict=True))
+    assert len(compared) == 200
+
+
+def test_numbers_are_found_again_in_other_chunks():
+    values = pa.array(np.arange(ROWS), mask=np.arange(ROWS) % 7 == 0)
+    whole = from_frame(pa.table({"n": values}))
+    chunked = from_frame(pa.table({"n": pa.chunked_array([values[:1001], values[1001:]])}))
+    assert _same_objects(whole, chunked) == [True]

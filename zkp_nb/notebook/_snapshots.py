@@ -12,7 +12,9 @@ from typing import Any, Final
 
 from zkp_nb.table.exports import is_of
 
-_MAX_CELLS: Final = 1 << 20
+_MAX_OBJECTS: Final = 1 << 20
+"""Python objects are pickled one by one, and other cells as whole blocks."""
+
 _MAX_BYTES: Final = 16 << 20
 
 _KNOWN_PACKAGES: Final = frozenset(
@@ -27,7 +29,9 @@ def snapshot_of(frame: Any) -> bytearray | None:
         return None
     buffer = _BoundedBuffer()
     try:
-        if frame.size > _MAX_CELLS:
+        arrays = [block.values for block in frame._mgr.blocks]
+        objects = sum(array.size for array in arrays if array.dtype.kind == "O")
+        if objects > _MAX_OBJECTS or sum(array.nbytes for array in arrays) > _MAX_BYTES:
             return None
         name = frame.name if frame.ndim == 1 else None
         # A RangeIndex caches its values in a writable array, which its pickle lacks.

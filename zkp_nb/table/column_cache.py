@@ -7,11 +7,11 @@ prover, their commitment before blinding.
 
 from __future__ import annotations
 
-from collections.abc import Callable, Sequence
+from collections.abc import Callable, Hashable, Sequence
 from dataclasses import replace
 from threading import Lock
-from typing import Any, Final
-from weakref import WeakKeyDictionary
+from typing import Any, Final, TypeAlias
+from weakref import WeakKeyDictionary, WeakValueDictionary
 
 import numpy as np
 import pyarrow as pa
@@ -25,8 +25,17 @@ _FEWEST: Final = 1 << 12
 
 _PROBE: Final = 64
 
-_read: Final[WeakKeyDictionary[Column, object]] = WeakKeyDictionary()
-"""Each column with what it was read from: the dtype of numbers, a copy of strings, or None."""
+_SAMPLE: Final = 1 << 12
+"""Values in the key of a column. Indicator columns differ in few rows, so a short sample would not tell them apart."""
+
+_Bucket: TypeAlias = "WeakKeyDictionary[Column, object]"
+
+_buckets: Final[WeakValueDictionary[Hashable, _Bucket]] = WeakValueDictionary()
+"""The columns that may be equal, by a key of their cells or of the values that they were read from. Strings map to a
+copy of those values. A key only narrows the search: all values are compared."""
+
+_owners: Final[WeakKeyDictionary[Column, list[_Bucket]]] = WeakKeyDictionary()
+"""Keeps each bucket alive as long as one of its columns is."""
 
 _lock: Final = Lock()
 """Tracking reads frames in two threads."""
@@ -52,15 +61,15 @@ def numbers(name: str, values: Sequence[Cells], null: Cells | None, convert: Cal
         null: the null mask; None if there are no nulls.
         convert: makes the column.
     """
-    rows, dtype = sum(map(len, values)), values[0].dtype
-    if rows < _FEWEST:
+    if sum(map(len, values)) < _FEWEST:
         return convert()
-    for column, origin in _cached(rows):
-        if isinstance(origin, np.dtype) and origin == dtype and _holds(column, values, null):
-            return _named(column, name, origin)
+    key = _numbers_key(values, null)
+    for column, _ in _cached(key):
+        if _holds(column, values, null):
+            return _named(column, name, key)
     column = convert()
     # NaN is null too, but not marked as such.
-    return _keep(column, dtype) if column.nullable == (null is not None) else shared(column)
+    return _keep(column, key) if column.nullable == (null is not None) else shared(column)
 
 
 def strings(
@@ -71,36 +80,64 @@ def strings(
         return convert(data)
     is_text = pt.is_string(data.type) or pt.is_large_string(data.type)
     data = data.cast(pa.large_string() if is_text else pa.large_binary())
-    for column, origin in _cached(len(data)):
+    key = (len(data), data.type, data.null_count)
+    for column, origin in _cached(key):
         if isinstance(origin, pa.ChunkedArray) and origin.equals(data):
-            return _named(column, name, origin)
+            return _named(column, name, key, origin)
     # The frame's own buffers may be written to later.
     copy = pa.chunked_array([pa.concat_arrays(data.chunks)])
-    return _keep(convert(copy), copy)
+    return _keep(convert(copy), key, copy)
 
 
 def shared(column: Column) -> Column:
     """The same column, sharing the cells of a cached one if they are equal."""
-    rows = column.rows
-    if rows < _FEWEST:
+    if column.rows < _FEWEST:
         return column
-    known = next((each for each, _ in _cached(rows) if same_values(column, each)), None)
-    return _keep(column if known is None else replace(column, parts=known.parts), None)
+    known = next((other for other, _ in _cached(_cells_key(column)) if same_values(column, other)), None)
+    return _keep(column if known is None else replace(column, parts=known.parts))
 
 
-def _cached(rows: int) -> list[tuple[Column, object]]:
+def _stride(rows: int) -> int:
+    return max(rows // _SAMPLE, 1)
+
+
+def _cells_key(column: Column) -> Hashable:
+    sample = column.parts[0].at(slice(None, None, _stride(column.rows)))
+    return column.rows, column.type, hash(sample.tobytes())
+
+
+def _numbers_key(values: Sequence[Cells], null: Cells | None) -> Hashable:
+    """A key that does not depend on how the values are chunked, or on what the null rows hold."""
+    rows = sum(map(len, values))
+    stride = _stride(rows)
+    samples, start = [], 0
+    for chunk in values:
+        samples.append(chunk[-start % stride :: stride])
+        start += len(chunk)
+    sample = np.concatenate(samples)
+    if null is not None:
+        sample[null[::stride]] = 0
+    return rows, sample.dtype, hash(sample.tobytes())
+
+
+def _cached(key: Hashable) -> list[tuple[Column, object]]:
     with _lock:
-        return [each for each in _read.items() if each[0].rows == rows]
+        return [*_buckets.get(key, {}).items()]
 
 
-def _keep(column: Column, origin: object) -> Column:
+def _keep(column: Column, key: Hashable = None, origin: object = None) -> Column:
+    """Caches a column under the key of its cells, and under any key of the values that it was read from."""
+    keys = [_cells_key(column)] if key is None else [_cells_key(column), key]
     with _lock:
-        _read[column] = origin
+        buckets = [_buckets.setdefault(own_key, WeakKeyDictionary()) for own_key in keys]
+        for bucket in buckets:
+            bucket[column] = origin
+        _owners.setdefault(column, []).extend(buckets)
     return column
 
 
-def _named(column: Column, name: str, origin: object) -> Column:
-    return column if column.name == name else _keep(replace(column, name=name), origin)
+def _named(column: Column, name: str, key: Hashable, origin: object = None) -> Column:
+    return column if column.name == name else _keep(replace(column, name=name), key, origin)
 
 
 def _holds(column: Column, values: Sequence[Cells], null: Cells | None) -> bool:
