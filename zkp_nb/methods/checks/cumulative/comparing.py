@@ -118,7 +118,7 @@ def _place(new: Footprint, earlier: Iterable[tuple[str, Footprint]]) -> tuple[Pl
 
 def _spread(title: str, footprint: Footprint, places: Sequence[Places], count: int) -> _Placed:
     """Spreads a footprint over a population of so many rows, given the place of each row of each source, or -1."""
-    absent = int(footprint.classes.max()) + 1
+    absent = int(footprint.classes.max(initial=-1)) + 1
     ends = np.cumsum([len(rows) for rows in places])
     spans = [slice(end - len(rows), end) for rows, end in zip(places, ends, strict=True)]
     layers = []
