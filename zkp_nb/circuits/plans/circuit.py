@@ -14,9 +14,9 @@ from typing import TYPE_CHECKING, Any, Final, Literal, TypeAlias, TypeVar, cast
 
 from zkp_nb.circuits.plans import integers
 from zkp_nb.circuits.plans.constraints import Balance, Constraint, Copy, Side, Zero, cells_of
-from zkp_nb.circuits.plans.integers import Integers
+from zkp_nb.circuits.plans.integers import Integers, Places
 from zkp_nb.circuits.plans.leaks import Choice, Leak, Reveals
-from zkp_nb.circuits.plans.terms import ONE, Term, Wire, evaluate, evaluate_words, lift
+from zkp_nb.circuits.plans.terms import ONE, Term, Wire, evaluate, evaluate_words, lift, products_of
 from zkp_nb.circuits.programs.usage import Property
 from zkp_nb.errors import StatementError
 from zkp_nb.formats.cells.types import ColumnType
@@ -341,6 +341,13 @@ class Circuit:
         ]
         return len(parts) == len(wires) and all(map(parts[0].equals, parts[1:]))
 
+    def has_moved_cells(self, ours: Wire | None, places: Places, theirs: Wire | None) -> bool:
+        """Whether one committed column has the cells of another at these places. It converts no cell to an integer."""
+        if not (ours and theirs and ours.dataset and theirs.dataset):
+            return False
+        source, target = self.stored_cells(ours), self.stored_cells(theirs)
+        return source.dtype == target.dtype and np.array_equal(np.take(source, places, axis=0), target)
+
     def columns(self) -> list[Column]:
         """The columns of the inputs and the output, for the prover."""
         return [column for table in self._tables.values() for column in table.columns]
@@ -374,6 +381,8 @@ class Space:
     def __init__(self, circuit: Circuit, rows: int) -> None:
         self.circuit, self.rows, self.held = circuit, rows, circuit.held.get(rows, rows)
         self._stored: dict[Term, Term] = {}
+        self._wide: dict[Term, Integers] = {}
+        """The latest values that are Python integers, since a term is checked, measured and split in succession."""
 
     def term(self, wire: Wire, low: int, high: int) -> Term:
         """A column as a term."""
@@ -392,7 +401,20 @@ class Space:
 
     def values(self, term: Term) -> Integers:
         """A term on every row, for the prover."""
-        return evaluate(term, self.held, self.circuit.cells)
+        if term in self._wide:
+            return self._wide[term]
+        values = evaluate(term, self.held, self.circuit.cells)
+        if values.dtype == object and self.held > MANY_ROWS:
+            self._wide = dict([*self._wide.items()][-1:]) | {term: values}
+        return values
+
+    def total(self, term: Term, mask: Integers) -> int:
+        """The sum of a term over some rows, for the prover."""
+        products = products_of(term, self.held, self.circuit.cells)
+        weight = [] if mask.all() else [mask.astype(np.int64)]
+        return integers.total_of_products(
+            [(own, [*factors, *weight]) for own, factors in products], self.held
+        )
 
     def sort_values(self, term: Term) -> Integers:
         """Like `values`, but only for comparing rows, so a committed uint64 column is not converted."""

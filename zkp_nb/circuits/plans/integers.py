@@ -1,4 +1,8 @@
-"""Vectors of exact integers for witnesses: int64 where that cannot overflow, otherwise Python integers."""
+"""Vectors of exact integers for witnesses: int64 where that cannot overflow, otherwise Python integers.
+
+Python integers are a hundred times slower, so they are the last resort. A long vector that repeats one of them, as a
+total of the whole table does, is *uniform*: it stores that integer once, and is computed with once.
+"""
 
 from __future__ import annotations
 
@@ -44,28 +48,57 @@ def of_cells(cells: Cells) -> Integers:
 
 def to_field(numbers: Integers) -> Cells:
     """Field elements of 32 bytes."""
+    if _is_uniform(numbers):
+        return np.repeat(to_field(numbers[:1]), len(numbers), axis=0)
     numbers = downcast(numbers)
-    return (
-        ints_to_field_bytes(numbers.tolist())
-        if numbers.dtype == object
-        else vectors.scale_to_field(numbers, 1)
-    )
+    if numbers.dtype == object:
+        return ints_to_field_bytes(numbers.tolist())
+    return vectors.scale_to_field(numbers, 1)
 
 
 def to_uint64(numbers: Integers) -> Words:
     """The integers modulo 2^64."""
-    return (numbers % 2**64).astype(np.uint64) if numbers.dtype == object else numbers.view(np.uint64)
+    if numbers.dtype != object:
+        return numbers.view(np.uint64)
+    if _is_uniform(numbers):
+        return np.full(len(numbers), numbers[0] % 2**64, np.uint64)
+    return (numbers & 2**64 - 1).astype(np.uint64)
+
+
+def to_floats(numbers: Integers) -> npt.NDArray[np.float64]:
+    """The nearest floats."""
+    return np.full(len(numbers), float(numbers[0])) if _is_uniform(numbers) else numbers.astype(np.float64)
+
+
+def _is_uniform(numbers: Integers) -> bool:
+    return numbers.dtype == object and numbers.strides == (0,) and len(numbers) > 1
+
+
+def bit_slice(numbers: Integers, start: int, bits: int) -> Integers:
+    """So many bits of each integer, from that place on. The integers must not be negative."""
+    if _is_uniform(numbers):
+        return full(len(numbers), numbers[0] >> start & 2**bits - 1)
+    if numbers.dtype == object:
+        return (numbers >> start) & 2**bits - 1
+    return (numbers >> min(start, 63)) & min(2**bits, _LIMIT) - 1
 
 
 def max_abs(numbers: Integers) -> int:
     """The greatest absolute value."""
+    if _is_uniform(numbers):
+        return int(abs(numbers[0]))
     return max(-int(numbers.min(initial=0)), int(numbers.max(initial=0)))
 
 
 def downcast(numbers: Integers) -> Integers:
     """The same as int64, if they fit."""
-    fits = numbers.dtype != object or max_abs(numbers) < _LIMIT
-    return numbers.astype(np.int64, copy=False) if fits else numbers
+    if numbers.dtype != object:
+        return numbers.astype(np.int64, copy=False)
+    try:
+        narrow = numbers.astype(np.int64)
+    except OverflowError:  # It stops at the first wide number.
+        return numbers
+    return numbers if narrow.min(initial=0) == -_LIMIT else narrow
 
 
 def compacted(numbers: Integers) -> Integers:
@@ -86,7 +119,9 @@ def widened(numbers: Integers) -> Integers:
 
 def full(rows: int, value: int) -> Integers:
     """The same integer in each row."""
-    return np.full(rows, value, np.int64 if abs(value) < _LIMIT else object)
+    if abs(value) < _LIMIT:
+        return np.full(rows, value, np.int64)
+    return np.broadcast_to(np.array([value], object), rows) if rows > _MANY else np.full(rows, value, object)
 
 
 def add(a: Integers, b: Integers) -> Integers:
@@ -94,7 +129,7 @@ def add(a: Integers, b: Integers) -> Integers:
     return (
         a + b
         if _are_fixed_width(a, b) and max_abs(a) + max_abs(b) < _LIMIT
-        else a.astype(object) + b.astype(object)
+        else a.astype(object, copy=False) + b.astype(object, copy=False)
     )
 
 
@@ -103,7 +138,7 @@ def multiply(a: Integers, b: Integers) -> Integers:
     return (
         a * b
         if _are_fixed_width(a, b) and max_abs(a) * max_abs(b) < _LIMIT
-        else a.astype(object) * b.astype(object)
+        else a.astype(object, copy=False) * b.astype(object, copy=False)
     )
 
 
@@ -122,23 +157,58 @@ def wrapping_sum(products: Sequence[Product], rows: int) -> Words:
 
 def sum_of_products(products: Sequence[Product], rows: int) -> Integers:
     """The exact sum of products, row by row. Large products that cancel need no Python integers."""
-    if all(each.dtype != object for _, factors in products for each in factors):
-        sizes = [abs(it) * prod(max(max_abs(each), 1) for each in factors) for it, factors in products]
-        if (bound := sum(sizes)) < _LIMIT:
-            return wrapping_sum(products, rows).view(np.int64)
-        if bound < _ESTIMATED:
-            estimate = np.zeros(rows)
-            for coefficient, factors in products:
-                estimate += prod(factors, start=float(coefficient))
-            operations = sum(2 * len(factors) + 2 for _, factors in products)
-            if max_abs(estimate) + 1 + (bound * operations >> 52) < _LIMIT:
-                return wrapping_sum(products, rows).view(np.int64)
-    total = full(rows, 0)
+    products = with_uniform_coefficients(products)
+    if not any(factors for _, factors in products):
+        return full(rows, sum(coefficient for coefficient, _ in products))
+    if (narrow := narrow_sum(products, rows)) is not None:
+        return narrow
+    summands = []
     for coefficient, factors in products:
-        signed = [each.astype(object) if each.dtype == np.uint64 else each for each in factors]
+        signed = [factor.astype(object) if factor.dtype == np.uint64 else factor for factor in factors]
         scalar = [] if coefficient == 1 and signed else [full(1, coefficient)]
-        total = add(total, reduce(multiply, [*scalar, *signed]))
+        summands.append(reduce(multiply, [*signed, *scalar]))
+    return reduce(add, summands)
+
+
+def narrow_sum(products: Sequence[Product], rows: int) -> Integers | None:
+    """The same if it is sure to fit int64, and otherwise None. It makes no Python integers."""
+    if any(factor.dtype == object for _, factors in products for factor in factors):
+        return None
+    bound = 0
+    for coefficient, factors in products:
+        bound += abs(coefficient) * prod(max(max_abs(factor), 1) for factor in factors)
+    if bound >= _ESTIMATED:
+        return None
+    if bound >= _LIMIT:
+        estimate = np.zeros(rows)
+        for coefficient, factors in products:
+            estimate += prod(factors, start=float(coefficient))
+        operations = sum(2 * len(factors) + 2 for _, factors in products)
+        if max_abs(estimate) + 1 + (bound * operations >> 52) >= _LIMIT:
+            return None
+    return wrapping_sum(products, rows).view(np.int64)
+
+
+def total_of_products(products: Sequence[Product], rows: int) -> int:
+    """The exact sum of products over all rows. A product of two words needs no Python integers."""
+    total = 0
+    for coefficient, factors in with_uniform_coefficients(products):
+        *others, widest = sorted(factors, key=max_abs) or [full(rows, 1)]
+        rest = sum_of_products([(1, others)], rows)
+        if _are_fixed_width(widest, rest):
+            total += coefficient * vectors.dot(widest, rest)
+        else:
+            total += coefficient * sum(multiply(widest, rest).tolist())
     return total
+
+
+def with_uniform_coefficients(products: Sequence[Product]) -> list[Product]:
+    """The same products, with each uniform factor moved into its coefficient."""
+    moved: list[Product] = []
+    for coefficient, factors in products:
+        scalar = prod(factor[0] for factor in factors if _is_uniform(factor))
+        moved.append((coefficient * scalar, [factor for factor in factors if not _is_uniform(factor)]))
+    return moved
 
 
 def _are_fixed_width(a: Integers, b: Integers) -> bool:
@@ -147,6 +217,8 @@ def _are_fixed_width(a: Integers, b: Integers) -> bool:
 
 def take(numbers: Integers, places: Places, otherwise: int = 0) -> Integers:
     """The integers at these places, and `otherwise` where a place is negative."""
+    if len(numbers) == 1 and len(places) > _MANY and not places.any():
+        return full(len(places), int(numbers[0]))
     return np.concatenate([numbers, full(1, otherwise)])[np.where(places < 0, len(numbers), places)]
 
 
@@ -159,6 +231,9 @@ def concat(parts: Sequence[Integers]) -> Integers:
 def sum_by(numbers: Integers, places: Places, rows: int) -> Integers:
     """A vector of length `rows` with each `numbers[i]` added at index `places[i]`. Negative indices are skipped."""
     narrow = numbers.dtype != object and max_abs(numbers) * len(numbers) < _LIMIT
+    if not narrow and numbers.dtype != object and len(numbers) > _MANY:
+        sent = places >= 0
+        return np.array(vectors.group_sums(places[sent], rows, numbers[sent]), object)
     sums, sent = np.zeros(rows, np.int64 if narrow else object), places >= 0
     np.add.at(sums, places[sent], numbers[sent].astype(sums.dtype))
     return sums
@@ -173,6 +248,22 @@ def ranks(parts: Sequence[Integers], rows: int) -> Places:
         own = _ranks(part)
         combined = _ranks(combined * rows + own) if combined.any() else own
     return combined
+
+
+def stable_order(parts: Sequence[Integers], rows: int) -> Places:
+    """The row numbers in the lexicographic order of the parts. Equal rows keep their order."""
+    order = np.arange(rows)
+    for part in reversed(parts):
+        keys = part[order]
+        if (keys[1:] >= keys[:-1]).all():
+            continue
+        if keys.dtype == np.int64:
+            order = order[vectors.argsort(keys.view(np.uint64) ^ np.uint64(_LIMIT))]
+        else:
+            order = order[
+                vectors.argsort(keys) if keys.dtype == np.uint64 else np.argsort(keys, kind="stable")
+            ]
+    return order
 
 
 def distinct_rows(parts: Sequence[Integers], rows: int) -> tuple[Places, Places]:
@@ -192,9 +283,11 @@ def _ranks(numbers: Integers) -> Places:
         return np.fromiter(map(rank_of.__getitem__, listed), np.int64, len(listed))
     if numbers.dtype not in (np.int64, np.uint64) or len(numbers) < _MANY:
         return np.unique(numbers, return_inverse=True)[1]
+    if (numbers[1:] > numbers[:-1]).all():
+        return np.arange(len(numbers))
     first, of, _ = vectors.group_rows(numbers.view(np.uint64))
     group_ranks = np.empty(len(first), np.int64)
-    group_ranks[np.argsort(numbers[first])] = np.arange(len(first))
+    group_ranks[stable_order([numbers[first]], len(first))] = np.arange(len(first))
     return group_ranks[of]
 
 

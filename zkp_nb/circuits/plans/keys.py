@@ -8,7 +8,7 @@ from functools import cache, cached_property, partial
 from typing import NamedTuple
 
 from zkp_nb.circuits.plans import integers
-from zkp_nb.circuits.plans.circuit import Circuit, Space
+from zkp_nb.circuits.plans.circuit import MANY_ROWS, Circuit, Space
 from zkp_nb.circuits.plans.constraints import Balance, Nonnegative, PublicRows
 from zkp_nb.circuits.plans.integers import Integers, Places
 from zkp_nb.circuits.plans.rows import Rows
@@ -192,7 +192,7 @@ def chain(rows: Rows, key: Key, *probes: tuple[Rows, Key]) -> Chain:
     @cache
     def sorted_rows() -> Places:
         (ranks,) = key_ranks((rows, key))
-        return np.append(np.argsort(ranks, kind="stable")[int((ranks < 0).sum()) :], -1)
+        return np.append(integers.stable_order([ranks], len(ranks))[int((ranks < 0).sum()) :], -1)
 
     def next_keys(at: int) -> Integers:
         places = np.full(rows.count, -1)
@@ -369,10 +369,14 @@ class Groups:
             return ZERO
         if term not in self._totals:
             self.rows.circuit.defer(self.close)
-            self._totals[term] = self.heads.space.wire(
-                0, 0, lambda: integers.sum_by(self.rows.space.values(term), self.places(), self.heads.count)
-            )
+            self._totals[term] = self.heads.space.wire(0, 0, partial(self._sums, term))
         return self._totals[term].within(min(term.low, 0) * count, max(term.high, 0) * count)
+
+    def _sums(self, term: Term) -> Integers:
+        space = self.rows.space
+        if self.key is None and space.held > MANY_ROWS:
+            return integers.full(1, space.total(term, self.rows.mask))
+        return integers.sum_by(space.values(term), self.places(), self.heads.count)
 
     def broadcast(self, terms: Sequence[Term]) -> list[Term]:
         """Terms of the representatives, on every row of their groups."""

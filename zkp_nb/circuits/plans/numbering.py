@@ -100,7 +100,9 @@ class Numbering:
         ranks = integers.ranks([each[live] for each in (*partitions, self._order.ranks(rows))], len(live))
         has_ties = ranks.max(initial=-1) + 1 < len(live)
         keys = [ranks, *(each[live] for each in (self._tie_break() if has_ties else ()))]
-        return live[np.argsort(integers.ranks(keys, len(live)) if has_ties else ranks, kind="stable")]
+        return live[
+            integers.stable_order([integers.ranks(keys, len(live)) if has_ties else ranks], len(live))
+        ]
 
     def gather(self, term: Term) -> Integers:
         """A term on the live rows, in sequence."""

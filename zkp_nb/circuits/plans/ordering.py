@@ -135,8 +135,9 @@ class Order:
     def are_tied(self, rows: Rows, ours: Places, theirs: Places) -> Mask:
         """Which pairs of rows `subtract_blur` cannot tell apart; for the prover."""
         at = min(self.blurs, default=len(self.values))
-        ranks = Order(self.values[:at], 0).ranks(rows)
-        is_tied = ranks[ours] == ranks[theirs]
+        is_tied = np.ones(len(ours), np.bool_)
+        for keys in Order(self.values[:at], 0)._sortable_cells(rows):
+            is_tied &= keys[ours] == keys[theirs]
         if self.blurs:
             numbers = rows.values(self.values[at].number).astype(object)
             is_tied &= np.abs(numbers[ours] - numbers[theirs]) <= self.blurs[at].gap
@@ -163,7 +164,14 @@ class Order:
 
     def ranks(self, rows: Rows) -> Places:
         """The rank of each row, for the prover."""
+        return integers.ranks(self._sortable_cells(rows), rows.count)
 
+    def sorted_rows(self, rows: Rows) -> Places:
+        """The live rows in this order, and tied ones as they lie in their space; for the prover."""
+        live = np.flatnonzero(rows.mask)
+        return live[integers.stable_order([keys[live] for keys in self._sortable_cells(rows)], len(live))]
+
+    def _sortable_cells(self, rows: Rows) -> list[Integers]:
         def sortable_cells(value: Value) -> Integers:
             numbers = rows.values(value.number)
             if value.divisor == ONE:
@@ -173,7 +181,7 @@ class Order:
             places = {each: at for at, each in enumerate(sorted({*fractions}))}
             return np.array([places[each] for each in fractions])
 
-        return integers.ranks([*map(sortable_cells, self.values)], rows.count)
+        return [*map(sortable_cells, self.values)]
 
 
 def _order_error(value: Value) -> Unsupported:

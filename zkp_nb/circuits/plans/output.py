@@ -177,6 +177,11 @@ def _match_rows(
     live = np.flatnonzero(rows.mask)
     if len(live) != target.space.held:
         raise StatementFalse(f"The plan gives {len(live):,} rows, and the table has {target.count:,}.")
+    if placement.order.values and not any(pair.inexact for pair in tied):
+        # Most sorts are stable, or have no ties. That saves ranking every column of both tables.
+        places = placement.order.sorted_rows(rows)
+        if placement.has_rows_at(places, target, pairs):
+            return places
     own, given = _joint_ranks(rows, target, pairs)
     if not np.array_equal(np.sort(own), np.sort(given)):
         raise StatementFalse("The table does not have the rows that the plan gives.")

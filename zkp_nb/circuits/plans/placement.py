@@ -2,7 +2,7 @@
 
 from __future__ import annotations
 
-from collections.abc import Callable, Sequence
+from collections.abc import Callable, Iterable, Sequence
 from functools import cache
 
 from zkp_nb.circuits.plans.constraints import Copy, Zero
@@ -102,11 +102,29 @@ class Placement:
     def _check(self, target: Rows, ours: Sequence[Term], theirs: Sequence[Term], places: Places) -> None:
         if (count := int(self.rows.mask.sum())) != target.space.held:
             raise StatementFalse(f"The plan gives {count:,} rows, and the table has {target.count:,}.")
-        for a, b in zip(ours, theirs, strict=True):
-            if count == self.rows.space.held and self.rows.circuit.are_equal_columns(a.wire, b.wire):
+        if not self.has_rows_at(places, target, zip(ours, theirs, strict=True)):
+            raise StatementFalse("The table does not have the rows that the plan gives, in their order.")
+
+    def has_rows_at(self, places: Places, target: Rows, pairs: Iterable[tuple[Term, Term]]) -> bool:
+        """Whether each term of ours has, at these places, the values of its partner in the target; for the prover."""
+        space, circuit = self.rows.space, self.rows.circuit
+        is_in_place = space is target.space and np.array_equal(places, np.arange(space.held))
+        for ours, theirs in pairs:
+            if ours.constant is not None and ours == theirs:
                 continue
-            if not np.array_equal(self.rows.space.values(a)[places], target.space.values(b)):
-                raise StatementFalse("The table does not have the rows that the plan gives, in their order.")
+            if is_in_place and circuit.are_equal_columns(ours.wire, theirs.wire):
+                continue
+            if circuit.has_moved_cells(ours.wire, places, theirs.wire):
+                continue
+            if is_in_place and theirs.wire and ours.products:
+                # The codes of floats need Python integers, and their difference does not.
+                linear = (*ours.linear[0], (theirs.wire, -1)), ours.linear[1]
+                is_equal = not space.values(Term(linear, 0, 0, space, ours.products)).any()
+            else:
+                is_equal = np.array_equal(space.values(ours)[places], target.space.values(theirs))
+            if not is_equal:
+                return False
+        return True
 
 
 def _part_terms(column: SourceColumn, rows: Rows) -> list[Term]:

@@ -185,7 +185,7 @@ class Rows:
         return values
 
     def _bit_slice(self, term: Term, start: int, bits: int = MAX_WIDTH) -> Integers:
-        return np.asarray((self.values(term).astype(object) >> start) % 2**bits)
+        return integers.bit_slice(self.values(term), start, bits)
 
     def is_zero(self, term: Term) -> Term:
         """The bit `term == 0`."""

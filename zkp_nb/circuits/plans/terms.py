@@ -2,8 +2,10 @@
 
 from __future__ import annotations
 
+import itertools
 from collections.abc import Callable, Iterable, Iterator
 from dataclasses import dataclass, field
+from math import prod
 from operator import itemgetter
 from typing import Final, NamedTuple, Protocol, TypeAlias
 
@@ -16,6 +18,8 @@ LIMIT: Final = 2**250
 
 MAX_FACTORS: Final = 5
 """Linear forms in one term. With a weight and a result, a constraint on it still fits one proof."""
+
+_MANY_ROWS: Final = 4096
 
 _WIRE: Final = itemgetter(0)
 _COEFFICIENT: Final = itemgetter(1)
@@ -196,31 +200,55 @@ def any_bit(bits: Iterable[Term]) -> Term:
 
 def evaluate(term: Term, rows: int, cells: Callable[[Wire], Integers]) -> Integers:
     """The value on every row."""
-    return _evaluate_with(term, rows, cells, integers.sum_of_products)
+    if rows > _MANY_ROWS and (narrow := _evaluate_expanded(term, rows, cells)) is not None:
+        return narrow
+    return _add_up(products_of(term, rows, cells), rows)
 
 
 def evaluate_words(term: Term, rows: int, cells: Callable[[Wire], Integers]) -> Integers:
     """The value on every row modulo 2^64, as uint64."""
-    return _evaluate_with(term, rows, cells, integers.wrapping_sum).view("uint64")
-
-
-def _evaluate_with(
-    term: Term, rows: int, cells: Callable[[Wire], Integers], total: Callable[[list[Product], int], Integers]
-) -> Integers:
-    def parts(form: Form) -> list[Product]:
-        constant: list[Product] = [(form[1], [])] if form[1] else []
-        return [*((factor, [cells(wire)]) for wire, factor in form[0]), *constant]
 
     def add_up(products: list[Product]) -> Integers:
         match products:
-            case [(1, [column])] if column.dtype == "int64" or (
-                column.dtype == object and total is not integers.wrapping_sum
-            ):
+            case [(1, [column])] if column.dtype == "int64":
                 return column
-        return total(products, rows)
+        return integers.wrapping_sum(products, rows)
 
-    products = [(factor, [add_up(parts(each)) for each in forms]) for factor, forms in term.products]
-    return add_up([*parts(term.linear), *products])
+    products = [(factor, [add_up(_parts(form, cells)) for form in forms]) for factor, forms in term.products]
+    return add_up([*_parts(term.linear, cells), *products]).view("uint64")
+
+
+def products_of(term: Term, rows: int, cells: Callable[[Wire], Integers]) -> list[Product]:
+    """Products that add up to the term, with each of their factors evaluated."""
+    products = _parts(term.linear, cells)
+    for factor, forms in term.products:
+        products.append((factor, [_add_up(_parts(form, cells), rows) for form in forms]))
+    return products
+
+
+def _parts(form: Form, cells: Callable[[Wire], Integers]) -> list[Product]:
+    constant: list[Product] = [(form[1], [])] if form[1] else []
+    return [*((factor, [cells(wire)]) for wire, factor in form[0]), *constant]
+
+
+def _add_up(products: list[Product], rows: int) -> Integers:
+    match products:
+        case [(1, [column])] if column.dtype in ("int64", object):
+            return column
+    return integers.sum_of_products(products, rows)
+
+
+def _evaluate_expanded(term: Term, rows: int, cells: Callable[[Wire], Integers]) -> Integers | None:
+    """The value if it fits int64 although a factor may not, as in a choice between the codes of two floats."""
+    factors = [form for _, forms in term.products for form in forms]
+    if not any(wire.dataset and cells(wire).dtype == "uint64" for form in factors for wire, _ in form[0]):
+        return None
+    products = _parts(term.linear, cells)
+    for factor, forms in term.products:
+        for chosen in itertools.product(*(_parts(form, cells) for form in forms)):
+            coefficient = factor * prod(own for own, _ in chosen)
+            products.append((coefficient, [column for _, columns in chosen for column in columns]))
+    return integers.narrow_sum(integers.with_uniform_coefficients(products), rows)
 
 
 class TooLarge(Unsupported):

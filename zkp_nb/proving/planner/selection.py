@@ -23,6 +23,7 @@ from zkp_nb.formats.plan.operators import (
     Project,
     Scan,
     Sort,
+    Window,
     operators_of,
     tables_of,
 )
@@ -49,7 +50,22 @@ def prefers_operator(readings: Sequence[Result | Plan], rows: int, *, is_filter:
         rows: of the largest input.
     """
     is_unsorted = all(isinstance(reading, Result) and not _is_sorted(reading) for reading in readings)
-    return is_filter or (rows >= LARGE and is_unsorted and not all(map(is_composite, readings)))
+    if is_filter or rows < LARGE or not is_unsorted:
+        return is_filter
+    return not all(is_composite(reading) or _is_window_step(reading) for reading in readings)
+
+
+def _is_window_step(reading: Result | Plan) -> bool:
+    """Whether it only applies windows to one table, as `drop_duplicates` does. No physical operator does that."""
+    steps = [*operators_of(reading.plan if isinstance(reading, Result) else reading)]
+    if not all(isinstance(step, Scan | Project | Filter | Sort | Window) for step in steps):
+        return False
+    # Front ends number the rows of any filter with a window.
+    windows = (step for step in steps if isinstance(step, Window))
+    return any(
+        window.partition or any(measure.function != "row_number" for measure in window.measures)
+        for window in windows
+    )
 
 
 def filter_of(reading: Result | Plan, is_written: Callable[[str], bool]) -> Claim | None:

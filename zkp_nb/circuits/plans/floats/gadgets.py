@@ -92,7 +92,7 @@ def range_check(rows: Rows, term: Term, bits: int) -> Term:
         return term
 
     def cells(start: int) -> Integers:
-        return np.asarray((bigints(rows, term) >> start) & 2**part - 1)
+        return integers.bit_slice(rows.values(term), start, part)
 
     limb = limb_bits(rows.count)
     rest, part = (
