@@ -13,8 +13,8 @@ from zkp_nb.circuits.plans.statement import PlanStatement
 from zkp_nb.formats.bundles import MANIFEST, Manifest
 from zkp_nb.formats.receipt import ReceiptFile
 from zkp_nb.formats.records import DatasetRecord, ProofEntry
+from zkp_nb.methods.proving import circuits
 from zkp_nb.methods.proving import outputs as proving
-from zkp_nb.methods.proving import shared_proofs
 from zkp_nb.proving.planner.fitting import Planned
 from zkp_nb.proving.project import committing, recorder
 
@@ -49,7 +49,7 @@ def shared_job(finished_job, tmp_path_factory):
     with pytest.MonkeyPatch.context() as patch:
         patch.chdir(folder)
         patch.setenv("ZKP_NB_CACHE", str(finished_job.cache))
-        patch.setattr(shared_proofs, "MIN_OUTPUTS", 2)
+        patch.setattr(circuits, "MIN_OUTPUTS", 2)
         Path("total.py").write_text(SCRIPT + SCRIPT.replace("sum", "max").replace("total", "upper"))
         shutil.copy(finished_job.folder / "payroll.csv", folder)
         shutil.copytree(finished_job.folder / "union", "union")
@@ -74,7 +74,7 @@ def is_shared(request):
 def honest(job, is_shared, request, monkeypatch):
     if is_shared:
         monkeypatch.chdir(shutil.copytree(request.getfixturevalue("shared_job"), "shared"))
-        monkeypatch.setattr(shared_proofs, "MIN_OUTPUTS", 2)
+        monkeypatch.setattr(circuits, "MIN_OUTPUTS", 2)
     assert shares_circuit(ReceiptFile.parse(members_of("total.result")[RECEIPT])) == is_shared
     with party("union"):
         yield views_of(zkp.check_result("total.result", "total.agreement"))
@@ -181,7 +181,7 @@ class TestOutputsOfOneCircuit:
         tables = zkp.verify(members_of(forged)[RECEIPT]).published_tables
         assert [table.name for table in tables] == ["upper", "total"]
         assert is_accepted(forged, honest, "reversed")
-        monkeypatch.setattr(shared_proofs, "MIN_OUTPUTS", 3)
+        monkeypatch.setattr(circuits, "MIN_OUTPUTS", 3)
         assert is_accepted(zkp.prove_result("payroll.handover", out="apart"), honest, "apart")
 
     def test_they_cannot_swap_their_names(self, honest, monkeypatch):

@@ -17,7 +17,7 @@ from zkp_nb.formats.methods.template import Template
 from zkp_nb.formats.plan.positions import top_sort
 from zkp_nb.formats.plan.tie_breaks import without_tie_breaks
 from zkp_nb.formats.receipt import ReceiptFile
-from zkp_nb.methods.proving import committed_outputs, shared_proofs
+from zkp_nb.methods.proving import circuits, committed_outputs
 from zkp_nb.parties import result as analyst
 from zkp_nb.proving.project import outputs
 from zkp_nb.proving.project.outputs import OutputStep
@@ -82,7 +82,7 @@ def honest(proven, finished_job, tmp_path, monkeypatch):
 
 def prove_again(monkeypatch, change, is_shared):
     """The check of a result whose prover changes each table, given with its name, before committing it."""
-    monkeypatch.setattr(shared_proofs, "MIN_OUTPUTS", 2 if is_shared else 100)
+    monkeypatch.setattr(circuits, "MIN_OUTPUTS", 2 if is_shared else 100)
     use_result = OutputStep.use_result
     monkeypatch.setattr(
         OutputStep, "use_result", lambda step, table: use_result(step, change(step._name, table))

@@ -57,7 +57,15 @@ def test_marks_a_publication_and_an_agreement_pass_through_one_function(tmp_path
         "check_provable",
     ]
     assert marks == ["marks", *checks]
-    assert publication == ["publication", *checks, "project"]
+    on_article = [
+        "check_unchanged_files",
+        "check_data_files",
+        "check_earlier_figures",
+        "check_earlier_editions",
+        "check_names",
+        "check_kept_outputs",
+    ]
+    assert publication == ["publication", *checks, "article", *on_article, "project"]
     assert agreement == ["agreement", "check_rehearsal", "drop_failed_files"]
 
 

@@ -14,7 +14,7 @@ from tests.parties.conftest import members_of, party
 from zkp_nb.cli import run
 from zkp_nb.errors import ProofRejected, ProvingInterrupted
 from zkp_nb.formats.receipt import ReceiptFile
-from zkp_nb.methods.proving import shared_proofs
+from zkp_nb.methods.proving import circuits, shared_proofs
 from zkp_nb.proving.statements.plans import shared
 from zkp_nb.server.node import verify_with_catalogue
 from zkp_nb.verification.entries import verify_entry
@@ -122,7 +122,7 @@ def test_an_edited_file_fails_although_no_receipt_is_named_after_it(result):
 @pytest.mark.parametrize(("limit", "value", "receipts"), [("MAX_CLAIMS", 7, 2), ("_MAX_CELLS", 110_000, 4)])
 def test_outputs_beyond_a_batch_get_further_receipts(result, monkeypatch, limit, value, receipts):
     monkeypatch.setattr(shared, "MAX_CELLS", 0)  # Each plan then has a circuit of its own.
-    monkeypatch.setattr(shared_proofs, limit, value)
+    monkeypatch.setattr(circuits if limit == "MAX_CLAIMS" else shared_proofs, limit, value)
     audit = zkp.check_result(zkp.prove_result("many.handover", out="again"), "many.agreement")
     assert (audit.status, len(audit.trace.receipts)) == ("confirmed", receipts)
 
@@ -142,7 +142,7 @@ def test_both_verifiers_refuse_the_proofs_for_other_plans(result):
 
 @pytest.mark.slow("methods")
 def test_an_interrupted_run_is_resumed(result, monkeypatch):
-    monkeypatch.setattr(shared_proofs, "MAX_CLAIMS", 5)
+    monkeypatch.setattr(circuits, "MAX_CLAIMS", 5)
 
     def interrupt(stage, *_):
         if "results 6 to 8 of 8" in stage:
@@ -167,7 +167,7 @@ def test_an_interrupted_run_is_resumed(result, monkeypatch):
 
 
 def test_outputs_under_a_rule_share_a_circuit_that_discloses_nothing(job, monkeypatch):
-    monkeypatch.setattr(shared_proofs, "MIN_OUTPUTS", 2)
+    monkeypatch.setattr(circuits, "MIN_OUTPUTS", 2)
     payroll = pd.DataFrame({"sex": [*"FM" * 20, "X"], "pay": range(100, 141)})
     payroll.to_csv("payroll.csv", index=False)
     Path("ruled.py").write_text(

@@ -35,7 +35,7 @@ def finished_story(tmp_path_factory):
     """An article, a question about it, and the answer."""
     folder = tmp_path_factory.mktemp("story")
     # Writing the two pages would take a third of the time. The slow tests write them.
-    no_page = patch("zkp_nb.parties.publication.publishing.write_result_page", return_value=None)
+    no_page = patch("zkp_nb.parties.publication.destinations.write_result_page", return_value=None)
     with chdir(folder), party("author"), no_page:
         staff_table().to_csv("staff.csv", index=False)
         published = publish(prepare(run_notebook(folder, CELLS)), by="Desk")

@@ -22,7 +22,7 @@ from zkp_nb.formats.methods.document import Method
 from zkp_nb.formats.methods.notebook import Notebook, NotebookCell
 from zkp_nb.formats.register import Story
 from zkp_nb.parties.custody.committing import commit_tables
-from zkp_nb.parties.publication import publishing
+from zkp_nb.parties.publication import destinations
 from zkp_nb.parties.publication.author import ensure_key
 from zkp_nb.parties.publication.datasets import with_dataset_ids
 from zkp_nb.parties.publication.editions import EditionRequest
@@ -102,7 +102,7 @@ def test_an_answer_is_reviewed_again_when_it_is_published(story, tmp_path, monke
     assert first.warnings == second.warnings == []
     locked = []
     monkeypatch.setattr(
-        publishing,
+        destinations,
         "write_result_page",
         lambda *_: locked.append(is_locked(project / "publications" / "review")),
     )
@@ -116,7 +116,7 @@ def test_an_answer_is_reviewed_again_when_it_is_published(story, tmp_path, monke
 @pytest.mark.slow("methods")
 def test_an_article_is_compared_again_when_it_is_published(tmp_path, monkeypatch):
     monkeypatch.chdir(tmp_path)
-    monkeypatch.setattr(publishing, "write_result_page", lambda *_: None)
+    monkeypatch.setattr(destinations, "write_result_page", lambda *_: None)
     STAFF.to_csv("staff.csv", index=False)
     with party("author"):
         first, second = (
@@ -490,11 +490,11 @@ def test_a_filed_answer_is_current_only_while_its_article_is(tmp_path, monkeypat
         code, shown = run(capsys, "check", later.link, "--method", first.method.agreement_id)
         assert (code, "same dataset as edition 2 of the article" in shown) == (0, True)
 
-        def file_after_a_withdrawal(path, file_result=publishing.file_result):
+        def file_after_a_withdrawal(path, file_result=destinations.file_result):
             withdraw_publication(first.link, "Wrong", tmp_path)
             file_result(path)
 
-        monkeypatch.setattr(publishing, "file_result", file_after_a_withdrawal)
+        monkeypatch.setattr(destinations, "file_result", file_after_a_withdrawal)
         with pytest.raises(LedgerError, match="published and not withdrawn"):
             publish_answer(reviewed(question.path), Path("late"))
 

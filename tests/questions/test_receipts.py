@@ -85,7 +85,7 @@ def contents_of(result):
 @contextmanager
 def published_article(folder, table, cells=ARTICLE):
     folder.mkdir()
-    no_page = patch("zkp_nb.parties.publication.publishing.write_result_page", return_value=None)
+    no_page = patch("zkp_nb.parties.publication.destinations.write_result_page", return_value=None)
     with chdir(folder), party("author"), no_page:
         table.to_csv("staff.csv", index=False)
         yield Article.read(publish(prepare(run_notebook(folder, cells)), by="Desk").result)

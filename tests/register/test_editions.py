@@ -21,7 +21,7 @@ from zkp_nb.formats.handovers import HandoverStatement
 from zkp_nb.formats.history import History
 from zkp_nb.formats.register import HandoverEvent
 from zkp_nb.ledger.keys import own_signer
-from zkp_nb.parties.publication import publishing
+from zkp_nb.parties.publication import destinations
 from zkp_nb.parties.publication.asking import Console, publish_after_asking
 from zkp_nb.parties.publication.editions import EditionRequest
 from zkp_nb.parties.publication.preparing import prepare
@@ -188,7 +188,7 @@ def test_an_edition_that_fails_leaves_the_story_as_it_is(story, server, monkeypa
     def refuse(_):
         raise LedgerError("The server cannot be reached.")
 
-    monkeypatch.setattr(publishing, "file_result", refuse)
+    monkeypatch.setattr(destinations, "file_result", refuse)
     with member_of(server, "author"):
         with pytest.raises(LedgerError, match="To withdraw it") as raised:
             publish(prepare(Path("pay.ipynb")), edition=EditionRequest("Lost"), out=tmp_path / "lost")
@@ -230,7 +230,7 @@ def test_a_late_handover_does_not_make_new_data_the_same(story, server, monkeypa
     """The author files the new table for the previous edition too, and takes that edition's result down."""
     state = server.register.newest_edition(story.first.method.reference)
     previous = server.register.method(state)
-    file_result = publishing.file_result
+    file_result = destinations.file_result
 
     def file_after_a_handover(path):
         audit = zkp.check_result(path, online=False)
@@ -241,7 +241,7 @@ def test_a_late_handover_does_not_make_new_data_the_same(story, server, monkeypa
         zkp.unpublish_results(previous)
         file_result(path)
 
-    monkeypatch.setattr(publishing, "file_result", file_after_a_handover)
+    monkeypatch.setattr(destinations, "file_result", file_after_a_handover)
     with member_of(server, "author"):
         publish(prepare(written(CORRECTED, rows=40)), edition=EditionRequest("A typo"))
     assert cli.run(["check", story.first.link, "--json"]) == 0

@@ -12,7 +12,7 @@ import zkp_nb as zkp
 from tests.methods.marks.authoring import READ, run_notebook
 from tests.parties.conftest import party
 from tests.signing.site import serving_site
-from zkp_nb.parties.publication import publishing
+from zkp_nb.parties.publication import destinations, publishing
 from zkp_nb.parties.publication.preparing import prepare
 from zkp_nb.parties.publication.requesting import write_request
 
@@ -23,7 +23,7 @@ CELLS = [READ, "print(staff.groupby('sex').pay.sum())"]
 @contextmanager
 def without_page():
     """Writing a page takes seconds, and most tests open none."""
-    with patch.object(publishing, "write_result_page", return_value=None):
+    with patch.object(destinations, "write_result_page", return_value=None):
         yield
 
 

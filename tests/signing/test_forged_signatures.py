@@ -20,7 +20,7 @@ from zkp_nb.formats.seals import seal_of
 from zkp_nb.formats.signed_datasets import SignerList
 from zkp_nb.ledger.keys import required_signer
 from zkp_nb.parties import result
-from zkp_nb.parties.publication import publishing, requesting
+from zkp_nb.parties.publication import requesting, reviewed
 from zkp_nb.parties.publication.preparing import prepare
 from zkp_nb.parties.publication.signed_datasets import SignedDatasets
 from zkp_nb.parties.signing.inspecting import inspect_request
@@ -39,7 +39,7 @@ def unchecked():
 
 def publish_with(statement, publication, **options):
     """Publishes with this statement on every source, whatever its dataset is."""
-    honest = publishing.with_dataset_ids
+    honest = reviewed.with_dataset_ids
 
     def with_statement(method, datasets):
         method = honest(method, datasets)
@@ -49,7 +49,7 @@ def publish_with(statement, publication, **options):
         }
         return method._with_fields(sources=sources)
 
-    with unchecked(), patch.object(publishing, "with_dataset_ids", with_statement):
+    with unchecked(), patch.object(reviewed, "with_dataset_ids", with_statement):
         return publish(publication, "forged", **options)
 
 
@@ -165,18 +165,21 @@ def test_a_signed_decoy_beside_an_unsigned_table(story):
 
 def test_valid_proofs_that_the_author_did_not_make(story, tmp_path):
     """Under their own setup, the signer can prove any figure. Their proofs of the true ones stand in for those."""
-    honest = publishing.prove_signed_files
+    honest = reviewed.prove_own_result
 
-    def prove_twice(project, method, files, review, target, *others):
+    def prove_twice(project, method, frames, target, *others):
         with (
             party("editor"),
             unchecked(),
             closing(result.open_proving_project(tmp_path / "signer", method)) as own,
         ):
-            honest(own, method, files, review, Path("forged.result"), *others)
-        return honest(project, method, files, review, target, *others)
+            for table in project.workspace.tables.adopted():
+                dataset = project.workspace.recorder.dataset(table.record)
+                own.adopt(frames[table.record.name], dataset.receipt, project.opening(dataset))
+            honest(own, method, frames, Path("forged.result"), *others)
+        return honest(project, method, frames, target, *others)
 
-    with patch.object(publishing, "prove_signed_files", prove_twice):
+    with patch.object(reviewed, "prove_own_result", prove_twice):
         published = publish(story.publication)
     forged = replace(published, result=Path("forged.result"))
     for seal in (members_of(forged.result)[SEAL], members_of(published.result)[SEAL], b"x", None):

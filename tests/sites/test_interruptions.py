@@ -15,7 +15,7 @@ import zkp_nb as zkp
 from tests.parties.conftest import party
 from tests.sites.conftest import files_of, go_back
 from zkp_nb.errors import LedgerError, ReceiptError
-from zkp_nb.parties.publication.result_files import page_beside, replacing_result
+from zkp_nb.parties.result_files import page_beside, replacing_result
 from zkp_nb.parties.sites import swapping
 
 SITE = Path("host/news")

@@ -8,7 +8,7 @@ from typing import TYPE_CHECKING
 from zkp_nb.errors import MethodError
 from zkp_nb.formats.handovers import HandoverStatement
 from zkp_nb.formats.methods.document import Method
-from zkp_nb.formats.register import HandoverEvent, Story
+from zkp_nb.formats.register import HandoverEvent
 
 if TYPE_CHECKING:
     from zkp_nb.ledger.register import RegisterClient
@@ -20,23 +20,9 @@ def filed_state(method: Method) -> AgreementState | None:
     return register_client(method).state() if method.ledger else None
 
 
-def filed_story(method: Method) -> Story:
-    """The register's index of a publication."""
-    return register_client(method).story()
-
-
-def filed_method(known: Method, reference: str) -> Method:
-    """The method with a reference, from the register of a known one. That one is returned as it is."""
-    from zkp_nb.ledger.register import download_method
-
-    assert known.ledger
-    return known if reference == known.reference else download_method(known.ledger.address, reference)
-
-
 def file_handovers(method: Method, statements: Sequence[HandoverStatement]) -> None:
-    """Files all of the statements, or none. A site files them with their result."""
-    if not method._site:
-        register_client(method).file_custody([HandoverEvent(statement=statement) for statement in statements])
+    """Files all of the statements, or none."""
+    register_client(method).file_custody([HandoverEvent(statement=statement) for statement in statements])
 
 
 def register_client(method: Method, *, is_typed: bool = False) -> RegisterClient:

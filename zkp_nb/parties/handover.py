@@ -254,7 +254,7 @@ def write_handover(
             METHOD: method.to_bytes(),
             setup.name: setup,
         }
-        if (review := analysts_review(preview)) is not None:
+        if (review := _analysts_review(preview)) is not None:
             members[REVIEW] = "\n".join(review).encode()
         statements: list[HandoverStatement] = []
         for number, (handovers, content) in enumerate(zip(outcome.signed, contents, strict=True)):
@@ -287,7 +287,7 @@ def write_handover(
     )
 
 
-def analysts_review(preview: HandoverPreview) -> list[str] | None:
+def _analysts_review(preview: HandoverPreview) -> list[str] | None:
     """The warnings for whoever proves the result; None unless every figure was reviewed."""
     warnings = preview._decision.analysts_warnings()
     return None if warnings is None else [*warnings, *preview._doubts]

@@ -29,14 +29,15 @@ from zkp_nb.formats.handovers import HandoverStatement
 from zkp_nb.formats.methods.document import Method
 from zkp_nb.formats.seals import needs_seal, seal_of
 from zkp_nb.ledger.keys import required_signer
-from zkp_nb.methods.proving.outputs import ProvenOutputs, prove_outputs
+from zkp_nb.methods.proving.circuits import MIN_OUTPUTS
+from zkp_nb.methods.proving.outputs import ProvingOptions, prove_outputs
 from zkp_nb.methods.proving.resuming import FinishedReceipts
-from zkp_nb.methods.proving.shared_proofs import MIN_OUTPUTS
 from zkp_nb.methods.proving.sources import adopted_frames, handed_over_part, save_unread_sources
 from zkp_nb.parties.custody.handover import adopt_file
 from zkp_nb.parties.encryption import open_encrypted
 from zkp_nb.parties.filing import filed_state
 from zkp_nb.parties.register import file_result
+from zkp_nb.parties.result_files import page_beside
 from zkp_nb.parties.setups import under_setup
 from zkp_nb.parties.sizes import check_unpacked_size
 from zkp_nb.progress import Progress, with_progress_bar
@@ -44,7 +45,6 @@ from zkp_nb.proving.local import LocalProver
 from zkp_nb.proving.project import Project
 from zkp_nb.proving.setup_headers import holds_bases
 from zkp_nb.util.connection import current_connection, using_connection
-from zkp_nb.util.files import save
 from zkp_nb.util.scratch import confidential_folder
 from zkp_nb.util.shared_work import sharing_work
 from zkp_nb.util.text import printable
@@ -129,9 +129,12 @@ def prove_result(
             stack.enter_context(_loading_bases(project))
         if filed:
             filed.check_current(statement_ids(statements))
-        covered = handed_over_part(project, method)
-        comparison = _compare_script(script, project, covered, progress) if script else []
-        result = _write_result(project, method, target, _review_in(bundles), progress, announce)
+        frames = {name: frame for name, (_, frame) in adopted_frames(project.workspace, method).items()}
+        comparison = (
+            _compare_script(script, handed_over_part(project, method), frames, progress) if script else []
+        )
+        options = ProvingOptions(progress=progress, review=_review_in(bundles), announce=announce)
+        result = _write_result(project, method, frames, target, options)
     try:
         if filed:
             file_result(target)
@@ -142,7 +145,7 @@ def prove_result(
 
 def _renew_page(result: Path, method: Method) -> Path | None:
     """Writes the page beside a result again, if there is one, and returns its path. A failure is only a warning."""
-    page = result.with_name(f"{result.name}.html")
+    page = page_beside(result)
     if not page.exists():
         return None
     from zkp_nb.views.page.result_page import write_result_page  # Proving alone needs no pages.
@@ -156,86 +159,78 @@ def _renew_page(result: Path, method: Method) -> Path | None:
 
 
 @sharing_work()
-def prove_signed_files(
+def prove_own_result(
     project: Project,
     method: Method,
-    files: Iterable[Path],
-    review: Sequence[str] | None,
+    frames: Mapping[str, object],
     target: Path,
-    progress: Progress | None,
+    options: ProvingOptions,
     article: Method | None = None,
 ) -> Audit:
-    """As `prove_result`, for an author who has just signed the files in this project. Nothing is filed.
+    """As `prove_result`, for an author who has just signed these frames in this project. Nothing is filed.
 
     It does not resume: the receipts of an earlier attempt carry handovers for another agreement.
 
     Args:
+        target: a temporary file, since it is written before it is checked.
         article: if the method is an answer, the method that it is about.
 
     Returns:
         The check of the file by a reader who has no id, without its standing at a ledger.
     """
     with confidential_folder() as scratch:
-        _adopt_sources(project, method, files)
-        proven = _prove(project, method, scratch, review, progress)
-        unchecked = scratch / target.name
-        members = _members(method, proven, scratch, article)
+        members, _ = _prove_members(project, method, frames, scratch, options, article)
         if needs_seal(method, article):
             members[SEAL] = seal_of(members, required_signer())
-        write_bundle(unchecked, "result", members)
-        checked = without_standing(check_result(unchecked, online=False))
-        if failures := [finding for finding in checked.failures if finding.status == "failed"]:
-            raise MethodError(_WOULD_FAIL, why=failures[0].detail)
-        save(target, target.suffix, unchecked.read_bytes(), "The result")
+        write_bundle(target, "result", members)
+    checked = without_standing(check_result(target, online=False))
+    if failures := [finding for finding in checked.failures if finding.status == "failed"]:
+        raise MethodError(_WOULD_FAIL, why=failures[0].detail)
     return checked
 
 
 def _write_result(
     project: Project,
     method: Method,
+    frames: Mapping[str, object],
     target: Path,
-    review: Sequence[str] | None,
-    progress: Progress | None,
-    announce: Callable[[str], object] | None,
+    options: ProvingOptions,
 ) -> ResultFile:
     """Proves the outputs from the adopted sources, audits them, and writes the file."""
     finished = FinishedReceipts(target)
     with confidential_folder() as scratch:
-        proven = _prove(project, method, scratch, review, progress, finished, announce)
+        members, disclosed = _prove_members(
+            project, method, frames, scratch, replace(options, finished=finished)
+        )
         checked = audit(scratch / FILES, {"method": {"file": method, "id": method.agreement_id}})
         checked = without_standing(checked)
         if checked.ok:
-            write_bundle(target, "result", _members(method, proven, scratch))
+            write_bundle(target, "result", members)
     finished.remove()
     if not checked.ok:
         raise MethodError(_WOULD_FAIL, why=checked.failures[0].detail)
     tables = {table.name: table for table in checked.trace.published.values()}
     statements = tuple(checked.handovers.values())
-    return ResultFile(target, method, tables, statements, proven.disclosed, checked._shown)
+    return ResultFile(target, method, tables, statements, disclosed, checked._shown)
 
 
-def _prove(
+def _prove_members(
     project: Project,
     method: Method,
+    frames: Mapping[str, object],
     scratch: Path,
-    review: Sequence[str] | None,
-    progress: Progress | None,
-    finished: FinishedReceipts | None = None,
-    announce: Callable[[str], object] | None = None,
-) -> ProvenOutputs:
+    options: ProvingOptions,
+    article: Method | None = None,
+) -> tuple[dict[str, Path | bytes], Disclosure]:
+    """Proves what the handovers cover, and returns the members of the result, with all that they make public."""
     covered = handed_over_part(project, method)
-    proven = prove_outputs(project, covered, scratch / FILES, progress, finished, announce, review)
-    proven.paths.extend(save_unread_sources(project, covered, scratch / FILES))
-    return proven
-
-
-def _members(
-    method: Method, proven: ProvenOutputs, scratch: Path, article: Method | None = None
-) -> dict[str, Path | bytes]:
+    proven = prove_outputs(project, covered, frames, scratch / FILES, options)
     members: dict[str, Path | bytes] = {METHOD: method.to_bytes()}
     if article:
         members[ARTICLE] = article.to_bytes()
-    return members | {path.relative_to(scratch).as_posix(): path for path in proven.paths}
+    for path in (*proven.paths, *save_unread_sources(project, covered, scratch / FILES)):
+        members[path.relative_to(scratch).as_posix()] = path
+    return members, proven.disclosed
 
 
 def _loading_bases(project: Project) -> AbstractContextManager[None]:
@@ -259,14 +254,13 @@ def open_proving_project(folder: Path, method: Method) -> Project:
 
 
 def _compare_script(
-    script: str | os.PathLike[str], project: Project, method: Method, progress: Progress | None
+    script: str | os.PathLike[str], method: Method, frames: Mapping[str, object], progress: Progress | None
 ) -> list[str]:
     from zkp_nb.methods.marks.agreed_script import compare_script  # Proving alone needs no compiler.
 
     if progress:
         progress("Comparing the script", 0, 0)
-    tables = {name: frame for name, (_, frame) in adopted_frames(project.workspace, method).items()}
-    return compare_script(method, os.fspath(script), tables)
+    return compare_script(method, os.fspath(script), frames)
 
 
 def _review_in(bundles: Sequence[Bundle]) -> list[str] | None:

@@ -38,12 +38,6 @@ def sharing_work(kept: SharedResults | None = None) -> Iterator[None]:
         _RESULTS.reset(token)
 
 
-def shared_store(owner: object) -> dict[Hashable, Any]:
-    """A dictionary through which one step hands results to a later one. Outside `sharing_work` it is a new one."""
-    scope = _RESULTS.get()
-    return {} if scope is None else scope.setdefault(owner, {})
-
-
 class Identity:
     """A key that stands for one object, which it keeps alive."""
 

@@ -3,7 +3,6 @@
 from __future__ import annotations
 
 from collections.abc import Hashable, Iterator, Mapping, Sequence
-from contextlib import nullcontext, suppress
 from dataclasses import replace
 from typing import NamedTuple, TypeAlias
 
@@ -11,19 +10,21 @@ from zkp_nb.errors import ZkpError
 from zkp_nb.formats.methods.document import Method
 from zkp_nb.formats.methods.output_rules import guarded_output
 from zkp_nb.formats.output_rules.overlaps import Overlap
-from zkp_nb.formats.output_rules.rule import OutputRule
-from zkp_nb.formats.plan.guards import with_guards
 from zkp_nb.formats.plan.operators import Plan, tables_of
-from zkp_nb.formats.plan.sharing import check_limits
 from zkp_nb.methods.assembly.blanking.templates import NOT_BLANKED, cannot_be_blanked
-from zkp_nb.methods.assembly.output_rules import check_together, with_checks
+from zkp_nb.methods.assembly.output_rules import check_together
 from zkp_nb.methods.checks.report import DUMMY, CheckReport, Difference, condition_cause
 from zkp_nb.methods.evaluation.comparison import typed_like_sources
 from zkp_nb.methods.evaluation.output_files import files_of, rehearse_writing
 from zkp_nb.methods.evaluation.outputs import Evaluation
 from zkp_nb.methods.evaluation.published import published_rows
-from zkp_nb.methods.proving.committed_outputs import hand_on_results
-from zkp_nb.methods.proving.shared_proofs import can_share_proofs
+from zkp_nb.methods.proving.circuits import (
+    MethodCircuit,
+    RehearsedWork,
+    build_circuits,
+    can_share_proofs,
+    circuit_settings,
+)
 from zkp_nb.proving.bound_table import uncommitted
 from zkp_nb.proving.evaluation.plans import (
     ConditionFailed,
@@ -32,10 +33,8 @@ from zkp_nb.proving.evaluation.plans import (
     key_on,
     unwrap,
 )
-from zkp_nb.proving.project.output_rules import fit_with_rule
-from zkp_nb.proving.project.outputs import fit_plan
-from zkp_nb.proving.statements.plans.settings import publishing_values, strict_plans, withholding_choices
-from zkp_nb.proving.statements.plans.shared import PlanResult, share_circuits
+from zkp_nb.proving.project.outputs import OutputClaim
+from zkp_nb.proving.statements.plans.shared import Evaluate, PlanResult
 from zkp_nb.proving.statements.plans.statement import Evaluation as CircuitEvaluation
 from zkp_nb.proving.statements.plans.strict_types import with_strict_types
 from zkp_nb.table import from_frame
@@ -79,7 +78,7 @@ def rehearse(evaluation: Evaluation, report: CheckReport) -> CheckReport:
     )
     claims = _claims_of(evaluation)
     guards = {guarded_output(method): [overlap.guard for overlap in overlaps]}
-    circuits = _build_circuits(method, claims, evaluation.tables, guards)
+    circuits = _circuits_of(evaluation, claims, publishes_values=False, guards=guards)
     differences = [*_rehearse_files(method, claims, circuits)]
     return replace(report, notes=(*report.notes, *notes)).with_differences(differences or refusals)
 
@@ -89,18 +88,19 @@ def rehearse_figures(evaluation: Evaluation) -> CheckReport:
     return CheckReport().with_differences(_rehearse_files(evaluation.method, _claims_of(evaluation), {}))
 
 
-def rehearse_withheld(evaluation: Evaluation) -> dict[str, Circuit]:
-    """The circuits of a method without an output rule, if its prover withholds its choices. No witness is kept."""
-    with withholding_choices():
-        return _build_circuits(evaluation.method, _claims_of(evaluation), evaluation.tables, {})
+def rehearse_answer(evaluation: Evaluation) -> dict[str, Circuit]:
+    """Builds the circuits of an answer, whose prover withholds its choices. No witness is kept."""
+    return _circuits_of(evaluation, _claims_of(evaluation), publishes_values=False)
 
 
-def rehearse_for_proof(evaluation: Evaluation) -> dict[str, Circuit]:
-    """The other part. If the same command then proves this method, it takes over the figures and the witness."""
-    method = evaluation.method
-    hand_on_results(map(evaluation.result_of, method.outputs), evaluation.tables)
-    with publishing_values():
-        return _build_circuits(method, _claims_of(evaluation), evaluation.tables, {}, keeps_witness=True)
+def rehearse_for_proof(evaluation: Evaluation) -> tuple[dict[str, Circuit], RehearsedWork]:
+    """The other part. It also returns the figures and the witness, which a proof of this method can take over."""
+    results = map(evaluation.result_of, evaluation.method.outputs)
+    work = RehearsedWork(
+        {key_on(result.plan, evaluation.tables): result for result in results if result.plan}
+    )
+    evaluate = work.witness.evaluate_and_keep
+    return _circuits_of(evaluation, _claims_of(evaluation), publishes_values=True, evaluate=evaluate), work
 
 
 def rehearse_new_circuits(evaluation: Evaluation, known: dict[Hashable, Circuit]) -> dict[str, Circuit]:
@@ -112,11 +112,10 @@ def rehearse_new_circuits(evaluation: Evaluation, known: dict[Hashable, Circuit]
         name: (key_on(unwrap(claim).plan, tables), can_share_proofs(method)) for name, claim in claims.items()
     }
     new = {name: claim for name, claim in claims.items() if keys[name] not in known}
-    with publishing_values():
-        circuits = _build_circuits(method, new, tables, {})
-        has_failed = any(isinstance(circuit, str) for circuit in circuits.values())
-        if has_failed and len(new) < len(claims) and can_share_proofs(method):
-            circuits = _build_circuits(method, claims, tables, {})  # It may pass in a shared circuit.
+    circuits = _circuits_of(evaluation, new, publishes_values=True)
+    has_failed = any(isinstance(circuit, str) for circuit in circuits.values())
+    if has_failed and len(new) < len(claims) and can_share_proofs(method):
+        circuits = _circuits_of(evaluation, claims, publishes_values=True)  # It may pass in a shared circuit.
     for name, key in keys.items():
         earlier = known.pop(key, "")  # The latest come last.
         known[key] = circuits.get(name, earlier)
@@ -165,24 +164,46 @@ def _cause_of(error: ZkpError, method: Method, output: str) -> str:
     return f"it cannot be published. {error}"
 
 
-def _build_circuits(
-    method: Method,
-    claims: Mapping[str, PlanResult | ZkpError],
-    tables: Tables,
-    guards: Mapping[str, Sequence[Plan]],
+def _circuits_of(
+    evaluation: Evaluation,
+    results: Mapping[str, PlanResult | ZkpError],
     *,
-    keeps_witness: bool = False,
+    publishes_values: bool,
+    guards: Mapping[str, Sequence[Plan]] | None = None,
+    evaluate: Evaluate | None = None,
 ) -> dict[str, Circuit]:
-    circuits: dict[str, Circuit] = dict(_rehearse_together(method, claims, tables, guards, keeps_witness))
-    for name, claim in claims.items():
-        if name in circuits or isinstance(claim, ZkpError):
+    """Builds the circuits of the outputs that have a result, as their proof will.
+
+    Args:
+        guards: by the output that proves them.
+    """
+    method = evaluation.method
+    circuits: dict[str, Circuit] = {}
+
+    def refuse(name: str, error: ZkpError) -> None:
+        circuits[name] = _cause_of(error, method, name)
+
+    def sizes_in(circuit: MethodCircuit) -> dict[str, CircuitSize]:
+        return dict.fromkeys(circuit.plans, CircuitSize.of(circuit.evaluation))
+
+    claims = {}
+    for name, result in results.items():
+        if isinstance(result, ZkpError):
             continue
         try:
-            published_rows(claim.output.table, name)  # An output that is too large takes long to fail later.
-            with strict_plans():
-                circuits[name] = _rehearse_alone(name, claim, tables, method.rule, guards.get(name, ()))
+            rows = published_rows(result.output.table, name)
         except ZkpError as error:
-            circuits[name] = _cause_of(error, method, name)
+            refuse(name, error)
+            continue
+        own_guards = guards.get(name, ()) if guards else ()
+        claims[name] = OutputClaim(
+            result.plan, evaluation.tables, result.output, method.rule, own_guards, rows
+        )
+    with circuit_settings(method, publishes_values=publishes_values):
+        for sizes in build_circuits(
+            claims, sizes_in, refuse, may_share=can_share_proofs(method), evaluate=evaluate
+        ):
+            circuits.update(sizes)
     return circuits
 
 
@@ -197,51 +218,3 @@ def _claim_of(name: str, result: Result, tables: Tables) -> PlanResult | ZkpErro
         return PlanResult(result.plan, sources, uncommitted(output, name))
     except ZkpError as error:
         return error
-
-
-def _rehearse_together(
-    method: Method,
-    claims: Mapping[str, PlanResult | ZkpError],
-    tables: Tables,
-    guards: Mapping[str, Sequence[Plan]],
-    keeps_witness: bool,
-) -> dict[str, CircuitSize]:
-    """Builds the shared circuits of a run, and returns the size for each output that they prove."""
-
-    def sizes_of(group: Mapping[str, CircuitEvaluation]) -> dict[str, CircuitSize]:
-        return dict.fromkeys(group, CircuitSize.of(next(iter(group.values()))))
-
-    if not can_share_proofs(method):
-        return {}
-    checked = {}
-    for name, claim in claims.items():
-        with suppress(ZkpError):  # Its own rehearsal reports it.
-            plan, _, output = unwrap(claim)
-            plan = with_checks(plan, method.rule, guards.get(name, ()), tables)
-            check_limits(plan)
-            checked[name] = PlanResult(plan, {source: tables[source] for source in tables_of(plan)}, output)
-    with withholding_choices() if method.rule else nullcontext():
-        groups = share_circuits(checked, sizes_of, is_rehearsal=keeps_witness)
-        return {name: size for sizes in groups for name, size in sizes.items()}
-
-
-def _rehearse_alone(
-    name: str, claim: PlanResult, tables: Tables, rule: OutputRule | None, guards: Sequence[Plan]
-) -> CircuitSize:
-    """Builds the whole circuit with its witness, which also counts its constraints."""
-    plan = claim.plan
-    sources = {**claim.tables}
-    output = claim.output.table
-    size = CircuitSize.of(fit_plan(plan, sources, output).evaluate(output))
-    if rule:
-        schemas = {source: table.data_names for source, table in sources.items()}
-        sources |= {source: tables[source] for guard in guards for source in tables_of(guard)}
-        with withholding_choices():
-            fit_with_rule(
-                plan,
-                rule,
-                schemas,
-                name,
-                lambda checked: fit_plan(with_guards(checked, guards), sources, output),
-            )
-    return size

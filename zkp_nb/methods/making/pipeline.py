@@ -4,8 +4,8 @@ A source is compiled into a draft. Each check of the purpose then leaves out the
 
     draft = make(ScriptSource(script, options), AGREEMENT)
 
-To add a check, write a function of a draft, and list it in `making.purposes`, in `marks.purposes`, or for an answer in
-`parties.questions.checks`.
+To add a check, write a function of a draft, and list it in `making.purposes`, in `marks.purposes`, for a whole
+article in `parties.publication.checks`, or for an answer in `parties.questions.checks`.
 """
 
 from __future__ import annotations

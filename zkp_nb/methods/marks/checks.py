@@ -72,7 +72,8 @@ def check_provable(draft: NotebookDraft, progress: Progress | None) -> None:
     if kept := draft.editing.kept:
         circuits = rehearse_new_circuits(evaluation, kept.circuits)
     else:
-        circuits = rehearse_for_proof(evaluation)
+        draft.rehearsed.witness.clear()  # Two witnesses may not fit in memory.
+        circuits, draft.rehearsed = rehearse_for_proof(evaluation)
     if isinstance(circuits.get(evaluation.method.row_counts), str):
         draft.row_counts = RowCounts(is_too_large=True)
         check_provable(draft, progress)

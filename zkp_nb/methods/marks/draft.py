@@ -33,6 +33,7 @@ from zkp_nb.methods.marks.outcomes import Outcome
 from zkp_nb.methods.marks.own_content import OwnContent, is_kept
 from zkp_nb.methods.marks.prepared import prepared_files
 from zkp_nb.methods.marks.untyped_text import TypedWords
+from zkp_nb.methods.proving.circuits import RehearsedWork
 from zkp_nb.methods.running.drawings.records import Drawing
 from zkp_nb.table import Table
 from zkp_nb.table.recorded.names import source_name
@@ -61,6 +62,7 @@ class NotebookDraft(ShownDraft):
         remarks: what the comparison says about a result that passes it, by its name.
         unrepeated: the prepared sources for which a second run gave other values.
         circuits: the sizes of the circuits that prove the results.
+        rehearsed: the work on those that their proof can take over.
         reviewer, review: of the results that were left at the last review.
         row_counts: of the steps of those results.
     """
@@ -86,6 +88,7 @@ class NotebookDraft(ShownDraft):
         self.prepared = prepared_files(self.compilation)
         self.unrepeated: set[str] = set()
         self.circuits: Collection[CircuitSize] = ()
+        self.rehearsed = RehearsedWork()
         self.reviewer: Reviewer | None = None
         self.review = Review()
         self.row_counts = RowCounts()

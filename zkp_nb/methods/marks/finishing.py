@@ -27,6 +27,7 @@ from zkp_nb.methods.marks.mark import Mark, tally
 from zkp_nb.methods.marks.own_content import OwnContent
 from zkp_nb.methods.marks.prepared import with_prepared_steps
 from zkp_nb.methods.marks.untyped_text import TypedWords, fixed_texts
+from zkp_nb.methods.proving.circuits import RehearsedWork
 from zkp_nb.proving.evaluation.plans import Tables
 from zkp_nb.util.scratch import LastingFolder
 
@@ -50,7 +51,7 @@ class MarkedNotebook:
         constants: the numbers and strings in the notebook's code.
         written_outputs: the outputs of each table file that is published, by the name of its mark.
         row_counts: publishing adds them to the method.
-        footprint: the rows behind each figure, if the method is for publishing.
+        footprint, rehearsed: the rows behind each figure, and the work for its proof, if it is for publishing.
         data_files: all that the notebook reads as tables, except for public files.
     """
 
@@ -70,6 +71,7 @@ class MarkedNotebook:
     written_outputs: Mapping[str, Sequence[str]] = field(default_factory=dict)
     row_counts: RowCounts = field(default_factory=RowCounts, repr=False)
     footprint: Footprint | None = field(default=None, repr=False)
+    rehearsed: RehearsedWork = field(default_factory=RehearsedWork, repr=False)
     data_files: Sequence[Path] = ()
 
     def lines(self) -> Iterator[str]:
@@ -115,6 +117,7 @@ def finish(
         },
         row_counts=draft.row_counts,
         footprint=footprint,
+        rehearsed=draft.rehearsed if purpose.leaves_footprint else RehearsedWork(),
     )
 
 

@@ -96,5 +96,6 @@ def mark_notebook(
         wanted = draft.wanted_values()
         if kernel_values and wanted and (values := kernel_values(list(wanted))):
             given = {wanted[variable]: path for variable, path in values.items()}
+            draft.rehearsed.witness.clear()
             draft = make(replace(source, given={**source.given, **given}), purpose, progress)
         return finish(draft, purpose, public_files)

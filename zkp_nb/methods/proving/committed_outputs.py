@@ -2,7 +2,7 @@
 
 from __future__ import annotations
 
-from collections.abc import Iterable, Mapping, Sequence
+from collections.abc import Hashable, Iterable, Mapping, Sequence
 from contextlib import suppress
 from typing import NamedTuple
 
@@ -12,8 +12,6 @@ from zkp_nb.formats.methods.headings import names_in_pandas
 from zkp_nb.formats.methods.output_rules import guarded_output, method_overlaps
 from zkp_nb.formats.methods.template import stated_categories
 from zkp_nb.formats.plan import operators as op
-from zkp_nb.formats.published import Rows
-from zkp_nb.methods.assembly.output_rules import with_checks
 from zkp_nb.methods.evaluation.doubtful import DoubtfulOutput
 from zkp_nb.methods.evaluation.library_checks import library_errors
 from zkp_nb.methods.evaluation.output_files import files_of
@@ -33,11 +31,9 @@ from zkp_nb.proving.evaluation.plans import (
     unwrap,
 )
 from zkp_nb.proving.project.output_rules import check_overlaps
-from zkp_nb.proving.project.outputs import OutputStep, unmet_condition_error
+from zkp_nb.proving.project.outputs import OutputClaim, OutputStep, unmet_condition_error
 from zkp_nb.proving.project.workspace import Workspace
 from zkp_nb.proving.statements.plans.evaluator import Reading
-from zkp_nb.proving.statements.plans.shared import PlanResult
-from zkp_nb.util.shared_work import shared_store
 from zkp_nb.verification.disclosure.small_groups import FEW_ROWS
 
 
@@ -45,16 +41,13 @@ class CommittedOutput(NamedTuple):
     """An output that waits for its proof.
 
     Attributes:
-        claim: its plan has the checks of the output rule, if there is one, and `guards` among them.
         labels: how many of its last columns label the rows.
         warnings: of cells that rest on few rows, and of doubtful bins, unless the handover was reviewed.
     """
 
     step: OutputStep
     result: Result
-    claim: PlanResult
-    guards: Sequence[op.Plan]
-    rows: Rows
+    claim: OutputClaim
     labels: int
     warnings: Sequence[str]
 
@@ -63,11 +56,16 @@ def commit_outputs(
     workspace: Workspace,
     method: Method,
     sources: MethodSources,
+    known: Mapping[Hashable, Result],
     progress: Progress | None,
     *,
     is_reviewed: bool = False,
 ) -> dict[str, CommittedOutput]:
-    """Each output once, in the order of the files. They must be proven in the caller's `step_scope`."""
+    """Returns each output once, in the order of the files. They must be proven in the caller's `step_scope`.
+
+    Args:
+        known: results that need no evaluation; see `RehearsedWork`.
+    """
     labels: dict[str, int] = {}
     for layout in (table for file in files_of(method) for table in file.tables):
         labels.setdefault(layout.output, len(layout.index))
@@ -78,7 +76,7 @@ def commit_outputs(
     instances = instantiate_outputs(method.outputs, tables, spellings)
     plans = {name: _unless_failed(instances[name], method, name) for name in steps}
     supports = {} if is_reviewed else _support_plans(plans, tables)
-    results = _evaluate(plans, supports.values(), tables, progress)
+    results = _evaluate(plans, supports.values(), tables, known, progress)
     guards = _guards_across_outputs(method, plans, tables)
     errors = {} if is_reviewed else library_errors(method, plans, tables)
     outputs = {}
@@ -89,26 +87,21 @@ def commit_outputs(
             raise unmet_condition_error(name, error.describe(method.outputs[name]))
         table = steps[name].commit_result(plan, result.table)
         own_guards = guards if name == guarded_output(method) else []
-        checked = with_checks(plan, method.rule, own_guards, tables)
-        claim = PlanResult(checked, {source: tables[source] for source in op.tables_of(checked)}, table)
+        claim = OutputClaim(plan, tables, table, method.rule, own_guards, published_rows(table.table, name))
         counts = _count_small_cells(results.get(supports[name])) if name in supports else None
-        rows = published_rows(table.table, name)
         warnings = () if is_reviewed else warnings_about(name, counts)
         if isinstance(error, DoubtfulOutput):  # Nothing can be left out now.
             warnings = (*warnings, error.warning(name))
-        outputs[name] = CommittedOutput(steps[name], result, claim, own_guards, rows, labels[name], warnings)
+        outputs[name] = CommittedOutput(steps[name], result, claim, labels[name], warnings)
     return outputs
 
 
-def hand_on_results(results: Iterable[Result], tables: Tables) -> None:
-    """Saves `commit_outputs` the evaluation of these results, if the same command goes on to prove them."""
-    known = shared_store(hand_on_results)
-    known.clear()
-    known.update({key_on(result.plan, tables): result for result in results if result.plan})
-
-
 def _evaluate(
-    plans: Mapping[str, op.Project], supports: Iterable[op.Project], tables: Tables, progress: Progress | None
+    plans: Mapping[str, op.Project],
+    supports: Iterable[op.Project],
+    tables: Tables,
+    known: Mapping[Hashable, Result],
+    progress: Progress | None,
 ) -> dict[op.Project, Result | ZkpError]:
     computed: set[op.Project] = set()
 
@@ -121,7 +114,7 @@ def _evaluate(
 
     wanted = [plan for plan in (*plans.values(), *supports) if plan.columns]
     results: dict[op.Project, Result | ZkpError] = {}
-    if known := shared_store(hand_on_results):
+    if known:
         results = {plan: known[key] for plan in wanted if (key := key_on(plan, tables)) in known}
     return results | read_plans({plan: plan for plan in wanted if plan not in results}, tables, read)
 

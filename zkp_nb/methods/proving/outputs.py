@@ -3,8 +3,8 @@
 from __future__ import annotations
 
 from collections.abc import Callable, Iterator, Mapping, Sequence
-from contextlib import contextmanager, nullcontext
-from dataclasses import replace
+from contextlib import contextmanager
+from dataclasses import dataclass, field, replace
 from pathlib import Path
 from typing import NamedTuple
 
@@ -15,12 +15,13 @@ from zkp_nb.formats.receipt import SUFFIX
 from zkp_nb.formats.records import DatasetRecord
 from zkp_nb.ledger import Ledger
 from zkp_nb.methods.evaluation.output_files import files_of, path_in, write_output_file
+from zkp_nb.methods.proving.circuits import RehearsedWork, can_share_proofs, circuit_settings
 from zkp_nb.methods.proving.committed_outputs import CommittedOutput, commit_outputs
 from zkp_nb.methods.proving.effort import effort_of
 from zkp_nb.methods.proving.publishing import hides_values
 from zkp_nb.methods.proving.resuming import FinishedReceipts
-from zkp_nb.methods.proving.shared_proofs import Batches, can_share_proofs
-from zkp_nb.methods.proving.sources import MethodSources, adopted_frames
+from zkp_nb.methods.proving.shared_proofs import Batches
+from zkp_nb.methods.proving.sources import MethodSources
 from zkp_nb.progress import Progress
 from zkp_nb.proving.disclosure.merging import merged_disclosure
 from zkp_nb.proving.project import Project
@@ -37,31 +38,53 @@ class ProvenOutputs(NamedTuple):
     disclosed: Disclosure
 
 
+@dataclass(frozen=True, repr=False)
+class ProvingOptions:
+    """What is known of a method before its proof, and who follows the work.
+
+    Attributes:
+        review: the warnings of the handover's review, which replace a count of the rows behind each cell.
+        accepts_deviations: see `Batches`.
+        finished: the receipts of an interrupted run, which are reused and added to.
+        announce: gets sentences on the work ahead.
+    """
+
+    progress: Progress | None = None
+    review: Sequence[str] | None = None
+    rehearsed: RehearsedWork = field(default_factory=RehearsedWork)
+    accepts_deviations: bool = False
+    finished: FinishedReceipts | None = None
+    announce: Callable[[str], object] | None = None
+
+
 def prove_outputs(
-    project: Project, method: Method, folder: Path, progress: Progress | None,
-    finished: FinishedReceipts | None = None, announce: Callable[[str], object] | None = None,
-    review: Sequence[str] | None = None,
-) -> ProvenOutputs:  # fmt: skip
+    project: Project, method: Method, frames: Mapping[str, object], folder: Path, options: ProvingOptions
+) -> ProvenOutputs:
     """Writes each file of a method below a folder, with the receipts of its tables.
 
     Args:
-        finished: the receipts of an interrupted run, which are reused and added to.
-        announce: gets sentences on the work ahead.
-        review: the warnings of the handover's review, which replace a count of the rows behind each cell.
+        frames: the table that the project has adopted as each source.
 
     Raises:
         MethodError: a source is missing, or an output cannot be proven.
     """
     if not method.outputs:
         return ProvenOutputs([], merged_disclosure([]))
-    adopted = adopted_frames(project.workspace, method)
-    sources = MethodSources(method, {name: frame for name, (_, frame) in adopted.items()})
+    progress = options.progress
+    finished = options.finished
+    announce = options.announce
+    sources = MethodSources(method, frames)
     try:
         with _proving_for(project, method):
             if progress:
                 progress("Computing the results", 0, 0)
             outputs = commit_outputs(
-                project.workspace, method, sources, progress, is_reviewed=review is not None
+                project.workspace,
+                method,
+                sources,
+                options.rehearsed.results,
+                progress,
+                is_reviewed=options.review is not None,
             )
             writer = _Writer(method, folder, outputs)
             for receipt in finished.reusable(outputs) if finished else ():
@@ -75,13 +98,17 @@ def prove_outputs(
                 effort = effort_of([output.result for output in waiting.values()], source_rows)
                 for sentence in effort.sentences():
                     announce(sentence)
-            batches = Batches(project, waiting, len(outputs), progress)
-            for receipt in batches.together() if shares else batches.separately():
+            batches = Batches(
+                project, waiting, len(outputs), progress, accepts_deviations=options.accepts_deviations
+            )
+            for receipt in batches.receipts(options.rehearsed.witness, may_share=shares):
                 if finished:
                     finished.keep(receipt)
                 writer.add(receipt)
         paths, disclosed = writer.write_files()
-        return ProvenOutputs(paths, replace(disclosed, warnings=(*disclosed.warnings, *(review or ()))))
+        return ProvenOutputs(
+            paths, replace(disclosed, warnings=(*disclosed.warnings, *(options.review or ())))
+        )
     except ProvingInterrupted:
         raise
     except ZkpError as error:
@@ -95,11 +122,12 @@ def _proving_for(project: Project, method: Method) -> Iterator[None]:
     with (
         padding_for(method, project.workspace.gate),
         project.workspace.tables.step_scope(),
-        settings.strict_plans(),
-        # A server verifies a proof without the values, so the proof must not rely on them.
-        settings.publishing_values() if isinstance(project.ledger, Ledger) else nullcontext(),
-        # The prover's choices could tell what padding or a suppressed cell hides, or answer an asker's guess.
-        settings.withholding_choices() if hides_values(project, method) or method.about else nullcontext(),
+        circuit_settings(
+            method,
+            # A server verifies a proof without the values, so the proof must not rely on them.
+            publishes_values=isinstance(project.ledger, Ledger),
+            hides_values=hides_values(project, method),
+        ),
     ):
         yield
 

@@ -13,7 +13,7 @@ from typing import NamedTuple
 from zkp_nb.circuits.naming import fence
 from zkp_nb.circuits.statement import Statement
 from zkp_nb.circuits.wording import listed
-from zkp_nb.errors import MethodError
+from zkp_nb.errors import MethodError, ZkpError
 from zkp_nb.formats.methods.document import Method, output_name
 from zkp_nb.formats.methods.files import OutputFile
 from zkp_nb.formats.output_rules.rule import OutputRule
@@ -22,14 +22,16 @@ from zkp_nb.formats.records import DatasetRecord
 from zkp_nb.ledger import Ledger
 from zkp_nb.methods.evaluation.output_files import rehearse_writing, write_output_file
 from zkp_nb.methods.evaluation.published import check_published_file, published_rows
+from zkp_nb.methods.proving.circuits import build_circuits, circuit_settings
 from zkp_nb.methods.proving.results import compute_output
 from zkp_nb.progress import Progress
 from zkp_nb.proving.disclosure.small_cells import small_cell_warnings
+from zkp_nb.proving.planner.fitting import Planned
 from zkp_nb.proving.project import Project
 from zkp_nb.proving.project.output_rules import padding_for
 from zkp_nb.proving.project.outputs import Computation, OutputStep
 from zkp_nb.proving.project.released_tables import note_release
-from zkp_nb.proving.statements.plans.settings import publishing_values, withholding_choices
+from zkp_nb.proving.statements.plans.settings import publishes_values, publishing_values, withholding_choices
 from zkp_nb.receipt import Dataset, Receipt
 from zkp_nb.table import Table
 from zkp_nb.table.frames import as_frame
@@ -121,9 +123,21 @@ class OutputTable:
         with self.step(method, progress) as step:
             if method and self.is_computed_by(method):
                 compute_output(step, method, self.name, self.frame)
-            elif check and not method:
+                with circuit_settings(method, publishes_values=publishes_values()):
+                    return step.prove_fitted(self._circuit_of(step), check, self.proven, on_statement)
+            if check and not method:
                 self._prepare_without_method(step)
             return step.prove(check, self.rule, self.proven, on_statement)
+
+    def _circuit_of(self, step: OutputStep) -> Planned:
+        """Builds the circuit of the method's result, and returns the plan that it proves."""
+
+        def refuse(_: str, error: ZkpError) -> None:
+            raise step.unprovable_error(error) from None
+
+        claims = {self.name: step.claim_result(self.rule)}
+        (planned,) = build_circuits(claims, lambda circuit: circuit.plans[self.name], refuse)
+        return planned
 
     def _prepare_without_method(self, step: OutputStep) -> None:
         """Lets a subclass adjust the step of a frame that is published by its own code."""

@@ -16,6 +16,7 @@ from zkp_nb.circuits.statement import Statement, parse
 from zkp_nb.errors import ZkpError
 from zkp_nb.formats.receipt import ReceiptFile
 from zkp_nb.formats.records import ProofEntry
+from zkp_nb.methods.proving.circuits import checked_result
 from zkp_nb.methods.proving.committed_outputs import CommittedOutput
 from zkp_nb.receipt import Receipt
 from zkp_nb.verification.verdict import verify
@@ -63,5 +64,5 @@ class FinishedReceipts:
 def _proves(statement: Statement, output: CommittedOutput | None) -> bool:
     if output is None or not isinstance(statement, PlanStatement):
         return False
-    inputs = tuple(table.dataset_id for table in output.claim.tables.values())
-    return statement.plan == output.claim.plan and statement.inputs == inputs
+    plan, tables, _ = checked_result(output.claim)
+    return statement.plan == plan and statement.inputs == tuple(table.dataset_id for table in tables.values())

@@ -6,17 +6,15 @@ batch is a conjunction of circuits, which still have one quotient, one range tab
 
 from __future__ import annotations
 
-from collections.abc import Callable, Iterable, Iterator, Mapping
+from collections.abc import Iterator, Mapping
 from dataclasses import replace
-from typing import Final, TypeVar
+from typing import Final
 
-from zkp_nb.circuits.conjunctions import MAX_CLAIMS
-from zkp_nb.circuits.programs.program import MAX_LARGE_PROOF
 from zkp_nb.circuits.statement import Statement
-from zkp_nb.formats.methods.document import Method
-from zkp_nb.formats.plan.sharing import to_shared
+from zkp_nb.errors import ZkpError
 from zkp_nb.formats.published import PublishedValues, Rows
 from zkp_nb.formats.records import canonical_json
+from zkp_nb.methods.proving.circuits import MAX_BYTES, Batch, MethodCircuit, build_circuits
 from zkp_nb.methods.proving.committed_outputs import CommittedOutput
 from zkp_nb.progress import Progress
 from zkp_nb.proving.local import LocalProver
@@ -24,15 +22,9 @@ from zkp_nb.proving.planner.fitting import Planned
 from zkp_nb.proving.project import Project
 from zkp_nb.proving.statements.conjunctions import conjunction
 from zkp_nb.proving.statements.plans import settings
-from zkp_nb.proving.statements.plans.shared import check_size_for_any_prover, share_circuits
-from zkp_nb.proving.statements.plans.statement import Evaluation
+from zkp_nb.proving.statements.plans.shared import KeptWitness, check_size_for_any_prover
 from zkp_nb.receipt import Dataset, Receipt
 from zkp_nb.util.garbage import free_dead_arrays
-
-Item = TypeVar("Item")
-
-MIN_OUTPUTS: Final = 8
-"""Fewer outputs have a receipt each, which released programs rely on."""
 
 _MAX_CELLS: Final = 4_000_000
 """The witness cells of a conjunction of circuits, which bound the prover's memory."""
@@ -40,77 +32,88 @@ _MAX_CELLS: Final = 4_000_000
 _PROOF_COLUMNS: Final = 8
 """About how many further columns the proof of a plan adds to its largest table."""
 
-_MAX_BYTES: Final = 1024 * 1024
-"""The estimated size of a batch's receipt. A verifier reads up to four times as much."""
-
 _BYTES_PER_COLUMN: Final = 400
 """A generous estimate for a column's record and its part of the proofs."""
 
 
-def can_share_proofs(method: Method) -> bool:
-    """Whether `Batches.together` suits a method."""
-    if (
-        method.about
-    ):  # Which outputs can share a circuit depends on the data, and an answer must not show that.
-        return False
-    is_large = len(method._result_outputs) >= MIN_OUTPUTS
-    return is_large and method.version > 1 and settings.max_proof() == MAX_LARGE_PROOF
-
-
 class Batches:
-    """Proves committed outputs, inside `strict_plans` and `publishing_values`.
+    """Proves committed outputs, inside `circuit_settings`.
 
     Args:
         total: the number of the method's outputs, with those that have a receipt already.
+        accepts_deviations: the owner of the data has seen what choices that cannot be withheld will tell.
     """
 
     def __init__(
-        self, project: Project, outputs: Mapping[str, CommittedOutput], total: int, progress: Progress | None
+        self,
+        project: Project,
+        outputs: Mapping[str, CommittedOutput],
+        total: int,
+        progress: Progress | None,
+        *,
+        accepts_deviations: bool = False,
     ) -> None:
         self._project = project
         self._waiting = {**outputs}
         self._total = total
         self._progress = progress
+        self._accepts_deviations = accepts_deviations
 
-    def separately(self) -> Iterator[Receipt]:
-        """Yields a receipt for each output."""
-        for name in [*self._waiting]:
-            yield self._prove({name: self._state_alone(name)})
+    def receipts(self, witness: KeptWitness, *, may_share: bool) -> Iterator[Receipt]:
+        """Yields a receipt for each output or, if they may share proofs, as few as the limits allow."""
+        outcomes = build_circuits(
+            {name: output.claim for name, output in self._waiting.items()},
+            self._use,
+            self._refuse,
+            may_share=may_share,
+            evaluate=witness.take_or_evaluate,
+            announce=self._announce,
+        )
+        batch = Batch()
+        statements: dict[str, Statement] = {}
+        for outcome in outcomes:
+            if isinstance(outcome, Receipt):
+                yield outcome
+                continue
+            name, statement = outcome
+            load = _load_of(self._project, statement, self._waiting[name].claim.rows)
+            if not batch.has_room(load):
+                yield self._prove(statements)
+                batch = Batch()
+                statements = {}
+            batch.add(name, load)
+            statements[name] = statement
+        if statements:
+            yield self._prove(statements)
 
-    def together(self) -> Iterator[Receipt]:
-        """Yields as few receipts as the limits allow."""
-        for names in _batches_of([*self._waiting], lambda name: _bytes_of(self._waiting[name]) / _MAX_BYTES):
-            if progress := self._progress_of(len(names)):
-                progress("Building the circuit", 0, 0)
-            yield from share_circuits({name: self._waiting[name].claim for name in names}, self._prove_shared)
-        if settings.withholds_choices():  # A conjunction of circuits cannot read a padded table.
-            yield from self.separately()
-        stated = ((name, self._state_for_batch(name)) for name in [*self._waiting])
-        for batch in _batches_of(
-            stated, lambda pair: _load_of(self._project, pair[1], self._waiting[pair[0]].rows)
-        ):
-            yield self._prove(dict(batch))
+    def _use(self, circuit: MethodCircuit) -> Receipt | tuple[str, Statement]:
+        """Proves a circuit. For one that joins others in a receipt, it returns the output with its statement."""
+        if circuit.kind == "shared":
+            return self._prove_shared(circuit)
+        ((name, planned),) = circuit.plans.items()
+        if not self._accepts_deviations:
+            self._waiting[name].step.refuse_deviations(circuit.evaluation.deviations)
+        statement = self._state(name, planned)
+        return (name, statement) if circuit.kind == "joined" else self._prove({name: statement})
 
-    def _state_alone(self, name: str) -> Statement:
+    def _refuse(self, name: str, error: ZkpError) -> None:
+        raise self._waiting[name].step.unprovable_error(error) from None
+
+    def _announce(self, count: int) -> None:
+        if progress := self._progress_of(count):
+            progress("Building the circuit", 0, 0)
+
+    def _state(self, name: str, planned: Planned) -> Statement:
         output = self._waiting[name]
-        return output.step.statement_of(output.step.fit_result(output.guards), output.claim.output.record)
+        return output.step.statement_of(planned, output.claim.output.record)
 
-    def _state_for_batch(self, name: str) -> Statement:
-        with settings.sharing_proofs():
-            return self._state_alone(name)
-
-    def _prove_shared(self, evaluations: Mapping[str, Evaluation]) -> Receipt:
+    def _prove_shared(self, circuit: MethodCircuit) -> Receipt:
         if not isinstance(self._project._prover, LocalProver):
-            check_size_for_any_prover(evaluations.values())
-        sources = (table for name in evaluations for table in self._waiting[name].claim.tables.values())
+            check_size_for_any_prover([circuit.evaluation])
+        sources = (table for planned in circuit.plans.values() for table in planned.tables.values())
         free_dead_arrays(table.record.n_rows for table in sources)
-        statements = {}
-        for name, evaluation in evaluations.items():
-            plan, tables, output = self._waiting[name].claim
-            with settings.sharing_proofs():
-                statements[name] = self._waiting[name].step.statement_of(
-                    Planned(plan, tables, evaluation=evaluation), output.record
-                )
+        with settings.sharing_proofs():
+            statements = {name: self._state(name, planned) for name, planned in circuit.plans.items()}
         return self._prove(statements, shares_circuit=True)
 
     def _prove(self, statements: Mapping[str, Statement], *, shares_circuit: bool = False) -> Receipt:
@@ -127,7 +130,7 @@ class Batches:
             )
             values.append(
                 PublishedValues(
-                    rows=output.rows, labels=output.labels, seed=opening.seed, proof=opening.proof
+                    rows=output.claim.rows, labels=output.labels, seed=opening.seed, proof=opening.proof
                 )
             )
         file = (
@@ -149,10 +152,6 @@ class Batches:
         return lambda stage, done, total: progress(f"{stage} ({results} of {self._total})", done, total)
 
 
-def _bytes_of(output: CommittedOutput) -> int:
-    return len(canonical_json([to_shared(output.claim.plan), output.rows]))
-
-
 def _load_of(project: Project, statement: Statement, rows: Rows) -> float:
     """The batches are public, so this reads only what the receipt shows."""
     tables = project.workspace.tables
@@ -162,20 +161,4 @@ def _load_of(project: Project, statement: Statement, rows: Rows) -> float:
     cells += _PROOF_COLUMNS * max(record.n_rows for record in (*sources, *own_tables))
     size = len(statement.canonical()) + len(canonical_json(rows))
     size += _BYTES_PER_COLUMN * sum(len(record.columns) for record in own_tables)
-    return max(cells / _MAX_CELLS, size / _MAX_BYTES)
-
-
-def _batches_of(items: Iterable[Item], load_of: Callable[[Item], float]) -> Iterator[list[Item]]:
-    """`load_of` gives the fraction of a batch that an item fills."""
-    batch: list[Item] = []
-    filled = 0.0
-    for item in items:
-        load = load_of(item)
-        if batch and (len(batch) == MAX_CLAIMS or filled + load > 1):
-            yield batch
-            batch = []
-            filled = 0.0
-        batch.append(item)
-        filled += load
-    if batch:
-        yield batch
+    return max(cells / _MAX_CELLS, size / MAX_BYTES)

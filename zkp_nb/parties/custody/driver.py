@@ -3,7 +3,7 @@
 from __future__ import annotations
 
 from collections.abc import Collection, Container, Iterable, Mapping, Sequence
-from dataclasses import dataclass, field, replace
+from dataclasses import dataclass, replace
 from typing import TYPE_CHECKING, NamedTuple
 
 from zkp_nb.circuits.naming import fence
@@ -11,10 +11,8 @@ from zkp_nb.errors import MethodError, TableError
 from zkp_nb.formats.handovers import HandoverStatement
 from zkp_nb.formats.methods.document import Method
 from zkp_nb.ledger.keys import required_signer
-from zkp_nb.methods.checks.review import Review
 from zkp_nb.parties.custody.corrections import DIFFERENCING_RISK, ResultLists, StatementSigner
 from zkp_nb.parties.custody.decision import Decision, as_names, is_review_finding, optional_results
-from zkp_nb.parties.custody.files.findings import Finding
 from zkp_nb.parties.custody.handover import Handover, sign_source
 from zkp_nb.parties.custody.inspection import InspectedSource, Inspection
 from zkp_nb.parties.custody.preflight import Trial
@@ -24,7 +22,6 @@ from zkp_nb.parties.filing import file_handovers
 from zkp_nb.progress import Progress, clear_bar
 from zkp_nb.proving.project.adopted import AdoptedTable
 from zkp_nb.proving.project.handover_terms import HandoverTerms, terms_for
-from zkp_nb.proving.project.kept_datasets import KeptDataset
 from zkp_nb.proving.project.openings import SHARED_SETUP
 from zkp_nb.proving.project.output_rules import padding_for
 from zkp_nb.proving.project.source_files import ReadTable
@@ -47,7 +44,6 @@ class HandoverOptions:
 
     Attributes:
         show_review: comes before the questions on the findings. Without it, nothing is asked.
-        kept: for each source that is not to be committed anew, the author's dataset with its values.
     """
 
     organisation: str = ""
@@ -60,7 +56,6 @@ class HandoverOptions:
     leave_out: str | Iterable[str] = ()
     show_review: ShowReview | None = None
     on_findings: OnFindings | None = None
-    kept: Mapping[str, KeptDataset] = field(default_factory=dict)
 
 
 class HandoverOutcome(NamedTuple):
@@ -98,7 +93,10 @@ def hand_over(
         own_sources: the only sources that the files may hold.
         filed: what the agreement's ledger holds, if it names one.
     """
-    signing = _start_signing(project, method, options, filed)
+    signer = StatementSigner(project.endorser, method, options.correction, filed.latest if filed else None)
+    terms = terms_for(method, options.organisation, options.period, options.any_method)
+    if method and method.setup:
+        require_setup(method, project._prover.verification_key())
     options = replace(options, accept=as_names(options.accept), leave_out=as_names(options.leave_out))
     if method is None and (
         options.person or options.leave_out or any(map(is_review_finding, options.accept))
@@ -113,80 +111,13 @@ def hand_over(
     notes: list[str] = []
     if method:
         with padding_for(method, project.workspace.gate):
-            trial = _trial_of(project, method, sources, signing.terms, options)
+            trial = _trial_of(project, method, sources, terms, options)
             notes = inspection.conclude(trial.run)
         notes += (finding.summary() for finding in inspection.condition_findings(trial.violations))
     for name, source in sources.items():
-        signing.signer.check(name, source.table.cells, signing.terms)
+        signer.check(name, source.table.cells, terms)
         _read_back(source.file, source.table)
-    return _decide_and_sign(signing, _CheckedFiles(sources, names_by_file, trial, notes), options, progress)
 
-
-def sign_reviewed(
-    project: Project,
-    files: Mapping[str, DataFile],
-    method: Method,
-    progress: Progress | None,
-    *,
-    file_findings: Mapping[str, Sequence[Finding]],
-    review: Review,
-    kept: Mapping[str, KeptDataset],
-    filed: AgreementState | None,
-) -> HandoverOutcome:
-    """Signs an author's sources, and accepts all findings. The checks have run on the publication's `Evaluation`.
-
-    Args:
-        files: by source, private copies of the reviewed bytes.
-    """
-    options = HandoverOptions(accept=[finding.name for finding in review.findings], kept=kept)
-    signing = _start_signing(project, method, options, filed)
-    inspection = Inspection(method)
-    names_by_file = [inspection.read(file, name) for name, file in files.items()]
-    sources = inspection.sources
-    _check_size_and_owner(sources, None)
-    with padding_for(method, project.workspace.gate):
-        trial = _trial_of(project, method, sources, signing.terms, options)
-    trial.review = review
-    for name, source in sources.items():
-        source.findings = list(file_findings[name])
-        signing.signer.check(name, source.table.cells, signing.terms)
-    return _decide_and_sign(signing, _CheckedFiles(sources, names_by_file, trial, []), options, progress)
-
-
-class _Signing(NamedTuple):
-    """Who signs, for which method, and on which terms."""
-
-    project: Project
-    method: Method | None
-    signer: StatementSigner
-    terms: HandoverTerms
-    filed: AgreementState | None
-
-
-class _CheckedFiles(NamedTuple):
-    """The sources that have passed their checks. There is a trial if there is a method."""
-
-    sources: Mapping[str, InspectedSource]
-    names_by_file: Sequence[Sequence[str]]
-    trial: Trial | None
-    notes: list[str]
-
-
-def _start_signing(
-    project: Project, method: Method | None, options: HandoverOptions, filed: AgreementState | None
-) -> _Signing:
-    signer = StatementSigner(project.endorser, method, options.correction, filed.latest if filed else None)
-    terms = terms_for(method, options.organisation, options.period, options.any_method)
-    if method and method.setup:
-        require_setup(method, project._prover.verification_key())
-    return _Signing(project, method, signer, terms, filed)
-
-
-def _decide_and_sign(
-    signing: _Signing, checked: _CheckedFiles, options: HandoverOptions, progress: Progress | None
-) -> HandoverOutcome:
-    project, method, signer, terms, filed = signing
-    sources, names_by_file, trial, notes = checked
     preview = None
     lists = dict.fromkeys(sources, ResultLists())
     if trial:
@@ -200,12 +131,9 @@ def _decide_and_sign(
         return HandoverOutcome(preview)
 
     with padding_for(method, project.workspace.gate):
-        # Kept datasets come first, so that new ones encode their strings alike.
         signed = {
-            name: sign_source(
-                project, name, sources[name], terms, signer, lists[name], progress, options.kept.get(name)
-            )
-            for name in sorted(sources, key=lambda name: name not in options.kept)
+            name: sign_source(project, name, source, terms, signer, lists[name], progress)
+            for name, source in sources.items()
         }
     if method and len(method.sources) > len(names_by_file[0]):
         _note_signed(project, method, sources, signed)

@@ -6,7 +6,7 @@ import os
 from contextlib import nullcontext
 from dataclasses import dataclass, replace
 from pathlib import Path
-from typing import TYPE_CHECKING
+from typing import TYPE_CHECKING, NamedTuple
 
 from zkp_nb.errors import ReceiptError, TableError
 from zkp_nb.formats.endorsements import Signature
@@ -20,7 +20,6 @@ from zkp_nb.parties.custody.inspection import InspectedSource
 from zkp_nb.progress import Progress
 from zkp_nb.proving.disclosure.written import Written
 from zkp_nb.proving.project.handover_terms import HandoverTerms
-from zkp_nb.proving.project.kept_datasets import KeptDataset
 from zkp_nb.proving.project.signed_files import SignedTable, place_for, signed_tables
 from zkp_nb.proving.project.source_files import ReadTable
 from zkp_nb.receipt import Dataset
@@ -95,6 +94,14 @@ def _read_signed(
     return read_as_signed(file, signed.record, signed.reading), signed.receipt, signed.opening
 
 
+class SignedDataset(NamedTuple):
+    """What an analyst needs beside a table's values, and the statement that the receipt carries."""
+
+    receipt: ReceiptFile
+    opening: Opening
+    statement: HandoverStatement
+
+
 def sign_source(
     project: Project,
     name: str,
@@ -103,16 +110,30 @@ def sign_source(
     signer: StatementSigner,
     lists: ResultLists,
     progress: Progress | None,
-    kept: KeptDataset | None = None,
 ) -> Handover:
-    """Commits and signs a table, and writes its receipt and its opening beside its file.
-
-    Args:
-        kept: a dataset with the table's values, which is signed instead of a new one.
-    """
+    """Commits and signs a table, and writes its receipt and its opening beside its file."""
     table = source.table
     receipt_path = place_for(source.file, name, table.reading)
-    dataset = _restore(project, table, kept) if kept else _commit(project, name, table, progress)
+    dataset = _commit(project, name, table, progress)
+    signed = sign_dataset(project, name, source, dataset, terms, signer, lists, progress)
+    keep_from_git(receipt_path.with_suffix(".opening"))
+    opening_path = signed.opening.save(receipt_path.with_suffix(".opening"))
+    save(receipt_path, "", signed.receipt.to_bytes(), "The receipt")
+    return Handover(dataset, receipt_path, opening_path, tuple(table.notes), statement=signed.statement)
+
+
+def sign_dataset(
+    project: Project,
+    name: str,
+    source: InspectedSource,
+    dataset: Dataset,
+    terms: HandoverTerms,
+    signer: StatementSigner,
+    lists: ResultLists,
+    progress: Progress | None,
+) -> SignedDataset:
+    """Opens and signs the committed table of a source."""
+    table = source.table
     opening = project.opening(dataset, progress).model_copy(
         update={"reading": table.reading.model_dump_json(exclude_defaults=True)}
     )
@@ -124,19 +145,9 @@ def sign_source(
     statement = signer.sign(name, table.cells, terms, dataset.record, source.accepted, lists)
     # Earlier statements on the same table may be meant for other analysts.
     sent = receipt._without_handovers().endorsed([signature]).with_handovers([statement])
-    keep_from_git(receipt_path.with_suffix(".opening"))
-    opening_path = Opening.read(opening.to_bytes()).save(receipt_path.with_suffix(".opening"))
-    save(receipt_path, "", sent.to_bytes(), "The receipt")
     if signature not in receipt.signatures:
         project.endorser.keep(sent.signatures_on(dataset.id))
-    return Handover(dataset, receipt_path, opening_path, tuple(table.notes), statement=statement)
-
-
-def _restore(project: Project, table: ReadTable, kept: KeptDataset) -> Dataset:
-    workspace = project.workspace
-    with workspace.gate.releasing():
-        workspace.tables.restore(table.cells, kept)
-    return project._attach_prover(workspace.recorder.dataset(kept.record))
+    return SignedDataset(sent, Opening.read(opening.to_bytes()), statement)
 
 
 def _commit(project: Project, name: str, table: ReadTable, progress: Progress | None) -> Dataset:

@@ -109,16 +109,12 @@ class Inspection:
                 todo="Give the method, or the reading option that the refusal names.",
             )
 
-    def read(self, file: DataFile, name: str | None) -> list[str]:
-        """Reads a file without inspecting it, and returns the names of its sources."""
+    def add(self, file: DataFile, name: str | None) -> list[str]:
+        """Reads and inspects a file, and returns the names of its sources. Raises if it cannot be read at all."""
         tables = read_tables(file, name, self.method, self._read_source)
         for source, table in tables.items():
             self.sources.setdefault(source, InspectedSource(file, table, table.cells))
-        return list(tables)
-
-    def add(self, file: DataFile, name: str | None) -> list[str]:
-        """Reads and inspects a file, and returns the names of its sources. Raises if it cannot be read at all."""
-        names = self.read(file, name)
+        names = list(tables)
         if self.method:
             located = {source: self.sources[source].locate() for source in names}
             sheets = {source: _sheet_of(table) for source, table in located.items()}

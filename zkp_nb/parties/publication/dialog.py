@@ -188,7 +188,7 @@ class Dialog:
         request = read_request(options | _site_options(reviewed, folder.strip(), url.strip()))
         publication = _with_site(reviewed, request)
         if publication.site and publication.site != reviewed.site:
-            publication = with_uncompared(publication, None)
+            publication = with_uncompared(publication)
             has_earlier = self._announce_earlier(publication.notebook, publication.site, session)
             if has_earlier or publication.uncompared != reviewed.uncompared:
                 self._publication = publication

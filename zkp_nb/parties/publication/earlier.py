@@ -64,7 +64,7 @@ def uncompared_editions(notebook: Path, registers: Registers, request: EditionRe
             source for record in read_publications(registers.project) for source in record.sources.values()
         )
         with suppress(ZkpError):
-            references += registers.of_site(registers.site.address).resting_on(
+            references += registers.of_site(registers.site.address).register.resting_on(
                 {source.dataset for source in sources}
             )
     return lacking_footprints(registers.project, references)
@@ -73,7 +73,7 @@ def uncompared_editions(notebook: Path, registers: Registers, request: EditionRe
 def story_references(known: Method, registers: Registers) -> list[str]:
     """Returns the references of all editions and answers of a story."""
     newest = newest_edition(known, registers)
-    answers = registers.story(newest).answers if newest.ledger else ()
+    answers = registers.of(newest).story(newest).answers if newest.ledger else ()
     editions = [newest.reference, *(earlier.reference for earlier in newest.replaces)]
     return editions + [answer.reference for answer in answers]
 

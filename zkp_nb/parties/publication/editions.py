@@ -64,7 +64,7 @@ def plan_edition(request: EditionRequest, notebook: Path, registers: Registers) 
             f"No earlier publication of {notebook.name} with your key is known.",
             todo="Name its link or its result with --edition-of, or publish without --edition.",
         )
-    if not registers.is_destination(named):
+    if not registers.destination().has(named):
         raise _other_destination(named)
     if named.ledger and named.replaces and not registers.has_result(named):  # That edition was given up.
         named = registers.method(named, named.replaces[-1].reference)
@@ -105,7 +105,7 @@ def replaceable_publication(notebook: Path, registers: Registers) -> Method | No
     # An author who has forgotten their server must not replace a still older file.
     if publications and publications[0].ledger and not (registers.site or current_connection().server):
         return None
-    candidates = list(filter(registers.is_destination, publications))
+    candidates = list(filter(registers.destination().has, publications))
     if registers.site:
         candidates = list(filter(registers.has_result, candidates))
     replaced = {earlier.reference for method in candidates for earlier in method.replaces}
@@ -116,7 +116,7 @@ def newest_edition(method: Method, registers: Registers) -> Method:
     """The last edition of a publication, which may be this one."""
     if method.ledger is None:
         return method
-    newest = registers.method(method, registers.story(method).newest)
+    newest = registers.method(method, registers.of(method).story(method).newest)
     if newest is not method:
         check_later_edition(newest, method)
     return newest

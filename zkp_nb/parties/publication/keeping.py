@@ -10,7 +10,6 @@ from pathlib import Path
 from zkp_nb.errors import LedgerError, VaultError
 from zkp_nb.formats.methods.document import Method
 from zkp_nb.methods.checks.cumulative.footprint import Footprint
-from zkp_nb.parties.custody.handover import Handover
 from zkp_nb.parties.publication.setups import UsableSetup
 from zkp_nb.parties.publication.sources import SourceValues
 from zkp_nb.proving.project.kept_datasets import KeptDataset, keep_dataset
@@ -30,7 +29,6 @@ class Keeper:
 
     Args:
         values: what was read from each source.
-        signed: the handover of each source.
         is_fresh: the datasets are for this publication alone.
 
     Attributes:
@@ -42,36 +40,42 @@ class Keeper:
         project: Path,
         method: Method,
         values: Mapping[str, SourceValues],
-        signed: Mapping[str, Handover],
+        datasets: Mapping[str, KeptDataset],
         *,
         is_fresh: bool,
     ) -> None:
         self._project = project
         self._method = method
         self._values = values
-        self._signed = signed
+        self._datasets = datasets
         self._is_fresh = is_fresh
         self._has_failed = False
         self.notes: list[str] = []
 
-    def keep_datasets(self, setup: UsableSetup) -> None:
-        """Call it before proving, so that another attempt finds the same datasets."""
+    def keep_datasets(self, setup: UsableSetup, *, is_logged: bool) -> None:
+        """Stores the datasets and a draft's setup. Call it before proving, so that another attempt finds them.
+
+        Args:
+            is_logged: a server's log has their records.
+        """
         with self._noting_failure():
-            for name, handover in self._signed.items():
-                seed = bytes.fromhex(Opening.read(handover.opening).seed)
+            for name, values in self._values.items():
+                dataset = self._datasets[name]
                 keep_dataset(
-                    self._project,
-                    KeptDataset(handover.dataset.record, seed),
-                    self._values[name].digest,
-                    is_logged=self._method.ledger is not None and not self._method._site,
-                    is_fresh=self._is_fresh,
+                    self._project, dataset, values.digest, is_logged=is_logged, is_fresh=self._is_fresh
                 )
             bases = draft_setups_folder(self._project) / f"{setup.srs_id}.bases"
             if setup.file and setup.file != bases and not setup.is_signers:
                 write_private(bases, setup.file.read_bytes())
 
     def keep_publication(
-        self, notebook: Path, result: Path, digests: Mapping[str, str], link: str, footprint: Footprint
+        self,
+        notebook: Path,
+        result: Path,
+        digests: Mapping[str, str],
+        openings: Mapping[str, Opening],
+        link: str,
+        footprint: Footprint,
     ) -> None:
         """Remembers the method, the footprint, the openings, the places of the data files, and the prepared rows.
 
@@ -94,12 +98,12 @@ class Keeper:
             )
             write_private(record.method_path(self._project), self._method.to_bytes())
             write_private(record.footprint_path(self._project), footprint.to_bytes())
-            for name, handover in self._signed.items():
-                write_private(record.opening_path(self._project, name), handover.opening.read_bytes())
+            for name, opening in openings.items():
+                write_private(record.opening_path(self._project, name), opening.to_bytes())
             record.save(self._project)
 
     def _keep_source(self, name: str, digest: str) -> PublishedSource:
-        dataset_id = self._signed[name].dataset.id
+        dataset_id = self._datasets[name].record.id
         file = self._values[name].file
         step = self._method.sources[name].prepared
         if step is None:

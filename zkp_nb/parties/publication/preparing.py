@@ -20,19 +20,21 @@ from zkp_nb.methods.checks.rehearsal import CircuitSize, rehearse_for_proof
 from zkp_nb.methods.checks.review import Review
 from zkp_nb.methods.checks.review.warnings import warning_sentences
 from zkp_nb.methods.evaluation.outputs import Evaluation
+from zkp_nb.methods.making.pipeline import make
 from zkp_nb.methods.marks.finishing import MarkedNotebook
 from zkp_nb.methods.marks.mark import tally
 from zkp_nb.methods.marks.marking import Editing, KernelValues, mark_notebook
 from zkp_nb.methods.marks.purposes import PUBLICATION, unattended, without_row_counts
 from zkp_nb.parties.custody.files.findings import Finding
 from zkp_nb.parties.publication.author import default_author
+from zkp_nb.parties.publication.checks import ARTICLE, ArticleSource
 from zkp_nb.parties.publication.datasets import DatasetPlan, plan_datasets
-from zkp_nb.parties.publication.disclosure import disclosed_sentences, naming_warnings
-from zkp_nb.parties.publication.earlier import uncompared_editions, with_earlier_findings
+from zkp_nb.parties.publication.disclosure import disclosed_sentences
+from zkp_nb.parties.publication.earlier import uncompared_editions
 from zkp_nb.parties.publication.editions import EditionRequest
 from zkp_nb.parties.publication.registers import Registers
 from zkp_nb.parties.publication.setups import SetupChoice
-from zkp_nb.parties.publication.sources import SourceValues, digest_of, inspect_sources, refuse_written_since
+from zkp_nb.parties.publication.sources import SourceValues
 from zkp_nb.parties.sites.choice import Site, SiteRequest, chosen_site
 from zkp_nb.progress import Progress
 from zkp_nb.proving.disclosure.policy import Policy
@@ -67,6 +69,7 @@ class Publication:
         given_project: the folder of the author's project, if they named one.
         site: the one in which it will be filed. No server is then used.
         uncompared: warnings of earlier editions whose figures the review lacks.
+        content_warnings, content_advice: on the steps and the kept outputs, and those of them that stop no command.
     """
 
     notebook: Path
@@ -84,11 +87,12 @@ class Publication:
     given_project: Path | None
     site: Site | None = None
     uncompared: Sequence[str] = ()
+    content_warnings: Sequence[str] = ()
+    content_advice: Sequence[str] = ()
 
     def in_site(self, site: Site) -> Publication:
         """The publication for a site, which takes the place of any server."""
-        connection = replace(self.connection, server="", fallbacks=(), prover="local")
-        return replace(self, site=site, connection=connection)
+        return replace(self, site=site, connection=_without_server(self.connection))
 
     @property
     def project(self) -> Path:
@@ -164,11 +168,7 @@ class Publication:
         """What the author accepts by publishing."""
         sentences = [finding.summary() for findings in self.file_findings.values() for finding in findings]
         sentences += warning_sentences(self.review.findings)
-        sentences += naming_warnings(self.method, self.marked)
-        kept_rows = (mark.cell for mark in self.marked.marks if mark.state == "kept" and mark.detail)
-        sentences += (
-            f"The kept output of cell {cell} may show rows of the data." for cell in dict.fromkeys(kept_rows)
-        )
+        sentences += self.content_warnings
         sentences += self.uncompared
         if self.server:
             sentences.append(
@@ -194,7 +194,7 @@ class Publication:
         if not all(finding._is_advisory for finding in self.review.findings):
             return True
         advice = set(warning_sentences(self.review.findings))
-        advice.update(naming_warnings(self.method, self.marked, only_advisory=True))
+        advice.update(self.content_advice)
         advice.update(self.uncompared)
         return not advice.issuperset(self.warnings)
 
@@ -286,45 +286,58 @@ def prepare(
         purpose = without_row_counts(purpose)
     started = time.time()
     marked = mark(purpose, progress=progress, kernel_values=kernel_values, editing=editing)
-    method = required_method(notebook, marked)
-    digests = {name: digest_of(path) for name, path in marked.sources.items()}
-    files = {name: path for name, path in marked.sources.items() if not method.sources[name].prepared}
-    for path in files.values():
-        refuse_written_since(path, started)
-    file_findings, values = inspect_sources(method, marked.sources)
+    connection = connection or current_connection()
+    if chosen:
+        connection = _without_server(connection)
+    registers = Registers(project_of(notebook, project), chosen)
+    source = ArticleSource(notebook, marked, required_method(notebook, marked), started, registers, edition)
+    with using_connection(connection):
+        draft = make(source, ARTICLE, progress)
     assert marked.footprint
-    publication = Publication(
+    return Publication(
         notebook=notebook,
         marked=marked,
-        method=marked.row_counts.added_to(method),
-        review=with_earlier_findings(marked.review, marked.footprint, project_of(notebook, project)),
+        method=draft.method,
+        review=draft.review,
         footprint=marked.footprint,
-        digests=digests,
-        file_findings=file_findings,
+        digests=draft.digests,
+        file_findings=draft.file_findings,
         setup_rows=max(MAX_SMALL_ROWS, _largest_table_rows(marked)),
-        connection=connection or current_connection(),
+        connection=connection,
         author=default_author(),
         mark_again=mark,
-        values=values,
+        values=draft.values,
         given_project=project,
+        site=chosen,
+        uncompared=draft.uncompared,
+        content_warnings=draft.content_warnings,
+        content_advice=draft.content_advice,
     )
-    if chosen:
-        publication = publication.in_site(chosen)
-    return with_uncompared(publication, edition)
 
 
-def with_uncompared(publication: Publication, edition: EditionRequest | None) -> Publication:
-    """Adds the warning of earlier publications whose figures the project lacks."""
+def _without_server(connection: Connection) -> Connection:
+    return replace(connection, server="", fallbacks=(), prover="local")
+
+
+def with_uncompared(publication: Publication) -> Publication:
+    """Warns anew of earlier publications whose figures the project lacks, after the author has named another site."""
     registers = Registers(publication.project, publication.site)
     with using_connection(publication.connection):
-        return replace(publication, uncompared=uncompared_editions(publication.notebook, registers, edition))
+        return replace(publication, uncompared=uncompared_editions(publication.notebook, registers, None))
 
 
 def with_exact_size(publication: Publication) -> Publication:
     """Builds the circuits, which the proof takes over. Marks build those of new results apart from the others."""
-    circuits = rehearse_for_proof(Evaluation(publication.method, {}, publication.marked.tables)).values()
-    rows = (circuit.rows for circuit in circuits if isinstance(circuit, CircuitSize))
-    return replace(publication, setup_rows=max([publication.setup_rows, *rows]))
+    marked = publication.marked
+    if marked.rehearsed.results:
+        return publication
+    circuits, rehearsed = rehearse_for_proof(Evaluation(publication.method, {}, marked.tables))
+    rows = (circuit.rows for circuit in circuits.values() if isinstance(circuit, CircuitSize))
+    return replace(
+        publication,
+        marked=replace(marked, rehearsed=rehearsed),
+        setup_rows=max([publication.setup_rows, *rows]),
+    )
 
 
 def project_of(notebook: Path, given: Path | None) -> Path:

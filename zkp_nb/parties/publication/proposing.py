@@ -52,6 +52,7 @@ def propose(
     publication: Publication, *, out: Path | None = None, progress: Progress | None = None
 ) -> Proposal:
     """Writes the proposal."""
+    publication.marked.rehearsed.witness.clear()  # The proposal builds its own.
     checked = publication.mark_again(PROPOSAL, progress=progress)
     method = required_method(publication.notebook, checked)
     expected = {mark.name for mark in publication.marked.marks if mark.state == "confirmable"}

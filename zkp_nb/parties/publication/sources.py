@@ -1,4 +1,4 @@
-"""The author's data files, from the review to the handover."""
+"""The author's data files, from the review to the proof."""
 
 from __future__ import annotations
 
@@ -95,7 +95,7 @@ def refuse_written_since(source: Path, started: float) -> None:
 
 
 def copy_source(source: Path, reviewed_digest: str, folder: Path) -> Path:
-    """Returns a copy in the folder, so that the handover leaves no signed files beside the author's data.
+    """Returns a copy in the folder, which has the reviewed bytes whatever then happens to the file.
 
     Raises:
         TableError: the file is no longer the one that was reviewed.

@@ -34,36 +34,25 @@ def withdraw_publication(name: str | Path, reason: str, project: Path, site: Pat
             "That publication is in no register, so its readers cannot be told of a change.",
             todo="Take its page down, and tell them yourself.",
         )
+    register = registers.of(named)
     if not (named._site or registers.has_result(named)):
-        registers.take_down([named], reason)
+        register.take_down([named], reason)
         return [
             "That attempt has no public figures, and can get none. Its text and steps stay in the register."
         ]
     newest = newest_edition(named, registers)
     editions = [newest, *(registers.method(newest, edition.reference) for edition in newest.replaces)]
     references = {edition.reference for edition in editions}
-    listed_answers = (
-        registers.method(newest, answer.reference) for answer in registers.story(newest).answers
-    )
+    listed_answers = (registers.method(newest, answer.reference) for answer in register.story(newest).answers)
     answers = [answer for answer in listed_answers if answer.about in references]
     was_withdrawn = registers.is_withdrawn(newest)
-    registers.take_down([*editions, *answers], reason)
+    remarks = register.take_down([*editions, *answers], reason)
 
     counts = {"earlier edition": len(newest.replaces), "answer": len(answers)}
     others = [count_of(count, noun) for noun, count in counts.items() if count]
     subject = fence(headline_of(newest)) + (f", with {listed(others)}," if others else "")
     lines = [f"{subject} {'was already' if was_withdrawn else 'is'} withdrawn. Its link says when and why."]
-    if newest._site:
-        lines += [
-            "Its results and figures are deleted from the site. Its text and steps stay, readers keep their copies, "
-            "and the history of the site's host may keep the rest.",
-            f"Now upload {registers.of_site(newest._site).site.folder}, and have the host delete the files that "
-            "are gone. Until then, readers see the story as it was.",
-        ]
-    else:
-        lines.append(
-            "Its figures are off the register's public pages. Its text and steps stay, and readers keep their copies."
-        )
+    lines += remarks
     if not newest.about:
         lines.append("To replace it at the same link, publish the notebook again as an edition.")
     return lines
@@ -74,7 +63,7 @@ def _only_publication(notebook: Path, registers: Registers) -> Method:
     publications = list(own_publications(notebook, registers.project))
     filed = [method for method in publications if method._site or _is_on_own_server(method)]
     if registers.site:
-        filed = list(filter(registers.is_destination, filed))
+        filed = list(filter(registers.destination().has, filed))
     try:
         finished = [newest_edition(method, registers) for method in filed if registers.has_result(method)]
     except ZkpError as error:

@@ -3,36 +3,33 @@
 from __future__ import annotations
 
 from collections.abc import Collection, Iterator, Mapping, Sequence
-from contextlib import ExitStack
 from dataclasses import dataclass, replace
 from pathlib import Path
 
 from zkp_nb.errors import MethodError
 from zkp_nb.formats.bundles import bundle_path
-from zkp_nb.formats.methods.document import Method
-from zkp_nb.ledger.keys import required_signer
 from zkp_nb.methods.checks.cumulative.footprint import Footprint
 from zkp_nb.methods.checks.review import Review
 from zkp_nb.methods.evaluation.published import published_tables, published_values
 from zkp_nb.methods.making.pipeline import make
 from zkp_nb.parties.custody.files.findings import Finding
+from zkp_nb.parties.publication.destinations import FileOnly
 from zkp_nb.parties.publication.disclosure import named_people_warnings
 from zkp_nb.parties.publication.earlier import (
     publishing_lock,
 )
-from zkp_nb.parties.publication.publishing import Published, ReviewedFiles, prove_and_file
+from zkp_nb.parties.publication.published import Published
 from zkp_nb.parties.publication.registers import Registers
-from zkp_nb.parties.publication.setups import UsableSetup, using_setup
-from zkp_nb.parties.publication.sources import SourceValues, copy_source
+from zkp_nb.parties.publication.reviewed import Reviewed, Terms, publish_reviewed
+from zkp_nb.parties.publication.setups import UsableSetup
+from zkp_nb.parties.publication.sources import SourceValues
 from zkp_nb.parties.questions.checks import ANSWER, QuestionSource, compare_with_earlier
 from zkp_nb.parties.questions.coverage import GUARANTEE
 from zkp_nb.parties.questions.free_text import unseen_text_sentences
 from zkp_nb.parties.questions.receiving import ReceivedQuestion
 from zkp_nb.parties.questions.reviewing import ReviewedQuestion
 from zkp_nb.progress import Progress
-from zkp_nb.proving.statements.plans.settings import allowing_deviations
-from zkp_nb.util.connection import current_connection, using_connection
-from zkp_nb.util.scratch import confidential_folder
+from zkp_nb.util.connection import current_connection
 from zkp_nb.util.shared_work import sharing_work
 from zkp_nb.verification.register.wording import ending_clause
 from zkp_nb.verification.shown_cells import ShownNotebook, notebook_with
@@ -162,47 +159,36 @@ def publish_answer(answer: Answer, out: Path | None = None, progress: Progress |
     target = bundle_path(out or question.path.with_suffix(".answer.result"), "result")
     # The author has not been told that any server sees the rows.
     connection = replace(current_connection(), prover="local", custom_prover=None)
-    if question.site:
-        question.site.check_holds_none([target])
-    with ExitStack() as stack:
-        stack.enter_context(publishing_lock(question.project))
-        footprint = _review_again(answer)
-        scratch = stack.enter_context(confidential_folder())
-        stack.enter_context(
-            using_connection(
-                connection if article.ledger and not question.site else replace(connection, server="")
-            )
-        )
-        copies = {
-            name: copy_source(Path(own.file), answer.digests[name], scratch / str(number))
-            for number, (name, own) in enumerate(answer.values.items())
-        }
-        stack.enter_context(using_setup(answer.setup, answer.setup_rows, progress))
-        if answer.has_deviations:
-            stack.enter_context(allowing_deviations())
-        method = answer_method(question.method, article)
-        files = ReviewedFiles(
+    registers = Registers(question.project, question.site)
+    destination = registers.of(article) if article.ledger else FileOnly()
+    destination.check_private([target])
+    terms = Terms(
+        key=article._author_key,
+        organisation=article.organisation,
+        period=article.period,
+        destination=destination,
+        ledger=article.ledger,
+        connection=connection if destination.is_server else replace(connection, server=""),
+        target=target,
+        setup=answer.setup,
+        setup_rows=answer.setup_rows,
+        article=article,
+    )
+    with publishing_lock(question.project):
+        reviewed = Reviewed(
+            method=question.method,
             origin=question.path,
             project=question.project,
-            copies=copies,
             digests=answer.digests,
             values=answer.values,
             datasets=question.datasets,
             file_findings=answer.file_findings,
             review=answer.review,
-            footprint=footprint,
+            footprint=_review_again(answer),
             is_fresh=question.record.has_fresh_ids,
-            site=question.site,
+            accepts_deviations=answer.has_deviations,
         )
-        return prove_and_file(method, files, answer.setup, target, "", progress, article)
-
-
-def answer_method(question: Method, article: Method) -> Method:
-    """The question with the key, the setup and the ledger of its article."""
-    method = question.with_custodians(dict.fromkeys(question.sources, (article._author_key,)))
-    method = method.with_handover_terms(article.organisation, article.period, named=True).with_new_nonce()
-    method = method._with_fields(setup=article.setup, ledger=article.ledger)
-    return method.with_approval(required_signer()) if method.ledger else method
+        return publish_reviewed(reviewed, terms, progress)
 
 
 def _review_again(answer: Answer) -> Footprint:
@@ -219,7 +205,8 @@ def _review_again(answer: Answer) -> Footprint:
 
 
 def _require_current(question: ReceivedQuestion) -> None:
-    state = Registers(question.project, question.site).state(question.article)
+    article = question.article
+    state = Registers(question.project, question.site).of(article).state(article) if article.ledger else None
     if state and not state.result:
         ending = ending_clause(state, is_authors=True) or "it has no result"
         raise MethodError(

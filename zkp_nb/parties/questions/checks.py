@@ -14,7 +14,7 @@ import numpy as np
 
 from zkp_nb.errors import MethodError
 from zkp_nb.methods.checks.cumulative.footprint import Footprint
-from zkp_nb.methods.checks.rehearsal import CircuitSize, rehearse_figures, rehearse_withheld, report_on
+from zkp_nb.methods.checks.rehearsal import CircuitSize, rehearse_answer, rehearse_figures, report_on
 from zkp_nb.methods.checks.review import ReviewFinding
 from zkp_nb.methods.checks.review.people import People, find_people
 from zkp_nb.methods.evaluation.outputs import Evaluation
@@ -108,7 +108,7 @@ def check_setup(draft: AnswerDraft, progress: Progress | None) -> None:
 def check_provable(draft: AnswerDraft, progress: Progress | None) -> None:
     """Builds the circuits with withheld choices, as the proof will. Raises `MethodError` if a figure has none."""
     evaluation = draft.evaluation()
-    circuits = rehearse_withheld(evaluation)
+    circuits = rehearse_answer(evaluation)
     if differences := (*rehearse_figures(evaluation).differences, *report_on(circuits).differences):
         raise MethodError(
             "The answer cannot be proven.", why=next(differences[0].lines()), todo="Decline it."

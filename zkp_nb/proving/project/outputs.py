@@ -6,7 +6,7 @@ from collections.abc import Callable, Iterable, Iterator, Mapping, Sequence
 from contextlib import nullcontext, suppress
 from dataclasses import dataclass, field, replace
 from functools import cached_property
-from typing import Protocol
+from typing import NamedTuple, Protocol
 
 import pyarrow as pa
 
@@ -27,9 +27,10 @@ from zkp_nb.formats.plan.guards import with_guards
 from zkp_nb.formats.plan.positions import top_sort
 from zkp_nb.formats.plan.sharing import check_limits
 from zkp_nb.formats.plan.tie_breaks import without_tie_breaks
+from zkp_nb.formats.published import Rows
 from zkp_nb.formats.records import DatasetRecord
 from zkp_nb.progress import Progress
-from zkp_nb.proving.bound_table import BoundTable
+from zkp_nb.proving.bound_table import BoundTable, uncommitted
 from zkp_nb.proving.disclosure.policy import ACCEPT_STEPS, STEPS_DISCLOSE
 from zkp_nb.proving.disclosure.written import Written
 from zkp_nb.proving.planner.fitting import Planned
@@ -39,7 +40,7 @@ from zkp_nb.proving.project.output_rules import check_overlaps, fit_with_rule, r
 from zkp_nb.proving.project.source_files import SIGN_FOR_METHOD
 from zkp_nb.proving.project.workspace import Workspace
 from zkp_nb.proving.statements.plans.distinct import distinct_values
-from zkp_nb.proving.statements.plans.settings import allows_deviations, strict_plans, withholds_choices
+from zkp_nb.proving.statements.plans.settings import strict_plans, withholds_choices
 from zkp_nb.proving.statements.plans.strict_types import with_strict_types
 from zkp_nb.receipt import Receipt
 from zkp_nb.table import ColumnType, Table, from_frame
@@ -58,6 +59,23 @@ class Input:
 
     name: str
     content: Content = field(repr=False)
+
+
+class OutputClaim(NamedTuple):
+    """That a table is the result of a method's plan, and meets an output rule if there is one.
+
+    Attributes:
+        tables: all that the plan and the guards read.
+        guards: the conditions of the rule across all outputs, if this one proves them.
+        rows: as they are published. They count towards the size of a receipt that several outputs share.
+    """
+
+    plan: op.Plan
+    tables: Mapping[str, BoundTable]
+    output: BoundTable
+    rule: OutputRule | None = None
+    guards: Sequence[op.Plan] = ()
+    rows: Rows = ()
 
 
 class Computation(Protocol):
@@ -99,7 +117,6 @@ class OutputStep:
         self._committed: dict[str, BoundTable] = {}
         self._values: dict[op.Project, list[Literal]] = {}
         self._contents: dict[tuple[str, ...], Content] = {}
-        self._is_own_result = False
         self._given_frame = frame
         self._is_strict = bool(method and method.version > 1)
         self._strict_plan: op.Plan | None = None
@@ -168,7 +185,9 @@ class OutputStep:
         proven: dict[object, Receipt] | None = None,
         on_statement: Callable[[Statement], None] = lambda _: None,
     ) -> Receipt:
-        """Proves the method's plan, or else the computation's own, and logs it with the output and its sources.
+        """Proves the frame by the method's plan, or else by the computation's own, and logs it with its sources.
+
+        A result that the method itself has computed takes `claim_result` and `prove_fitted` instead.
 
         Args:
             check: gets the output before anything is proven or logged, and may refuse it.
@@ -181,7 +200,7 @@ class OutputStep:
         """
         rule = rule_to_prove(self._method, rule)
         with strict_plans() if self._is_strict else nullcontext():
-            return self._prove(self._template, check, rule, {} if proven is None else proven, on_statement)
+            return self.prove_fitted(self._fit_template(self._template, rule), check, proven, on_statement)
 
     def agreed_sources(self) -> dict[str, BoundTable]:
         """The committed sources of the method's output."""
@@ -205,68 +224,42 @@ class OutputStep:
         )
         return self._workspace.tables.bound_table(record.id)
 
-    def fit_result(self, guards: Sequence[op.Plan]) -> Planned:
-        """Fits the plan of `commit_result` in a circuit of its own, inside `strict_plans`. Raises as `prove`.
+    def claim_result(self, rule: OutputRule | None) -> OutputClaim:
+        """Returns the claim about the table of `use_result`, which is not committed yet. Raises as `prove`."""
+        rule = rule_to_prove(self._method, rule)
+        try:
+            plan = self._output_plan(self._template)
+        except (StatementError, MethodError) as error:
+            raise self.unprovable_error(error) from None
+        self._strict_plan, self._contents = plan, {}
+        self._refuse_private_categories(self._template, Planned(plan, self._commit_sources(plan)))
+        guards = self._guards_across_outputs()
+        tables = self._commit_sources(with_guards(plan, guards) if guards else plan)
+        return OutputClaim(
+            plan, tables, uncommitted(self._output_content(tables).table, self._name), rule, guards
+        )
 
-        Args:
-            guards: those across the outputs of a method with a rule, if this one proves them.
-        """
-        assert self._method
-        assert self._strict_plan
-        plan = self._strict_plan
-        if self._method.rule:
-            planned = self._fit_with_rule(
-                Planned(plan, self._commit_sources(plan)), self._method.rule, guards
-            )
-        else:
-            try:
-                planned = self._fit_plan(plan)
-            except (StatementError, MethodError) as error:
-                raise self._method_mismatch_error(self._template, error) from None
-        self._refuse_leaking_choices(planned)
-        return planned
+    def unprovable_error(self, error: ZkpError) -> ZkpError:
+        """Returns the error for the method's own result, given why that has no circuit."""
+        if isinstance(error, UnmetCondition):
+            return self._method_mismatch_error(self._template, error)
+        if not isinstance(error, StatementError | MethodError):
+            return error
+        return MethodError(
+            f"The method's result for {fence(self._name)} cannot be proven on these data.",
+            why=error.what,
+            todo=error.todo,
+        )
 
-    def _prove(
+    def prove_fitted(
         self,
-        template: Template,
+        planned: Planned,
         check: Callable[[DatasetRecord, Table], None] | None,
-        rule: OutputRule | None,
-        proven: dict[object, Receipt],
+        proven: dict[object, Receipt] | None,
         on_statement: Callable[[Statement], None],
     ) -> Receipt:
-        planned, record = self._commit_output(template, check, rule)
-        claim = (planned.plan, record.id, *(table.dataset_id for table in planned.tables.values()))
-        if claim in proven:
-            on_statement(proven[claim].results.statements[-1])
-            return proven[claim]
-        statement = self.statement_of(planned, record)
-        on_statement(statement)
-        with self._workspace.gate.releasing():
-            receipt = proven[claim] = self._workspace.recorder.prove(statement, self._progress)
-        self._warn_of_unsigned(receipt, planned.tables)
-        return receipt
-
-    def _commit_output(
-        self,
-        template: Template,
-        check: Callable[[DatasetRecord, Table], None] | None,
-        rule: OutputRule | None,
-    ) -> tuple[Planned, DatasetRecord]:
-        if self._method and not self._is_own_result:
-            self._check_adopted_sources(self._method, template)
-        try:
-            plan = self._output_plan(template)
-            if self._is_strict and self._strict_plan is None:
-                self._strict_plan, self._contents = plan, {}
-            # With a rule, this witness would only show that the output is the plan's result.
-            is_known = rule and self._is_own_result
-            planned = Planned(plan, self._commit_sources(plan)) if is_known else self._fit_plan(plan)
-        except (StatementError, MethodError) as error:
-            raise self._method_mismatch_error(template, error) from None
-        self._refuse_private_categories(template, planned)
-        if rule:
-            planned = self._fit_with_rule(planned, rule, self._guards_across_outputs())
-        self._refuse_leaking_choices(planned)  # The checks of a rule have choices too.
+        """Commits the output, and proves a plan that gives it. The other arguments are those of `prove`."""
+        self._refuse_leaking_choices(planned)
         workspace = self._workspace
         if self._strict_plan:  # Its exact values may differ from the frame's in float rounding.
             workspace.tables.share_name(self._name, self._given_frame, self._output_content(planned.tables))
@@ -275,7 +268,30 @@ class OutputStep:
         )
         if check:
             check(record, self._output_content(planned.tables).table)
-        return planned, record
+        proven = {} if proven is None else proven
+        claim = (planned.plan, record.id, *(table.dataset_id for table in planned.tables.values()))
+        if claim in proven:
+            on_statement(proven[claim].results.statements[-1])
+            return proven[claim]
+        statement = self.statement_of(planned, record)
+        on_statement(statement)
+        with workspace.gate.releasing():
+            receipt = proven[claim] = workspace.recorder.prove(statement, self._progress)
+        self._warn_of_unsigned(receipt, planned.tables)
+        return receipt
+
+    def _fit_template(self, template: Template, rule: OutputRule | None) -> Planned:
+        if self._method:
+            self._check_adopted_sources(self._method, template)
+        try:
+            plan = self._output_plan(template)
+            if self._is_strict and self._strict_plan is None:
+                self._strict_plan, self._contents = plan, {}
+            planned = self._fit_plan(plan)
+        except (StatementError, MethodError) as error:
+            raise self._method_mismatch_error(template, error) from None
+        self._refuse_private_categories(template, planned)
+        return self._fit_with_rule(planned, rule, self._guards_across_outputs()) if rule else planned
 
     def statement_of(self, planned: Planned, output: DatasetRecord) -> Statement:
         """States that the output is the plan's result, and commits the witness tables."""
@@ -314,8 +330,7 @@ class OutputStep:
 
     def use_result(self, result: pa.Table) -> None:
         """Goes on with the result of `agreed_plan` as the output."""
-        self._frame, self._contents, self._is_own_result = result, {}, True
-        self._is_strict = True
+        self._frame, self._contents = result, {}
         self.columns = tuple(result.column_names)
 
     def difference_error(self, why: str) -> MethodError:
@@ -470,20 +485,15 @@ class OutputStep:
             return unmet_condition_error(
                 self._name, condition_sentence(agreed, error.condition) or error.what
             )
-        if self._is_own_result:
-            return MethodError(
-                f"The method's result for {fence(self._name)} cannot be proven on these data.",
-                why=error.what,
-                todo=error.todo,
-            )
         return self.difference_error(_error_text(error))
 
     def _refuse_leaking_choices(self, planned: Planned) -> None:
-        """Refuses a proof whose choices were to be withheld, but reveal something."""
-        is_accepted = allows_deviations() or "properties" in self._workspace.gate.policy.publish
-        if not withholds_choices() or is_accepted:
-            return
-        if deviations := planned.evaluate(self._output_content(planned.tables).table).deviations:
+        if withholds_choices():
+            self.refuse_deviations(planned.evaluate(self._output_content(planned.tables).table).deviations)
+
+    def refuse_deviations(self, deviations: Sequence[str]) -> None:
+        """Refuses a proof whose choices were to be withheld, but reveal these properties of the data."""
+        if deviations and "properties" not in self._workspace.gate.policy.publish:
             raise MethodError(
                 f"The proof of {fence(self._name)} would disclose more than the table does.",
                 why=f"It would tell that {'; '.join(deviations)}.",

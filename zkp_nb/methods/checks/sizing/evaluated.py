@@ -7,7 +7,7 @@ from contextlib import suppress
 from zkp_nb.errors import StatementError
 from zkp_nb.formats.methods.document import Method
 from zkp_nb.methods.evaluation.outputs import Evaluated, hides_groups
-from zkp_nb.methods.proving.shared_proofs import can_share_proofs
+from zkp_nb.methods.proving.circuits import can_share_proofs
 from zkp_nb.proving.evaluation.plans import Tables, evaluate_plan
 
 

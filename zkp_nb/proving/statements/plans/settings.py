@@ -12,7 +12,6 @@ from zkp_nb.circuits.programs.program import MAX_LARGE_PROOF, MAX_PROOF
 from zkp_nb.errors import ZkpError
 
 _WITHHOLDS: Final = ContextVar("withholds_choices", default=False)
-_DEVIATES: Final = ContextVar("allows_deviations", default=False)
 _STRICT: Final = ContextVar("is_strict", default=False)
 _HIDES: Final = ContextVar("hides_magnitudes", default=False)
 _PARTITIONED: Final = ContextVar("is_over_partitions", default=False)
@@ -32,16 +31,6 @@ def _turned_on(setting: ContextVar[bool]) -> Iterator[None]:
 def withholding_choices() -> AbstractContextManager[None]:
     """Inside it, each public choice of a plan's prover takes its default wherever the data allow that."""
     return _turned_on(_WITHHOLDS)
-
-
-def allowing_deviations() -> AbstractContextManager[None]:
-    """Inside it, data that do not allow some default are proven all the same. Their owner has seen what that tells."""
-    return _turned_on(_DEVIATES)
-
-
-def allows_deviations() -> bool:
-    """Whether the caller is inside `allowing_deviations`."""
-    return _DEVIATES.get()
 
 
 def hiding_magnitudes() -> AbstractContextManager[None]:

@@ -5,7 +5,7 @@ from __future__ import annotations
 from collections.abc import Callable, Hashable, Iterable, Iterator, Mapping, Sequence
 from contextlib import suppress
 from functools import cached_property
-from typing import Final, NamedTuple, TypeVar
+from typing import Final, NamedTuple, TypeAlias, TypeVar
 
 from zkp_nb.circuits.conjunctions import MAX_CLAIMS
 from zkp_nb.circuits.plans.circuit import (
@@ -36,7 +36,6 @@ from zkp_nb.proving.statements.plans.published_order import count_ordering_keys
 from zkp_nb.proving.statements.plans.statement import Evaluation, needs_tight_windows
 from zkp_nb.util.garbage import free_dead_arrays
 from zkp_nb.util.memory import available_memory
-from zkp_nb.util.shared_work import shared_store
 from zkp_nb.verification.disclosure.choices import residual_leaks
 
 Outcome = TypeVar("Outcome")
@@ -57,6 +56,9 @@ class PlanResult(NamedTuple):
     plan: Plan
     tables: Mapping[str, BoundTable]
     output: BoundTable
+
+
+Evaluate: TypeAlias = Callable[[Sequence[PlanResult]], list[Evaluation]]
 
 
 def local_cell_limit() -> int:
@@ -86,26 +88,58 @@ class _BoundedCircuit(Circuit):
         return super().allocate(rows, type_, cells)
 
 
+class KeptWitness:
+    """Carries the first shared witness from a rehearsal to its proof, and which groups of plans have none."""
+
+    def __init__(self) -> None:
+        self._outcomes: dict[Hashable, list[Evaluation] | StatementError] = {}
+
+    def evaluate_and_keep(self, results: Sequence[PlanResult]) -> list[Evaluation]:
+        """As `evaluate_shared`, for the rehearsal."""
+        try:
+            evaluations = evaluate_shared(results)
+        except StatementError as error:
+            # The error itself would keep its circuit alive.
+            kind = TooManyConstraints if isinstance(error, _TOO_LARGE) else StatementError
+            self._outcomes[_key_of(results)] = kind(error.what)
+            raise
+        # The groups are split to bound the memory, so only one witness may wait.
+        if all(isinstance(outcome, StatementError) for outcome in self._outcomes.values()):
+            self._outcomes[_key_of(results)] = evaluations
+        return evaluations
+
+    def take_or_evaluate(self, results: Sequence[PlanResult]) -> list[Evaluation]:
+        """As `evaluate_shared`, for the proof. A witness is given out only once."""
+        outcome = self._outcomes.pop(_key_of(results), None) if self._outcomes else None
+        if isinstance(outcome, StatementError):
+            raise outcome
+        if outcome is None:
+            self.clear()
+            return evaluate_shared(results)
+        return outcome
+
+    def clear(self) -> None:
+        """Frees its memory."""
+        self._outcomes.clear()
+
+
 def share_circuits(
     results: Mapping[str, PlanResult],
     use: Callable[[dict[str, Evaluation]], Outcome],
-    *,
-    is_rehearsal: bool = False,
+    evaluate: Evaluate | None = None,
 ) -> Iterator[Outcome]:
     """Yields what `use` gives for each group of plans that share a circuit. Any other plan needs its own.
 
     Args:
         use: gets the evaluation of each plan of a group. If it finds their proof too large, the group is split.
-        is_rehearsal: the same command will prove these plans, and then takes over the first witness.
+        evaluate: replaces `evaluate_shared`.
     """
+    evaluate = evaluate or evaluate_shared
     names = [name for name, result in results.items() if suits_merging(result.plan)]
     withholds = settings.withholds_choices()
     # Whether plans with different margins can share a circuit depends on ties in the data.
     groups = _by_margin(names, results) if withholds else [names]
     pending = [group[at : at + MAX_CLAIMS] for group in groups for at in range(0, len(group), MAX_CLAIMS)]
-    evaluate = _evaluate_for_later if is_rehearsal else _evaluate_unless_rehearsed
-    if is_rehearsal:
-        shared_store(share_circuits).clear()
     while pending:
         group = pending.pop(0)
         if len(group) < 2:
@@ -119,34 +153,6 @@ def share_circuits(
             if not withholds:  # The groups are public, and would show which plan the data do not suit.
                 parts = _by_margin(group, results)
                 pending[:0] = parts if len(parts) > 1 else halves
-
-
-def _evaluate_for_later(results: Sequence[PlanResult]) -> list[Evaluation]:
-    rehearsed = shared_store(share_circuits)
-    try:
-        evaluations = evaluate_shared(results)
-    except StatementError as error:
-        # The error itself would keep its circuit alive.
-        kind = TooManyConstraints if isinstance(error, _TOO_LARGE) else StatementError
-        rehearsed[_key_of(results)] = kind(error.what)
-        raise
-    # The groups are split to bound the memory, so only one witness may wait.
-    if all(isinstance(outcome, StatementError) for outcome in rehearsed.values()):
-        rehearsed[_key_of(results)] = evaluations
-    return evaluations
-
-
-def _evaluate_unless_rehearsed(results: Sequence[PlanResult]) -> list[Evaluation]:
-    rehearsed = shared_store(share_circuits)
-    if not rehearsed:
-        return evaluate_shared(results)
-    outcome: list[Evaluation] | StatementError | None = rehearsed.pop(_key_of(results), None)
-    if isinstance(outcome, StatementError):
-        raise outcome
-    if outcome is None:
-        rehearsed.clear()
-        return evaluate_shared(results)
-    return outcome
 
 
 def _key_of(results: Sequence[PlanResult]) -> Hashable:
