@@ -74,7 +74,7 @@ def test_a_column_that_was_changed_unseen_is_found(notebook, mid):
     notebook.shell.user_ns["out"].loc[4, "c"] += 1
     receipt = notebook.run("%zkp_prove out")
     assert zkp.trace(receipt).unbroken("out") == ("k", "a", "b")
-    assert "not those that the code gives" in receipt.disclosed.withheld[0]
+    assert "translation of its code gives other values" in receipt.disclosed.withheld[0]
 
 
 def test_weak_and_asserted_steps_say_why(notebook, mid):

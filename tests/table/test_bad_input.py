@@ -46,7 +46,7 @@ NOT_WHOLE_DAYS = pa.Array.from_buffers(pa.date64(), 1, [None, pa.py_buffer(np.ar
         (pa.table({}), "no columns"),
         (pl.LazyFrame({"x": [1]}), "collect"),
         ({"x": [1]}, "dict is not a frame"),
-        (np.zeros((2, 2)), "ndarray is not a frame"),
+        (np.zeros((2, 2, 2)), "ndarray is not a frame"),
         (None, "not a frame"),
         (pd.DataFrame([[1, 2]], columns=["x", "x"]), "named 'x'"),
         (pa.table([pa.array([1]), pa.array([2])], names=["x", "x"]), "named 'x'"),

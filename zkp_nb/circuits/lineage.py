@@ -53,12 +53,21 @@ def _dependencies(statement: Statement, records: Records) -> dict[Cell, frozense
     return {each: inputs_for(each[1]) for each in outputs}
 
 
-def tainted_columns(steps: Iterable[Step], records: Records) -> set[Cell]:
-    """The columns without an unbroken chain, given the steps that make tables, parents first."""
+def tainted_columns(steps: Iterable[Step], records: Records, *, by_choice: bool = True) -> set[Cell]:
+    """The columns without an unbroken chain, given the steps that make tables, parents first.
+
+    Args:
+        by_choice: a free choice of rows may depend on any column, and so passes on its taint to all. Turn that off only
+            to tell which values are asserted, and never for a verdict.
+    """
     tainted = set[Cell]()
     for statement, outputs in steps:
         if statement is None:
             tainted.update(_cells(outputs, records))
+        elif statement.kind == "rows-of" and not by_choice:
+            tainted.update(
+                cell for cell in _cells(outputs, records) if (statement.inputs[0], cell[1]) in tainted
+            )
         elif statement.unproven or any(each in statement.inputs for each, _ in tainted):
             read = _dependencies(statement, records)
             tainted.update(

@@ -52,6 +52,7 @@ class Source:
         first: its first value that is not null; None if that is not known.
         kinds: of the committed columns. An adopted table may have strings where the frame has dates, or the reverse.
         null_is_nan: its reader gives NaN for an empty cell, and never None.
+        row_labels: the real index, if it is neither committed nor `numbered`.
     """
 
     table: str
@@ -64,6 +65,7 @@ class Source:
     first: Callable[[str], object] = field(default=lambda _: None, repr=False)
     kinds: Mapping[str, str] = field(default_factory=dict, repr=False, compare=False)
     null_is_nan: bool = field(default=False, repr=False, compare=False)
+    row_labels: Any = field(default=None, repr=False, compare=False)
 
 
 @dataclass(frozen=True)
@@ -238,7 +240,8 @@ class Context:
         computed: a constant was taken from the data or the running session, and so is not public by itself.
         codes: the numbers in dictionaries of the running session. They may number labels in the order of the rows.
         places: numbers that tell nothing of the data where they meet a rank: those of one-hot columns, the 1
-            that makes a rank count from 0, and the sizes and bounds of a split.
+            that makes a rank count from 0, the sizes and bounds of a split, and the positions of written labels.
+        is_written: whether the code has a value as a literal.
         disclosed: the constants of the published models that the code uses.
         objectives: see `Result`.
         name_of: the variable that holds a real object, or "".
@@ -250,6 +253,8 @@ class Context:
         may_guess: it has `spreads`, but need only fit the data at hand.
         is_checked_by_run: it is general, but gets only the data at hand, on which a plain run checks each result.
         advice: sentences on what it has guessed so far, in case a result differs from a plain run.
+        weakness: why it has taken rows from the real results, which leaves the prover a choice.
+        transform_output: what the code has given to scikit-learn's `set_config`.
         generator: numpy's global generator, once the code has seeded it.
         class_sizes: None unless the counts may be public.
     """
@@ -269,6 +274,7 @@ class Context:
         self.computed = False
         self.codes: set[Expr] = set()
         self.places: set[Expr] = set()
+        self.is_written: Callable[[object], bool] = lambda _: False
         self.disclosed: set[Expr] = set()
         self.objectives: dict[str, Objective | str] = {}
         self.name_of: Callable[[object], str] = lambda _: ""
@@ -280,6 +286,8 @@ class Context:
         self.is_version_3 = False
         self.is_checked_by_run = False
         self.advice: list[str] = []
+        self.weakness = ""
+        self.transform_output: str | None = None
         self.types = TypeUses()
         self.wildcards = 0
         self.generator: Symbolic | None = None

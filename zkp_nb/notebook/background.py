@@ -8,7 +8,7 @@ import threading
 import time
 from bisect import insort
 from collections.abc import Callable, Collection, Iterator, Sequence
-from contextlib import contextmanager, nullcontext
+from contextlib import contextmanager, nullcontext, suppress
 from dataclasses import replace
 from functools import partial
 from typing import Any, Final
@@ -17,8 +17,8 @@ from zkp_nb.circuits.naming import fence
 from zkp_nb.circuits.wording import first_few, listed
 from zkp_nb.errors import LedgerError, ProvingInterrupted, VaultError, ZkpError
 from zkp_nb.formats.records import ProofEntry
-from zkp_nb.notebook import session
-from zkp_nb.notebook.derivations import FromCode, TooCostly
+from zkp_nb.notebook import session, tracked_steps
+from zkp_nb.notebook.derivations import FromCode, PartlyTranslated, TooCostly
 from zkp_nb.notebook.isolation import Isolation
 from zkp_nb.notebook.noting import save_note
 from zkp_nb.notebook.scheduling import Job, Schedule
@@ -342,7 +342,11 @@ class Worker:
         version = job.version
         version.state, version.trouble = "failed", why
         if version.optional and self._drop(version):
-            self.unlogged = [*self.unlogged, f"{version.name}: not logged. {why}"][-_MOST_NOTES:]
+            self.note_unlogged(version.name, why)
+
+    def note_unlogged(self, name: str, why: str) -> None:
+        """Adds a line to `unlogged`."""
+        self.unlogged = [*self.unlogged, f"{name}: not logged. {why}"][-_MOST_NOTES:]
 
     def _drop(self, version: Version) -> bool:
         """Forgets an optional version. False if a variable has got its content meanwhile."""
@@ -364,6 +368,8 @@ class Worker:
         if known is not None and not project.workspace.is_outdated(known.record, parent_ids):
             told = (each for each in project.history(known) if _tells(each, known, version.code))
             receipt = min(told, key=lambda each: (not each.exact, each.status != "proven"), default=None)
+            if receipt is not None:
+                tracked_steps.restore_order_plan(job, _derivation(job), project, known, receipt)
         if receipt is None and self._skips_as_look(job, project):
             return
         if receipt is None and version.optional:
@@ -420,17 +426,27 @@ class Worker:
             )
 
     def _derive(self, job: Job, project: Project, name: str, parts: Sequence[Version]) -> Receipt:
-        return project.prove(
-            job.frame,
-            name=name,
-            parents=committed(job.version.parents),
-            chosen=partial(project.parentage.selection_parents, job.variable),
-            hints=[claims.split(*(each.dataset for each in parts))] if parts else [],
-            code=job.version.code,
-            written=job.written,
-            derivation=_derivation(job),
-            progress=self._progress,
-        )
+        derivation = _derivation(job)
+
+        def prove(code: FromCode | None) -> Receipt:
+            return project.prove(
+                job.frame,
+                name=name,
+                parents=committed(job.version.parents),
+                chosen=partial(project.parentage.selection_parents, job.variable),
+                hints=[claims.split(*(each.dataset for each in parts))] if parts else [],
+                code=job.version.code,
+                written=job.written,
+                derivation=code,
+                progress=self._progress,
+            )
+
+        if derivation and tracked_steps.sources_behind(job.version, project):
+            with suppress(PartlyTranslated):
+                return prove(replace(derivation, must_be_whole=True))
+            if receipt := tracked_steps.prove_from_sources(job, derivation, project, name, self._progress):
+                return receipt
+        return prove(derivation)
 
     def _parts_beside(self, version: Version, frame: Any) -> list[Version]:
         """The possible other parts of a split: versions from the same cell and parents, with the same columns."""

@@ -28,6 +28,10 @@ class TooCostly(Exception):
         self.seconds = seconds
 
 
+class PartlyTranslated(Exception):
+    """Ends a step before anything is committed, because some of its code has no translation."""
+
+
 _layouts: dict[VariableAt, Layout] = {}
 
 
@@ -58,6 +62,7 @@ class FromCode:
         captured: the datasets that the last cell read from files, by the code of the call.
         files: datasets, with a variable of each, that the code may have read from a file unseen.
         max_seconds: reading it raises `TooCostly` if the proof is estimated to take longer.
+        must_be_whole: reading it raises `PartlyTranslated` unless all rows and columns have a translation.
     """
 
     expression: str
@@ -70,9 +75,21 @@ class FromCode:
     files: Mapping[str, VariableAt] = field(default_factory=dict)
     rows: int = 0
     max_seconds: float | None = None
+    must_be_whole: bool = False
 
     def readings(self, inputs: Inputs) -> list[Reading]:
         """See `Derivation`."""
+        try:
+            readings = self._translate(inputs)
+        except StatementError:
+            if self.must_be_whole:
+                raise PartlyTranslated from None
+            raise
+        if self.must_be_whole and not any(reading.is_whole for reading in readings):
+            raise PartlyTranslated
+        return readings
+
+    def _translate(self, inputs: Inputs) -> list[Reading]:
         # Imported on first use, like the front ends themselves.
         from zkp_nb.frontends.python.slicing import Moment
         from zkp_nb.frontends.python.translation import Anchor, Code, Translation, translate
@@ -114,7 +131,9 @@ class FromCode:
             None,
             inputs.published,
         )
-        code = replace(code, result_rows=self.rows, other_anchors=other_anchors)
+        code = replace(
+            code, result_rows=self.rows, other_anchors=other_anchors, is_written=inputs.written.__contains__
+        )
         if inputs.publishes_class_sizes:
             code = replace(code, class_sizes=ClassSizes(inputs.tables))
         # A followed script writes values from run time into its cells, where they look like literals.
@@ -134,7 +153,13 @@ class FromCode:
                     raise TooCostly(seconds)
         return [
             Reading(
-                each.result, each.computed or run_time, each.codes, each.places, each.disclosed, each.masked
+                each.result,
+                each.computed or run_time,
+                each.codes,
+                each.places,
+                each.disclosed,
+                each.masked,
+                each.weakness,
             )
             for each in found
         ]
@@ -146,6 +171,7 @@ def from_code(
     """The derivation of a frame at this moment; None outside of a notebook or a followed script."""
     if current_shell() is None:
         return None
-    labels = [*getattr(as_frame(frame), "columns", ())] if not is_of(frame, "pyarrow", "Table") else []
-    rows = len(as_frame(frame)) if is_of(frame, "pandas", "DataFrame", "Series") else 0
+    table = as_frame(frame)
+    labels = [*getattr(table, "columns", ())] if not is_of(table, "pyarrow", "Table") else []
+    rows = len(table) if is_of(table, "pandas", "DataFrame") else 0
     return FromCode(expression, (at.cell, at.line), cells(), dict(variables()), labels, parents, rows=rows)

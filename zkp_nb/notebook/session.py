@@ -36,6 +36,7 @@ from zkp_nb.notebook.noting import held_tables, note_new_tables
 from zkp_nb.notebook.shell import cells, current_shell, is_cell, running_line, script_arguments, variables
 from zkp_nb.notebook.sql.calls import with_tables
 from zkp_nb.notebook.sql.running import Queried, queried
+from zkp_nb.notebook.untracked_steps import UnsupportedStatements
 from zkp_nb.notebook.versions import is_followed
 from zkp_nb.progress import Progress, progress_bar
 from zkp_nb.proving import claims
@@ -48,6 +49,7 @@ from zkp_nb.proving.project import Project, is_project, project_folder
 from zkp_nb.proving.project.committed_tables import VariableAt
 from zkp_nb.proving.project.parent_resolution import Tracked
 from zkp_nb.proving.project.queries import Query
+from zkp_nb.proving.project.row_order import tables_with_unproven_order
 from zkp_nb.receipt import Dataset, Receipt
 from zkp_nb.util.connection import Connection, current_connection
 from zkp_nb.util.modules import imported
@@ -337,6 +339,8 @@ def prove(
             )
         if not wanted and not named and query is None and variable is not None:
             commit_beginnings(at_this_moment(variable), frame, progress)
+            _restore_order_plans(at_this_moment(variable), progress)
+            _prove_earlier_steps(at_this_moment(variable), frame, quiet=quiet)
         if not wanted and variable is not None:
             made_from = {} if named else project().parentage.parents_by_variable(at_this_moment(variable))
             if asked is None:
@@ -371,6 +375,45 @@ def prove(
                 raise
             commit_beginnings(at_this_moment(variable), frame, progress)
             return proven()
+
+
+def _prove_earlier_steps(variable: VariableAt, frame: object, *, quiet: bool) -> None:
+    """Proves the frames before and after each unsupported statement on the way to a variable."""
+    statements = UnsupportedStatements(
+        project(),
+        _held_frames(frame, is_followed),
+        lambda name, earlier: prove(earlier, (), variable=name, quiet=quiet),
+    )
+    statements.isolate(variable, frame)
+
+
+def _restore_order_plans(variable: VariableAt, progress: Progress | None) -> None:
+    """Reads the code of a variable's ancestors again, if an earlier session put off the proofs of their row order."""
+    workspace = project().workspace
+    if not (lost := workspace.lost_order_plans()):
+        return
+    for parent, dataset_id in project().parentage.parents_by_variable(variable).items():
+        frame, now = variables().get(parent.name), at_this_moment(parent.name)
+        if not is_followed(frame) or dataset_id not in workspace.tables.datasets_of(frame):
+            continue
+        if lost.isdisjoint(tables_with_unproven_order(workspace.ledger, [dataset_id], {})):
+            continue
+        if not project().parentage.is_derived(now):
+            continue
+        if dataset_id in lost:
+            prove(frame, (), variable=parent.name, quiet=True)  # It finds its entry in the log.
+        else:
+            commit_beginnings(now, frame, progress)
+            _restore_order_plans(now, progress)
+
+
+def _held_frames(other_than: object, is_table: Callable[[object], bool]) -> dict[VariableAt, object]:
+    """The frames that variables hold now."""
+    return {
+        at_this_moment(name): value
+        for name, value in variables().items()
+        if not name.startswith("_") and value is not other_than and is_table(value)
+    }
 
 
 def _commit_source(
@@ -416,11 +459,7 @@ def commit_beginnings(
     An intermediate frame counts as a source if it was committed before.
     """
     committed = project().parentage.variables()
-    held = {
-        at_this_moment(name): each
-        for name, each in variables().items()
-        if not name.startswith("_") and each is not frame and is_table(each)
-    }
+    held = _held_frames(frame, is_table)
 
     def sources(of: VariableAt, among: Collection[VariableAt]) -> list[VariableAt]:
         return _made_from([of], among).get(of, [])

@@ -1,8 +1,9 @@
-"""Results that are not frames in variables: what a cell only displays, scalars, and plain columns."""
+"""Results that are not frames in variables: what a cell only displays, scalars, plain columns and arrays."""
 
 from __future__ import annotations
 
 import ast
+import re
 from datetime import date
 from numbers import Real
 from typing import Any, Final, NamedTuple
@@ -12,10 +13,15 @@ import pyarrow as pa
 
 from zkp_nb.frontends.python.files import statements_of
 from zkp_nb.notebook.versions import is_followed
-from zkp_nb.table.frames import is_series
+from zkp_nb.table.frames import is_matrix, is_series
 
 SHOWN: Final = "_shown"
 """The variable that the last expression of a cell is taken to assign."""
+
+MAX_MATRIX_COLUMNS: Final = 256
+"""A wider array, such as the counts of words, takes too long to copy and hash after a cell."""
+
+_PREPARES: Final = re.compile(r"transform\(|train_test_split\(")
 
 
 class LastExpression(NamedTuple):
@@ -43,6 +49,11 @@ def last_expression(cell: str) -> LastExpression | None:
 def is_plain_column(value: Any) -> bool:
     """Whether it is a Series, and not a mask."""
     return is_series(value) and str(value.dtype).lower() not in ("bool", "boolean")
+
+
+def is_prepared_matrix(value: object, code: str) -> bool:
+    """Whether it is a matrix that some code has transformed or split with scikit-learn."""
+    return is_matrix(value) and bool(_PREPARES.search(code))
 
 
 def as_table(value: Any) -> object:

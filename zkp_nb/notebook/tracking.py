@@ -37,7 +37,15 @@ from zkp_nb.notebook.origins import Origin, Origins
 from zkp_nb.notebook.reads import Read
 from zkp_nb.notebook.scheduling import Job
 from zkp_nb.notebook.shell import cells, is_cell, is_in_cell, is_timed, running_line, shell_of, untimed
-from zkp_nb.notebook.shown import SHOWN, LastExpression, as_table, is_plain_column, last_expression
+from zkp_nb.notebook.shown import (
+    MAX_MATRIX_COLUMNS,
+    SHOWN,
+    LastExpression,
+    as_table,
+    is_plain_column,
+    is_prepared_matrix,
+    last_expression,
+)
 from zkp_nb.notebook.sql.calls import with_tables
 from zkp_nb.notebook.versions import State, Version, copy_of, is_followed
 from zkp_nb.progress import Progress
@@ -46,7 +54,7 @@ from zkp_nb.proving.project import project_folder
 from zkp_nb.proving.project.parent_resolution import Tracked
 from zkp_nb.proving.project.signatures import signatures_revision
 from zkp_nb.table import Table, from_frame
-from zkp_nb.table.frames import as_frame, is_labelled_series
+from zkp_nb.table.frames import as_frame, is_labelled_series, is_matrix
 from zkp_nb.util.graphs import reachable
 from zkp_nb.util.reasons import Reason
 from zkp_nb.util.text import printable
@@ -260,7 +268,9 @@ class Tracker:
         wanted: list[Version] = []
         needed: list[Version] = []
         for frame in frames:
-            if not (is_followed(frame) or is_labelled_series(frame) or is_plain_column(frame)):
+            if not (
+                is_followed(frame) or is_labelled_series(frame) or is_plain_column(frame) or is_matrix(frame)
+            ):
                 continue
             if isinstance(own := self.version_of(frame), Version):
                 wanted.append(own)
@@ -476,10 +486,17 @@ class Tracker:
                     look.now[name] = _NONE.union(*(versions[id(item)] for item in items))
 
     def _take_others(self, look: _Look, made: Mapping[str, Made], digests: Collection[str]) -> None:
-        """Queues the Series that are plain columns. Results derived from them are proven from their source frames."""
+        """Queues plain columns and scikit-learn's arrays. What is derived from them is proven from their sources."""
         for name, each in made.items():
             value = self._shell.user_ns.get(name)
-            if name not in digests and not name.startswith("_") and is_plain_column(value):
+            if name in digests or name.startswith("_"):
+                continue
+            is_array = is_prepared_matrix(value, each.code)
+            if is_array and value.shape[1] > MAX_MATRIX_COLUMNS:
+                self._worker.note_unlogged(
+                    name, f"It has over {MAX_MATRIX_COLUMNS} columns. Try %zkp_prove {name}."
+                )
+            elif is_array or is_plain_column(value):
                 self._offer(look, name, value, look.now.get(name, _NONE), each)
 
     def _take_shown(self, look: _Look, result: object, last: LastExpression, made: Made) -> None:
@@ -678,7 +695,7 @@ class Tracker:
 
 
 def _says_more(made: Made | None, sources: Collection[Version], version: Version) -> bool:
-    """Whether to retry a version that is not proven exactly: other code made it, and not from the version itself."""
+    """Whether to retry a version that is not proven exactly, because a cell has made it again, and not from itself."""
     if (
         made is None
         or not sources
@@ -687,7 +704,11 @@ def _says_more(made: Made | None, sources: Collection[Version], version: Version
         or version.receipt.exact
     ):
         return False
-    return made.code != version.code and version not in reachable(sources, lambda source: source.parents)
+    # A setting or an earlier step may have changed since the same code gave a weak proof.
+    is_rerun = version.state == "proven" and all(at.cell < len(cells()) for at in version.variables)
+    return (made.code != version.code or is_rerun) and version not in reachable(
+        sources, lambda source: source.parents
+    )
 
 
 def _may_be_signed_now(made: Made | None, sources: Collection[Version], version: Version) -> bool:

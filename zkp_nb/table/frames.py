@@ -60,8 +60,22 @@ def is_labelled_series(obj: Any) -> bool:
     return is_of(obj, "pandas", "Series") and not has_row_labels(obj) and obj.dtype.kind != "b"
 
 
+def is_matrix(obj: Any) -> bool:
+    """Whether it is an array with rows and columns, dense or sparse, as scikit-learn's transformers return."""
+    is_array = is_of(obj, "numpy", "ndarray") or is_of(obj, "scipy.sparse", "spmatrix", "sparray")
+    return is_array and obj.ndim == 2
+
+
 def as_frame(obj: Any) -> Any:
-    """The frame of a Series; anything else unchanged. An unnamed Series gives the column `0`, as in pandas."""
+    """The frame of a Series or a matrix; anything else unchanged.
+
+    An unnamed Series gives the column `0`, as in pandas. A matrix gives `x0`, `x1` and so on, as in scikit-learn.
+    """
+    if is_matrix(obj):
+        import pandas as pd
+
+        cells = obj if is_of(obj, "numpy", "ndarray") else obj.toarray()
+        return pd.DataFrame(cells).add_prefix("x").infer_objects()
     if not is_series(obj):
         return obj
     return obj.to_frame("0") if isinstance(obj.name, str) and not obj.name else obj.to_frame()

@@ -9,6 +9,7 @@ from zkp_nb.circuits.plans.floats.leeway import FloatTerms, margin_text
 from zkp_nb.circuits.plans.meaning.resolution import ambiguities
 from zkp_nb.circuits.wording import listed
 from zkp_nb.formats.plan import operators as op
+from zkp_nb.formats.plan.expressions import Call, Column, Literal, distinct_nodes
 from zkp_nb.formats.plan.operators import Plan, Schemas
 from zkp_nb.formats.plan.shuffles import shuffles_of
 from zkp_nb.formats.plan.ties import number_tie_sites, tie_sensitive_operators
@@ -63,6 +64,16 @@ def shuffle_notes(plan: Plan) -> list[str]:
     if any(shuffle.skip for shuffle in shuffles_of(plan)):
         chosen += ", the draws before this one"
     return [f"the owner chose {chosen}, and the order of the source's rows unless that was pinned before"]
+
+
+def position_notes(plan: Plan) -> list[str]:
+    """Says so if a plan names single rows by their positions. They are public, so that does not make the step weak."""
+    positions = {scan.position for scan in op.operators_of(plan) if isinstance(scan, op.Scan)}
+    for node in distinct_nodes([plan]):
+        match node:
+            case Call(function="=" | "in", args=(Column(name=name), Literal(), *_)) if name in positions:
+                return ["the owner chose rows by their positions"]
+    return []
 
 
 def _reads_order(plan: Plan) -> bool:

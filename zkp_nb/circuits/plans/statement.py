@@ -30,7 +30,13 @@ from zkp_nb.circuits.plans.constraints import (
     wires_of,
 )
 from zkp_nb.circuits.plans.floats.leeway import FloatTerms, cast_notes, leeway_of
-from zkp_nb.circuits.plans.freedoms import margin_freedoms, meaning_freedoms, shuffle_notes, tie_freedoms
+from zkp_nb.circuits.plans.freedoms import (
+    margin_freedoms,
+    meaning_freedoms,
+    position_notes,
+    shuffle_notes,
+    tie_freedoms,
+)
 from zkp_nb.circuits.plans.lowering import Lowering
 from zkp_nb.circuits.plans.quantizing import find_quantize_calls, settings_of
 from zkp_nb.circuits.plans.split_balances import split_balance
@@ -332,7 +338,8 @@ class PlanStatement(Lowered):
         if self.renamed:
             names = listed(map(quoted, self.renamed))
             notes.append(Reason(f"its columns are called {names}, in this order", code="about-columns"))
-        return [*notes, *shuffle_notes(self.plan), *self._rounding_notes(), *self._float_notes()]
+        notes += [*shuffle_notes(self.plan), *position_notes(self.plan)]
+        return [*notes, *self._rounding_notes(), *self._float_notes()]
 
     def _rounding_notes(self) -> Iterator[str]:
         for name, scale in self.rounded:

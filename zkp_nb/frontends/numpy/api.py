@@ -4,6 +4,7 @@ from __future__ import annotations
 
 from collections.abc import Callable
 from contextlib import suppress
+from dataclasses import replace
 from functools import partial, reduce
 from itertools import pairwise, product
 from typing import Any, Final
@@ -17,6 +18,7 @@ from zkp_nb.frontends.numpy.arrays import with_item as with_item
 from zkp_nb.frontends.numpy.grids import Grid
 from zkp_nb.frontends.pandas import arithmetic as a
 from zkp_nb.frontends.pandas import cols as c
+from zkp_nb.frontends.pandas import construction
 from zkp_nb.frontends.pandas.cellwise import chosen
 from zkp_nb.frontends.pandas.cols import Col, constant
 from zkp_nb.frontends.pandas.construction import Transposed, data_frame
@@ -24,8 +26,14 @@ from zkp_nb.frontends.pandas.merging import concat, table_of
 from zkp_nb.frontends.pandas.scalars import Row, Scalar
 from zkp_nb.frontends.pandas.table import Table
 from zkp_nb.frontends.pandas.values import elementwise
-from zkp_nb.frontends.symbolic import Symbolic, is_version_3
+from zkp_nb.frontends.symbolic import Source, Symbolic, is_version_3
+from zkp_nb.table.frames import as_frame
 from zkp_nb.util.reason_kinds import unsupported_name
+
+
+def stand_in(source: Source) -> Matrix:
+    """The stand-in for a committed matrix."""
+    return matrix_of(construction.stand_in(replace(source, header=as_frame(source.header))))
 
 
 def or_real(real: Any, function: Callable[..., Any]) -> Callable[..., Any]:

@@ -93,6 +93,7 @@ class Col:
         may_be_huge: in a method, an `int` comes from a product, so the size of the sources does not bound it.
         has_inferred_type: in a method, a `float` was parsed, so it is an `int` if all its strings spell integers.
         is_recoded: it is `mixed` because numbers replaced strings, which is meant to leave none.
+        row_labels: for an index that is not committed, the rows of its table and the real index; see `row_labels`.
     """
 
     expr: Expr
@@ -121,6 +122,7 @@ class Col:
     int_if: tuple[Expr, ...] = ()
     number_kind: Kind = "float"
     domain: tuple[Rows, Expr, tuple[object, ...]] | None = None
+    row_labels: tuple[Rows, pd.Index] | None = None
 
     def moved(self, expr: Expr, *, nullable: bool = False) -> Col:
         """Some of the same values in other rows."""

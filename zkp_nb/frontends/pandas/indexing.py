@@ -8,11 +8,11 @@ from typing import Any
 import numpy as np
 import pandas as pd
 
-from zkp_nb.formats.plan.expressions import NULL, TRUE, Column, Unsupported
+from zkp_nb.formats.plan.expressions import NULL, TRUE, Column, Opaque, Unsupported
 from zkp_nb.frontends.numpy.arrays import Array
 from zkp_nb.frontends.pandas import arithmetic as a
 from zkp_nb.frontends.pandas import cols as c
-from zkp_nb.frontends.pandas import conditions, merging, nearest, times
+from zkp_nb.frontends.pandas import conditions, merging, nearest, row_labels, times
 from zkp_nb.frontends.pandas.cols import Col, constant
 from zkp_nb.frontends.pandas.frame import DataFrame
 from zkp_nb.frontends.pandas.index import Index
@@ -109,6 +109,15 @@ def _is_row_of(self: Table, other: Table, by_place: bool) -> Col:
     return is_shared if by_place else conditions.require_distinct_labels(self, is_shared)
 
 
+def _lists_own_labels(table: Table, key: Any) -> bool:
+    """Whether a key is like `table[mask].index.tolist()`, with labels that are not committed."""
+    label = table.levels[0].col
+    is_unknown_label = (
+        isinstance(key, Series) and isinstance(label.expr, Opaque) and key.col.expr is label.expr
+    )
+    return is_unknown_label and table.rows.is_related(key.rows) and CONTEXT.get().spreads is None
+
+
 def condition(self: Table, key: Any, by_place: bool) -> Col:
     """Which rows a key selects."""
     if isinstance(key, Unknown):
@@ -122,6 +131,10 @@ def condition(self: Table, key: Any, by_place: bool) -> Col:
     if not by_place:
         if isinstance(key, Index) and key.cols == [it.col for it in key.levels] and self.has_index_of(key):
             return _is_row_of(self, key, by_place)
+        if _lists_own_labels(self, key):
+            return _is_row_of(self, key.as_type(Series, levels=self.levels), by_place)
+        if (test := row_labels.label_test(self, key)) is not None:
+            return test
         keys = key if isinstance(key, tuple) else (key,)
         return c.logic(
             "and", (_label_test(it.col, each) for it, each in zip(self.levels, keys, strict=False))
@@ -321,6 +334,8 @@ def _rank_in_key(table: Table, key: Any, by_place: bool) -> Col:
     if by_place and min(key, default=0) < 0:
         ranks = [(condition(table, place, True), constant(rank)) for rank, place in enumerate(key)]
         return c.case(ranks, constant(None))
+    if not by_place and (rank := row_labels.rank_by_label(table, key)) is not None:
+        return rank
     labels = table.places() if by_place else table.levels[0].col
     return c.mapped(labels, {label: rank for rank, label in enumerate(key)})
 
@@ -400,6 +415,10 @@ def drop(
         found = self.picked(self.ruler().drop(columns=columns, level=level, errors=errors))
     if index is None:
         return found
+    current = index[0] if isinstance(index, list) and len(index) == 1 else index
+    if "dropped_in_turn" in vars(found) and level is None and _is_current(found, current, False):
+        # Only the loop knows the condition under which this turn is reached.
+        return found.but(dropped_in_turn=_is_row_of(found, current.table, False))
     names_one_level = level is not None or len(self.levels) == 1
     if c.is_general() and names_one_level and isinstance(index, str | list):
         is_time = self.levels[self.level_at(level or 0)].col.kind == "time"

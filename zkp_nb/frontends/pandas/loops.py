@@ -4,9 +4,9 @@ from __future__ import annotations
 
 from collections.abc import Callable, Iterator, Mapping, Sequence
 from dataclasses import replace
-from typing import Any
+from typing import Any, Final
 
-from zkp_nb.formats.plan.expressions import Call, Literal, Unsupported
+from zkp_nb.formats.plan.expressions import Call, Literal, Opaque, Unsupported
 from zkp_nb.frontends.numpy.arrays import Array, Matrix, as_array
 from zkp_nb.frontends.pandas import arithmetic as a
 from zkp_nb.frontends.pandas import cols as c
@@ -21,8 +21,36 @@ from zkp_nb.frontends.pandas.table import Table, stored
 from zkp_nb.frontends.pandas.values import labels_index, merged, method, tests_of
 from zkp_nb.frontends.python import branches
 from zkp_nb.frontends.relations.combining import one_row
-from zkp_nb.frontends.symbolic import Symbolic
+from zkp_nb.frontends.relations.rows import FALSE
+from zkp_nb.frontends.symbolic import CONTEXT, Symbolic
 from zkp_nb.util.reasons import Reason
+
+_CHANGES_ROWS: Final = Reason(
+    "A loop over rows may drop only the row that it is at.", "Select the rows by a condition on columns."
+)
+
+
+def _is_kept(paths: Sequence[tuple[branches.Conditions, object]], drops: Sequence[Col]) -> Col:
+    """Which rows no path drops. It is a plain condition, and no `case`, so that it reads like the loop's own."""
+    dropping = []
+    for (conditions, _), is_dropped in zip(paths, drops, strict=True):
+        if is_dropped.expr != FALSE:
+            tests = [_outcome(test, holds) for test, holds in conditions]
+            dropping.append(c.logic("and", [*tests, is_dropped]))
+    return c.negated(c.logic("or", dropping))
+
+
+def _outcome(test: Scalar, holds: bool) -> Col:
+    truth = c.truth(constant(test))
+    return truth if holds else c.negated(truth)
+
+
+def _is_uncommitted_label(sample: object, lists: Sequence[list[Any]]) -> bool:
+    """Whether each path adds the label of the current row, or nothing, and that label is not committed."""
+    is_unknown = isinstance(sample, Cursor) and isinstance(sample.col.expr, Opaque)
+    return (
+        is_unknown and CONTEXT.get().spreads is None and all(items[0] is sample for items in lists if items)
+    )
 
 
 class Turns(Symbolic):
@@ -37,24 +65,34 @@ class Turns(Symbolic):
     def for_each(self, body: Callable[[Any], Sequence[list[Any]]], changed: Sequence[Symbolic]) -> list[Any]:
         frames = [each for each in changed if isinstance(each, Table)]
         before = [each.but() for each in frames]
+        follows_drops = CONTEXT.get().spreads is None
 
-        def turn() -> tuple[Sequence[list[Any]], list[dict[Any, Col]]]:
+        def turn() -> tuple[Sequence[list[Any]], list[Table]]:
+            for frame in frames if follows_drops else ():
+                vars(frame)["dropped_in_turn"] = constant(False)  # `drop` sets it for the current row
             try:
                 lists = body(self._item.but() if isinstance(self._item, Row) else self._item)
-                return lists, [dict(zip(each.columns, each.cols, strict=True)) for each in frames]
+                return lists, [each.but() for each in frames]
             finally:
                 for each, old in zip(frames, before, strict=True):
                     each.become(old)
+                    vars(each).pop("dropped_in_turn", None)
 
         paths = branches.paths(turn)
         tests = tests_of(paths)
         for at, frame in enumerate(frames):
-            states = [state[at] for _, (_, state) in paths]
+            outcomes = [tables[at] for _, (_, tables) in paths]
+            if follows_drops and any(outcome.rows != frame.rows for outcome in outcomes):
+                raise Unsupported(_CHANGES_ROWS)
+            states = [dict(zip(outcome.columns, outcome.cols, strict=True)) for outcome in outcomes]
             labels = list(dict.fromkeys(label for each in states for label in each))
             cols = [
                 stored(merged(tests, [each.get(it, constant(None)) for each in states]), it) for it in labels
             ]
             frame.become(frame.but(columns=labels_index(labels), cols=cols))
+            if follows_drops:
+                drops = [vars(outcome)["dropped_in_turn"] for outcome in outcomes]
+                frame.become(frame.kept(_is_kept(paths, drops)))
         return [
             self._collected(tests, each) for each in zip(*(lists for _, (lists, _) in paths), strict=True)
         ]
@@ -74,6 +112,8 @@ class Turns(Symbolic):
             return constant(None if not items else items[0] if label is None else items[0][label])
 
         cols = [merged(tests, [cell(each, label) for each in lists]) for label in labels]
+        if _is_uncommitted_label(sample, lists):
+            cols = [sample.col]  # `drop` recognizes a table's own labels.
         table = self._table.but(columns=labels_index(labels), cols=cols)
         table = table.kept(merged(tests, [constant(bool(each)) for each in lists]))
         if isinstance(sample, Mapping | Row):
@@ -171,7 +211,7 @@ def iterated_by(self: Series, builtin: str, *args: Any) -> Any:
     """What `zip` or `enumerate` gives."""
     if any(isinstance(each, Series) and each.container in (set, dict) for each in args):
         raise Unsupported(f"`{builtin}` of a set or dictionary is not supported.")
-    if builtin == "enumerate" and self.is_over_rows():
+    if builtin == "enumerate" and (self.is_over_rows() or _may_have_other_order(self)):
         number = Cursor(self, self.places())
         return Turns(self, (number + args[1] if args[1:] else number, Scalar(self.col)))
     if builtin == "zip" and all(isinstance(each, Series) and each.is_over_rows() for each in args):
@@ -179,6 +219,13 @@ def iterated_by(self: Series, builtin: str, *args: Any) -> Any:
             self, tuple(_item(it) if it is self else Scalar(self.column_from(it.values)) for it in args)
         )
     raise Unsupported(f"`{builtin}` is not supported here.")
+
+
+def _may_have_other_order(distinct: Series) -> bool:
+    """Whether this reading doubts that the known values of a computed column are in the order of their first rows."""
+    context = CONTEXT.get()
+    is_computed = context.spreads is None and not distinct.col.exact
+    return is_computed and not context.guess("distinct values are in their known order")
 
 
 @method(Scalar, names="iterated_by")

@@ -89,9 +89,11 @@ class Evaluator:
     def unknown(self, node: ast.AST, error: BaseException) -> Unknown:
         """What stands for code that raised. The first reason, which names the innermost expression, is kept."""
         cause = error.what if isinstance(error, Unsupported) else "This form is not supported."
-        if as_reason(cause).code == "located":
+        reason = as_reason(cause)
+        if reason.code == "located":
             return Unknown(cause)
-        return Unknown(Reason(f"In `{_masked_code(node, self._columns)}`: {cause}", code="located"))
+        located = f"In `{_masked_code(node, self._columns)}`: {reason.cause}"
+        return Unknown(Reason(located, reason.rewrite, aside=reason.aside, code="located"))
 
     def variable(self, name: str, scope: Scope) -> Any:
         """A variable. For a global one that could not be followed, its plain value in the session."""

@@ -3,7 +3,7 @@
 from __future__ import annotations
 
 import ast
-from collections.abc import Iterable, Sequence
+from collections.abc import Iterable, Iterator, Sequence
 from operator import delitem
 from typing import Any
 
@@ -62,6 +62,8 @@ class Interpreter:
         for node in ast.walk(statement):
             if isinstance(node, (ast.Name, ast.Subscript, ast.Attribute)) and isinstance(node.ctx, ast.Store):
                 self._evaluator.assign(node, unknown, scope)
+        for name in _shortened_in_place(statement):
+            self._evaluator.forget(ast.Name(name), scope, unknown)
 
     def _statement(self, statement: ast.stmt, scope: Scope) -> None:
         evaluator = self._evaluator
@@ -155,7 +157,7 @@ class Interpreter:
         self._block(loop.orelse, scope)
 
     def _loop_over_rows(self, loop: ast.For, source: Symbolic, scope: Scope) -> None:
-        """Follows a loop that appends to lists, adds to totals or assigns cells. What else it carries is unknown."""
+        """Follows a loop that appends to lists, adds to totals, assigns cells or drops rows. All else is unknown."""
         unknown = self._evaluator.unknown(loop, Unsupported("The loop carries a value from row to row."))
         bound, appended, assigned = set[str](), dict[str, Any](), dict[str, Any]()
         for node in ast.walk(loop):
@@ -167,6 +169,16 @@ class Interpreter:
                 case ast.Subscript(value=base, ctx=ast.Store()) | ast.Attribute(value=base, ctx=ast.Store()):
                     name = ast.unparse(base).partition("[")[0].partition(".")[0]
                     assigned[name] = scope.holder(name).values.get(name)
+        for name in _shortened_in_place(loop):
+            assigned[name] = scope.holder(name).values.get(name)
+        for name in _shortened_in(loop):
+            if isinstance(frame := scope.holder(name).values.get(name), Symbolic) and hasattr(
+                type(frame), "drop"
+            ):
+                bound.discard(name)
+                # The loop rebinds the variable, so other names of the frame must keep their rows.
+                assigned[name] = frame.copy()
+                scope.set(name, assigned[name])
         lists = [
             name for name, it in appended.items() if name not in bound and isinstance(it, list) and not it
         ]
@@ -187,6 +199,8 @@ class Interpreter:
                 scope.set(name, 0)
             self._evaluator.assign(loop.target, item, scope)
             self._turn(loop.body, scope)
+            for name in frames.keys() & {*_shortened_in(loop), *_shortened_in_place(loop)}:
+                _keep_in_variable(name, frames[name], scope.holder(name))
             return [*added, *([scope.holder(name).values[name]] for name in starts)]
 
         try:
@@ -232,6 +246,38 @@ class Interpreter:
         self._block(node.body, body)
         fields = [ast.unparse(each.target) for each in node.body if isinstance(each, ast.AnnAssign)]
         return Class(body.values | {"__fields__": fields, "__name__": node.name})
+
+
+def _keep_in_variable(name: str, frame: Symbolic, scope: Scope) -> None:
+    """After `df = df.drop(label)` in a turn, gives the new value to the stand-in that the loop follows."""
+    value = scope.values[name]
+    if isinstance(value, Unknown):
+        raise Unsupported(value.reason)
+    if value is not frame:
+        frame.become(value)
+        scope.values[name] = frame
+
+
+def _shortened_in_place(statement: ast.stmt) -> Iterator[str]:
+    """The variables from which a statement drops rows with `inplace`."""
+    for node in ast.walk(statement):
+        match node:
+            case ast.Call(func=ast.Attribute(value=ast.Name(id=name), attr="drop"), keywords=words):
+                options = {word.arg: ast.unparse(word.value) for word in words}
+                drops_columns = "columns" in options or options.get("axis") in ("1", "'columns'")
+                if options.get("inplace") == "True" and not drops_columns:
+                    yield name
+
+
+def _shortened_in(loop: ast.For) -> Iterator[str]:
+    """The variables that a loop assigns as in `df = df.drop(label)`."""
+    for node in ast.walk(loop):
+        match node:
+            case ast.Assign(
+                targets=[ast.Name(id=name)],
+                value=ast.Call(func=ast.Attribute(value=ast.Name(id=owner), attr="drop")),
+            ) if name == owner:
+                yield name
 
 
 def _totals_in(loop: ast.For) -> list[str]:

@@ -15,6 +15,7 @@ from zkp_nb.frontends.categories import Spread, Spreads
 from zkp_nb.frontends.masking import Mask
 from zkp_nb.frontends.python.aliases import history_of
 from zkp_nb.frontends.python.evaluator import Evaluator, Site
+from zkp_nb.frontends.python.files import called_name
 from zkp_nb.frontends.python.interpreter import Interpreter
 from zkp_nb.frontends.python.libraries import stand_in
 from zkp_nb.frontends.python.scopes import Scope
@@ -43,7 +44,7 @@ class Code:
         variables: the real global variables.
         captured: the tables that cells read from files, by the number of the cell.
         any_file: a table to try for reads that nobody saw.
-        published, result_rows, class_sizes, may_guess: see `Context`.
+        published, result_rows, class_sizes, may_guess, is_written: see `Context`.
         spreads: makes `Context.spreads` for each reading.
         other_anchors: selects among all committed variables. Earlier draws from a generator need their row counts.
     """
@@ -60,6 +61,7 @@ class Code:
     other_anchors: Callable[[Callable[[str, Moment], bool]], Sequence[Anchor]] = lambda _: ()
     class_sizes: ClassCounter | None = None
     may_guess: bool = False
+    is_written: Callable[[object], bool] = lambda _: False
 
 
 @dataclass(frozen=True)
@@ -68,7 +70,7 @@ class Translation:
 
     Attributes:
         computed: it may have constants that do not follow from the code's literals.
-        codes, places, disclosed, spreads: see `Context`.
+        codes, places, disclosed, spreads, weakness: see `Context`.
         masked: repeats it behind a mask.
     """
 
@@ -79,6 +81,7 @@ class Translation:
     disclosed: frozenset[Expr]
     masked: Callable[[Mask], Result] = field(repr=False, compare=False)
     spreads: Sequence[Spread] = field(default=(), repr=False)
+    weakness: str = ""
 
 
 def translate(
@@ -145,6 +148,7 @@ class _Run:
         context.class_sizes = self._code.class_sizes
         context.spreads = self._code.spreads() if self._code.spreads else None
         context.may_guess = self._code.may_guess
+        context.is_written = self._code.is_written
         token = CONTEXT.set(context)
         try:
             context.name_of = self._name_of
@@ -159,7 +163,9 @@ class _Run:
             codes, places, disclosed = map(frozenset, (context.codes, context.places, context.disclosed))
             masked = partial(_masked, self._code, self._guesses, expression, labels, added)
             spreads = context.spreads.all if context.spreads else ()
-            return Translation(result, context.computed, codes, places, disclosed, masked, spreads)
+            return Translation(
+                result, context.computed, codes, places, disclosed, masked, spreads, context.weakness
+            )
         finally:
             CONTEXT.reset(token)
 
@@ -210,6 +216,8 @@ class _Run:
             anchors, places = self._slice(last, [*others, *self._code.anchors])
         cell = 0
         for place in range(-1, len(self._history)):
+            if place >= 0:
+                _note_configuration(self._history[place][1].node)
             if place in places:
                 moment, statement = self._history[place]
                 if moment.cell != cell:
@@ -265,6 +273,15 @@ class _Run:
 
     def _variable(self, name: str) -> Any:
         return self._evaluator.variable(name, self._evaluator.scope)
+
+
+def _note_configuration(statement: ast.stmt) -> None:
+    """Follows scikit-learn's `set_config`, which no slice includes, since it changes no variable."""
+    match statement:
+        case ast.Expr(value=ast.Call(keywords=words) as call) if called_name(call) == "set_config":
+            for word in words:
+                if word.arg == "transform_output" and isinstance(word.value, ast.Constant):
+                    CONTEXT.get().transform_output = str(word.value.value)
 
 
 def _masked(

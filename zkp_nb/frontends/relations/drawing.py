@@ -20,9 +20,14 @@ from zkp_nb.frontends.symbolic import CONTEXT, SPLIT_OF, Symbolic, literal, refu
 from zkp_nb.util.reasons import Reason
 
 _FOLLOWED: Final = "draws are followed"
-_UNSEEDED: Final = (
+_UNSEEDED: Final = Reason(
     "Which rows are drawn can be proven only from an integer seed, such as `random_state`, "
-    "of a generator that has drawn nothing but rows."
+    "of a generator that has drawn nothing but rows.",
+    "Give this call an integer seed.",
+)
+_PRIVATE_CLASS_SIZES: Final = Reason(
+    "A stratified split is exact only if its class sizes are public.",
+    "Call zkp.set_disclosure(publish=['class-sizes']) or set ZKP_NB_PUBLISH=class-sizes, and split again.",
 )
 
 
@@ -106,9 +111,7 @@ class Strata:
         """Counts the classes of a stand-in. The counts are a hint, which the circuit checks."""
         context, rows = CONTEXT.get(), _counted(labels)
         if context.class_sizes is None or not context.guess(_FOLLOWED):
-            raise Unsupported(
-                "A stratified split is exact only if its class sizes are public: set ZKP_NB_PUBLISH=class-sizes."
-            )
+            raise Unsupported(_PRIVATE_CLASS_SIZES)
         cols = labels.cols.values() if isinstance(labels.cols, dict) else labels.cols
         if len(cols) != 1:
             raise Unsupported("An exact split can be stratified by only one column.")

@@ -200,14 +200,15 @@ class Estimator(Symbolic):
         raise Unsupported(f"`{type(self).__name__}` is not supported as a transformer.")
 
     def formatted(self, frame: DataFrame) -> Any:
-        """In the container that `set_output` chose."""
-        return (
-            frame
-            if self._output == "pandas"
-            else polars.converted(frame)
-            if self._output == "polars"
-            else matrix_of(frame)
-        )
+        """In the container that `set_output` or `set_config` chose."""
+        if self.output == "pandas":
+            return frame
+        return polars.converted(frame) if self.output == "polars" else matrix_of(frame)
+
+    @property
+    def output(self) -> str | None:
+        """The library of its output, if the code has chosen one."""
+        return self._output or CONTEXT.get().transform_output
 
     def transform(self, X: Any) -> Any:
         return self.formatted(self.require_width(self.transformed(features(X))))

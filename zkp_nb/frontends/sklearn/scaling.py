@@ -251,7 +251,7 @@ class FunctionTransformer(Estimator):
         return found.but(columns=frame.columns) if keeps_names else found
 
     def formatted(self, frame: DataFrame) -> Any:
-        return (self._returned or self.received)(frame) if self._output is None else super().formatted(frame)
+        return (self._returned or self.received)(frame) if self.output is None else super().formatted(frame)
 
     def transform(self, X: Any) -> Any:
         self.received = container_of(X)

@@ -65,10 +65,11 @@ def train_test_split(
         try:
             strata = None if stratify is None else Strata.of(stratify)
             draws = _shuffle_split(total, train, test, random_state, 0, strata)
-        except Unsupported:
+        except Unsupported as error:
             # The parts of a single frame have nothing to keep together, and the statement `split` is cheaper.
             if len(tables) == 1:
                 raise
+            CONTEXT.get().weakness = error.what
             draws = chosen(*_real_positions(tables, train, test, random_state, stratify), *tables)
     return [_taken(table, draw) for table in tables for draw in draws]
 
@@ -114,11 +115,12 @@ class _Splitter(Symbolic):
     def split(self, X: Any, y: Any = None, groups: Any = None) -> Iterator[tuple[Draw, Draw]]:
         try:
             draws = [*self._draws(count_of(X, y), Strata.of(y) if self.is_stratified else None)]
-        except Unsupported:
+        except Unsupported as error:
             # The variables of a loop hold the positions of its last turn, and only its frames are left to prove.
             arrays = [real for real in CONTEXT.get().assigned if isinstance(real, np.ndarray)]
             if len(arrays) != 2 or any(array.ndim != 1 or array.dtype.kind != "i" for array in arrays):
                 raise
+            CONTEXT.get().weakness = error.what
             draws = [chosen(arrays[0], arrays[1], X, y)]
         yield from draws
 

@@ -154,6 +154,8 @@ class _Walk:
     def _statement(self, statement: ast.stmt) -> None:
         match statement:
             case ast.Assign(targets=targets, value=value):
+                for name in _edited(value):  # as in `X = scaler.fit_transform(train)`
+                    self._write(name, self._read(value), statement, edit=True)
                 for target in targets:
                     self._assign(target, value, statement)
             case ast.AnnAssign(target=target, value=value) if value is not None:

@@ -163,5 +163,5 @@ class Search:
 
 def _reason(error: StatementError) -> str:
     if isinstance(error, StatementFalse):
-        return "Its values are not those that the code gives from the committed tables."
+        return "The translation of its code gives other values, so some part of that code is not supported."
     return f"{error.what} {error.todo}".strip()

@@ -10,8 +10,9 @@ import numpy as np
 
 from zkp_nb.table import Table
 from zkp_nb.table.exports import is_of
+from zkp_nb.table.frames import is_matrix
 from zkp_nb.table.hidden_names import is_hidden
-from zkp_nb.table.index import name_text
+from zkp_nb.table.index import has_row_labels, name_text
 
 if TYPE_CHECKING:
     from collections.abc import Mapping
@@ -22,6 +23,9 @@ if TYPE_CHECKING:
 
 MAX_DISTINCT: Final = 1_000
 
+_MAX_LABELS: Final = 2**18
+"""Rows of an index that a layout keeps in memory. A session has a layout for each version of each frame."""
+
 
 @dataclass(frozen=True)
 class Layout:
@@ -29,6 +33,7 @@ class Layout:
 
     header: Any = field(repr=False)
     numbered: bool = True
+    row_labels: Any = field(default=None, repr=False, compare=False)
 
     @classmethod
     def of(cls, frame: Any) -> Layout:
@@ -36,7 +41,10 @@ class Layout:
         if is_of(frame, "pandas", "DataFrame", "Series"):
             index = frame.index
             numbered = index.dtype.kind in "iu" and np.array_equal(index, np.arange(len(index)))
-            return cls(frame.iloc[:0].copy(), numbered)
+            keeps_labels = not numbered and has_row_labels(frame) and len(index) <= _MAX_LABELS
+            return cls(frame.iloc[:0].copy(), numbered, index if keeps_labels else None)
+        if is_matrix(frame):
+            return cls(np.empty((0, frame.shape[1]), frame.dtype))
         if is_of(frame, "datasets", "Dataset"):
             return cls(type(frame)(frame.data.table.schema.empty_table()))
         return cls(frame.clear() if is_of(frame, "polars", "DataFrame", "Series") else None)
@@ -45,7 +53,9 @@ class Layout:
 def general_source(name: str, table: Table, layout: Layout) -> Source:
     """Any table with the columns and types of this one."""
     source = source_of(name, table, layout)
-    return replace(source, rows=None, nullable=frozenset(source.names), distinct=lambda _: None)
+    return replace(
+        source, rows=None, nullable=frozenset(source.names), distinct=lambda _: None, row_labels=None
+    )
 
 
 def source_of(name: str, table: Table, layout: Layout) -> Source:
@@ -65,6 +75,7 @@ def source_of(name: str, table: Table, layout: Layout) -> Source:
         distinct,
         first,
         kinds,
+        row_labels=layout.row_labels,
     )
 
 

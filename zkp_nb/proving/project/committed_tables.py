@@ -776,6 +776,10 @@ def _can_inherit_type(column: Column, parent: Column) -> bool:
         taken = cast(column, parent.type)
     except TableError:
         return False
+    if parent.type == MIXED != column.type:
+        # Strings that a step has computed would otherwise be tagged too, and no string function could read them.
+        heads = taken.data[0] if taken.null is None else taken.data[0][~taken.null]
+        return bool(vectors.contains(parent.data[0], heads).all())
     if not parent.type.rounded and (taken is column or parent.type.kind != "float64"):
         return True
     ours = as_floats(taken)

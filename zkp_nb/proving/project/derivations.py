@@ -16,7 +16,8 @@ from zkp_nb.circuits.operations.building import fresh_name
 from zkp_nb.circuits.statement import Statement
 from zkp_nb.circuits.wording import quoted
 from zkp_nb.errors import StatementError, StatementFalse, TableError
-from zkp_nb.formats.plan.expressions import Column, Expr, Literal, Opaque
+from zkp_nb.formats.plan.expressions import Column, Expr, Literal, Opaque, distinct_nodes
+from zkp_nb.formats.plan.lineage import find_opaque, lineage_of
 from zkp_nb.formats.plan.operators import Named, Plan, Scan, names_of, tables_of, with_renamed_columns
 from zkp_nb.formats.plan.shuffles import free_numbering_plan
 from zkp_nb.frontends.symbolic import SPLIT_OF, Result
@@ -40,6 +41,7 @@ from zkp_nb.proving.project.committed_tables import VariableAt
 from zkp_nb.table import Table, from_frame
 from zkp_nb.table.hidden_names import is_hidden
 from zkp_nb.util.interruption import interruptible
+from zkp_nb.util.reasons import Reason, as_reason
 
 MAX_CONSTANTS: Final = 64
 """Private constants of one step."""
@@ -61,6 +63,7 @@ class Reading:
         places: constants that are public where they only meet a rank; see `Context`.
         disclosed: constants of published models.
         masked: see `Provenance`.
+        weakness: why its plan leaves the prover a choice, if the front end knows.
     """
 
     result: Result | Plan
@@ -69,6 +72,17 @@ class Reading:
     places: frozenset[Expr] = frozenset()
     disclosed: frozenset[Expr] = frozenset()
     masked: Masked | None = None
+    weakness: str = ""
+
+    @property
+    def is_whole(self) -> bool:
+        """Whether it has no opaque expression."""
+        result = self.result
+        if isinstance(result, Result):
+            parts = [result.plan, *result.columns, *result.order]
+        else:
+            parts = [result]
+        return not any(isinstance(node, Opaque) for node in distinct_nodes(parts))
 
 
 class _Private(Exception):
@@ -89,6 +103,7 @@ class Inputs:
         self.published = published
         """The models that claims have disclosed."""
         self.publishes_class_sizes = False
+        self.written = Written()
         self.held: Callable[[], Mapping[VariableAt, str]] = dict
         """Gives the dataset of every variable, not only those of the step's parents."""
         self.tables: dict[str, BoundTable] = {}
@@ -219,7 +234,9 @@ class Planning:
     def __init__(self, derivation: Derivation, inputs: Inputs, gate: Gate, written: Written) -> None:
         self._derivation, self.inputs, self._gate, self.written = derivation, inputs, gate, written
         inputs.publishes_class_sizes = "class-sizes" in gate.policy.publish
+        inputs.written = written
         self.why, self.needs_constants = "", False
+        self._unproven = ""
         self.earlier: list[Statement] = []
         self._outcomes: dict[tuple[int, Table, Plan], Planned | StatementError] = {}
 
@@ -260,6 +277,22 @@ class Planning:
     def is_composite(self) -> bool:
         """Whether each reading has more operations than the search can find."""
         return all(is_composite(reading.result) for reading in self.readings)
+
+    @property
+    def weakness(self) -> str:
+        """Why the code gave no exact plan, if that is known."""
+        return self._unproven or (self.readings[0].weakness if self.readings else "") or self.why
+
+    @property
+    def has_known_rows(self) -> bool:
+        """Whether a reading says which rows the result has. That is not checked against the data."""
+        for reading in self.readings:
+            schemas = {name: bound.data_names for name, bound in self.inputs.tables.items()}
+            plan = reading.result.plan if isinstance(reading.result, Result) else reading.result
+            with suppress(StatementError, RecursionError):
+                if not find_opaque(lineage_of(plan, schemas).rows):
+                    return True
+        return False
 
     def defer_order_proof(self, columns: Sequence[str]) -> Deferred | None:
         """What is needed to prove the row order later; None if the code defines none."""
@@ -313,7 +346,7 @@ class Planning:
             except _Private as error:
                 self.why = str(error)
             except StatementFalse:
-                self.why = "Its rows are not those that the code gives from the committed tables."
+                self.why = "The translation of its code gives other rows, so some part of that code is not supported."
             except (StatementError, TableError) as error:
                 self.why = error.what
             except RecursionError:
@@ -345,6 +378,9 @@ class Planning:
         self.earlier = []
         tables = {name: commit_if_new(name, tried) for name, tried in fit.planned.tables.items()}
         notes = [f"Column {quoted(name)} is not proven. {why}" for name, why in fit.unproven.items()]
+        for name, why in [*fit.unproven.items()][:1]:
+            reason = as_reason(why)
+            self._unproven = Reason(f"Column {quoted(name)} is not proven. {reason.cause}", reason.rewrite)
         notes += [
             f"Constants that you did not write as literals were kept private, in the table {quoted(name)}."
             for name in tables

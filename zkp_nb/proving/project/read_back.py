@@ -12,7 +12,7 @@ import threading
 from collections.abc import Iterator, Mapping
 from contextlib import suppress
 from dataclasses import dataclass, replace
-from typing import TYPE_CHECKING, Final
+from typing import TYPE_CHECKING, Any, Final
 
 import pyarrow as pa
 import pyarrow.compute as pc
@@ -200,7 +200,7 @@ def _forms_of_dates(frame: object, name: str) -> Iterator[tuple[Table, str]]:
         values = pa.table({name: column_of(frame, name)})[name].combine_chunks()
         timestamps = values.cast(pa.timestamp("us"))
         days = timestamps.cast(pa.date32())
-        forms = [timestamps]
+        forms: list[pa.Array[Any]] = [timestamps]
         if days.cast(timestamps.type).equals(timestamps):
             forms += [days, days.cast(pa.string())]
         for form in forms:
@@ -210,7 +210,7 @@ def _forms_of_dates(frame: object, name: str) -> Iterator[tuple[Table, str]]:
             yield from_frame(pa.table({name: form})), _format_of(form)
 
 
-def _format_of(values: pa.Array[pa.Scalar[pa.DataType]]) -> str:
+def _format_of(values: pa.Array[Any]) -> str:
     """The format of a column of ISO 8601 strings; "" for any other column."""
     present = values.drop_null()
     first = present[0].as_py() if len(present) else None

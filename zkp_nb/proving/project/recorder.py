@@ -91,10 +91,17 @@ class Recorder:
             if isinstance(logged.entry, ProofEntry) and statement.says_the_same(logged.entry.statement):
                 if not self._prover.may_rely_on(logged.entry, self._dataset_record(outputs[0]).srs_id):
                     continue
+                if logged.entry.unordered and self._is_order_proven_since(logged.entry, statement):
+                    continue
                 receipt = self.receipt(logged.index)
                 if not assumes_types(receipt.file):  # an entry of format version 1 may, and is proven again
                     return receipt
         return self.prove_anew(statement, progress)
+
+    def _is_order_proven_since(self, entry: ProofEntry, statement: Statement) -> bool:
+        """Whether an entry is weak because of a row order that a later entry has proven."""
+        unordered = unordered_inputs(self._ledger, statement, self._build_task(statement).records)
+        return not {*entry.unordered} <= {*unordered}
 
     def prove_all(self, statements: Sequence[Statement], progress: Progress | None) -> Receipt:
         """Proves a chain of statements in order, if each fits in the log, and returns the last one's receipt."""

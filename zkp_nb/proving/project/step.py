@@ -24,12 +24,14 @@ from zkp_nb.proving.project.committed_tables import Content, Known
 from zkp_nb.proving.project.partitions.routing import file_name
 from zkp_nb.proving.project.row_order import order_sensitive_inputs, tables_with_unproven_order
 from zkp_nb.proving.project.strategies import CopiedColumnsPlan, Evidence, Proposal, first_proposal
+from zkp_nb.proving.project.weakness import note_weakness
 from zkp_nb.proving.statements.conjunctions import conjunction
 from zkp_nb.proving.statements.sentences import stated
 from zkp_nb.receipt import Dataset, Receipt
 from zkp_nb.table.frames import at_hand
 from zkp_nb.util.interruption import interruptible
 from zkp_nb.util.reasons import as_reason
+from zkp_nb.verification.verdict import output_ids
 
 if TYPE_CHECKING:
     from zkp_nb.proving.planner.search import Fit
@@ -129,6 +131,23 @@ class Step:
 
     def prove_derivation(self, derivation: Derivation | None, chosen: Chosen, code: str) -> Receipt:
         """Proves as much as can be of how the frame was derived, or else asserts it."""
+        receipt = self._prove_or_assert(derivation, chosen, code)
+        planning = self._code_planning(derivation)
+        if planning and (why := planning.weakness) and not receipt.exact:
+            for dataset_id in output_ids(receipt.file.entry):
+                note_weakness(self._workspace, dataset_id, why)
+        return receipt
+
+    def restore_order_plan(self, derivation: Derivation | None, dataset_id: str) -> None:
+        """Lets a step that an earlier session proved without its row order prove that when a later step reads it."""
+        if planning := self._code_planning(derivation):
+            self._defer_order_proof(planning, dataset_id)
+
+    def _defer_order_proof(self, planning: Planning, dataset_id: str) -> None:
+        if deferred := planning.defer_order_proof(self._content.table.names):
+            self._workspace.defer_order_proof(dataset_id, deferred)
+
+    def _prove_or_assert(self, derivation: Derivation | None, chosen: Chosen, code: str) -> Receipt:
         planning = self._code_planning(derivation)
         if planning:
             _ = planning.readings  # before committing, since a derivation may turn out too costly to start
@@ -200,10 +219,8 @@ class Step:
             order_sensitive_inputs(statement, self._workspace.records_of(statement))
         )
         receipt = self._recorder.prove(statement, self._progress)
-        if proposal.order_plan and (
-            deferred := proposal.order_plan.defer_order_proof(self._content.table.names)
-        ):
-            self._workspace.deferred[subject.dataset_id] = deferred
+        if proposal.order_plan:
+            self._defer_order_proof(proposal.order_plan, subject.dataset_id)
         return receipt
 
     def _prove_deferred_row_orders(self, tables: Collection[str]) -> None:

@@ -5,7 +5,7 @@ from __future__ import annotations
 from collections.abc import Callable, Container, Mapping, Sequence
 from dataclasses import dataclass, field, replace
 from functools import partial
-from typing import TYPE_CHECKING
+from typing import TYPE_CHECKING, Final
 
 from zkp_nb.circuits.statement import Records, Statement
 from zkp_nb.errors import SetupError, VaultError
@@ -34,6 +34,8 @@ from zkp_nb.table.frames import is_dask
 if TYPE_CHECKING:
     from zkp_nb.ledger.remote import RemoteLedger
     from zkp_nb.proving.project.derivations import Deferred, Derivation, Planning
+
+_ORDER_NOTE: Final = "order plan "
 
 
 @dataclass(eq=False)
@@ -246,6 +248,15 @@ class Workspace:
             name,
             variable,
         )
+
+    def defer_order_proof(self, dataset_id: str, plans: Deferred) -> None:
+        """Keeps the plans that can prove a table's row order. The vault only notes that there are some."""
+        self.deferred[dataset_id] = plans
+        self.tables.vault.put_note(_ORDER_NOTE + dataset_id, dataset_id, dataset_id)
+
+    def lost_order_plans(self) -> set[str]:
+        """Ids of the tables whose plans were `deferred` once, and are not now, as after a restart."""
+        return {*self.tables.vault.notes(_ORDER_NOTE)} - self.deferred.keys()
 
     def code_literals(self, variable: VariableAt | None, frame: object) -> Written:
         """The literals in the code that produced a variable, which holds a frame or a path."""

@@ -286,9 +286,10 @@ class Trace:
         data = [table for table in roots if table not in used]
         sentence = words.origin_sentence(self, wanted, data or roots, steps)
         sentence += words.model_dependency_note(self, used if data else {}) + words.weakness_note(steps)
-        sentence += words.asserted_columns_note(
-            self, wanted, asserted if any(each.unproven for each in steps) else ()
-        )
+        if asserted and any(each.unproven for each in steps):
+            links = (Step(each.statement, each.outputs) for each in steps)
+            blamed = self._unproven_columns(wanted, links, by_choice=False)
+            sentence += words.asserted_columns_note(self, wanted, blamed)
         sentence += words.added_rows_note(self, grown) + words.doubts_note(doubts)
         exact = ok and not asserted and all(each.proven and not each.open_rows for each in steps)
         if bounds:
@@ -367,8 +368,10 @@ class Trace:
         lost = self._unproven_columns(table, exact)
         return tuple(each.name for each in self.records[table].columns if each.name not in lost)
 
-    def _unproven_columns(self, table: str, steps: Iterable[Step]) -> tuple[str, ...]:
-        lost = tainted_columns(steps, self.records)
+    def _unproven_columns(
+        self, table: str, steps: Iterable[Step], *, by_choice: bool = True
+    ) -> tuple[str, ...]:
+        lost = tainted_columns(steps, self.records, by_choice=by_choice)
         return tuple(each.name for each in self.records[table].columns if (table, each.name) in lost)
 
     def _assumptions_of(self, steps: Iterable[ProvenanceEdge]) -> tuple[str, ...]:

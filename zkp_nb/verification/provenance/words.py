@@ -162,9 +162,9 @@ def weakness_note(steps: Sequence[ProvenanceEdge]) -> str:
 
 
 def asserted_columns_note(trace: Trace, table: str, columns: Sequence[str]) -> str:
-    """The caveat for columns that depend on values that a step only asserts."""
+    """The caveat for columns that depend on values that a step only asserts, or for its rows if there are none."""
     if not columns:
-        return ""
+        return " But the choice of its rows may depend on values that are only asserted."
     return f" But {listed(map(quoted, columns))} of {_list_names(trace, [table])} {_is_or_are(columns)} only asserted."
 
 

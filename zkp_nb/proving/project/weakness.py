@@ -1,0 +1,83 @@
+"""Why a step is not exact, and what its author can change to make it so.
+
+A receipt shows only which choice its prover had. What kept the code from an exact statement is noted in the vault.
+"""
+
+from __future__ import annotations
+
+import json
+from typing import TYPE_CHECKING, Final
+
+from zkp_nb.circuits.exactness import Chain, unproven_columns, weakness_text
+from zkp_nb.circuits.freedom import Cause, Freedom
+from zkp_nb.circuits.statement import parse
+from zkp_nb.circuits.wording import names_of
+from zkp_nb.formats.records import ProofEntry
+from zkp_nb.util.reasons import Reason, as_reason
+from zkp_nb.verification.verdict import output_ids
+
+if TYPE_CHECKING:
+    from zkp_nb.proving.project.workspace import Workspace
+    from zkp_nb.receipt import Receipt
+
+_NOTE: Final = "weakness "
+_REWRITE: Final = "Rewrite it with the operations that docs/supported.md lists."
+_ROUND: Final = "Round the numbers that it uses in an earlier step."
+_FIX_ORDER: Final = (
+    "Make the earlier steps exact, or first sort the rows by a column without repeated values."
+)
+_REMEDIES: Final = {
+    Cause.ROWS: (
+        "Select the rows by a condition on columns, as in df[condition]. "
+        "Get the statistics of groups from groupby(...).transform or a merge."
+    ),
+    Cause.SPLIT: "Draw the rows with an integer `random_state`.",
+    Cause.TIES: "Sort by a further column without repeated values.",
+    Cause.MARGIN: _ROUND,
+    Cause.TOLERANCE: _ROUND,
+    Cause.ASSERTED: "Compute the column with the operations that docs/supported.md lists, or drop it.",
+}
+
+
+def note_weakness(workspace: Workspace, dataset_id: str, why: str) -> None:
+    """Keeps the reason why the code of a dataset gave no exact statement."""
+    reason = as_reason(why)
+    workspace.tables.vault.put_note(
+        _NOTE + dataset_id, dataset_id, json.dumps([reason.cause, reason.rewrite])
+    )
+
+
+def why_weak(workspace: Workspace, receipt: Receipt) -> Reason:
+    """The cause and a remedy for a step that is weak or asserted; empty for an exact one. It asks no server."""
+    if receipt.exact or receipt.status == "committed":
+        return Reason("")
+    entry, freedoms = receipt.file.entry, _freedoms(receipt)
+    remedy = _read_as_text(receipt) or (_REMEDIES.get(freedoms[0].cause, _REWRITE) if freedoms else _REWRITE)
+    for dataset_id in output_ids(entry):
+        if note := workspace.tables.vault.note(_NOTE + dataset_id):
+            cause, rewrite = json.loads(note)
+            return Reason(cause, rewrite or remedy)
+    if not isinstance(entry, ProofEntry):
+        return Reason(receipt.reason, remedy)
+    return Reason(weakness_text(freedoms), _FIX_ORDER if entry.unordered else remedy)
+
+
+def _read_as_text(receipt: Receipt) -> str:
+    """The remedy for a step that fails to change a column of strings and numbers; "" for any other step."""
+    unproven = unproven_columns(receipt.file.entries)
+    for record in receipt.file.records().values():
+        for column in record.data_columns:
+            if column.name in unproven and column.type["kind"] == "mixed":
+                return f"Read the column as strings, with dtype={{{column.name!r}: str}}."
+    return ""
+
+
+def _freedoms(receipt: Receipt) -> list[Freedom]:
+    records = receipt.file.records()
+    chain = Chain((), records, names_of(records))
+    freedoms: list[Freedom] = []
+    for entry in receipt.file.entries:
+        if isinstance(entry, ProofEntry):
+            for part in parse(entry.statement).parts:
+                freedoms += chain.add(part, entry.unordered)
+    return freedoms
