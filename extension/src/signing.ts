@@ -117,7 +117,7 @@ export class RequestPage extends KernelPage<IRequestUpdate> {
       addField(fields, 'name', 'Your public name, for your new signing key', newName);
     }
     add(fields, 'p', notice);
-        this._offerSigning();
+    this._offerSigning();
     statement.focus({ preventScroll: true });
   }
 
@@ -166,7 +166,10 @@ export class RequestPage extends KernelPage<IRequestUpdate> {
     build(parts.comparison, table.comparison);
     try {
       for (let offset = 0; offset < file.size && this._comparing; offset += PART_BYTES) {
-        await this.call('receive', { offset, content: await toBase64(file.slice(offset, offset + PART_BYTES)) });
+        await this.call('receive', {
+          offset,
+          content: await toBase64(file.slice(offset, offset + PART_BYTES))
+        });
       }
     } catch {
       add(parts.comparison, 'p', `${file.name} has changed or cannot be read. Choose it again.`);

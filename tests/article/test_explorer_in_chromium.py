@@ -164,13 +164,13 @@ def test_a_selection_outlasts_the_check_and_has_a_link(tab, page_file):
     pay = staff_table().query("shift != 'late'").pay
     total = f"All selected{len(pay)}{pay.sum():,}{pay.mean():,.0f}"
     assert tab.locator("#preview tfoot").text_content() == total
-    assert "Not yet checked" in tab.locator("#preview .status").text_content()
+    assert "Proof attached" in tab.locator("#preview .status").text_content()
 
     tab.evaluate("releaseVerifier()")
     assert verdicts(tab) == ["confirmed"]
     assert tab.locator("#differs").count() == 0
     assert tab.locator("#verdict tfoot").text_content() == total
-    assert tab.locator("#verdict .status").text_content().startswith("Draft")
+    assert tab.locator("#verdict .status").text_content().startswith("Proof on the author's word")
     assert tab.locator("#verdict input:focus").get_attribute("value") == HOSTILE[2]
 
     link = tab.url

@@ -66,8 +66,8 @@ def test_from_an_ordinary_notebook_to_the_verdict(page, jupyter, at_work, shot, 
     with page.context.expect_page() as opening:
         link.click()
     verdict = opening.value.locator("body")
-    expect(verdict).to_contain_text("The author vouches for the data", timeout=PATIENCE)
-    expect(verdict).to_contain_text("Draft. The proofs are valid", timeout=PATIENCE)
+    expect(verdict).to_contain_text("Nobody independent has confirmed the data", timeout=PATIENCE)
+    expect(verdict).to_contain_text("pass the check, but the author could have forged them", timeout=PATIENCE)
     expect(verdict).to_contain_text(sentence)
     expect(verdict).not_to_contain_text("Not confirmed")
     expect(verdict).not_to_contain_text("E1001")
@@ -89,7 +89,7 @@ def readers_text(page, jupyter, notebook, shot):
     with page.context.expect_page() as opening:
         link.click()
     body = opening.value.locator("body")
-    expect(body).to_contain_text("Draft. The proofs are valid", timeout=PATIENCE)
+    expect(body).to_contain_text("pass the check, but the author could have forged them", timeout=PATIENCE)
     text = body.text_content()
     opening.value.close()
     return text

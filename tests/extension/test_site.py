@@ -110,14 +110,13 @@ def test_the_first_link_tells_the_truth_at_each_stage(
 
     text = visit(reader, link)
     assert older(40) in text
-    assert "Not yet checked. Draft." in text
-    assert "The author says that the marked figures" in text
+    assert "These figures come with proofs, but the author could have forged them." in text
     assert not re.search("Withheld|✓|cell[ _][0-9]", text)
     assert not [url for url in reader.requested if url.endswith((".bin", ".result"))]
     shoot(reader, "unchecked")
     text = confirm(reader)
-    assert "you still have only the author's word" in text
-    assert "The author says that the marked figures" not in text
+    assert "The proofs pass the check, but the author could have forged them." in text
+    assert not re.search("Draft|come with proofs", text)
     shoot(reader, "checked")
 
     monkeypatch.delenv("ZKP_NB_PROJECT")

@@ -76,7 +76,7 @@ def test_marks_publishing_and_the_result(page, jupyter, at_work, shot, dark):  #
     reader = page.context.new_page()
     reader.goto((at_work / "downloaded.html").as_uri())
     verdict = reader.locator("body")
-    expect(verdict).to_contain_text("Draft. The proofs are valid", timeout=PATIENCE)
+    expect(verdict).to_contain_text("pass the check, but the author could have forged them", timeout=PATIENCE)
     expect(verdict).to_contain_text(
         page.locator(".jp-OutputArea").nth(1).inner_text().strip(), timeout=PATIENCE
     )

@@ -34,6 +34,7 @@ from zkp_nb.verification.provenance import Table, Trace
 from zkp_nb.views.cards import quiet, warnings
 from zkp_nb.views.editions import changes_view
 from zkp_nb.views.markup import Content, Element, bullets, element, prose, table
+from zkp_nb.views.plain_words import calm_words, proven_view
 from zkp_nb.views.published import first_values, is_cut, key_line, source_lines
 from zkp_nb.views.standard import standard_view
 from zkp_nb.views.summary import key_figures
@@ -86,12 +87,18 @@ def next_steps(missing: Sequence[Unconfirmed], medium: Medium) -> Content:
 
 
 def verdict_banner(
-    audit: Audit, medium: Medium = "card", *, has_reasons: bool = True, has_count: bool = True
+    audit: Audit,
+    medium: Medium = "card",
+    *,
+    has_reasons: bool = True,
+    has_count: bool = True,
+    is_plain: bool = False,
 ) -> Content:
     """Returns the verdict of an audit. It is folded to one line if the reader need not act, except in a report.
 
     Args:
         has_count: say how many checks passed. A prover can change that number.
+        is_plain: it is a story that has passed, and its reader gets plain words.
     """
     reasons = [finding for finding in audit.failures if finding.status == "failed"] or [
         finding
@@ -110,6 +117,9 @@ def verdict_banner(
         lines.append(element("p", link))
     is_open = audit.status != "confirmed" or medium == "report"
     words = audit._words(medium)
+    if is_plain:
+        words = calm_words(audit, words)
+        lines.insert(0, proven_view(audit))
     if not has_count:
         words = words._replace(checks=tuple(note for note in words.checks if note.label))
     return words_banner(audit.status, words, lines, is_open=is_open)

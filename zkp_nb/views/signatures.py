@@ -10,11 +10,12 @@ from zkp_nb.verification.auditing.signed_data import SCOPE, DatasetSignature
 from zkp_nb.views.markup import Content, element, prose
 
 
-def signatures_view(audit: Audit, *, can_ask: bool) -> Content:
+def signatures_view(audit: Audit, *, can_ask: bool, is_said: bool = False) -> Content:
     """Returns the statements of the signers whom the reader knows, and how to confirm the others.
 
     Args:
         can_ask: the page has a script for the button that asks the signers' sites.
+        is_said: the verdict already names those whom the author claims as signers.
     """
     signed = audit._signed
     if not signed.signatures or audit.status == "failed":
@@ -23,10 +24,14 @@ def signatures_view(audit: Audit, *, can_ask: bool) -> Content:
     if signed.signed_results:
         statements.append(element("p", SCOPE, class_="zkp-quiet"))
     domains = signed.claimed_domains
+    asked = list(dict.fromkeys(signature.domain for signature in signed.signatures if signature.domain))
+    request: Content = None
     if can_ask and domains:
-        request = _request(domains)
-    else:
-        request = element("p", prose(signed.unknown_signers)) if signed.unknown_signers else None
+        request = _request(domains, is_said=is_said)
+    elif signed.unknown_signers:
+        request = element("p", prose(signed.unknown_signers))
+    if can_ask and asked:
+        request = [request, element("p", _button(f"Ask {listed(asked)} again", asked))]
     return element("section", statements, request, class_="zkp-signatures", aria_label="Who signed the data")
 
 
@@ -37,17 +42,19 @@ def _statement(signature: DatasetSignature) -> Content:
     return element("p", prose(f"{signature.subject}: "), words)
 
 
-def _request(domains: list[str]) -> Content:
+def _request(domains: list[str], *, is_said: bool) -> Content:
     """The author could have chosen the domains, so the reader sees them before anything is contacted."""
     names = listed(map(fence, domains))
-    button = element("button", f"Ask {listed(domains)}", type="button", data_signer_domains=" ".join(domains))
+    claim = f"The author says that {names} inspected and signed the data. That is not confirmed."
     return [
-        element(
-            "p", prose(f"The author says that {names} inspected and signed the data. That is not confirmed.")
-        ),
+        None if is_said else element("p", prose(claim)),
         element(
             "p",
-            button,
-            element("small", " Your browser then contacts that site, which learns of your visit."),
+            _button(f"Ask {listed(domains)}", domains),
+            element("small", " That site learns of your visit."),
         ),
     ]
+
+
+def _button(label: str, domains: list[str]) -> Content:
+    return element("button", label, type="button", data_signer_domains=" ".join(domains))

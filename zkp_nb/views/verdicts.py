@@ -3,6 +3,7 @@
 from __future__ import annotations
 
 from collections.abc import Sequence
+from functools import partial
 
 from zkp_nb.circuits.naming import fence
 from zkp_nb.circuits.wording import listed, rows_text, value_text
@@ -32,10 +33,11 @@ from zkp_nb.views.frontpage import (
 )
 from zkp_nb.views.markup import Content, Element, element, folded, prose, table
 from zkp_nb.views.method import method_view
-from zkp_nb.views.plain_words import proven_view
+from zkp_nb.views.plain_words import calm_mark, has_passed
 from zkp_nb.views.published import key_line
 from zkp_nb.views.report import all_published, checks_table, claims_and_results
 from zkp_nb.views.signatures import signatures_view
+from zkp_nb.views.story_top import split_headline, with_marks
 from zkp_nb.views.trail import trail_view
 
 
@@ -56,13 +58,20 @@ def audit_view(audit: Audit, medium: Medium = "page", *, can_ask: bool = False) 
         "Claims and results": None if audit.method else claims_and_results(trace),
     }
     details = [folded(heading, content) for heading, content in sections.items() if content]
+    story = story_view(audit)
+    headline = None
+    if audit.method and is_story:
+        headline, story = split_headline(audit.method, story)
+    is_plain = has_passed(audit)
+    if is_plain:
+        story = with_marks(story, partial(calm_mark, audit))
+    verdict = verdict_banner(audit, medium, is_plain=is_plain)
     return [
         element("h3", "The result"),
-        verdict_banner(audit, medium),
-        proven_view(audit),
-        signatures_view(audit, can_ask=can_ask),
+        [verdict, headline] if audit.status == "failed" else [headline, verdict],
+        signatures_view(audit, can_ask=can_ask, is_said=is_plain and not audit._signed.summary),
         changes_view(audit),
-        story_view(audit),
+        story,
         proven_results(trace),
         None if is_story else basis,
         folded("Details for auditors", details) if is_story else details,

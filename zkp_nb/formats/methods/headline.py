@@ -11,7 +11,7 @@ from zkp_nb.formats.methods.document import Method
 from zkp_nb.formats.methods.explanation.shown_results import without_ticks
 from zkp_nb.util.text import printable
 
-_MAX_LENGTH: Final = 180
+MAX_LENGTH: Final = 180
 _SEARCHED_LENGTH: Final = 2_000
 _HEADING: Final = re.compile(r"^ {0,3}#{1,6}[ \t]+(.+)$|^(.+)\n=+[ \t]*$", re.MULTILINE)
 _LINK: Final = re.compile(r"!?\[([^\[\]]*)\]\([^()]*\)")
@@ -32,5 +32,5 @@ def headline_of(method: Method) -> str:
         text = cell.source[:_SEARCHED_LENGTH].partition("```")[0]  # A comment in code is no heading.
         if heading := _HEADING.search(text):
             words = unescape(_MARKUP.sub("", _LINK.sub(r"\1", heading[1] or heading[2])))
-            return shorten(printable(without_ticks(words)), _MAX_LENGTH, placeholder=" …") or name
+            return shorten(printable(without_ticks(words)), MAX_LENGTH, placeholder=" …") or name
     return name

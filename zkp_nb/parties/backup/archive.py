@@ -81,8 +81,8 @@ def write_archive(
             with source.open("rb") as file, archive.open(ZipInfo(member), "w", force_zip64=True) as output:
                 shutil.copyfileobj(file, output)
     if isinstance(secret, str):
-        with plain.open("rb") as source:
-            write_atomically(target, passphrases.encrypt(source, secret), private=True)
+        with plain.open("rb") as packed:
+            write_atomically(target, passphrases.encrypt(packed, secret), private=True)
     else:
         write_encrypted(plain, target, secret)
 

@@ -102,7 +102,7 @@ def linked_first_view(register: Register, cache: Cache, path: str) -> FirstView 
     assert isinstance(current.event, ResultEvent)
     digest = current.event.file
     # The check compares the view with its own, so each release draws it anew.
-    key = f"{digest} first view of {package_version()}"
+    key = f"{digest} story of {package_version()}"
     view = _FIRST_VIEW.validate_json(rendered_once(cache, key, lambda: _render(register.stored_file(digest))))
     if view is None or not view.is_publication:
         return view

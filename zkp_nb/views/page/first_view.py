@@ -12,15 +12,18 @@ from typing import Final, NamedTuple
 
 from zkp_nb.formats.methods.headline import headline_of
 from zkp_nb.verification.auditing import Audit
-from zkp_nb.verification.auditing.conclusions import is_authors_draft, is_publication
+from zkp_nb.verification.auditing.conclusions import is_publication
 from zkp_nb.verification.shown_text import UNCONFIRMED
 from zkp_nb.views.frontpage import report_title
-from zkp_nb.views.markup import Element, to_html
-from zkp_nb.views.plain_words import claim_view
+from zkp_nb.views.markup import Element, prose, to_html
+from zkp_nb.views.plain_words import claim_line, claim_view
+from zkp_nb.views.story_top import split_headline, text_of, with_marks
 from zkp_nb.views.verdicts import story_view
 
 _NOT_YET_CHECKED: Final = "… Not yet checked"
-_MARK_CLASSES: Final = ("zkp-is-unconfirmed", "zkp-verdict")
+_HAS_PROOF: Final = "… Proof attached"
+"""A newspaper's reader takes "not checked" for "not fact-checked"."""
+
 _DESCRIPTION: Final = "Figures from private data, with proofs that your browser can check."
 _MAX_DESCRIPTION: Final = 200
 
@@ -32,10 +35,11 @@ class FirstView(NamedTuple):
         html: the story.
         is_publication: an author published it alone.
         signer_domains: the sites that its signatures name.
-        claim: the HTML of what the author claims.
-        draft_label: stays in view, if it is a draft.
+        claim: the HTML of the folded explanation.
+        line: the HTML of the one line that stands in view.
         description: for the preview of a link.
         below: the HTML of what its register lists below it.
+        headline: its HTML, which stands above the line.
     """
 
     title: str
@@ -43,9 +47,10 @@ class FirstView(NamedTuple):
     is_publication: bool = False
     signer_domains: tuple[str, ...] = ()
     claim: str = ""
-    draft_label: str = ""
+    line: str = ""
     description: str = ""
     below: str = ""
+    headline: str = ""
 
 
 def first_view(audit: Audit, *, picture_bytes: float = float("inf")) -> FirstView:
@@ -58,10 +63,8 @@ def first_view(audit: Audit, *, picture_bytes: float = float("inf")) -> FirstVie
     assert audit.status == "unconfirmed"
     room = picture_bytes
 
-    def unchecked(node: Element) -> Element:
+    def within_room(node: Element) -> Element:
         nonlocal room
-        if node.attributes.get("class") in _MARK_CLASSES and node.children == (UNCONFIRMED,):
-            return node._replace(children=(_NOT_YET_CHECKED,))
         if node.attributes.get("class") == "zkp-own-picture":
             size = len(node.attributes["src"])
             if size > room:
@@ -69,15 +72,16 @@ def first_view(audit: Audit, *, picture_bytes: float = float("inf")) -> FirstVie
                     attributes={key: text for key, text in node.attributes.items() if key != "src"}
                 )
             room -= size
-        children = (child if isinstance(child, str) else unchecked(child) for child in node.children)
+        children = (child if isinstance(child, str) else within_room(child) for child in node.children)
         return node._replace(children=tuple(children))
 
     by_author = is_publication(audit.method)
     title = headline_of(audit.method) if by_author else report_title(audit)
-    story = unchecked(story_view(audit))
-    draft_label = ""
-    if is_authors_draft(audit.method):
-        draft_label = "Draft until its signer confirms it." if audit.method._has_signatures else "Draft."
+    unchecked = _HAS_PROOF if by_author else _NOT_YET_CHECKED
+    story = with_marks(within_room(story_view(audit)), lambda mark: mark.replace(UNCONFIRMED, unchecked))
+    headline = None
+    if by_author:
+        headline, story = split_headline(audit.method, story)
     lead = next(_author_paragraphs(story), _DESCRIPTION)
     return FirstView(
         title,
@@ -85,8 +89,9 @@ def first_view(audit: Audit, *, picture_bytes: float = float("inf")) -> FirstVie
         by_author,
         tuple(audit._signed.claimed_domains),
         to_html(claim_view(audit)),
-        draft_label,
+        to_html(prose(claim_line(audit.method))) if by_author else "",
         shorten(lead, _MAX_DESCRIPTION, placeholder=" …"),
+        headline=to_html(headline),
     )
 
 
@@ -94,13 +99,9 @@ def _author_paragraphs(node: Element, *, is_authors: bool = False) -> Iterator[s
     """Yields the paragraphs of the author's Markdown as plain text."""
     classes = node.attributes.get("class", "").split()
     if is_authors and node.tag == "p":
-        if text := _text_of(node).strip():
+        if text := text_of(node).strip():
             yield text
     elif "zkp-kept" not in classes:
         for child in node.children:
             if isinstance(child, Element):
                 yield from _author_paragraphs(child, is_authors=is_authors or "zkp-author" in classes)
-
-
-def _text_of(node: Element) -> str:
-    return "".join(child if isinstance(child, str) else _text_of(child) for child in node.children)

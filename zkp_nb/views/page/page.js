@@ -15,8 +15,8 @@ const TYPING_PAUSE = 600; // milliseconds
 // The shares of the progress bar at which the verifier is loaded, and has started.
 const [LOADED, STARTED] = [0.25, 0.4];
 
-const [waitingLine, state, progress, verdict, preview, proofs, together, receipts] = [
-  "waiting", "state", "progress", "verdict", "preview", "proofs", "together", "receipts",
+const [headline, waitingLine, state, progress, verdict, preview, proofs, together, receipts] = [
+  "headline", "waiting", "state", "progress", "verdict", "preview", "proofs", "together", "receipts",
 ].map((id) => document.getElementById(id));
 const fields = [...document.querySelectorAll("input[type=text]")];
 // The files of each step by their paths. Only those of `own` can confirm anything.
@@ -45,6 +45,8 @@ if (linkedPath && !siteResult && new URLSearchParams(location.search).get("resul
 
 // The verifier is many times larger than a story, so a reader who only reads does not fetch it.
 const checkButton = document.getElementById("check-now");
+let startCheck = () => {};
+let firstLists = {}; // what the signers' sites answer to that click
 const requested = onRequest === "true" && suppliedId ? checkRequest() : Promise.resolve();
 
 function checkRequest() {
@@ -53,9 +55,14 @@ function checkRequest() {
     return new Promise(() => {});
   }
   const note = document.getElementById("download");
-  note.textContent = `Downloads ${Math.ceil(linkedParts().size / 1e6)} MB, once.`;
+  const domains = document.body.dataset.signers.split(" ").filter(Boolean);
+  const size = `${Math.ceil(linkedParts().size / 1e6)} MB`;
+  note.textContent = domains.length > 0 ? `Asks ${domains.join(" and ")}, and downloads ${size}.` : `Downloads ${size}.`;
+  if (domains.length > 0) checkButton.textContent = "Check both";
   checkButton.hidden = note.hidden = false;
-  return new Promise((resolve) => (checkButton.onclick = resolve)).then(() => {
+  return new Promise((resolve) => (checkButton.onclick = startCheck = resolve)).then((click) => {
+    // Only the button, whose line names the sites, has them asked.
+    if (click) firstLists = signerListsOf(domains);
     checkButton.hidden = note.hidden = true;
     waitingLine.focus({ preventScroll: true });
   });
@@ -180,7 +187,7 @@ async function check(current) {
       : await ask("check", [...chosen.received], [...chosen.own], entered, register);
   if (current !== revision) return;
   // A reader who has chosen other files is not told how these differ from the first view.
-  if (![...chosen.received.values()].some((file) => embedded.has(file))) preview.replaceChildren();
+  if (![...chosen.received.values()].some((file) => embedded.has(file))) for (const part of [headline, preview]) part.replaceChildren();
   conclude(() => (error === undefined ? draw(answer) : drawError(error)));
 }
 
@@ -195,16 +202,19 @@ async function signerListOf(domain) {
   }
 }
 
+async function signerListsOf(domains) {
+  return Object.fromEntries(await Promise.all(domains.map(async (domain) => [domain, await signerListOf(domain)])));
+}
+
 // The story stays in view meanwhile, since its files are the same.
 async function askSigners(button) {
   const current = ++revision;
   button.disabled = true;
   verdict.setAttribute("aria-busy", "true");
   showProgress("Asking the signer's site.", LOADED);
-  const domains = button.dataset.signerDomains.split(" ");
-  const answers = await Promise.all(domains.map(async (domain) => [domain, await signerListOf(domain)]));
+  const answers = await signerListsOf(button.dataset.signerDomains.split(" "));
   if (current !== revision) return;
-  signerLists = { ...signerLists, ...Object.fromEntries(answers) };
+  signerLists = { ...signerLists, ...answers };
   await (queue = queue.then(() => check(current)));
   verdict.querySelector(".zkp-banner summary")?.focus();
 }
@@ -215,7 +225,7 @@ verdict.addEventListener("click", ({ target }) => {
 // Puts the outcome in the place of the first view and of the progress bar.
 function conclude(drawOutcome) {
   document.getElementById("claim").replaceChildren();
-  const isAsShown = replaceFirstView(preview, verdict, () => {
+  const isAsShown = replaceFirstView(headline, preview, verdict, () => {
     verdict.replaceChildren();
     drawOutcome();
     const lines = [...verdict.querySelectorAll(".zkp-banner > p:first-child, .zkp-banner > details > summary")];
@@ -233,7 +243,7 @@ function drawError(reason) {
 }
 
 function showForm() {
-  checkButton.click();
+  startCheck();
   document.body.dataset.layout = "form";
 }
 
@@ -273,12 +283,12 @@ const isWholeResult = (path) => /\/|\.(result|html?)$/i.test(path);
 const isSlip = (path) => path.endsWith(".slip");
 
 // Loose files add up. A folder, a result file or a report replaces the result before it.
-function take(step, files) {
+function take(step, files, lists = {}) {
   if (step === "received" && files.some(([path]) => isWholeResult(path) && !isSlip(path))) {
     for (const path of chosen.received.keys()) if (!isSlip(path)) chosen.received.delete(path);
   }
   for (const [path, file] of files) chosen[step].set(path, file);
-  if (step === "received") signerLists = {};
+  if (step === "received") signerLists = lists;
   listFiles(step);
   refresh();
 }
@@ -405,7 +415,7 @@ async function takeLinkedResult(path) {
     const name = siteResult ? "story.result" : decodeURIComponent(response.headers.get("Content-Disposition").split("''").pop());
     const file = new File([await response.blob()], name);
     embedded.add(file);
-    take("received", [[name, file]]);
+    take("received", [[name, file]], await firstLists);
   } catch (error) {
     const reason = `The result cannot be fetched from the register: ${error.message}.`;
     hasNoResult = true;
@@ -415,7 +425,16 @@ async function takeLinkedResult(path) {
   }
 }
 
-if (register) addEventListener("hashchange", () => location.reload());
+// A link to a result is `#result-3`, or ends with `&at=result-3` if it needs its other parameters.
+function showAnchor() {
+  document.getElementById(new URLSearchParams(location.hash.slice(1)).get("at"))?.scrollIntoView();
+}
+showAnchor();
+addEventListener("hashchange", () => {
+  const isAnchor = /^#result-\d+$/.test(location.hash);
+  if (register && !isAnchor) location.reload();
+  else showAnchor();
+});
 document.getElementById("show-form").hidden = false;
 document.getElementById("show-form").onclick = () => {
   showForm();

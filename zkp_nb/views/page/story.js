@@ -5,20 +5,20 @@ const NOT_COMPARED = ':has(> mark[class^="zkp-is-"]), .zkp-verdict, .zkp-mark-wa
 const DIFFERS = "Warning: what this page showed before the check differs from the result that it checked. Disregard what you have read. Everything below comes from the check.";
 const REFUSED = "Warning: the check did not confirm what this page showed before it. Disregard what you have read.";
 
-/** Has `draw` fill `verdict`, and empties `preview`. Returns whether the reader has seen nothing but what was checked. */
-export function replaceFirstView(preview, verdict, draw) {
+/** Has `draw` fill `verdict`, and empties `headline` and `preview`. Returns whether the reader has seen nothing but what was checked. */
+export function replaceFirstView(headline, preview, verdict, draw) {
   // Whatever stands in the first view counts as read, also outside its story.
-  const shown = preview.querySelector(".zkp-story") && content(preview);
+  const shown = preview.querySelector(".zkp-story") && content(headline, preview);
   const place = preview.getBoundingClientRect().top;
   const isReading = scrollY > 0;
   const opened = [...preview.querySelectorAll("details")].map((fold) => fold.open);
   draw();
-  preview.replaceChildren();
+  for (const part of [headline, preview]) part.replaceChildren();
   if (!shown) return true;
 
   const story = verdict.querySelector(".zkp-story");
   const isValid = story !== null && verdict.querySelector("[data-status=failed]") === null;
-  if (isValid && areEqual(shown, content(story))) {
+  if (isValid && areEqual(shown, content(verdict.querySelector(".zkp-headline"), story))) {
     story.querySelectorAll("details").forEach((fold, number) => (fold.open = opened[number]));
     if (isReading) scrollBy(0, story.getBoundingClientRect().top - place);
     return true;
@@ -30,7 +30,7 @@ export function replaceFirstView(preview, verdict, draw) {
 }
 
 // The text of a story with its links and formulas, and its pictures.
-function content(root) {
+function content(...roots) {
   const seen = { text: "", pictures: [] };
   const visit = (node) => {
     if (node.nodeType === Node.TEXT_NODE) seen.text += node.data;
@@ -43,7 +43,7 @@ function content(root) {
     else node.childNodes.forEach(visit);
     if (["td", "th", "mark"].includes(node.localName)) seen.text += "|"; // so that no digit can change cells
   };
-  root.childNodes.forEach(visit);
+  for (const root of roots) root?.childNodes.forEach(visit);
   return { ...seen, text: seen.text.replace(/\s/g, "") };
 }
 

@@ -110,7 +110,7 @@ def without_parser_errors(own: Texts, signed: Texts) -> tuple[Texts, int]:
     unknown = [key for key in set(own) - known if key and _is_long_fraction(key)]
     if not unknown:
         return own, 0
-    floats = sorted((float(key), key) for key in known if key)
+    floats = sorted((float(key), key) for key in known if key and number_key(key))
     nearest: dict[str | None, str] = {}
     for key in unknown:
         number = float(key)

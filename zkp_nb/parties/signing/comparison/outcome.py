@@ -14,9 +14,9 @@ from zkp_nb.parties.signing.comparison.keys import TEXT_MARK, keys_of, without_p
 from zkp_nb.parties.signing.comparison.matching import RowMatching, match_rows
 from zkp_nb.parties.signing.comparison.own_file import OwnFile
 from zkp_nb.parties.signing.overview import shortened
-from zkp_nb.parties.signing.values import TableValues, Texts
+from zkp_nb.parties.signing.values import NUMBER_KINDS, TableValues, Texts
 from zkp_nb.table import DataFile
-from zkp_nb.util.text import printable
+from zkp_nb.util.text import UNSEEN, printable, seems_latin
 
 _SHOWN_ROWS: Final = 20
 _SHOWN_CELLS: Final = 8
@@ -128,15 +128,20 @@ def _hidden_difference(own: str, requested: str) -> str:
     pairs = enumerate(zip_longest(own, requested))
     start = next((position for position, (left, right) in pairs if left != right), 0)
     characters = own[start : start + 1], requested[start : start + 1]
-    is_shown = start < len(shortened(own)) - 1 or shortened(own) == own
-    if not (own and requested) or (
-        is_shown and all(text.isascii() and not text.isspace() for text in characters)
-    ):
+    is_cut = shortened(own) == shortened(requested)
+    is_same_form = unicodedata.normalize("NFKC", own) == unicodedata.normalize("NFKC", requested)
+    if not (own and requested and (is_cut or is_same_form or any(map(_is_hard_to_see, characters)))):
         return ""
     own_name, requested_name = (
         unicodedata.name(text, f"U+{ord(text):04X}") if text else "nothing" for text in characters
     )
     return f" ({requested_name} in place of {own_name})"
+
+
+def _is_hard_to_see(character: str) -> bool:
+    if character.isascii():
+        return character.isspace()
+    return character in UNSEEN or seems_latin(character) or unicodedata.category(character)[0] in "CMPZ"
 
 
 def compare_table(name: str, values: TableValues, file: DataFile, part: str = "") -> TableComparison:
@@ -158,7 +163,7 @@ def compare_table(name: str, values: TableValues, file: DataFile, part: str = ""
             continue
         signed[column.name] = keys_of(column)
         own[column.name] = own_file.keys[column.name]
-        if column.kind == "float64":
+        if column.kind in NUMBER_KINDS:
             own[column.name], rounded = without_parser_errors(own[column.name], signed[column.name])
             if rounded:
                 numbers = count_of(rounded, "long number")

@@ -174,7 +174,7 @@ class OwnFile:
         if len(unread) > max(len(present) // 2, 1):
             example = unread[0].removeprefix(TEXT_MARK)[:40]
             self.skipped[signed.name] = (
-                f"It is signed as {_kind_words(signed.kind)}, and most of its cells in your file are none, "
+                f"It is signed as {_kind_words(signed.kind)}, but most of its cells in your file are something else, "
                 f"such as {example!r}. Save them without a unit or a special format."
             )
         else:
