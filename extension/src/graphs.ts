@@ -5,6 +5,7 @@ import type { INotebookTracker, NotebookPanel } from '@jupyterlab/notebook';
 import { Signal, type ISignal } from '@lumino/signaling';
 
 import { KernelGraph } from './kernelgraph';
+import { ASK, type IQuestion } from './trail';
 
 /** The graphs of all open notebooks. */
 export class Graphs {
@@ -35,6 +36,10 @@ export class Graphs {
 
   private _follow(panel: NotebookPanel): void {
     const session = panel.sessionContext;
+    panel.node.addEventListener(ASK, event => {
+      const question = (event as CustomEvent<IQuestion>).detail;
+      question.answer = this._all.get(session)?.ask(question.request);
+    });
     if (this._all.has(session)) {
       return; // another view of the same notebook
     }

@@ -8,6 +8,7 @@ import { Signal, type ISignal } from '@lumino/signaling';
 import type { IGraph } from '../../zkp_nb/views/static/graph.js';
 
 import { save } from './dom';
+import type { IAnswer } from './trail';
 
 /** Name of the comm's target; the kernel opens the comm at `%load_ext zkp_nb`. */
 export const TARGET = 'zkp_nb.graph';
@@ -25,6 +26,9 @@ export class KernelGraph implements IDisposable {
   private _server = '';
   private _away = false;
   private _wanted = false;
+  // Other pages of this kernel get the answers too, so the numbers begin at a random one.
+  private _lastQuestion = Math.floor(Math.random() * 2 ** 40);
+  private readonly _waiting = new Map<number, (answer: IAnswer) => void>();
   private readonly _changed = new Signal<this, void>(this);
   private _disposed = false;
 
@@ -81,6 +85,16 @@ export class KernelGraph implements IDisposable {
     this._send({ receipt: entry });
   }
 
+  /** Passes on what a card's button asks for. There is no answer where the kernel has not loaded zkp_nb. */
+  ask(request: JSONObject): Promise<IAnswer> | undefined {
+    if (this._comm === null) {
+      return undefined;
+    }
+    const question = ++this._lastQuestion;
+    this._send({ ...request, question });
+    return new Promise(resolve => this._waiting.set(question, resolve));
+  }
+
   dispose(): void {
     if (!this._disposed) {
       this._disposed = true;
@@ -131,6 +145,12 @@ export class KernelGraph implements IDisposable {
   private _onMessage({ content, buffers }: KernelMessage.ICommMsgMsg): void {
     const data = content.data as { counts?: Counts; graph?: IGraph; trouble?: string; receipt?: number };
     const bytes = buffers?.[0];
+    const { answer } = content.data;
+    if (typeof answer === 'number') {
+      this._waiting.get(answer)?.({ ...content.data, ...(bytes && { bytes: bytes as BlobPart }) });
+      this._waiting.delete(answer);
+      return;
+    }
     if (data.receipt !== undefined && bytes !== undefined) {
       save(bytes as BlobPart, `entry-${data.receipt}.zkp`);
       return;
@@ -152,6 +172,8 @@ export class KernelGraph implements IDisposable {
   private _lose(comm: Kernel.IComm | null): void {
     if (comm !== null && comm === this._comm) {
       this._comm = null;
+      this._waiting.forEach(resolve => resolve({ error: 'The kernel has stopped.' }));
+      this._waiting.clear();
       this._changed.emit();
     }
   }

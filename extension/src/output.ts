@@ -9,6 +9,7 @@ import { keepKeys } from '../../zkp_nb/views/static/graph.js';
 import { add, receiptCard } from '../../zkp_nb/views/static/receipt.js';
 import { check } from './check';
 import { button, save } from './dom';
+import { addTrailButtons, showTrail, trailOf } from './trail';
 
 /** MIME type of a receipt document. */
 export const RECEIPT_TYPE = 'application/vnd.zkp.receipt+json';
@@ -17,8 +18,8 @@ export const RECEIPT_TYPE = 'application/vnd.zkp.receipt+json';
 const NOTES_TYPE = 'application/vnd.zkp.notes+json';
 
 /**
- * Has the style sheet write "checked" into the margin, where nothing that an output holds can write. It is an attribute
- * because the sanitizer drops these from untrusted HTML, and lets classes pass.
+ * Has the style sheet write "receipt checked" into the margin, where nothing that an output holds can write. It is an
+ * attribute because the sanitizer drops these from untrusted HTML, and lets classes pass.
  */
 const CHECKED = 'data-zkp-checked';
 
@@ -42,7 +43,9 @@ export class ReceiptOutput extends Widget implements IRenderMime.IRenderer {
     try {
       const view = await check(text);
       if (turn === this._latest) {
-        const card = receiptCard(this.node, { kind: 'checked', view });
+        const trail = trailOf((model.data[NOTES_TYPE] as { trail?: unknown } | null | undefined)?.trail);
+        const next = trail.nextSteps.length > 0 ? trail.nextSteps : (view.next ?? []);
+        const card = receiptCard(this.node, { kind: 'checked', view: view.ok ? { ...view, next } : view });
         if (view.ok) {
           // Above the figures, since a note may say that their column has no proven origin.
           const figures = card.children.item(1);
@@ -55,8 +58,11 @@ export class ReceiptOutput extends Widget implements IRenderMime.IRenderer {
             const text = `Logged on ${server}, according to the notebook.`;
             card.insertBefore(add(card, 'p', text, 'zkp-quiet'), card.querySelector(':scope > details'));
           }
-          this.node.setAttribute(CHECKED, view.tone);
-          button(card, 'Save receipt', () => save(`${text}\n`, 'receipt.zkp'));
+          showTrail(card, trail);
+          this.node.setAttribute(CHECKED, trail.grade === '' ? view.tone : 'partly');
+          const actions = add(card, 'div');
+          addTrailButtons(actions, add(card, 'div'), trail);
+          button(actions, 'Save receipt', () => save(`${text}\n`, 'receipt.zkp'));
         }
       }
     } catch (error) {

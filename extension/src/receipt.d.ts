@@ -23,6 +23,7 @@ declare module '*/static/receipt.js' {
     readonly checks: readonly Row[];
     readonly warnings: readonly string[];
     readonly trust: readonly string[];
+    readonly next?: readonly string[];
     readonly facts?: readonly Row[];
     readonly disclosed?: readonly Row[];
     readonly results?: readonly Row[];
@@ -46,6 +47,9 @@ declare module '*/static/receipt.js' {
 
   /** Appends an element with a sentence whose fenced names are code. */
   export function prose(parent: HTMLElement, tag: string, text: string, className?: string): HTMLElement;
+
+  /** Appends a status as a shape and words. */
+  export function badge(line: HTMLElement, status: string, shape: string, word: string): HTMLElement;
 
   /** Appends an element; `text` enters as text. */
   export function add<K extends keyof HTMLElementTagNameMap>(

@@ -80,7 +80,8 @@ def check(page: Page) -> None:
     # What an output holds may look like a card, but only cards that were checked have the word in the margin.
     page.get_by_text("Checked just now by nobody.").wait_for()
     margins = page.evaluate(MARGINS)
-    assert margins[:3] == ['"checked"', "none", '"checked"'], "a green mark needs a trusted setup"
+    checked = '"receipt\\a checked"'
+    assert margins[:3] == [checked, "none", checked], "a green mark needs a trusted setup"
     assert set(margins[3:]) == {"none"}, "JupyterLab 4.2 lets the imitation keep a prompt of its own"
 
 

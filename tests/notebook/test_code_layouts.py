@@ -49,7 +49,11 @@ def test_by_hand(notebook, program, layout):
 
 @pytest.mark.parametrize("layout", LAYOUTS)
 def test_tracked(notebook, layout):
-    cells = ["%zkp_track on", SOURCE, *LAYOUTS[layout]([*PROGRAMS["names used again"], "out.y.sum()"])]
+    cells = [
+        "%zkp_track on --log-all",
+        SOURCE,
+        *LAYOUTS[layout]([*PROGRAMS["names used again"], "out.y.sum()"]),
+    ]
     try:
         for cell in [*cells, "%zkp_track wait"]:
             notebook.run(cell)

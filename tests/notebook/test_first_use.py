@@ -74,7 +74,7 @@ def first_proof(notebook):
 
 def test_a_first_proof_is_a_draft_only_for_the_maker_of_its_setup(first_proof, tmp_path, monkeypatch):
     html = receipt_bundle(first_proof)["text/html"]
-    for words in "proven, draft", "convinces nobody else", "zkp setup public", "zkp verify":
+    for words in "proven, draft", "convinces nobody else", "zkp setup public", "save_trail":
         assert words in html
     assert receipt_view(first_proof.to_bytes(), "here")["tone"] == "draft"
     monkeypatch.setenv("ZKP_NB_CACHE", str(tmp_path / "reader"))
@@ -87,7 +87,7 @@ def test_a_card_names_the_server_that_logged_it(first_proof, notebook, tmp_path)
         zkp.connect(server.url, TOKEN)
         bundle = receipt_bundle(notebook.run("trips.zkp.commit()").receipt)
         assert f"Logged on {server.url}" in bundle["text/html"]
-        assert bundle[NOTES_TYPE] == {"server": server.url}
+        assert bundle[NOTES_TYPE]["server"] == server.url
         assert "Logged on" not in receipt_bundle(first_proof)["text/html"]
 
 

@@ -14,6 +14,7 @@ from zkp_nb.notebook import session
 from zkp_nb.notebook.graphcomm import TARGET
 from zkp_nb.notebook.tracking import current
 from zkp_nb.server import create_app
+from zkp_nb.views.cards import receipt_bundle
 
 AGES = "import pandas as pd\nages = pd.DataFrame({'age': range(40)})"
 
@@ -44,6 +45,26 @@ def test_steps_wait_and_are_logged_in_order_when_the_server_is_back(notebook, se
         assert repr(current().status()) == "Tracking is on: 1 committed, 2 proven."
         assert "rows of `older`" in current().versions()[-1].receipt.sentence
         notebook.run("%zkp_track off")
+
+        receipt = notebook.run("oldest.zkp.prove()")
+        assert "by 2 steps, all exact" in receipt_bundle(receipt)["text/html"]
+        session.project().ledger._http._patience = 3600  # A card does not wait that long.
+        failures.append(503)
+        assert "trail unknown" in receipt_bundle(receipt)["text/html"]
+
+
+@pytest.mark.parametrize("is_connected_first", [True, False])
+def test_the_notice_of_uploads_comes_from_the_cell_that_causes_them(notebook, settings, is_connected_first):
+    told = []
+    with serving(create_app(settings())) as url:
+        notebook.set(connect=lambda: session.connect(url, token(), prover="remote", tell=told.append))
+        cells = ["connect()", "%zkp_track on"]
+        for cell in cells if is_connected_first else reversed(cells):
+            notebook.run(cell)
+        assert len(told) == 1
+        notebook.run(f"{AGES}\n%zkp_track wait\n%zkp_track off")
+    assert len(told) == 1
+    assert "sees their rows" in told[0]
 
 
 @pytest.mark.slow("server")

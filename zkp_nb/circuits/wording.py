@@ -68,6 +68,18 @@ def rows_text(record: DatasetRecord) -> str:
     return "at most " * record.is_padded + count_of(record.n_rows, "row")
 
 
+def steps_text(grades: Mapping[str, int]) -> str:
+    """`11 steps, all exact`, or `11 steps, of which 2 are weak`, given the number of steps of each grade."""
+    total = sum(grades.values())
+    inexact = {grade: grades[grade] for grade in ("weak", "asserted") if grades.get(grade)}
+    if total == 1:
+        return f"1 {next(iter(inexact), 'exact')} step"
+    if not inexact:
+        return f"{total:,} steps, all exact"
+    clauses = (f"{count:,} {'is' if count == 1 else 'are'} {grade}" for grade, count in inexact.items())
+    return f"{total:,} steps, of which {listed(clauses)}"
+
+
 def count_of(number: int, noun: str) -> str:
     """`1 row`, `1,200 rows`."""
     return f"{number:,} {noun}{'' if number == 1 else 's'}"

@@ -20,12 +20,13 @@ from zkp_nb.formats.records import UnreadableEntry
 from zkp_nb.ledger.certificates import certificate_problem
 from zkp_nb.ledger.connections import client_for, is_loopback, proxy_for
 from zkp_nb.util.connection import split_addresses
-from zkp_nb.util.interruption import is_cancelled
+from zkp_nb.util.interruption import is_cancelled, is_impatient
 from zkp_nb.verification.register.fetching import other_addresses
 
 MAX_ANSWER: Final = 64 * 1024 * 1024
 """Longest answer that is read, in bytes."""
 
+_BRIEF_TIMEOUT: Final = 3.0
 _BUSY: Final = (429, 502, 503, 504)
 _REFUSALS: Final[Mapping[str, type[ZkpError]]] = {
     "proof-rejected": ProofRejected,
@@ -157,6 +158,8 @@ class Http:
             Unreachable: there was no answer.
             LedgerError, or the class that the problem document stands for.
         """
+        if is_impatient():
+            patience, request = 0, request | {"timeout": _BRIEF_TIMEOUT}
         is_late = stop_after_delay(self._patience if patience is None else patience)
         has_tried_all = stop_after_attempt(len(self._addresses))
         attempts = Retrying(

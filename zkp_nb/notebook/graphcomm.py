@@ -9,10 +9,16 @@ The kernel's main thread never asks a server here, since all cells would wait wi
     kernel to page: {"counts": {state: number}, "server": url, "away": bool}, while it is shown with "graph"
                     (`graph_json`) or the "trouble" with it; {"receipt": entry} with the bytes of the `.zkp` file
     page to kernel: {"show": bool}, {"receipt": entry}
+
+The buttons of cards use it too:
+
+    page to kernel: {"question": number, "action": "trail" or "signature", "dataset": id}
+    kernel to page: {"answer": number} with an "error", or the tree to be "shown" and any "fileName" with its bytes
 """
 
 from __future__ import annotations
 
+import re
 from collections import Counter
 from collections.abc import Callable
 from contextlib import suppress
@@ -28,6 +34,8 @@ from zkp_nb.views.graphview import graph_json
 
 TARGET: Final = "zkp_nb.graph"
 """Name of the comm's target."""
+
+_DATASET_ID: Final = re.compile("[0-9a-f]{64}")
 
 MAX_UNASKED: Final = 100
 """A graph of so many frames is drawn also before a page said whether it looks: what pages say waits until the
@@ -137,8 +145,33 @@ class GraphComm:
         with suppress(ZkpError, OSError):
             self._comm.send({"receipt": entry}, buffers=[session.graph().receipt(entry)])
 
+    def _answer(self, question: int, action: str, dataset_id: str) -> None:
+        from zkp_nb.notebook.card_actions import (  # They import the reports.
+            prepare_trail,
+            request_signature_of,
+        )
+
+        reply: dict[str, Any] = {"answer": question}
+        buffers = []
+        try:
+            if action == "trail":
+                file = prepare_trail(dataset_id)
+                reply |= {"shown": file.preview, "fileName": file.name}
+                buffers.append(file.content)
+            else:
+                reply["shown"] = request_signature_of(dataset_id)
+        except ZkpError as error:
+            reply["error"] = str(error)
+        except Exception as error:  # noqa: BLE001 - the page waits for an answer, and the text may hold a value
+            reply["error"] = f"A bug in zkp-nb stopped this ({type(error).__name__})."
+        self._comm.send(reply, buffers=buffers)
+
     def _asked(self, message: Any) -> None:
         data = message["content"]["data"]
+        if isinstance(question := data.get("question"), int) and _DATASET_ID.fullmatch(
+            str(data.get("dataset"))
+        ):
+            self._read_ledger(partial(self._answer, question, str(data.get("action")), data["dataset"]))
         entry = data.get("receipt")
         if isinstance(entry, int):
             self._read_ledger(partial(self._send_receipt, entry))

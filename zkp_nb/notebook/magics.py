@@ -24,6 +24,8 @@ from IPython.core.magic_arguments import argument, magic_arguments
 from IPython.display import display
 
 from zkp_nb.errors import LedgerError, ProvingInterrupted, StatementError, ZkpError
+from zkp_nb.formats.bundles import bundle_kind
+from zkp_nb.formats.embedded import is_html
 from zkp_nb.notebook import session
 from zkp_nb.notebook.accessors import ZkpAccessor
 from zkp_nb.notebook.code.claimtext import (
@@ -51,6 +53,7 @@ from zkp_nb.views.graphview import GraphView
 
 if TYPE_CHECKING:
     from zkp_nb.notebook.reporting import Report
+    from zkp_nb.verification.auditing import Audit
 
 Shown = TypeVar("Shown")
 
@@ -213,13 +216,17 @@ class ZkpMagics(Magics):
 
     @no_var_expand
     @magic_arguments()
-    @argument("receipt", help="a variable with a receipt or a frame, or the path of a .zkp file")
+    @argument(
+        "receipt", help="a variable with a receipt or a frame, or the path of a receipt, a result or a report"
+    )
     @argument(
         "--verifier", choices=("auto", "native", "reference", "both"), default="auto", help="who checks"
     )
     @line_magic
-    def zkp_verify(self, line: str) -> Verdict:
+    def zkp_verify(self, line: str) -> Verdict | Audit:
         """Verifies a receipt as a third party would, and returns the verdict.
+
+        A result, a report or a saved trail holds many receipts. It gets the audit that `zkp check` makes of it.
 
         Examples:
             >>> loans = pd.DataFrame({"age": [17, 40, 65]})
@@ -240,6 +247,10 @@ class ZkpMagics(Magics):
                     f"{given.receipt} is neither a receipt in this notebook nor a file.",
                     todo="Name a variable that holds a receipt, or the path of a .zkp file.",
                 )
+            if path.is_file() and (bundle_kind(path) or is_html(path)):
+                from zkp_nb.verification.result_check import check_result
+
+                return self._shown(check_result(path, verifier=given.verifier))
             receipt = path
         verdict = verify(receipt, verifier=given.verifier)
         return self._shown(verdict)
@@ -315,6 +326,7 @@ class ZkpMagics(Magics):
         match given.switch:
             case "on":
                 budget = DEFAULT_BUDGET if given.budget is None else given.budget
+                session.announce_uploads()
                 tracking.start(displayed=not given.skip_displayed, budget=budget, logs_all=given.log_all)
             case "off":
                 tracking.stop()

@@ -52,6 +52,7 @@ from zkp_nb.proving.project.queries import Query
 from zkp_nb.proving.project.row_order import tables_with_unproven_order
 from zkp_nb.receipt import Dataset, Receipt
 from zkp_nb.util.connection import Connection, current_connection
+from zkp_nb.util.interruption import impatiently
 from zkp_nb.util.modules import imported
 from zkp_nb.verification.disclosure.report import Disclosure
 from zkp_nb.verification.openings import Opening
@@ -63,6 +64,7 @@ if TYPE_CHECKING:
     from zkp_nb.notebook.tracking import Tracker
     from zkp_nb.proving import Prover
     from zkp_nb.proving.project.derivations import Derivation
+    from zkp_nb.views.trail_summary import TrailSummary
 
 _projects: dict[Path, Project] = {}
 
@@ -127,7 +129,20 @@ def connect(
         >>> loans.zkp.commit().receipt.ledger_id == project.ledger_id
         True
     """
-    return _switched_to(Project.connect(url, token, prover=prover, tell=tell))
+    opened = _switched_to(Project.connect(url, token, prover=prover, tell=tell))
+    if tracking is not None and tracking.on:
+        announce_uploads()
+    return opened
+
+
+def announce_uploads() -> None:
+    """Says now if a server will see the rows. Tracking's thread would say it under an unrelated cell."""
+    connection = open_connection()
+    if connection.server and connection.prover == "remote":
+        from zkp_nb.proving.remote import announce
+
+        opened = opened_project()
+        announce(connection.server, opened and opened._prover)
 
 
 def set_prover(prover: Prover) -> Project:
@@ -528,6 +543,21 @@ def graph(frame: object | None = None) -> GraphView:
         return graph_of(opened, versions, about, run_starts.get(opened.ledger_id, 0))
 
     return GraphView(read, _receipt_of, _watch)
+
+
+def trail_of(receipt: Receipt) -> TrailSummary | None:
+    """The trail of a receipt's frame, for its card; None if the receipt is not of this session's ledger.
+
+    Raises:
+        LedgerError: the server does not answer at once.
+    """
+    from zkp_nb.notebook.trail_reading import summarize_trail
+
+    opened = opened_project()
+    if opened is None or opened.ledger_id != receipt.ledger_id:
+        return None
+    with impatiently():
+        return summarize_trail(opened, receipt)
 
 
 def _receipt_of(entry: int) -> bytes:

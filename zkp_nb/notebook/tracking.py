@@ -19,11 +19,10 @@ import weakref
 from collections import Counter
 from collections.abc import Callable, Collection, Mapping
 from contextlib import suppress
-from dataclasses import dataclass, replace
+from dataclasses import replace
 from functools import partial
 from typing import Any, Final
 
-from zkp_nb.circuits.wording import count_of
 from zkp_nb.errors import ZkpError
 from zkp_nb.frontends.python.files import one_per_line
 from zkp_nb.notebook import reads, session
@@ -47,7 +46,9 @@ from zkp_nb.notebook.shown import (
     last_expression,
 )
 from zkp_nb.notebook.sql.calls import with_tables
-from zkp_nb.notebook.versions import State, Version, copy_of, is_followed
+from zkp_nb.notebook.tracking_status import TrackingStatus as TrackingStatus
+from zkp_nb.notebook.tracking_status import version_lines, worker_lines
+from zkp_nb.notebook.versions import Version, copy_of, is_followed
 from zkp_nb.progress import Progress
 from zkp_nb.proving.planner.sources import Layout
 from zkp_nb.proving.project import project_folder
@@ -57,38 +58,10 @@ from zkp_nb.table import Table, from_frame
 from zkp_nb.table.frames import as_frame, is_labelled_series, is_matrix
 from zkp_nb.util.graphs import reachable
 from zkp_nb.util.reasons import Reason
-from zkp_nb.util.text import printable
-from zkp_nb.views.graph import HOW_TO_REQUEST
-
-
-@dataclass(frozen=True, repr=False)
-class TrackingStatus:
-    """What tracking has done so far."""
-
-    on: bool
-    counts: Mapping[State, int]
-    troubles: tuple[str, ...]
-    weak: int = 0
-    """How many of the proven steps are not exact."""
-    logs_steps: bool = True
-
-    def __repr__(self) -> str:
-        done = ", ".join(
-            f"{number} {state}" + (f" ({self.weak} weak)" if state == "proven" and self.weak else "")
-            for state, number in self.counts.items()
-            if number
-        )
-        if self.on and not self.logs_steps:
-            done = "no step is logged. Prove an output with df.zkp.publish(PATH)"
-        lines = [f"Tracking is {'on' if self.on else 'off'}: {done or 'no frame seen yet'}."]
-        return "\n".join([*lines, *map(printable, self.troubles)])
-
 
 _NONE: Final = frozenset[Version]()
 _UNLOGGED: Final = frozenset({Version("unlogged")})
 """Stands for every frame while steps are not logged."""
-
-_MAX_REASONS: Final = 10
 
 
 class _Look:
@@ -324,39 +297,16 @@ class Tracker:
         return Counter("weak" if version.is_weak else version.state for version in self.versions())
 
     def status(self) -> TrackingStatus:
-        """The number of versions in each state, and one line for each problem."""
-        counts = Counter(version.state for version in self.versions())
-        failed = [f"{each.name}: {each.trouble}" for each in self.versions() if each.state == "failed"]
-        asserted = (each for each in self.versions() if each.state == "asserted")
-        reasons = [f"{each.name}: asserted. {each.receipt.reason}" for each in asserted if each.receipt]
-        waiting = (version for version in self.versions() if version.state == "deferred")
-        deferred = [f"{version.name}: deferred. {version.trouble}" for version in waiting][:_MAX_REASONS]
-        deferred += [HOW_TO_REQUEST] if deferred else []
-        skipped = [f"{name}: {why}" for name, why in self._troubles.items()]
-        notes = filter(None, (self._unread, self._undrawn))
-        again = ("%zkp_track wait tries again what could not be written.",) if self._worker.unwritten else ()
-        outage = self._worker.outage
-        away = (f"{outage.what} The pending steps are logged when it is back.",) if outage else ()
-        looks = (_skipped_looks_note(self._worker.skipped_looks),) if self._worker.skipped_looks else ()
-        proven = (each.receipt for each in self.versions() if each.state == "proven" and each.receipt)
-        weak = sum(not each.exact for each in proven)
-        return TrackingStatus(
-            self.on,
-            counts,
-            (
-                *away,
-                *failed,
-                *again,
-                *deferred,
-                *reasons[-_MAX_REASONS:],
-                *skipped,
-                *self._worker.unlogged,
-                *looks,
-                *notes,
-            ),
-            weak,
-            self.logs_steps,
-        )
+        """The number of versions in each state, and one line for each problem. It asks no server."""
+        versions = self.versions()
+        lines = [
+            *worker_lines(self._worker),
+            *version_lines(versions, session.opened_project()),
+            *(f"{name}: {why}" for name, why in self._troubles.items()),
+            *filter(None, (self._unread, self._undrawn)),
+        ]
+        counts = Counter(version.state for version in versions)
+        return TrackingStatus(self.on, counts, tuple(lines), self.counts()["weak"], self.logs_steps)
 
     def _hooks(self) -> tuple[tuple[str, Callable[..., None]], ...]:
         return (
@@ -755,13 +705,6 @@ def tracker(shell: Any) -> Tracker:
 def current() -> Tracker | None:
     """The tracker of this session; None if tracking was never used."""
     return session.tracking
-
-
-def _skipped_looks_note(count: int) -> str:
-    return (
-        f"Not logged: {count_of(count, 'displayed result')} with single rows, or about a few people. "
-        "To log one, call .zkp.prove() on it."
-    )
 
 
 def _not_tracked(why: str) -> Reason:

@@ -54,6 +54,9 @@ _PATIENCE_TO_CANCEL: Final = 3.0
 _PATIENCE_AT_WORK: Final = 5
 """The factor on `patience` while the server has a job, whose proof may have taken hours."""
 
+_announced: Final = set[str]()
+"""The servers of which `announce` has told."""
+
 _AWAY: Final = "waiting for the server"
 _OVER: Final = ("succeeded", "failed", "cancelled")
 _ERRORS: Final[Mapping[str, type[ZkpError]]] = {
@@ -304,12 +307,9 @@ class RemoteProver:
             raise
 
     def _warn(self) -> None:
-        if self._tell is not None:
-            tell, self._tell = self._tell, None
-            tell(
-                f"The tables are sent to {self.url}, which sees their rows while it works on them and then"
-                " deletes them. Verifiers see no rows."
-            )
+        tell, self._tell = self._tell, None
+        if tell is not None and not (tell is print and self.url in _announced):
+            tell(_upload_notice(self.url))
 
     def _upload(
         self, path: str, sources: Sequence[Source], announced: Sequence[Mapping[str, Any]], report: Progress
@@ -359,6 +359,23 @@ class RemoteProver:
         """Cancels a job that nobody waits for. An unreachable server deletes it when the upload deadline passes."""
         with suppress(ZkpError):
             self._http.answer(f"{path}/cancel", method="POST", patience=_PATIENCE_TO_CANCEL)
+
+
+def announce(addresses: str, prover: object) -> None:
+    """Gives the notice of uploads to a server ahead of time, through its prover if there is one yet."""
+    url = safe_urls(addresses)[0]
+    if isinstance(prover, RemoteProver):
+        prover._warn()
+    elif url not in _announced:
+        print(_upload_notice(url))
+    _announced.add(url)
+
+
+def _upload_notice(url: str) -> str:
+    return (
+        f"The tables are sent to {url}, which sees their rows while it works on them and then"
+        " deletes them. Verifiers see no rows."
+    )
 
 
 def _tell_of(name: str, data: str, task: str, report: Progress) -> None:

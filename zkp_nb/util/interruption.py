@@ -120,6 +120,21 @@ def is_cancelled() -> bool:
     return watchdog is not None and watchdog._cancelled.is_set()
 
 
+@contextmanager
+def impatiently() -> Iterator[None]:
+    """Inside, this thread tries each address of a server only once, and briefly. It suits what is only displayed."""
+    before, _local.is_impatient = is_impatient(), True
+    try:
+        yield
+    finally:
+        _local.is_impatient = before
+
+
+def is_impatient() -> bool:
+    """Whether this thread is inside `impatiently`."""
+    return getattr(_local, "is_impatient", False)
+
+
 def is_importing(thread: int) -> bool:
     """Whether a thread is in the middle of an import."""
     top = sys._current_frames().get(thread)

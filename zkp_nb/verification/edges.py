@@ -147,36 +147,46 @@ def read_edges(receipts: Iterable[tuple[str, ReceiptFile]], names: Names) -> lis
 def _receipt_edges(file: ReceiptFile, names: Names) -> Iterator[tuple[object, ProvenanceEdge]]:
     records = file.records()
     for entry in file.entries:
-        if isinstance(entry, ProofEntry):
-            whole = parse(entry.statement)
-            types = coverage(entry, whole, records).proven
-            for part in whole.parts:
-                sentence = sentence_with_notes(part, records, names)
-                edge = ProvenanceEdge(
-                    "proven",
-                    part.kind,
-                    part.inputs,
-                    part.derived_ids,
-                    sentence,
-                    (),
-                    statement=part,
-                    types=types,
-                    unordered=entry.unordered,
-                    models=models_in(part, records),
-                    records=records,
-                    names=names,
-                )
-                yield part.canonical(), edge
-        elif isinstance(entry, AssertedEntry):
-            roles, sentence = entry.named(), asserted_sentence(entry, names)
-            inputs = roles["inputs"]
-            outputs = tuple(each for each in roles["outputs"] if each not in inputs)
-            if not inputs:  # an unknown origin counts as a fact about the table
-                inputs, outputs = outputs, ()
-            yield (
-                (inputs, outputs),
-                ProvenanceEdge("asserted", "", inputs, outputs, sentence, (), reason=printable(entry.reason)),
+        yield from entry_edges(entry, records, names)
+
+
+def entry_edges(
+    entry: object, records: Records, names: Names, *, is_brief: bool = False
+) -> Iterator[tuple[object, ProvenanceEdge]]:
+    """Yields the edges that an entry states, each after a key that equal edges share.
+
+    Args:
+        is_brief: a proven edge gets no sentence and no proven types, which take long to find.
+    """
+    if isinstance(entry, ProofEntry):
+        whole = parse(entry.statement)
+        types = Properties() if is_brief else coverage(entry, whole, records).proven
+        for part in whole.parts:
+            edge = ProvenanceEdge(
+                "proven",
+                part.kind,
+                part.inputs,
+                part.derived_ids,
+                "" if is_brief else sentence_with_notes(part, records, names),
+                (),
+                statement=part,
+                types=types,
+                unordered=entry.unordered,
+                models=models_in(part, records),
+                records=records,
+                names=names,
             )
+            yield part.canonical(), edge
+    elif isinstance(entry, AssertedEntry):
+        roles, sentence = entry.named(), asserted_sentence(entry, names)
+        inputs = roles["inputs"]
+        outputs = tuple(each for each in roles["outputs"] if each not in inputs)
+        if not inputs:  # an unknown origin counts as a fact about the table
+            inputs, outputs = outputs, ()
+        yield (
+            (inputs, outputs),
+            ProvenanceEdge("asserted", "", inputs, outputs, sentence, (), reason=printable(entry.reason)),
+        )
 
 
 def asserted_sentence(entry: AssertedEntry, names: Mapping[str, str]) -> str:

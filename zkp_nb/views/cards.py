@@ -14,15 +14,15 @@ from __future__ import annotations
 import json
 import sys
 from collections.abc import Sequence
-from dataclasses import dataclass
+from dataclasses import asdict, dataclass
 from functools import cache
 from importlib.resources import files
 from typing import TYPE_CHECKING, Any, Final
 
+from zkp_nb.errors import ZkpError
 from zkp_nb.formats.records import AssertedEntry, DatasetEntry, ProofEntry
 from zkp_nb.ledger.log import AnyEntry
 from zkp_nb.receipt import Dataset, Receipt, Timings
-from zkp_nb.srs import known_key, setups_folder
 from zkp_nb.util.text import printable
 from zkp_nb.verification.entries import assumes_types
 from zkp_nb.verification.outcome import why_no_proof
@@ -30,6 +30,14 @@ from zkp_nb.verification.verdict import Verdict, output_ids, shape_of
 from zkp_nb.views.markup import Content, Element, element, folded, minified, prose, table, to_html
 from zkp_nb.views.published import receipt_summary
 from zkp_nb.views.summary import Summary
+from zkp_nb.views.trail_summary import (
+    SEND_THE_TRAIL,
+    TRAIL_LABELS,
+    CardTrail,
+    TrailSummary,
+    card_trail,
+    unread_trail,
+)
 from zkp_nb.views.words import (
     OWN_SETUP,
     SHAPES,
@@ -42,6 +50,7 @@ from zkp_nb.views.words import (
     origin_words,
     privacy_notes,
     seconds,
+    shown_origin,
     type_words,
 )
 
@@ -85,26 +94,50 @@ class LogView:
 
 
 def receipt_bundle(receipt: Receipt) -> Bundle:
-    """A receipt's card."""
+    """A receipt's card. In its own session, the card begins with the trail of its frame."""
     summary = receipt_summary(receipt.results, receipt.sentence, receipt.published, receipt.file)
+    trail = _trail_of(receipt)
+    step = head(grade_of(receipt), card_origin(receipt.file, receipt.origin), summary.headline, trail.lead)
     html = card(
-        head(grade_of(receipt), card_origin(receipt.file, receipt.origin), summary.headline),
+        _trail_lines(trail),
+        step,
         warnings(receipt.notes.unproven),
         summary.body,
-        _notes(receipt),
+        _notes(receipt, trail),
         _disclosed(receipt),
         folded("Details", _sentence(summary, receipt.sentence), table("Receipt", (), receipt_facts(receipt))),
     )
-    return {"text/plain": str(receipt), "text/html": html, **_documents(receipt)}
+    text = "\n".join([str(receipt), *trail.plain_lines])
+    return {"text/plain": text, "text/html": html, **_documents(receipt, trail)}
 
 
-def _documents(receipt: Receipt) -> Bundle:
+def _documents(receipt: Receipt, trail: CardTrail) -> Bundle:
     """What the JupyterLab extension draws its card from."""
     notes = [*map(printable, (*receipt.notes.unproven, *receipt.notes.withheld))]
     additions: Bundle = {"notes": notes} if notes else {}
     if server := _server_of(receipt):
         additions["server"] = server
+    if trail != CardTrail():
+        additions["trail"] = asdict(trail)
     return {RECEIPT_TYPE: json.loads(receipt.to_bytes())} | ({NOTES_TYPE: additions} if additions else {})
+
+
+def _trail_of(receipt: Receipt) -> CardTrail:
+    """Empty for a reader, who has no session with this receipt's ledger."""
+    session = sys.modules.get("zkp_nb.notebook.session")
+    try:
+        summary: TrailSummary | None = session.trail_of(receipt) if session else None
+    except ZkpError as error:
+        return unread_trail(receipt, error)
+    return card_trail(receipt, summary) if summary else CardTrail()
+
+
+def _trail_lines(trail: CardTrail) -> list[Element]:
+    lines = warnings(trail.warnings)
+    if not trail.sentence:
+        return lines
+    mark = [badge(trail.grade, None), " "] if trail.grade else None
+    return [element("p", mark, prose(trail.sentence), class_="zkp-line"), *lines]
 
 
 def _server_of(receipt: Receipt) -> str:
@@ -116,10 +149,7 @@ def _server_of(receipt: Receipt) -> str:
 
 def card_origin(file: ReceiptFile, origin: str) -> str:
     """The origin of a receipt's setup, or `OWN_SETUP` if it is this user's development setup."""
-    setups = {record.srs_id for record in file.records().values()}
-    # An installed setup is known too, but it came from somebody else.
-    is_own = all(known_key(setup) and not (setups_folder() / setup).exists() for setup in setups)
-    return OWN_SETUP if origin == "dev" and is_own else origin
+    return shown_origin(origin, {record.srs_id for record in file.records().values()})
 
 
 def receipt_facts(receipt: Receipt) -> list[tuple[str, str]]:
@@ -162,7 +192,7 @@ def next_steps(file: ReceiptFile, origin: str) -> list[str]:
         return []
     sending = "send the saved receipt, which a reader checks with `zkp verify FILE`."
     if not file.values_by_table() and output_ids(file.entry):
-        sending += " To send the values too, use `.zkp.publish()`."
+        sending = SEND_THE_TRAIL
     if origin == OWN_SETUP:
         return [f"Next: run `zkp setup public`, restart and run this again. Then {sending}"]
     if origin == "dev":
@@ -185,9 +215,11 @@ def dataset_bundle(dataset: Dataset) -> Bundle:
     more = len(record.data_columns) - len(shown)
     if more:
         columns.append(("…", f"and {more:,} more"))
+    trail = _trail_of(receipt)
     html = card(
+        _trail_lines(trail),
         head(receipt.status, receipt.origin, prose(receipt.sentence)),
-        _notes(receipt),
+        _notes(receipt, trail),
         warnings([dataset.omitted] if dataset.omitted else []),
         _disclosed(receipt),
         folded(
@@ -196,7 +228,7 @@ def dataset_bundle(dataset: Dataset) -> Bundle:
             table("Columns, as everybody may see them", ("Column", "Type"), columns),
         ),
     )
-    return {"text/plain": str(dataset), "text/html": html, **_documents(receipt)}
+    return {"text/plain": str(dataset), "text/html": html, **_documents(receipt, trail)}
 
 
 def verdict_bundle(verdict: Verdict) -> Bundle:
@@ -252,16 +284,16 @@ def card(*content: Content) -> str:
     return f'<div class="zkp-card"><style>{style()}</style>{to_html(content)}</div>'
 
 
-def badge(grade: str, origin: str) -> Element:
-    """Returns a status as a shape, words and a colour. `origin` is that of the setup."""
-    label, tone = badge_words(grade, origin)
+def badge(grade: str, origin: str | None) -> Element:
+    """Returns a status as a shape, words and a colour. `origin` is that of the setup, if the badge is a proof's."""
+    label, tone = (TRAIL_LABELS[grade], grade) if origin is None else badge_words(grade, origin)
     classes = " ".join(f"zkp-{each}" for each in dict.fromkeys(("badge", grade, tone)))
     return element("span", element("span", SHAPES[grade], aria_hidden="true"), f" {label}", class_=classes)
 
 
-def head(grade: str, origin: str, headline: Content) -> Element:
+def head(grade: str, origin: str, headline: Content, lead: str = "") -> Element:
     """Returns a headline after its badge."""
-    return element("p", badge(grade, origin), " ", headline, class_="zkp-line")
+    return element("p", lead, badge(grade, origin), " ", headline, class_="zkp-line")
 
 
 def warnings(lines: Sequence[str]) -> list[Element]:
@@ -278,11 +310,11 @@ def _sentence(summary: Summary, sentence: str) -> Element | None:
     return None if summary.complete else element("p", prose(sentence), class_="zkp-sentence")
 
 
-def _notes(receipt: Receipt) -> list[Element]:
+def _notes(receipt: Receipt, trail: CardTrail) -> list[Element]:
     origin = "" if receipt.status == "asserted" else card_origin(receipt.file, receipt.origin)
     assumptions = receipt.verify().assumptions if assumes_types(receipt.file) else ()
     lines = limits(receipt.weaknesses, assumptions) + privacy_notes(receipt.disclosed)
-    remarks = caveats(receipt.file.entry, origin) + next_steps(receipt.file, origin)
+    remarks = caveats(receipt.file.entry, origin) + ([*trail.next_steps] or next_steps(receipt.file, origin))
     if server := _server_of(receipt):
         remarks.append(f"Logged on {server}")
     return warnings(lines) + quiet(remarks)

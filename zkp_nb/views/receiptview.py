@@ -52,7 +52,8 @@ def receipt_view(data: bytes, where: str, ledger_keys: Collection[str] = ()) -> 
         "weak" where it is proven and not exact, "unchecked" where its format is too new, else the status; its `shape`
         and `label`; `tone`, the style of `badge_words`; `sentence`, or why
         it is refused; `summary`, a `summary.Summary`; `publishes`, whether that has published values;
-        `checked_by`; `checks` as rows of name, result, detail; `warnings` and `trust`, sentences; and, unless
+        `checked_by`; `checks` as rows of name, result, detail; `warnings`, `trust` and any `next` steps,
+        sentences; and, unless
         it is refused, `facts`, `results` and `disclosed` as rows, and `datasets` with name, rows, id, columns, and how
         many `more` columns there are.
     """
@@ -102,7 +103,7 @@ def verdict_view(
         view["trust"].append("The key of the log is not known to you: ask its owner whether it is theirs.")
     # The receipt of an unknown log is somebody else's, so its reader has nothing to prove or to send.
     if is_in_jupyter and (verdict.log_known or origin == OWN_SETUP):
-        view["trust"] += next_steps(file, origin)
+        view["next"] = next_steps(file, origin)
     view["facts"] = _rows(receipt_facts(receipt))
     view["results"] = _results(verdict.results)
     view["datasets"] = [_dataset(record) for record in file.shown_records()]

@@ -2,7 +2,7 @@
 
 from __future__ import annotations
 
-from collections.abc import Sequence
+from collections.abc import Iterable, Sequence
 from typing import TYPE_CHECKING, Any, Final
 
 if TYPE_CHECKING:
@@ -52,6 +52,15 @@ def grade_of_line(line: LogLine) -> str:
 def grade_words(grade: str) -> str:
     """The label next to a status symbol."""
     return {"weak": "proven, weak", "unchecked": "not checked"}.get(grade, grade)
+
+
+def shown_origin(origin: str, setups: Iterable[str]) -> str:
+    """The origin of some setups, or `OWN_SETUP` if they are this user's development setup. Only that makes a draft."""
+    from zkp_nb.srs import known_key, setups_folder
+
+    # An installed setup is known too, but it came from somebody else.
+    is_own = all(known_key(setup) and not (setups_folder() / setup).exists() for setup in setups)
+    return OWN_SETUP if origin == "dev" and is_own else origin
 
 
 def badge_words(grade: str, origin: str) -> tuple[str, str]:

@@ -2,13 +2,14 @@
 
 from __future__ import annotations
 
+from collections import Counter
 from collections.abc import Collection, Iterator, Mapping, Sequence
 from dataclasses import dataclass
 from typing import NamedTuple
 
 from zkp_nb.circuits.freedom import Bound
 from zkp_nb.circuits.naming import fence
-from zkp_nb.circuits.wording import count_of, listed, rows_text
+from zkp_nb.circuits.wording import count_of, listed, rows_text, steps_text
 from zkp_nb.verification.actions.labels import NOT_PROVEN, step_labels
 from zkp_nb.verification.auditing.flow.graph import FlowGraph
 from zkp_nb.verification.auditing.precision import strings_in_fact
@@ -72,9 +73,9 @@ class Course:
         frame = _with_size(self.frame)
         if not self.derived:
             return f"{frame} is a source, and no step has changed it."
-        steps = count_of(len(self.derived), "step")
-        if not self.gap:
-            steps = f"{steps}, all exact" if len(self.derived) > 1 else "1 exact step"
+        grades = Counter[str](table.grade if self.gap else "proven" for table in self.derived)
+        is_graded = not self.gap or grades.keys() != {"proven"}  # A step that adds rows is proven, and a gap.
+        steps = steps_text(grades) if is_graded else count_of(len(self.derived), "step")
         verb = "is said to come" if self.gap else "came"
         return f"{frame} {verb} from {listed(map(_with_size, self.sources))} by {steps}."
 
@@ -83,7 +84,7 @@ def course_of(trace: Trace, frame: str, sources: Sequence[str]) -> Course:
     """Returns the course of a frame, given ids. Raises `ZkpError` if no valid receipt names it."""
     answer = trace.came_from(frame, *sources)
     steps = steps_of(answer)
-    typed_rows, typed_by_table = _authors_share(trace, steps)
+    typed_rows, typed_by_table = authors_share(trace, steps)
     typed = typed_by_table.get(frame, ())
     on_trail = {table.id for table in answer.tables}
     return Course(
@@ -110,7 +111,7 @@ def _with_size(table: Table) -> str:
     return f"{fence(table.name)} ({'a model' if table.model else rows_text(table.record)})"
 
 
-def _authors_share(trace: Trace, steps: Sequence[ProvenanceEdge]) -> tuple[str, dict[str, tuple[str, ...]]]:
+def authors_share(trace: Trace, steps: Sequence[ProvenanceEdge]) -> tuple[str, dict[str, tuple[str, ...]]]:
     """The `typed_rows`, and the typed columns of each table by its id."""
     if not steps:
         return "", {}

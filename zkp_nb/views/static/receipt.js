@@ -76,7 +76,8 @@ function head(parent, shown) {
   return card;
 }
 
-function badge(line, status, shape, word) {
+/** Appends a status as a shape and words. */
+export function badge(line, status, shape, word) {
   const made = add(line, "span", undefined, `zkp-badge zkp-${status}`);
   add(made, "span", shape).setAttribute("aria-hidden", "true");
   made.append(` ${word}`);
@@ -87,7 +88,7 @@ function badge(line, status, shape, word) {
 export function receiptCard(parent, shown, whole = false) {
   const card = head(parent, shown);
   if (shown.kind === "checked") {
-    for (const sentence of shown.view.trust) prose(card, "p", sentence, "zkp-quiet");
+    for (const sentence of [...shown.view.trust, ...(shown.view.next ?? [])]) prose(card, "p", sentence, "zkp-quiet");
     const more = whole ? card : add(card, "details");
     if (!whole) add(more, "summary", "Details");
     details(more, shown.view);

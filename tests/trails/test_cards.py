@@ -1,0 +1,111 @@
+"""A card, the status and a saved trail say the same of a frame's whole trail."""
+
+import re
+from html import unescape
+
+import pytest
+
+import zkp_nb as zkp
+from tests.notebook.conftest import notebook as notebook
+from tests.trails.conftest import READ, STEPS, check, first_line, kernel, staff
+from zkp_nb.ledger import lineage
+from zkp_nb.notebook.card_actions import prepare_trail, request_signature_of
+from zkp_nb.notebook.tracking import current
+from zkp_nb.views.cards import NOTES_TYPE, dataset_bundle, receipt_bundle
+from zkp_nb.views.markup import to_html
+
+SMOOTH = 'smooth = paid[["pay", "age"]].ewm(span=5).mean()'
+
+
+def lines_of(html):
+    html = re.sub(r"<style.*?</style>", "", html, flags=re.DOTALL)
+    return [unescape(re.sub(r"<[^>]+>", "", part)).strip() for part in html.split("</p>")]
+
+
+def card_of(notebook, frame, *claims):
+    return lines_of(receipt_bundle(notebook.run(f"{frame}.zkp.prove({', '.join(claims)})"))["text/html"])
+
+
+@pytest.fixture
+def tracked(notebook):
+    staff().to_csv("staff.csv", index=False)
+    notebook.shell.execution_count = 1
+    for cell in ("import pandas as pd, zkp_nb as zkp\n%zkp_track on", READ, *STEPS):
+        notebook.run(cell)
+    yield notebook
+    notebook.run("%zkp_track off")
+
+
+def test_the_first_line_tells_the_whole_trail(tracked, monkeypatch):
+    first, second, *_ = card_of(tracked, "older")
+    assert first == "older came from staff.csv (48 rows) by 2 steps, all exact."
+    assert second.startswith("Last step: ✓ proven")
+    assert card_of(tracked, "older", "zkp.mean('pay')")[0] == first
+    assert "by 2 steps, all exact" in tracked.run("older.zkp.save_trail('older.html')").audit._claim
+
+    monkeypatch.setattr(lineage, "MAX_LINEAGE", 2)
+    assert card_of(tracked, "older")[0] == first, "a long trail is read in parts"
+
+
+def test_an_asserted_step_upstream_is_named_with_its_cell(tracked):
+    tracked.run(SMOOTH)
+    tracked.run("high = smooth[smooth.age > 35]")
+    first, link, last, *_ = card_of(tracked, "high")
+    counts = "by 3 steps, of which 1 is asserted."
+    assert first == f"~ asserted trail high is said to come from staff.csv (48 rows) {counts}"
+    assert link.startswith("The step to smooth, in cell 5, is asserted. Only moving windows")
+    assert last.startswith("Last step: ✓ proven")
+    assert link in repr(current().status()).replace("`", "")
+    receipt = tracked.run("high.zkp.prove()")
+    assert (receipt.status, receipt.exact) == ("proven", True)
+    assert "is asserted" in receipt_bundle(receipt)["text/plain"]
+    assert counts in tracked.run("high.zkp.save_trail('high.html')").audit._claim
+
+
+def test_the_remedy_for_a_weak_step_works(tracked):
+    tracked.run("some = paid.sample(20)")
+    status = repr(tracked.run("%zkp_track wait"))
+    assert status.startswith("Tracking is on: 1 committed, 2 proven, 1 weak.")
+    assert current().counts() == {"committed": 1, "proven": 2, "weak": 1}, "as the status bar gets them"
+    assert re.search(r"The step to `some`, in cell 5, is weak\..*random_state", status)
+    assert card_of(tracked, "some")[0].startswith("◐ weak trail some is said to come")
+    tracked.run("some = paid.sample(20, random_state=1)")
+    assert card_of(tracked, "some")[0].endswith("all exact.")
+
+
+def test_an_asserted_column_harms_only_the_frames_that_use_it(tracked):
+    tracked.run("odd = paid.assign(code=paid.team.map(hash))")
+    tracked.run("clean = odd.drop(columns='code')[odd.age > 25]")
+    tracked.run("tainted = odd[odd.age > 25]")
+    assert card_of(tracked, "clean")[0].endswith("by 3 steps, all exact.")
+    assert card_of(tracked, "tainted")[1].startswith("The step to odd, in cell 5, is weak.")
+
+
+def test_another_projects_receipt_has_no_trail(tracked, tmp_path):
+    other = zkp.Project(tmp_path / "other")
+    receipt = other.prove(staff().dropna(), parents=other.commit(staff(), "staff"), name="paid")
+    other.close()
+    assert NOTES_TYPE not in receipt_bundle(receipt)
+
+
+def test_the_buttons_of_a_signed_trail(signed, tmp_path):
+    with kernel("%zkp_track on", READ, *STEPS) as notebook:
+        assert "(48 rows, signed by editor@example.org) by 2 steps" in card_of(notebook, "older")[0]
+        trail = receipt_bundle(notebook.run("older.zkp.prove()"))[NOTES_TYPE]["trail"]
+        ((dataset_id, _),) = trail["frames"]
+        file = prepare_trail(dataset_id)
+        assert "filter on age: 30" in to_html(file.preview)
+        (tmp_path / file.name).write_bytes(file.content)
+        assert first_line(check(tmp_path / "older.html", signed.editor)).startswith("Confirmed")
+        assert notebook.run("%zkp_verify older.html").status == "unconfirmed"
+
+        notebook.run('more = staff.copy()\nmore.loc[48] = ["west", 33, 90_000]')
+        assert card_of(notebook, "more")[1] == "Typed rows enter at more. No signature covers them."
+
+        notebook.run("rates = pd.DataFrame({'rate': range(12)})")
+        trail = dataset_bundle(notebook.run("rates.zkp.commit()"))[NOTES_TYPE]["trail"]
+        ((dataset_id, _),) = trail["unsigned"]
+        assert "Wrote rates.request" in to_html(request_signature_of(dataset_id))
+        notebook.run("rates = None")
+        with pytest.raises(zkp.ZkpError, match="No variable holds"):
+            request_signature_of(dataset_id)

@@ -1,0 +1,76 @@
+"""What the buttons of a card do in the kernel. Each returns an element tree for the card to show."""
+
+from __future__ import annotations
+
+from contextlib import suppress
+from typing import Final, NamedTuple
+
+import zkp_nb
+from zkp_nb.errors import StatementError, TableError
+from zkp_nb.formats.methods.document import file_stem
+from zkp_nb.notebook import session
+from zkp_nb.notebook.shell import variables
+from zkp_nb.notebook.trails import collect_trail
+from zkp_nb.notebook.versions import is_followed
+from zkp_nb.table import from_frame
+from zkp_nb.verification.auditing.versions import split_version
+from zkp_nb.verification.disclosure.plain_list import disclosure_of
+from zkp_nb.views.cards import quiet, warnings
+from zkp_nb.views.markup import Element, element, folded, prose, table
+from zkp_nb.views.trail import trail_report
+
+_SHOWN_AT_ONCE: Final = ("constants", "result", "published", "code")
+"""The rows of a disclosure that can hold values. The others name tables, columns and kinds of steps."""
+
+
+class TrailFile(NamedTuple):
+    """A trail that is not saved yet, with what its reader would learn."""
+
+    preview: Element
+    name: str
+    content: bytes
+
+
+def prepare_trail(dataset_id: str) -> TrailFile:
+    """Returns the file that `df.zkp.save_trail` writes for a dataset of this session's project."""
+    with session.lock:
+        project = session.project()
+        dataset = project._recorder.dataset(project.ledger.dataset(dataset_id))
+    trail = collect_trail(dataset, quiet=True)
+    disclosure = disclosure_of(trail.trace)
+    rows = [
+        (label, element("span", text if label == "code" else prose(text)))
+        for label, text in disclosure.rows()
+    ]
+    values = [row for row in rows if row[0] in _SHOWN_AT_ONCE]
+    others = [row for row in rows if row[0] not in _SHOWN_AT_ONCE]
+    lead = "The file shows its reader the names, columns and row counts of all tables on the trail"
+    preview = element(
+        "div",
+        element("p", f"{lead}, and this:" if values else f"{lead}."),
+        table("", (), values) if values else None,
+        warnings([f"Privacy: {warning}" for warning in disclosure.warnings]),
+        folded("Tables and steps", table("", (), others)),
+    )
+    return TrailFile(preview, f"{file_stem(split_version(dataset.name)[0])}.html", trail_report(trail))
+
+
+def request_signature_of(dataset_id: str) -> Element:
+    """Writes the request for the frame that a dataset was committed from, and returns what to do next.
+
+    Raises:
+        StatementError: no variable has its values any more.
+    """
+    return element("div", quiet([*zkp_nb.request_signature(_frame_of(dataset_id)).lines()]))
+
+
+def _frame_of(dataset_id: str) -> object:
+    project = session.opened_project()
+    digest = project._digest_of(dataset_id) if project else None
+    for name, frame in [*variables().items()] if digest else ():
+        with suppress(TableError):
+            if not name.startswith("_") and is_followed(frame) and from_frame(frame).digest == digest:
+                return frame
+    raise StatementError(
+        "No variable holds the values of this table.", todo="Run the cell that makes it, and then this one."
+    )
