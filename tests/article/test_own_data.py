@@ -62,7 +62,7 @@ def test_with_the_authors_own_setup_it_is_a_draft(published, server, capsys):
 @pytest.mark.slow("page")
 def test_a_page_confirms_nothing_before_its_check(published, finished_job):
     html = write_result_page(Path("page.html"), published.path, published.id).read_text("utf-8")
-    assert re.findall("<mark[^>]*>([^<]*)", html) == ["… Proof attached"]
+    assert re.findall("<mark[^>]*>([^<]*)", html) == ["… Not yet checked"]
     with pytest.raises(zkp.ZkpError, match="not of the agreement"):
         write_result_page(Path("other.html"), published.path, finished_job.agreement.id)
 
@@ -85,7 +85,7 @@ def test_a_browser_gets_the_story_without_the_verifier(published, server):
     page = server.anyone.get(address)
     assert page.num_bytes_downloaded < 100_000
     assert "<h1>Pay by sex</h1>" in page.text
-    assert re.findall("<mark[^>]*>([^<]*)", page.text) == ["… Proof attached"]
+    assert re.findall("<mark[^>]*>([^<]*)", page.text) == ["… Not yet checked"]
     for part in re.findall('data-address="([^"]*)"', page.text):
         assert "immutable" in server.anyone.get(f"/register/{part}").headers["Cache-Control"]
     assert server.anyone.get("/register/check/0.part").status_code == 404

@@ -2,9 +2,13 @@
 
 import csv
 import json
+import os
 import shutil
+import subprocess
+import sys
 from dataclasses import replace
 from pathlib import Path
+from select import select
 
 import pytest
 
@@ -14,8 +18,11 @@ from tests.parties.conftest import members_of, party
 from tests.parties.powers_of_two import write_ptau
 from tests.parties.test_publication import TWICE_THE_GENERATOR
 from tests.signing.conftest import CELLS, STATEMENT, check, failures_of, have_signed, publish, without_page
+from tests.sites.conftest import hosting
 from zkp_nb import cli
+from zkp_nb.ledger.keys import own_signer
 from zkp_nb.parties.publication.preparing import prepare
+from zkp_nb.parties.sites.choice import site_request
 from zkp_nb.verification.public_ceremonies import POINTS, PSE
 
 
@@ -51,6 +58,8 @@ def test_a_reader_who_knows_no_signer_gets_a_draft_and_asks_no_site(story, site)
     audit = check(published, site.domain)
     assert f"`{site.domain}` signed the data" in audit.summary
     assert site.requests == ["/.well-known/zkp-signers.json"]
+    site.status = 404
+    assert "serves no list of signers" in failures_of(check(published, site.domain))
 
 
 def test_the_terminal_and_a_policy(story, capsys):
@@ -155,3 +164,27 @@ def test_under_the_public_setup_a_dataset_keeps_its_id_and_takes_two_signers(sto
     for key in (story.editor, auditor):
         assert "signed the data behind the result" in check(published, key).summary
     assert "No signer whom you gave" in failures_of(check(unsigned, auditor))
+
+
+def test_a_signer_withdraws_by_the_link_of_a_story(story):
+    with hosting(Path("host").absolute()) as address:
+        published = publish(
+            prepare(Path("pay.ipynb"), site=site_request("host", address, no_site=False)), "linked"
+        )
+        with party("editor"):
+            listing = zkp.write_signer_list(".", withdraw=published.link, reason="June was missing")
+    assert story.statement.dataset in listing.read_text()
+
+
+def test_a_first_signature_offers_to_make_the_key(story):
+    primary, secondary = os.openpty()
+    command = [sys.executable, "-m", "zkp_nb", "sign", "pay.request", "--statement", STATEMENT]
+    with party("new editor"):
+        os.write(primary, "y\nZoë\nn\n".encode())
+        with subprocess.Popen(command, stdin=secondary, stdout=secondary) as process:
+            while process.poll() is None:
+                if select([primary], [], [], 0.1)[0]:
+                    os.read(primary, 65536)
+        assert (process.returncode, own_signer().name) == (0, "Zoe")
+    os.close(primary)
+    os.close(secondary)

@@ -86,7 +86,8 @@ def test_a_page_recovers_from_a_wrong_part_without_its_final_slash(story, habit,
     habit(answer)
     with browser.new_page() as tab:
         tab.set_default_timeout(PATIENCE)
-        tab.goto(story.first.link)
+        tab.goto(f"{story.address}/register/")
+        tab.get_by_role("link", name="Who earns most").click()
         tab.click("#check-now")
         tab.locator("#state", has_text="answers with another file").wait_for()
         wrong_parts.clear()

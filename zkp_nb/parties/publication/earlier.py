@@ -70,6 +70,22 @@ def uncompared_editions(notebook: Path, registers: Registers, request: EditionRe
     return lacking_footprints(registers.project, references)
 
 
+def lost_answer_warnings(notebook: Path, project: Path, kept_datasets: Collection[str]) -> Iterator[str]:
+    """Yields a warning for each filed answer that an edition with only these datasets would take down."""
+    filed = [method for method in own_publications(notebook, project) if method.ledger]
+    if not filed:
+        return
+    editions = {filed[0].reference, *(earlier.reference for earlier in filed[0].replaces)}
+    still_there = {source.dataset for source in filed[0].sources.values()}
+    for record in read_publications(project):
+        datasets = {source.dataset for source in record.sources.values()}
+        if datasets.issubset(kept_datasets) or not datasets <= still_there:
+            continue
+        with suppress(ZkpError):
+            if Method.read(record.method_path(project)).about in editions:
+                yield f"As an edition, it takes down the answer {fence(record.title)}, whose dataset it does not keep."
+
+
 def story_references(known: Method, registers: Registers) -> list[str]:
     """Returns the references of all editions and answers of a story."""
     newest = newest_edition(known, registers)

@@ -5,11 +5,12 @@ from __future__ import annotations
 from collections.abc import Iterator, Mapping
 from contextlib import suppress
 from typing import Final, TypeAlias
+from urllib.parse import urlsplit
 
 from zkp_nb.errors import LedgerError, ZkpError
 from zkp_nb.formats.bundles import with_history
 from zkp_nb.formats.methods.headline import headline_of
-from zkp_nb.parties.sites.log import LOG
+from zkp_nb.parties.sites.log import LOG, REGISTER
 from zkp_nb.parties.sites.register import SiteRegister, result_name
 from zkp_nb.verification.auditing import Audit
 from zkp_nb.verification.register.rules import AgreementState
@@ -78,7 +79,7 @@ def _pages(
     files: _Files = {}
     for state in register.parts_of(story):
         if state.agreement.replaces:
-            page = forwarding_page("A later edition", _link(register, story))
+            page = forwarding_page("A later edition", _link(register, story, _whole_path(register)))
         else:
             page = _page(register, register.newest_edition(state.reference), parts, audits)
         files[f"{state.reference}/index.html"] = page.encode()
@@ -113,11 +114,16 @@ def _link(register: SiteRegister, reference: str, folder: str = "../") -> str:
     return f"{folder}{reference}/#id={register.method(register.state(reference)).agreement_id}"
 
 
+def _whole_path(register: SiteRegister) -> str:
+    """The path of `register/` on its host. A page without scripts needs it if the host drops a final slash."""
+    return f"{urlsplit(register.site.address).path}/{REGISTER}/"
+
+
 def _listed_stories(register: SiteRegister) -> Iterator[tuple[str, AgreementState, str]]:
     """Yields the headline, the newest edition and the link of each story, the newest first."""
     for story in reversed(register.stories()):
         newest = register.newest_edition(story)
         try:
-            yield headline_of(register.method(newest)), newest, _link(register, story, "")
+            yield headline_of(register.method(newest)), newest, _link(register, story, _whole_path(register))
         except LedgerError:  # One damaged story must not prevent the withdrawal of another.
-            yield newest.agreement.title, newest, f"{story}/"
+            yield newest.agreement.title, newest, f"{_whole_path(register)}{story}/"
