@@ -14,6 +14,7 @@ from zkp_nb.formats.methods.looks import Accent, Gradient, LabelFormat, Look, Sh
 from zkp_nb.verification.output_files.shown_charts import overlay
 from zkp_nb.verification.output_files.shown_shading import cell_colours
 from zkp_nb.verification.output_files.shown_tables import ShownTable
+from zkp_nb.verification.result_lines import ResultLine
 from zkp_nb.verification.shown_cells import Passage
 from zkp_nb.views.charts.colours import at_night, cell_tint, contrast
 from zkp_nb.views.charts.images import chart_images
@@ -57,7 +58,7 @@ def test_a_line_whose_plan_is_a_constant_is_typed_too():
     view = ContentView()
     bars = passage_of(chart_of("bar", ROWS, axes=1))
     html = to_html(
-        map(view.draw, view.start_cell([bars, passage_of(rule_at(20), typed=["line"], is_typed=True)]))
+        map(view.draw, view.start_cell([bars, passage_of(rule_at(20), lines=[ResultLine("typed", "")])]))
     )
     assert "the author typed" in html
     assert b"20 (typed, not proven)" in base64.b64decode(re.search(r'base64,([^"]*)', html)[1])

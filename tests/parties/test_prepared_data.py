@@ -1,6 +1,7 @@
 """A reader can always tell a result from prepared data from one that is proven from a file."""
 
 import json
+import re
 from contextlib import chdir
 
 import pytest
@@ -54,14 +55,15 @@ def test_prepared_results_have_their_own_mark_and_count(checked):
     assert checked.status == "confirmed"
     assert "2 of 7 results rest on data that the author prepared" in checked.summary
     marks = [line.partition(" (")[0] for line in checked.lines() if line.startswith(("Draft", "◐"))]
-    assert marks == ["Draft", "◐ From prepared data, draft", "Draft", "Draft", "◐ From prepared data, draft"]
+    prepared, typed = "◐ From prepared data, draft", "◐ With the author's numbers, draft"
+    assert marks == ["Draft", prepared, "Draft", typed, typed, typed, prepared]
     assert checked.is_draft
     assert set(checked.prepared) == {"cell_3_2", "arms"}
     assert "(80 rows) is prepared data: the author says that cell 2, line 2" in str(checked)
 
     page = to_html(NotebookView(checked.method, "✓ Confirmed", is_authors_word=True).whole(checked._shown))
-    assert page.count("zkp-shown-prepared") == page.count("zkp-shown-typed") == 2
-    assert page.count("zkp-shown-vouched") == 3
+    assert page.count("zkp-shown-prepared") == page.count("zkp-shown-vouched") == 2
+    assert page.count("zkp-shown-typed") == 3
     assert "zlib.adler32" in page
 
 
@@ -82,8 +84,8 @@ def test_the_json_keeps_them_apart(checked):
 def test_a_typed_figure_does_not_pass_for_one_from_the_data(checked):
     assert checked.to_json()["typed"] == {"cell_5": ["value"], "cell_6": ["value"], "cell_7": ["year"]}
     lines = list(checked.lines())
-    assert sum(line.startswith("Typed by the author") for line in lines) == 2
-    assert any(line.startswith("Draft (`cell_7`). Constants that the author typed") for line in lines)
+    named = [re.findall(r"The author typed (.*?)\.(?: |$)", line) for line in lines]
+    assert list(filter(None, named)) == [["0.021"], ["1.5 and 2.5"], ["2024"]]
 
 
 def test_no_literal_of_the_step_is_published(published):

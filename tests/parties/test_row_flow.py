@@ -67,7 +67,9 @@ def words_of(*content):
 def test_author_and_reader_are_told_the_same(publication, checked):
     line = f"Rests on {len(JOINED)} of 80 rows of `staff`, with `floors`."
     assert publication.marked.marks[0].rests_on == line
-    assert line in checked.lines()
+    (told,) = (text for text in checked.lines() if f"on {len(JOINED)} of 80 rows of `staff`" in text)
+    assert "joined with `floors`" in told
+    assert publication.marked.marks[0].told == f"Readers get “✓ Confirmed”. {told}"
     assert not publication.warnings
 
     page = words_of(NotebookView(checked.method, "Draft").whole(checked._shown))
@@ -110,7 +112,7 @@ def test_a_reader_is_told_that_the_counts_are_off(notebook):
     publication = prepare(notebook, row_counts=False)
     assert list(publication.method.outputs) == ["cell_2"]
     page = words_of(preview_content(publication))
-    assert "Rests on an uncounted part of the 80 rows of staff, with floors." in page
+    assert "on an uncounted part of the 80 rows of staff, joined with floors" in page
     assert "No row counts were published" in page
 
 

@@ -161,7 +161,7 @@ def test_the_author_sees_text_that_is_printed_for_no_row(story):
 def test_other_readers_are_told_what_an_answer_lacks(story):
     audit = check(story.answer.result, story.id)
     assert "the asker, who may be the author" in audit.summary
-    assert "Rests on an uncounted part of the 120 rows" in " ".join(notebook_lines(audit._shown, "Draft"))
+    assert "on an uncounted part of the 120 rows" in " ".join(notebook_lines(audit._shown, "Draft"))
     assert "No row counts were published" in to_html(audit_view(audit))
 
 
@@ -181,7 +181,8 @@ def test_an_answers_steps_and_constants_are_the_askers(story):
             assert claim not in shown.replace("is the author&#x27;s own key", "")
     code = "print(staff.pay.sum())\nprint(staff.assign(gap=0.31).gap.mean())\nprint('We admit it')"
     preview = " ".join(reviewed(asked(story.article, "typed.py", code).path).lines())
-    assert "the asker typed" in preview or "Typed by the asker" in preview
+    assert "With the asker's numbers" in preview
+    assert "The asker typed" in preview
     assert "author typed" not in preview
 
 

@@ -208,7 +208,7 @@ def write_result(
     "--require",
     "requirements",
     multiple=True,
-    type=click.Choice(["public-setup", "custodian", "no-prepared-data", "all-results"]),
+    type=click.Choice(["public-setup", "custodian", "no-prepared-data", "all-results", "all-signed"]),
     help="Fail unless the result has this too. May be repeated.",
 )
 @details_option

@@ -92,7 +92,7 @@ class RowFlow:
         counts: Mapping[str, str | None] | None = None,
     ) -> None:
         self.method = method
-        self._records = records
+        self.records = records
         self._counts = counts or {}
         self._allowance = t.Allowance(_MAX_WORK)
         self._summaries: dict[tuple[str, ...], str] = {}
@@ -101,7 +101,7 @@ class RowFlow:
     def is_told(self) -> bool:
         """Whether readers are told what each result rests on. The parties to an agreement must ask for that."""
         is_wanted = self.method.author_vouches or self.method.row_counts
-        return bool(is_wanted and self._records)
+        return bool(is_wanted and self.records)
 
     @cached_property
     def explanations(self) -> Mapping[str, Explanation]:
@@ -111,7 +111,7 @@ class RowFlow:
     @cached_property
     def sizes(self) -> StepSizes:
         """The number of rows at each step."""
-        return StepSizes(self._records, self._proven)
+        return StepSizes(self.records, self._proven)
 
     @cached_property
     def paths(self) -> dict[str, RowPath]:
@@ -160,6 +160,14 @@ class RowFlow:
                     self._summaries[key] = self._summary([self.paths[name] for name in outputs])
         return self._summaries.get(key, "")
 
+    def amount(self, output: str) -> str:
+        """The rows behind an output, such as "180 of 240 rows of `visits`"; "" if that is not known."""
+        if self.is_told and output in self.paths:
+            with self._working():
+                shares = self._shares([self.paths[output]])
+                return listed(shares) if shares else ""
+        return ""
+
     def definition(self, outputs: Sequence[str]) -> Steps | None:
         """The steps of some outputs that are shown together; None if one of them has no path."""
         if self.paths.keys() >= set(outputs):
@@ -207,21 +215,26 @@ class RowFlow:
         with self._allowance.spending(), suppress(t.NoWording, RecursionError):
             yield
 
-    def _summary(self, paths: Sequence[RowPath]) -> str:
+    def _shares(self, paths: Sequence[RowPath]) -> list[str]:
+        """The rows behind some paths, for each set of sources."""
         sizes = self.sizes
         by_sources: dict[frozenset[str], dict[t.Rows, None]] = {}
         for base in (base for path in paths for base in path.bases):
             by_sources.setdefault(sizes.sources_of(base), {})[base] = None
-        if not by_sources:
-            return ""
         largest_first = sorted(by_sources, key=sizes.size_of, reverse=True)
         is_combined = any(path.combines_bases for path in paths)
-        shares = [
+        return [
             self._share(sorted(sources), list(by_sources[sources]), is_combined=is_combined)
             for sources in largest_first
         ]
+
+    def _summary(self, paths: Sequence[RowPath]) -> str:
+        sizes = self.sizes
+        shares = self._shares(paths)
+        if not shares:
+            return ""
         steps = [rows for path in paths for rows in path.steps]
-        named = {name for sources in by_sources for name in sources}
+        named = {name for path in paths for base in path.bases for name in sizes.sources_of(base)}
         others = [
             given_name(rows.name) for rows in steps if isinstance(rows, t.Source) and rows.name not in named
         ]
@@ -240,7 +253,7 @@ class RowFlow:
         names = listed(map(given_name, sources))
         total = self.sizes.size_of(sources)
         known = list(filter(None, map(self.sizes.bounds, bases)))
-        if any(name not in self._records or self._records[name].is_padded for name in sources):
+        if any(name not in self.records or self.records[name].is_padded for name in sources):
             return f"the rows of {names}, whose number is not public"
         if len(known) < len(bases):
             return f"an uncounted part of the {count_of(total, 'row')} of {names}"

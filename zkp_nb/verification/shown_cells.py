@@ -26,13 +26,13 @@ from zkp_nb.formats.methods.notebook import (
 )
 from zkp_nb.formats.methods.questions import writer_of
 from zkp_nb.formats.records import DatasetRecord
-from zkp_nb.verification.authors_numbers.figures import typed_figures
 from zkp_nb.verification.output_files.grid import Published
 from zkp_nb.verification.output_files.proven_digits import ProvenDigits
-from zkp_nb.verification.output_files.shown import Block, Showing, showings_of
+from zkp_nb.verification.output_files.shown import Block, Figure, Showing, showings_of
 from zkp_nb.verification.output_files.shown_tables import ShownTable
 from zkp_nb.verification.prepared import PreparedSource, prepared_results, prepared_sources
 from zkp_nb.verification.published import PublishedTable
+from zkp_nb.verification.result_lines import Grade, ResultLine, ResultLines, common_grade
 from zkp_nb.verification.row_flow import RowFlow
 from zkp_nb.verification.shown_values import shown_outputs
 
@@ -58,8 +58,7 @@ class Passage:
         reason: the author's words for why it is unconfirmed.
         left_out: why it is withheld, if its custodian decided that.
         prepared: the prepared sources that its figures rest on.
-        typed: the figures in it that the author typed. `is_typed` says that it has no others.
-        partly_typed: its columns that may have a typed number among their figures.
+        lines: what each of its results is, in an author's story.
         kept: set if it is an output that the author publishes as their own words.
         flow: of the whole method.
         number: its place among the outputs that have proven figures, from 1.
@@ -77,9 +76,7 @@ class Passage:
     reason: str = ""
     left_out: Gap | None = None
     prepared: Sequence[PreparedSource] = ()
-    typed: Sequence[str] = ()
-    is_typed: bool = False
-    partly_typed: Sequence[str] = ()
+    lines: list[ResultLine] = field(default_factory=list)
     kept: KeptOutput | None = None
     flow: RowFlow | None = field(default=None, repr=False, compare=False)
     number: int = 0
@@ -91,6 +88,18 @@ class Passage:
     def rests_on(self) -> str:
         """The rows behind its figures in a sentence, or "" if readers are not told."""
         return self.flow.summary(self.outputs) if self.flow and self.outputs else ""
+
+    @property
+    def grade(self) -> Grade | None:
+        """What decides on its mark in an author's story; otherwise None."""
+        return common_grade(self.lines)
+
+    @property
+    def told(self) -> list[str]:
+        """What stands in view with its figures: the line of each result, or else the rows behind them."""
+        # Beside figures, a text that the data chose is like any other text of the author.
+        lines = [line for line in self.lines if line.grade != "text"] or self.lines[:1]
+        return [line.text for line in lines] or list(filter(None, [self.rests_on]))
 
     @property
     def is_left_out(self) -> bool:
@@ -129,6 +138,7 @@ def fill_notebook(
     *,
     as_committed: bool = False,
     has_all_digits: bool = False,
+    highlights_text: bool = False,
 ) -> ShownNotebook | None:
     """Returns the cells, or None if an output has no published values.
 
@@ -140,7 +150,9 @@ def fill_notebook(
     tables = {name: output.table for name, output in outputs.items()}
     published = {name: (output.record, output.rows) for name, output in outputs.items()}
     sources = {name: trace.records[table_ids[name]] for name in method.sources if name in table_ids}
-    return notebook_with(method, tables, published, sources, has_all_digits=has_all_digits)
+    return notebook_with(
+        method, tables, published, sources, has_all_digits=has_all_digits, highlights_text=highlights_text
+    )
 
 
 def notebook_with(
@@ -150,14 +162,20 @@ def notebook_with(
     sources: Mapping[str, DatasetRecord] | None = None,
     *,
     has_all_digits: bool = False,
+    highlights_text: bool = False,
 ) -> ShownNotebook:
     """Returns the cells with the values of all outputs, which are given both as tables and with their records.
 
     Args:
         sources: the records of the sources, if they are committed.
         has_all_digits: also show digits that are not proven, as the reports of earlier releases do.
+        highlights_text: show typed text that the data chose as a figure, as those reports do too.
     """
-    cells = [*_fill_cells(method, published, None if has_all_digits else ProvenDigits(method))]
+    flow = flow_with(method, tables, sources or {})
+    # The reader of an agreement has approved its steps and its constants.
+    lines = ResultLines(flow) if method.author_vouches else None
+    proven = None if has_all_digits else ProvenDigits(method)
+    cells = [*_fill_cells(method, published, proven, None if highlights_text else lines)]
     shown = {
         name
         for cell, _, problem in cells
@@ -165,10 +183,11 @@ def notebook_with(
         for result in cell.results
         for name in _wholly_shown(result, tables)
     }
-    flow = flow_with(method, tables, sources or {})
     if method.row_counts and flow.shows_all_counts:
         shown.add(method.row_counts)
     others = [_plain_passage(name, table) for name, table in tables.items() if name not in shown]
+    for passage in others:
+        passage.lines = [lines.of_output(passage.outputs[0])] if lines else []
     left_out = method.left_out if isinstance(method, NarrowedMethod) else {}
     for passage in (passage for cell in cells for passage in cell.passages):
         passage.left_out = left_out.get(passage.names[0])
@@ -183,15 +202,8 @@ def notebook_with(
             number = number if picture and picture == previous else next(numbers)
             passage.number = number
         passage.prepared = prepared_sources(method, passage.outputs, sources or {})
-        # The reader of an agreement has approved its constants.
-        if method.author_vouches:
-            if passage.status == "withheld" and passage.reason in REASONS:
-                passage.known_reason = passage.reason
-            figures = [typed_figures(method)[name] for name in passage.outputs]
-            typed = [column for output in figures for column in output.typed.items()]
-            passage.typed = [name for name, column in typed if column.is_constant]
-            passage.partly_typed = [name for name, column in typed if not column.is_constant]
-            passage.is_typed = bool(figures) and all(output.is_constant for output in figures)
+        if method.author_vouches and passage.status == "withheld" and passage.reason in REASONS:
+            passage.known_reason = passage.reason
     return notebook
 
 
@@ -236,7 +248,7 @@ def _wholly_shown(result: ShownResult, tables: Mapping[str, PublishedTable]) -> 
 
 
 def _fill_cells(
-    method: Method, published: Published, proven: ProvenDigits | None = None
+    method: Method, published: Published, proven: ProvenDigits | None = None, lines: ResultLines | None = None
 ) -> Iterator[ShownCell]:
     room = _MAX_SIZE
     prepared = prepared_results(method)
@@ -257,7 +269,7 @@ def _fill_cells(
                 cell, (), f"{error.what} The values of this cell are at the end, as plain tables."
             )
         else:
-            passages = _passages_of(showings, prepared)
+            passages = _passages_of(showings, prepared, lines)
             if cell.kept:
                 passages.append(
                     Passage([f"cell_{number}_kept"], "text", "constant", [cell.kept.text], kept=cell.kept)
@@ -270,14 +282,19 @@ def _check_room(room: int) -> None:
         raise TableError("The notebook is too long to show.")
 
 
-def _passages_of(showings: Iterable[Showing], prepared: Container[str]) -> list[Passage]:
+def _passages_of(
+    showings: Iterable[Showing], prepared: Container[str], lines: ResultLines | None
+) -> list[Passage]:
     passages: list[Passage] = []
     was_prepared = False
     for result, blocks in showings:
+        line = lines.of_result(result) if lines and result.outputs else None
         passage = Passage([], result.kind, result.status, file=result.file, reason=result.reason)
         passage.is_markdown = result.is_markdown
-        # Figures from a file never share a mark with figures from prepared data.
+        # Figures from a file never share a mark with figures from prepared data, nor do those of different grades.
         changes_mark = result.status == "confirmed" and (result.name in prepared) != was_prepared
+        if passages and line:
+            changes_mark |= len({line.grade, passages[-1].grade} - {"text", None}) > 1
         if passages and _continues(passages[-1], passage) and not (changes_mark and passages[-1].outputs):
             passage = passages.pop()
         if result.status == "confirmed":
@@ -286,9 +303,21 @@ def _passages_of(showings: Iterable[Showing], prepared: Container[str]) -> list[
         if result.name not in passage.names:
             passage.names.append(result.name)
             passage.outputs += [name for name in result.outputs if name not in passage.outputs]
+            passage.lines += filter(None, [line])
+        if lines:
+            blocks = tuple(_without_false_highlights(result, blocks, lines))
         passage.blocks += blocks
         passages.append(passage)
     return [passage for passage in passages if not _is_blank(passage)]
+
+
+def _without_false_highlights(
+    result: ShownResult, blocks: Sequence[Block], lines: ResultLines
+) -> Iterator[Block]:
+    """Yields the blocks of a result. A value that may be the author's text becomes such text."""
+    for part, block in zip(result.parts, blocks, strict=True):
+        is_typed = isinstance(part, ValuePart) and lines.is_typed_text(result, part)
+        yield block.text if is_typed and isinstance(block, Figure) else block
 
 
 def _continues(last: Passage, following: Passage) -> bool:

@@ -4,6 +4,7 @@ Only our own words start at the margin. The author's lines follow `>`, with the 
 the lines of a proven table follow `|`:
 
     ✓ Confirmed
+    Number of rows by `sex`, on all 500 rows of `staff`.
     > Of «500» people, women earn «3.1%» less.
     | sex  count
     | F      241
@@ -13,17 +14,18 @@ from __future__ import annotations
 
 import re
 from collections import Counter
-from collections.abc import Container, Iterable, Iterator, Sequence
+from collections.abc import Container, Iterator, Sequence
 from itertools import groupby, pairwise
 from typing import TYPE_CHECKING, Final, TypeAlias
 
 from zkp_nb.circuits.naming import fence
-from zkp_nb.circuits.wording import count_of, first_few, listed
+from zkp_nb.circuits.wording import count_of
 from zkp_nb.formats.methods.explanation.shown_results import without_ticks
 from zkp_nb.util.text import printable
 from zkp_nb.verification.handovers import GAP_SENTENCES
 from zkp_nb.verification.output_files.shown import Block, Figure
 from zkp_nb.verification.output_files.shown_tables import ShownTable
+from zkp_nb.verification.result_lines import Grade
 from zkp_nb.verification.shown_cells import Passage, ShownNotebook
 
 if TYPE_CHECKING:
@@ -41,9 +43,19 @@ PROVEN: Final = "✓ Proven"
 """The analyst's mark. Only a reader's check confirms."""
 
 PREPARED: Final = "◐ From prepared data"
-TYPED: Final = "Typed by the"
-"""Begins the mark of constants."""
+TYPED: Final = "◐ With the {}'s numbers"
+LONGER: Final = "○ Proven"
+"""In a story, it replaces the tick of a result whose line does not say all."""
 
+PREVIEW: Final = "✓ Preview"
+"""The mark of a result that has no proof yet, and that will get the tick."""
+
+_WITHOUT_TICK: Final = {
+    CONFIRMED: LONGER,
+    PROVEN: LONGER,
+    DRAFT: f"○ {DRAFT}",
+    PREVIEW: "○ Preview, without the tick",
+}
 _MARKS: Final = {
     "withheld": "– Withheld",
     "unconfirmed": "– Not proven",
@@ -51,7 +63,6 @@ _MARKS: Final = {
 _GUILLEMETS: Final = re.compile("[«»‹›≪≫《》⟪⟫⪡⪢❮❯]")
 _COLOURS: Final = re.compile(r"\x1b\[[0-9;]*m")
 _MAX_LINES: Final = 70
-_MAX_NAMES: Final = 8
 
 
 def safe_line(text: str) -> str:
@@ -70,17 +81,25 @@ def mark_of(passage: Passage, verdict: str) -> str:
         return "– Left out"
     if passage.kept:
         return "Author's output, not checked"
-    if passage.is_typed and verdict != UNCONFIRMED:
-        return f"{TYPED} {passage.writer}"
-    if passage.prepared and verdict != UNCONFIRMED:
-        return f"{PREPARED}, draft" if verdict == DRAFT else PREPARED
+    if passage.outputs:
+        return graded_mark(passage.grade, verdict, passage.writer, is_prepared=bool(passage.prepared))
     if passage.status == "constant":
         return f"{passage.writer.title()}'s text, not checked"
     return _MARKS.get(passage.status, verdict)
 
 
-def _column_names(names: Iterable[str]) -> str:
-    return listed(first_few([fence(safe_line(name)) for name in dict.fromkeys(names)], _MAX_NAMES))
+def graded_mark(
+    grade: Grade | None, verdict: str, writer: str = "author", *, is_prepared: bool = False
+) -> str:
+    """The mark of a result that has proofs. Only a complete line keeps the tick of `verdict`."""
+    if verdict == UNCONFIRMED:
+        return verdict
+    if grade == "text":
+        return f"○ The {writer}'s text"
+    if grade == "typed" or is_prepared:
+        mark = TYPED.format(writer) if grade == "typed" else PREPARED
+        return f"{mark}, draft" if verdict == DRAFT else mark
+    return _WITHOUT_TICK.get(verdict, verdict) if grade == "longer" else verdict
 
 
 def remark_of(passage: Passage) -> str:
@@ -90,21 +109,6 @@ def remark_of(passage: Passage) -> str:
     if passage.kept:
         pictures = len(passage.kept.pictures)
         return "No proof covers it." + (f" It has {count_of(pictures, 'picture')}." if pictures else "")
-    if passage.is_typed:
-        return "These figures are constants, and do not depend on the data."
-    remarks = []
-    if passage.typed:
-        names = _column_names(passage.typed)
-        remarks.append(
-            f"Constants that the {passage.writer} typed, and that do not depend on the data: {names}."
-        )
-    if passage.partly_typed:
-        names = _column_names(passage.partly_typed)
-        remarks.append(
-            f"In {names}, some figures may be constants that the author typed. The definition says which."
-        )
-    if remarks:
-        return " ".join(remarks)
     if passage.known_reason:
         return passage.known_reason
     count = len(passage.names)
@@ -171,6 +175,7 @@ def passage_lines(passage: Passage, verdict: str, *, with_name: bool = False) ->
     if passage.reason and not passage.known_reason:
         reason = f"The author's reason: {_unbracketed(safe_line(passage.reason))!r}"
     yield ". ".join(filter(None, [mark, f"{remark_of(passage)} {reason}".strip()]))
+    yield from (_unbracketed(safe_line(text)) for text in passage.told)
     yield from (_unbracketed(safe_line(source.sentence)) for source in passage.prepared)
     for previous, paragraph in pairwise([None, *paragraphs_of(passage)]):
         if isinstance(paragraph, ShownTable):
@@ -181,8 +186,6 @@ def passage_lines(passage: Passage, verdict: str, *, with_name: bool = False) ->
             yield from (f"| {safe_line(line)}" for line in paragraph.text.split("\n"))
         elif paragraph:
             yield from (f"> {''.join(map(_part_text, line))}".rstrip() for line in paragraph)
-    if rests_on := passage.rests_on:
-        yield _unbracketed(safe_line(rests_on))
 
 
 def _part_text(part: str | Figure) -> str:

@@ -21,6 +21,8 @@ from zkp_nb.verification.auditing.conclusions import is_authors_draft
 from zkp_nb.verification.auditing.findings import Audit, Finding, Unconfirmed
 from zkp_nb.verification.auditing.rules import SEAL_NOT_CHECKED, SIGNERS_NOT_CHECKED
 from zkp_nb.verification.auditing.signed_data import DatasetSignature, SignedData
+from zkp_nb.verification.authors_numbers.figures import origin_of, typed_figures
+from zkp_nb.verification.signed_terms import term_differences
 
 FetchList: TypeAlias = Callable[[str], bytes | None]
 """Returns the file of a domain, or None if it has none. Raises `LedgerError` if the domain gives no answer."""
@@ -98,13 +100,13 @@ def with_signers(audit: Audit, fetch: FetchList | None) -> Audit:
 
     domains = [signer for signer in required if not is_key(signer)] if method._has_signatures else []
     lists, unanswered = _ask_domains(domains, fetch)
-    signed = _signed_data(method, required, lists)
+    differences = tuple(term_differences(method, audit.handovers))
+    signed = replace(_signed_data(method, required, lists), differences=differences)
     if unanswered:
         # A withdrawal may be missing, so no signature counts yet. Those that are known still show.
         withdrawals = {domain: SignerList(withdrawn=listing.withdrawn) for domain, listing in lists.items()}
-        return replace(
-            audit, findings=(*findings, *unanswered), _signed=_signed_data(method, (), withdrawals)
-        )
+        signed = replace(_signed_data(method, (), withdrawals), differences=differences)
+        return replace(audit, findings=(*findings, *unanswered), _signed=signed)
     if required:
         findings += _required_findings(method, signed)
     if any(finding.rule == "signer" and not finding.ok for finding in findings):
@@ -154,11 +156,23 @@ def _signed_data(method: Method, required: Collection[str], lists: Mapping[str, 
         for statement in source.signatures
     )
     counting = [signature for signature in signatures if signature.counts]
+    typed = typed_figures(method)
+    origins = {
+        result: origin_of([typed[output] for output in outputs])
+        for result, outputs in outputs_by_result(method).items()
+    }
     shares = {}
     for signer in dict.fromkeys(signature.signer for signature in counting):
         by_signer = [signature for signature in counting if signature.signer == signer]
-        shares[signer] = len(_results_within(method, by_signer))
-    return SignedData(signatures, _results_within(method, counting), len(outputs_by_result(method)), shares)
+        shares[signer] = sum(origins[result] == "data" for result in _results_within(method, by_signer))
+    return SignedData(
+        signatures,
+        _results_within(method, counting),
+        len(origins),
+        shares,
+        typed_results=frozenset(result for result, origin in origins.items() if origin == "typed"),
+        text_results=frozenset(result for result, origin in origins.items() if origin == "text"),
+    )
 
 
 def _results_within(method: Method, signatures: Collection[DatasetSignature]) -> tuple[str, ...]:

@@ -31,6 +31,7 @@ from zkp_nb.verification.auditing.verdicts import SHAPES, Medium, Words, verdict
 from zkp_nb.verification.auditing.versions import split_version
 from zkp_nb.verification.edges import ProvenanceEdge
 from zkp_nb.verification.provenance import Table, Trace
+from zkp_nb.verification.signed_terms import term_differences
 from zkp_nb.views.cards import quiet, warnings
 from zkp_nb.views.editions import changes_view
 from zkp_nb.views.markup import Content, Element, bullets, element, prose, table
@@ -194,11 +195,14 @@ def subject_line(audit: Audit) -> Content:
         dates[", ".join(filter(None, (handover.organisation, handover.period)))].add(
             handover.date.partition("T")[0]
         )
-    if is_publication(audit.method):
+    if audit.method and is_publication(audit.method):
+        subjects = (
+            element("p", element("b", without_ticks(text)), class_="zkp-subject") for text in dates if text
+        )
+        differences = term_differences(audit.method, audit.handovers)
         return [
-            element("p", element("b", without_ticks(subject)), class_="zkp-subject")
-            for subject in dates
-            if subject
+            *subjects,
+            *(element("p", prose(without_ticks(text)), class_="zkp-warning") for text in differences),
         ]
     return [
         element(

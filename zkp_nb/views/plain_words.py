@@ -112,6 +112,8 @@ def _explanation(audit: Audit, proofs: str, data: str) -> Content:
     assert audit.method
     if prepared_results(audit.method):
         proofs += " Figures from “prepared data” also rest on a step that has no proof."
+    if audit._signed.typed_results:
+        proofs += f" Figures “with the {writer_of(audit.method)}'s numbers” do not come from the data alone."
     text = f"The headline and the text are the {writer_of(audit.method)}'s own words, which no proof covers."
     return element(
         "div", element("p", proofs), element("p", prose(f"{data} {text}")), class_="zkp-plain-words"

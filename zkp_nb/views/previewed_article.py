@@ -3,16 +3,14 @@
 from __future__ import annotations
 
 from collections.abc import Mapping, Sequence
-from typing import Final, NamedTuple
+from typing import NamedTuple
 
 from zkp_nb.formats.methods.document import Method
 from zkp_nb.verification.shown_cells import Passage
+from zkp_nb.verification.shown_text import PREVIEW
 from zkp_nb.views.cards import quiet, warnings
 from zkp_nb.views.markup import Element, element
 from zkp_nb.views.shown_notebook import NotebookView
-
-PREVIEW: Final = "Preview"
-"""The mark of a result that has no proof yet."""
 
 
 class Annotation(NamedTuple):

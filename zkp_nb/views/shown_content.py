@@ -158,7 +158,7 @@ def _with_figures(passages: Iterable[Passage]) -> list[Passage]:
 
     def key_of(passage: Passage) -> tuple[int, bool, bool]:
         figure = next((chart.look.figure for chart in _charts_of(passage)), 0)
-        return figure, bool(passage.prepared), passage.is_typed
+        return figure, bool(passage.prepared), passage.grade == "typed"
 
     joined: list[Passage] = []
     for (figure, _, _), group in groupby(passages, key_of):
@@ -176,15 +176,13 @@ def _merged(first: Passage, second: Passage) -> Passage:
         outputs=[*dict.fromkeys(first.outputs + second.outputs)],
         blocks=first.blocks + second.blocks,
         prepared=[*prepared.values()],
-        typed=[*first.typed, *second.typed],
-        partly_typed=[*first.partly_typed, *second.partly_typed],
-        is_typed=first.is_typed and second.is_typed,
+        lines=[*first.lines, *second.lines],
     )
 
 
 def _with_typed_lines(passage: Passage) -> Passage:
-    """A line whose plan only repeats a constant has a proof, but is drawn like any other typed line."""
-    if not passage.typed:
+    """A line that the author's numbers enter has a proof, but is drawn like any other typed line."""
+    if passage.grade != "typed":
         return passage
     blocks = list(passage.blocks)
     for place, block in enumerate(blocks):

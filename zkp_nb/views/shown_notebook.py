@@ -26,7 +26,6 @@ from zkp_nb.verification.row_flow import source_action
 from zkp_nb.verification.shown_cells import Passage, ShownCell, ShownNotebook
 from zkp_nb.verification.shown_text import (
     DRAFT,
-    TYPED,
     UNCONFIRMED,
     file_of,
     mark_of,
@@ -103,6 +102,11 @@ class NotebookView:
             f"and column names, is the {writer_of(self._method)}'s and is not checked. "
             "A result's definition says what was computed."
         )
+        if self._method.author_vouches:
+            words += (
+                " A result has the tick only if its line names every column, filter, unit and changed label. "
+                "The mark ○ stands for a longer calculation, and ◐ for figures that the data alone do not give."
+            )
         tally = tally_sentence(notebook, left_out, prepared_results(self._method))
         withheld = (result for result in notebook.results() if result.status == "withheld")
         if self._method.author_vouches and (count := sum(result.reason in UNMARKED for result in withheld)):
@@ -129,13 +133,7 @@ class NotebookView:
         if passage.known_reason in UNMARKED:
             return element("div")
         mark = mark_of(passage, self.verdict)
-        status = {UNCONFIRMED: "unconfirmed", DRAFT: "draft"}.get(mark, passage.status)
-        if mark.startswith(TYPED):
-            status = "typed"
-        elif passage.prepared and status != "unconfirmed":
-            status = "prepared"
-        elif status == "confirmed" and self._is_authors_word:
-            status = "vouched"
+        status = self._status_of(passage)
         content = [*self._content.draw(passage)]
         if passage.kept:
             pictures = [
@@ -147,13 +145,22 @@ class NotebookView:
             return element("div", content, title=mark)
         if status == "constant" and not passage.file:
             return element("div", content, class_=f"zkp-author zkp-printed {NO_MATH}", title=mark)
-        mark_line = _mark_line(passage, mark, status, is_story=self._method.author_vouches)
+        mark_line = _mark_line(
+            passage, mark, status, is_story=self._method.author_vouches, is_authors_word=self._is_authors_word
+        )
         is_text = passage.is_markdown and bool(passage.outputs)
+        basis = [
+            self._definition(passage) if passage.outputs else None,
+            _prepared_steps(passage.prepared) if passage.prepared else None,
+        ]
+        parts = [mark_line, content, basis]
+        if is_text:
+            parts = [content, mark_line, basis]
+        elif passage.lines:  # The line belongs to the mark, however long the table is.
+            parts = [mark_line, basis, content]
         view = element(
             "div",
-            [content, mark_line] if is_text else [mark_line, content],
-            _prepared_steps(passage.prepared) if passage.prepared else None,
-            self._definition(passage) if passage.outputs else None,
+            parts,
             class_=f"zkp-shown zkp-shown-{status} {NO_MATH}",
         )
         if is_text:
@@ -163,6 +170,22 @@ class NotebookView:
             self._anchored.add(passage.number)
             view.attributes["id"] = f"result-{passage.number}"
         return view
+
+    def _status_of(self, passage: Passage) -> str:
+        """The class that gives an output its colour."""
+        if not passage.outputs:
+            return passage.status
+        if self.verdict == UNCONFIRMED:
+            return "unconfirmed"
+        if passage.grade in ("typed", "text"):
+            return "typed"
+        if passage.prepared:
+            return "prepared"
+        if passage.grade == "longer":
+            return "longer"
+        if self.verdict == DRAFT:
+            return "draft"
+        return "vouched" if self._is_authors_word else "confirmed"
 
     def _cell(self, shown: ShownCell) -> Content:
         source_view = self.markdown if shown.cell.kind == "markdown" else code_view
@@ -178,17 +201,19 @@ class NotebookView:
         return element("p", sentence_view(result_line(result))) if result else None
 
     def _definition(self, passage: Passage) -> Element:
-        """One line on the rows behind a result. It opens the steps, and these open the exact text."""
+        """The line of a result. It opens the steps, and these open the exact text."""
         exact = [*map(self._placement, passage.names), *map(self._exact_definition, passage.outputs)]
         # A loop can show a result thousands of times.
         is_new = tuple(passage.outputs) not in self._summarised
         self._summarised.add(tuple(passage.outputs))
         steps = steps_view(passage.flow, passage.outputs) if passage.flow and is_new else None
         content = [steps, folded("Exact definition", exact)] if steps else exact
-        rests_on = _CELL_IN_NAME.sub("", passage.rests_on)  # The steps below it have the whole names.
-        if not rests_on:
+        if not passage.told:
             return folded("Definition", content)
-        summary = element("summary", f"Result {passage.number}. ", sentence_view(safe_line(rests_on)))
+        # The steps below a line have the whole names.
+        first, *others = (sentence_view(safe_line(_CELL_IN_NAME.sub("", text))) for text in passage.told)
+        further = (element("span", " ", line, class_="zkp-line") for line in others)
+        summary = element("summary", f"Result {passage.number}. ", first, further)
         return element("details", summary, content, class_="zkp-rests-on")
 
     def _exact_definition(self, output: str) -> Content:
@@ -211,8 +236,10 @@ def problem_view(problem: str) -> Element:
     return element("p", safe_line(problem), class_=f"zkp-warning {NO_MATH}")
 
 
-def _mark_line(passage: Passage, mark: str, status: str, *, is_story: bool) -> Element:
-    remarks: list[Content] = ["on the author's own data" if status == "vouched" else None]
+def _mark_line(passage: Passage, mark: str, status: str, *, is_story: bool, is_authors_word: bool) -> Element:
+    remarks: list[Content] = [
+        "on the author's own data" if is_authors_word and status in ("vouched", "longer") else None
+    ]
     file = file_of(passage)
     if file and not (is_story and _OUR_NAME.match(file)):
         remarks.append(element("code", file))

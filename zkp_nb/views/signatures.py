@@ -21,6 +21,10 @@ def signatures_view(audit: Audit, *, can_ask: bool, is_said: bool = False) -> Co
     if not signed.signatures or audit.status == "failed":
         return None
     statements = [_statement(signature) for signature in signed.signatures if signature.is_known]
+    if statements:
+        statements += (
+            element("p", prose(without_ticks(text)), class_="zkp-warning") for text in signed.differences
+        )
     if signed.signed_results:
         statements.append(element("p", SCOPE, class_="zkp-quiet"))
     domains = signed.claimed_domains

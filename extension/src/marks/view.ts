@@ -12,7 +12,7 @@ export interface IMark {
   readonly state: string;
   readonly label: string;
   readonly detail: string;
-  readonly rests_on?: string;
+  readonly told?: string;
   readonly cause: readonly [cell: number, line: number] | null;
 }
 
@@ -30,7 +30,7 @@ export function addProse(parent: HTMLElement, text: string): void {
 export function drawMarks(list: HTMLElement, marks: readonly IPlacedMark[]): void {
   const groups = new Map<string, { mark: IPlacedMark; lines: Set<number> }>();
   for (const mark of marks) {
-    const key = JSON.stringify([mark.state, mark.detail, mark.cause, mark.rests_on]);
+    const key = JSON.stringify([mark.state, mark.detail, mark.cause, mark.told]);
     const group = groups.get(key) ?? { mark, lines: new Set<number>() };
     group.lines.add(mark.line);
     groups.set(key, group);
@@ -46,7 +46,7 @@ export function drawMarks(list: HTMLElement, marks: readonly IPlacedMark[]): voi
     if (marks.length > 1) {
       add(item, 'span', `${lines.size > 1 ? 'Lines' : 'Line'} ${[...lines].join(', ')}. `);
     }
-    addProse(item, [mark.rests_on, mark.detail].filter(Boolean).join(' '));
+    addProse(item, [mark.told, mark.detail].filter(Boolean).join(' '));
     if (mark.source && mark.cause) {
       const [cell, line] = mark.cause;
       const place = add(item, 'div');

@@ -21,7 +21,7 @@ from zkp_nb.methods.making.pipeline import Purpose
 from zkp_nb.methods.marks.chart_inputs import as_chart
 from zkp_nb.methods.marks.draft import NotebookDraft
 from zkp_nb.methods.marks.exploring import review_explored_tables
-from zkp_nb.methods.marks.listing import list_cautions, list_marks, with_rows_behind
+from zkp_nb.methods.marks.listing import list_cautions, list_marks, with_lines
 from zkp_nb.methods.marks.looks import dress_results
 from zkp_nb.methods.marks.mark import Mark, tally
 from zkp_nb.methods.marks.own_content import OwnContent
@@ -98,7 +98,7 @@ def finish(
     written = [compiled for compiled in draft.selection.all_results if not compiled.result.outputs]
     explored = review_explored_tables(draft, method)
     return MarkedNotebook(
-        marks=explored.added_to(with_rows_behind(list_marks(draft), draft)),
+        marks=explored.added_to(with_lines(list_marks(draft), draft, method)),
         method=method,
         sources={name: draft.script.folder / compilation.sources[name].path for name in method.sources},
         tables=draft.evaluation().for_method(method).tables,

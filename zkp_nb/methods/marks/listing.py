@@ -14,6 +14,7 @@ from zkp_nb.compiler.compilation import CompiledResult, PreparedFile, Problem
 from zkp_nb.compiler.conventions.statement_marks import MARKS
 from zkp_nb.compiler.shown.effects import parse_statements
 from zkp_nb.compiler.source.script import without_magics
+from zkp_nb.formats.methods.document import Method
 from zkp_nb.formats.published import output_name
 from zkp_nb.methods.marks.analysis import Analysis
 from zkp_nb.methods.marks.chart_inputs import drawn_cells
@@ -24,6 +25,8 @@ from zkp_nb.methods.marks.mark import Mark
 from zkp_nb.methods.marks.opened_files import advice_on_opened_files
 from zkp_nb.methods.marks.own_content import KEEP_COMMENT
 from zkp_nb.methods.proving.effort import memory_warnings
+from zkp_nb.verification.result_lines import ResultLines, common_grade
+from zkp_nb.verification.shown_text import CONFIRMED, graded_mark
 
 _ZKP_CALL: Final = re.compile(r"%zkp|\bzkp\.\w")
 """The output of such a cell may be our own card or message."""
@@ -64,14 +67,28 @@ def list_marks(draft: NotebookDraft) -> list[Mark]:
     return [_on_typed_lines(mark, draft.analysis) for mark in ordered]
 
 
-def with_rows_behind(marks: Sequence[Mark], draft: NotebookDraft) -> list[Mark]:
-    """The marks of a finished draft, each with the line that readers get on the rows behind its result."""
-    flow = draft.row_counts.flow_of(draft.evaluation())
-    results = (compiled for compiled in draft.selection.all_results if compiled.outputs)
-    lines = {
-        compiled.result.name: flow.summary([*map(output_name, compiled.outputs)]) for compiled in results
-    }
-    return [mark._replace(rests_on=lines.get(mark.name, "")) for mark in marks]
+def with_lines(marks: Sequence[Mark], draft: NotebookDraft, method: Method) -> list[Mark]:
+    """The marks of a finished draft, each with what readers of its final method are told of its result."""
+    flow = draft.row_counts.flow_of(draft.evaluation().for_method(method))
+    lines = ResultLines(flow)
+    shown = {result.name: result for result in method.notebook.results()} if method.notebook else {}
+    told = {}
+    rests_on = {}
+    for compiled in draft.selection.all_results:
+        name = compiled.result.name
+        outputs = [output for output in map(output_name, compiled.outputs) if output in method.outputs]
+        if outputs:
+            is_shown = name in shown and shown[name].outputs
+            own = [lines.of_result(shown[name])] if is_shown else list(map(lines.of_output, outputs))
+            mark = graded_mark(
+                common_grade(own), CONFIRMED, is_prepared=bool(method._prepared_sources(outputs))
+            )
+            text = " ".join(line.text for line in own)
+            told[name] = f"Readers get “{mark}”. {text}"
+            rests_on[name] = flow.summary(outputs)
+    return [
+        mark._replace(rests_on=rests_on.get(mark.name, ""), told=told.get(mark.name, "")) for mark in marks
+    ]
 
 
 def list_cautions(draft: NotebookDraft) -> Iterator[str]:

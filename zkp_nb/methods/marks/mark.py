@@ -33,6 +33,7 @@ class Mark(NamedTuple):
         detail: the cause and the advice. It may hold values of the data, so it is for the author alone.
         cause: the cell and the line to change, if they are known.
         rests_on: what readers are told of the rows behind a result that is published.
+        told: the mark and the line that readers get with it.
     """
 
     name: str
@@ -43,6 +44,7 @@ class Mark(NamedTuple):
     detail: str = ""
     cause: tuple[int, int] | None = None
     rests_on: str = ""
+    told: str = ""
 
     @property
     def label(self) -> str:

@@ -69,7 +69,7 @@ def tabulate_marks(marks: Sequence[Mark], document: Document | None = None) -> E
     """A table with a row for each mark. Given the notebook, it quotes each line."""
     rows = []
     for mark in marks:
-        words = f"{mark.rests_on} {mark.explanation}".strip()
+        words = f"{mark.told} {mark.explanation}".strip()
         rows.append((str(mark.cell), _line_of(mark, document), mark.label, prose(words)))
     return table("", ("Code cell", "Line", "Mark", "Why"), rows) if rows else None
 

@@ -5,8 +5,9 @@ from __future__ import annotations
 from collections.abc import Callable, Iterator
 from contextlib import AbstractContextManager, contextmanager
 from dataclasses import replace
+from itertools import chain
 from pathlib import Path
-from typing import NamedTuple
+from typing import Final, NamedTuple
 
 from zkp_nb.circuits.naming import fence
 from zkp_nb.errors import MethodError
@@ -20,6 +21,9 @@ from zkp_nb.parties.publication.request import PublishRequest
 from zkp_nb.parties.publication.setups import SetupChoice
 from zkp_nb.progress import Progress
 from zkp_nb.util.connection import using_connection
+from zkp_nb.verification.signed_terms import term_difference
+
+_SIGNERS_TERMS: Final = "Without --organisation and --period, the story takes the signer's."
 
 
 class Console(NamedTuple):
@@ -42,6 +46,7 @@ def finish_job(publication: Publication, request: PublishRequest, console: Conso
     lines: list[str] = []
     if request.job == "dry_run":
         lines += publication.lines(request.setup, fresh_id=request.fresh_id)
+        lines += _term_warnings(publication, request)
         lines.append("Dry run, nothing was published.")
     elif request.job == "ask_signer":
         with console.progress_bar() as progress:
@@ -72,7 +77,9 @@ def publish_after_asking(
         MethodError: there are warnings, and nobody can accept them.
     """
     say = console.say
-    for line in publication.lines(request.setup, fresh_id=request.fresh_id):
+    for line in chain(
+        publication.lines(request.setup, fresh_id=request.fresh_id), _term_warnings(publication, request)
+    ):
         say(line)
     ask = None if request.yes else console.confirm
     signed_setup = None if request.fresh_id else publication.signed_setup
@@ -94,6 +101,19 @@ def publish_after_asking(
     for line in published.lines():
         say(line)
     return published
+
+
+def _term_warnings(publication: Publication, request: PublishRequest) -> Iterator[str]:
+    """Yields how the request's organisation and period differ from a signer's. That stops no job."""
+    if not ((request.organisation or request.period) and publication.signed_setup) or request.fresh_id:
+        return
+    plan = publication.dataset_plan(request.setup or publication.signed_setup, fresh_id=False)
+    for source, statements in plan.signatures.items():
+        for statement in statements:
+            if difference := term_difference(
+                plan.public_name(source), statement, request.organisation, request.period
+            ):
+                yield f"! {difference} Readers are told so. {_SIGNERS_TERMS}"
 
 
 @contextmanager

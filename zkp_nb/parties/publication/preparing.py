@@ -217,9 +217,7 @@ class Publication:
         """Yields the review as text, with the warnings last."""
         marks = self.marked.marks
         yield from (str(mark) for mark in marks if mark.state not in ("confirmable", "constant"))
-        for mark in marks if self.method.row_counts else ():
-            if mark.rests_on:
-                yield f"Cell {mark.cell}, line {mark.line}: {mark.rests_on}"
+        yield from (f"Cell {mark.cell}, line {mark.line}: {mark.told}" for mark in marks if mark.told)
         yield from self.marked.cautions
         yield from self.marked.own_content.dropped
         yield f"Results: {tally(marks)}."

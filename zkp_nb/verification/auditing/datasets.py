@@ -25,5 +25,7 @@ def dataset_sentence(audit: Audit, dataset_id: str) -> str:
     history = audit.standing.history if audit.standing else None
     for entry in history.entries if history else ():
         if isinstance(entry.event, HandoverEvent) and entry.event.statement.dataset == dataset_id:
+            if audit.method._site:
+                return f"{sentence} The author's own site dates it {entry.time[:10]}, which is only the author's word."
             return f"{sentence} The server's log shows that it was committed by {entry.time[:10]}."
     return sentence

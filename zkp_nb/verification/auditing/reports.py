@@ -73,10 +73,18 @@ def _shows_proven_figures(html: bytes, method: Method, trace: Trace, table_ids: 
     from zkp_nb.verification.shown_cells import fill_notebook
     from zkp_nb.verification.shown_text import figure_texts
 
-    # Earlier releases showed all digits, and the earliest also kept the prover's types.
+    # Earlier releases highlighted typed text. Some showed all digits, and the earliest also kept the prover's types.
+    spellings = ((False, False, False), (False, False, True), (False, True, True), (True, True, True))
     notebooks = (
-        fill_notebook(method, trace, table_ids, as_committed=as_committed, has_all_digits=has_all_digits)
-        for as_committed, has_all_digits in ((False, False), (False, True), (True, True))
+        fill_notebook(
+            method,
+            trace,
+            table_ids,
+            as_committed=as_committed,
+            has_all_digits=has_all_digits,
+            highlights_text=highlights_text,
+        )
+        for as_committed, has_all_digits, highlights_text in spellings
     )
     texts = [unescape(text.decode(errors="replace")) if end_tag else None for text, end_tag in figures]
     return any(shown is not None and texts == [*figure_texts(shown)] for shown in notebooks)

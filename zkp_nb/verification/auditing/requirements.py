@@ -9,7 +9,7 @@ from typing import Literal, TypeAlias, assert_never
 from zkp_nb.verification.auditing.conclusions import author_vouches
 from zkp_nb.verification.auditing.findings import Audit, Finding
 
-Requirement: TypeAlias = Literal["public-setup", "custodian", "no-prepared-data", "all-results"]
+Requirement: TypeAlias = Literal["public-setup", "custodian", "no-prepared-data", "all-results", "all-signed"]
 
 
 def with_requirements(audit: Audit, requirements: Iterable[Requirement]) -> Audit:
@@ -40,6 +40,12 @@ def _shortfall(audit: Audit, requirement: Requirement) -> str:
             results = method.notebook.results() if method.notebook else ()
             is_met = not audit.left_out and all(result.status != "unconfirmed" for result in results)
             sentence = "You require all results, but some are left out or not proven."
+        case "all-signed":
+            signed = audit._signed
+            is_met = not (author_vouches(audit) or signed.typed_results)
+            sentence = (
+                "You require that all results are signed, but some rest on the author's data or numbers."
+            )
         case _:
             assert_never(requirement)
     return "" if is_met else sentence

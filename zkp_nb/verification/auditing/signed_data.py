@@ -7,7 +7,7 @@ from dataclasses import dataclass, field
 from typing import Final, NamedTuple
 
 from zkp_nb.circuits.naming import fence, safe_repr
-from zkp_nb.circuits.wording import first_few, listed
+from zkp_nb.circuits.wording import count_of, first_few, listed
 from zkp_nb.formats.signed_datasets import SignerStatement, WithdrawnSignature
 
 SCOPE: Final = "A signer vouches for a table, and not for the story, its steps or its text."
@@ -73,15 +73,35 @@ class SignedData:
     """The signatures of a result.
 
     Attributes:
-        signed_results: those whose every source has a signature that counts.
+        signed_results: those whose every source has a signature that counts. They decide whether a check passes.
         result_count: the number of all proven results.
-        shares: for each signer whom the reader relies on, the number of results that rest on their word alone.
+        shares: for each signer whom the reader relies on, the number of counted results that rest on their word alone.
+        typed_results: the results that the author's numbers enter. They are not counted as signed.
+        text_results: those that only choose a text of the author's. Without a figure, they are not counted at all.
+        differences: a sentence for each signature whose terms are not the story's.
     """
 
     signatures: tuple[DatasetSignature, ...] = ()
     signed_results: tuple[str, ...] = ()
     result_count: int = 0
     shares: Mapping[str, int] = field(default_factory=dict)
+    typed_results: frozenset[str] = frozenset()
+    text_results: frozenset[str] = frozenset()
+    differences: tuple[str, ...] = ()
+
+    @property
+    def counted_results(self) -> list[str]:
+        """The results whose figures come from signed tables alone."""
+        return [
+            name
+            for name in self.signed_results
+            if name not in self.typed_results and name not in self.text_results
+        ]
+
+    @property
+    def figure_count(self) -> int:
+        """The number of proven results that have figures."""
+        return self.result_count - len(self.text_results)
 
     @property
     def setup_maker(self) -> str:
@@ -93,7 +113,7 @@ class SignedData:
 
     @property
     def is_complete(self) -> bool:
-        """Whether every result is signed."""
+        """Whether every result reads only signed tables."""
         return 0 < len(self.signed_results) == self.result_count
 
     @property
@@ -106,19 +126,24 @@ class SignedData:
     @property
     def summary(self) -> str:
         """Whom the reader must trust for how many results, in a sentence; "" if none is signed."""
-        signed = len(self.signed_results)
-        if not signed:
+        if not self.signed_results:
             return ""
-        subject = f"{_names(list(self.shares))} signed the data behind"
-        if self.is_complete:
+        signed, total = len(self.counted_results), self.figure_count
+        results = f"{signed:,} of {count_of(total, 'result')}"
+        if 0 < signed == total:
             results = {1: "the result", 2: "both results"}.get(signed, f"all {signed:,} results")
-            return f"{subject} {results}{self._division()}."
-        results = f"{signed:,} of {self.result_count:,} results"
-        return f"{subject} {results}{self._division()}. The author vouches for the rest."
+        sentences = [f"{_names(list(self.shares))} signed the data behind {results}{self._division()}."]
+        if typed := len(self.typed_results):
+            sentences.append(
+                f"{count_of(typed, 'result')} {'holds' if typed == 1 else 'hold'} typed numbers or rows."
+            )
+        if signed + typed < total:
+            sentences.append("The author vouches for the rest.")
+        return " ".join(sentences)
 
     def _division(self) -> str:
         """A well-known signer of one small table must not seem to vouch for all."""
-        if all(share == len(self.signed_results) for share in self.shares.values()):
+        if all(share == len(self.counted_results) for share in self.shares.values()):
             return ""
         shares = [f"{fence(signer)} alone for {share:,}" for signer, share in self.shares.items()]
         return f" ({listed(first_few(shares, _MAX_NAMES))})"
@@ -156,8 +181,9 @@ class SignedData:
         """Returns it as JSON values."""
         return {
             "signatures": [signature.to_json() for signature in self.signatures],
-            "signed_results": list(self.signed_results),
-            "result_count": self.result_count,
+            "signed_results": self.counted_results,
+            "result_count": self.figure_count,
+            **({"differences": list(self.differences)} if self.differences else {}),
             "setup_maker": self.setup_maker or None,
         }
 

@@ -271,7 +271,7 @@ def _tone(conclusion: Conclusion) -> Tone:
         return "waived"
     if conclusion.verdict != "confirmed":
         return conclusion.verdict
-    if conclusion.author_vouches:
+    if conclusion.author_vouches or conclusion.signed.typed_results or conclusion.signed.differences:
         return "vouched"
     is_offline = conclusion.standing is not None and not conclusion.standing.is_online
     has_exceptions = conclusion.checks.waived or conclusion.checks.open_risks
@@ -331,6 +331,7 @@ def _notes(conclusion: Conclusion, medium: Medium) -> Iterator[Note]:
     statements = conclusion.statements
     if reasons := dict.fromkeys(fence(statement.reason) for statement in statements if statement.reason):
         yield Note(f"The data are a correction: {listed(reasons)}.", "corrected data")
+    yield from (Note(sentence, "not the signer's terms") for sentence in conclusion.signed.differences)
     yield from map(Note, conclusion.signed.sentences())
     is_said = conclusion.signed.summary or _line_says_who_vouches(conclusion, medium)
     if conclusion.author_vouches and not is_said:

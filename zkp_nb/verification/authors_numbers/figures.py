@@ -4,7 +4,7 @@ from __future__ import annotations
 
 from collections.abc import Mapping, Sequence
 from functools import lru_cache
-from typing import Final, NamedTuple
+from typing import Final, Literal, NamedTuple
 
 from zkp_nb.formats.methods.document import Method
 from zkp_nb.formats.methods.notebook import IS_SHOWN, LAYOUT_COLUMNS, ValuePart
@@ -27,11 +27,12 @@ class TypedFigures(NamedTuple):
     typed: Mapping[str, Typed]
     words: frozenset[str] = frozenset()
 
-    @property
-    def is_constant(self) -> bool:
-        """Whether it has figures, and the data have no part in any of them."""
-        constant = [name for name, typed in self.typed.items() if typed.is_constant]
-        return 0 < len(constant) == len(self.figures)
+
+def origin_of(outputs: Sequence[TypedFigures]) -> Literal["data", "typed", "text"]:
+    """Whether a result's figures come from the data alone, or the author's numbers enter them, or it has none."""
+    if any(output.typed for output in outputs):
+        return "typed"
+    return "data" if any(output.figures for output in outputs) else "text"
 
 
 def typed_figures(method: Method) -> Mapping[str, TypedFigures]:

@@ -23,6 +23,7 @@ MAX_NUMBERS: Final = 16
 """A value remembers no more numbers than this, which is enough to name some."""
 
 _NUMBER_AS_TEXT: Final = re.compile(r"[\s$€£¥+-]*\d[\d\s,.]*%?\s*")
+_PUNCTUATION: Final = re.compile(r"[-+ .,:/%()\[\]$€£]{0,3}")
 _MISSING: Final = ("nan", "nan%", "NaN", "NaT", "None", "<NA>")
 _SECONDS_IN_UNITS: Final = (60, 3600, 86400, 604800)
 _PLAIN_EXPONENTS: Final = (Decimal("0.5"), 1, 2)
@@ -302,7 +303,7 @@ def _rescaled(value: Value, scale: int) -> Value:
     if value.kind is Kind.CONSTANT:
         return combined([value])
     result = combined([value.without_zero()], _common_kind([value]))
-    return replace(result, options=_typed_zero(value), scale=scale)
+    return replace(result, options=_typed_zero(value), scale=scale, is_key=value.is_key)
 
 
 def _is_standard_factor(function: str, value: Value, factor: Decimal | None) -> bool:
@@ -397,7 +398,7 @@ def _is_numeric(literal: Literal) -> bool:
 
 def _has_words(literal: Literal) -> bool:
     """A sign or a separator belongs to the number beside it, and a format spells a missing number."""
-    return any(map(str.isalnum, literal.value)) and literal.value not in _MISSING
+    return not _PUNCTUATION.fullmatch(literal.value) and literal.value not in _MISSING
 
 
 def _distinct(numbers: Iterable[str]) -> tuple[str, ...]:

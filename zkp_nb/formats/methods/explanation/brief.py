@@ -93,7 +93,7 @@ class BriefWords(Phrases):
             case t.Regression():
                 terms = [value for value in (*rows.features, *rows.factors) if value.table]
                 weight = f", weighted by {self[rows.weight]:ATOM}" if rows.weight else ""
-                operands = _listed(_source_columns(terms)) or "a constant"
+                operands = _listed(source_columns(terms)) or "a constant"
                 return f"Fitted a {rows.family} regression of {self[rows.target]:ATOM} on {operands}{weight}"
         raise t.NoWording
 
@@ -152,7 +152,7 @@ class BriefWords(Phrases):
     def _stand_in(self, value: t.Value, phrase: Phrase) -> Phrase:
         if value in self._glossary.names.in_script and value in self._glossary.names:
             return self._glossary.phrases[value]
-        columns = _listed(_source_columns([value]))
+        columns = _listed(source_columns([value]))
         subject = f" of {columns}" if columns else ""
         if phrase.is_test:
             return Phrase(f"a longer test{subject} holds", Binding.TEST, is_test=True)
@@ -172,7 +172,7 @@ class BriefWords(Phrases):
 
     def _main_order(self, order: Sequence[t.OrderKey]) -> str:
         """The first key, unless the rows only keep the order that they have."""
-        is_sorted = order and (_source_columns([order[0].value]) or isinstance(order[0].value, t.Statistic))
+        is_sorted = order and (source_columns([order[0].value]) or isinstance(order[0].value, t.Statistic))
         return f", {self._sorted_by(order[:1])}" if is_sorted else ""
 
     def _join(self, join: t.Joined) -> str:
@@ -211,7 +211,7 @@ def _typed_in_rows(value: t.Value) -> list[t.Value]:
     return [number for number in constants if number.type == "number" and number is not t.ZERO]
 
 
-def _source_columns(values: Collection[t.Value]) -> list[str]:
+def source_columns(values: Collection[t.Value]) -> list[str]:
     """The columns that some values are computed from, without those that only decide their rows."""
     return [given_name(value.name) for value in _operands_behind(values) if isinstance(value, t.Field)]
 

@@ -119,7 +119,7 @@ class Presence(dict[t.Value, bool]):
 
     def __init__(self, is_complete: Callable[[str, str], bool]) -> None:
         super().__init__()
-        self._is_complete = is_complete
+        self.is_complete = is_complete
 
     def holds_for(self, rows: t.Filtered) -> bool:
         """Whether a filter only requires values that no row of its input can lack."""
@@ -147,7 +147,7 @@ class Presence(dict[t.Value, bool]):
             case t.Position() | t.Apply("is_null" | "not_distinct"):
                 return True
             case t.Field(t.Source(name=source), column):
-                return self._is_complete(source, column)
+                return self.is_complete(source, column)
             case t.Statistic():
                 return value.function in _NEVER_NULL_STATISTICS
             case t.Apply("coalesce", args):
