@@ -226,7 +226,7 @@ def _only_spells_numbers(args: Sequence[Value]) -> bool:
 def _chosen(function: str, args: Sequence[Value]) -> Value:
     branches = list(returned_arguments(function, args))
     tests = {"case": args[:-1:2], "map": args[:1]}.get(function, ())
-    if any(branch.is_summary and not branch.is_typed for branch in branches):
+    if any(branch.is_summary for branch in branches):
         # Plans put 0 for an empty sum, and 0 or 1 where a formula has no value. A label never decides that.
         deciding = [test for test in tests if not (test.is_summary or test.is_gap_test)]
         if not deciding:
