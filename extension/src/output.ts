@@ -44,7 +44,7 @@ export class ReceiptOutput extends Widget implements IRenderMime.IRenderer {
       const view = await check(text);
       if (turn === this._latest) {
         const trail = trailOf((model.data[NOTES_TYPE] as { trail?: unknown } | null | undefined)?.trail);
-        const next = trail.nextSteps.length > 0 ? trail.nextSteps : (view.next ?? []);
+        const next = trail.nextSteps.length > 0 ? [] : (view.next ?? []);
         const card = receiptCard(this.node, { kind: 'checked', view: view.ok ? { ...view, next } : view });
         if (view.ok) {
           // Above the figures, since a note may say that their column has no proven origin.
@@ -61,7 +61,7 @@ export class ReceiptOutput extends Widget implements IRenderMime.IRenderer {
           showTrail(card, trail);
           this.node.setAttribute(CHECKED, trail.grade === '' ? view.tone : 'partly');
           const actions = add(card, 'div');
-          addTrailButtons(actions, add(card, 'div'), trail);
+          addTrailButtons(actions, add(card, 'div', undefined, 'zkp-card-reply'), trail);
           button(actions, 'Save receipt', () => save(`${text}\n`, 'receipt.zkp'));
         }
       }

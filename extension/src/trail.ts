@@ -58,7 +58,7 @@ export function trailOf(data: unknown): ITrail {
     lead: LEADS.find(lead => lead === fields.lead) ?? '',
     frames: frames(fields.frames),
     unsigned: frames(fields.unsigned),
-    nextSteps: list(fields.next_steps).map(step => `${text(step)} (The notebook says so.)`)
+    nextSteps: list(fields.next_steps).map(text)
   };
 }
 
@@ -80,6 +80,9 @@ export function showTrail(card: HTMLElement, trail: ITrail): void {
   }
   for (const warning of trail.warnings) {
     prose(block, 'p', warning, 'zkp-warning');
+  }
+  for (const step of trail.nextSteps) {
+    prose(block, 'p', step, 'zkp-quiet');
   }
   add(block, 'p', NOT_CHECKED, 'zkp-quiet');
 }

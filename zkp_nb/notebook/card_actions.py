@@ -15,7 +15,7 @@ from zkp_nb.notebook.versions import is_followed
 from zkp_nb.table import from_frame
 from zkp_nb.verification.auditing.versions import split_version
 from zkp_nb.verification.disclosure.plain_list import disclosure_of
-from zkp_nb.views.cards import quiet, warnings
+from zkp_nb.views.cards import warnings
 from zkp_nb.views.markup import Element, element, folded, prose, table
 from zkp_nb.views.trail import trail_report
 
@@ -61,7 +61,8 @@ def request_signature_of(dataset_id: str) -> Element:
     Raises:
         StatementError: no variable has its values any more.
     """
-    return element("div", quiet([*zkp_nb.request_signature(_frame_of(dataset_id)).lines()]))
+    request = zkp_nb.request_signature(_frame_of(dataset_id))
+    return element("div", (element("p", prose(line)) for line in request.lines()))
 
 
 def _frame_of(dataset_id: str) -> object:

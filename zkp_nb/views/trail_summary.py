@@ -30,6 +30,11 @@ SEND_THE_TRAIL: Final = (
     "To send the values, use `.zkp.publish()`."
 )
 
+_SEND_THE_SIGNED_TRAIL: Final = (
+    "Next: save the trail with `.zkp.save_trail(PATH)`. A reader who trusts its signer accepts the signer's setup too, "
+    "and checks it with `zkp check FILE --signer KEY`."
+)
+
 _STATES: Final = ("committed", "proven", "weak", "asserted", "pending", "deferred", "failed")
 _MAX_NAMED: Final = 4
 
@@ -180,7 +185,7 @@ def card_trail(receipt: Receipt, summary: TrailSummary) -> CardTrail:
         warnings,
         _lead(receipt),
         frames,
-        next_steps=(f"Next: {SEND_THE_TRAIL}",) if is_signed else (),
+        next_steps=(_SEND_THE_SIGNED_TRAIL,) if is_signed and summary.is_exact else (),
         plain_lines=(sentence, warnings[0]) if hides_a_gap else (),
     )
 
