@@ -7,11 +7,11 @@ declare module '*/static/graph.js' {
     readonly nodes: readonly object[];
   }
 
-  /** Draws a graph into an element. With more than `listAbove` frames it opens as a list. `fitsWidth` is for a narrow element. */
+  /** Draws a graph into an element. It has a button for each of the actions that are given. */
   export function showGraph(
     element: HTMLElement,
     graph: IGraph,
-    actions?: { saveReceipt?: (entry: number) => void; listAbove?: number; fitsWidth?: boolean }
+    actions?: { saveReceipt?: (entry: number) => void; goToCell?: (id: string) => void }
   ): { update(graph: IGraph): void; remove(): void };
 
   /** Keeps keys without Ctrl, Cmd or Alt from the notebook, whose commands they are. */

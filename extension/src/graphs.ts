@@ -1,6 +1,6 @@
 // Which graph is looked at: that of the notebook in front.
 
-import type { ISessionContext } from '@jupyterlab/apputils';
+import { Notification, type ISessionContext } from '@jupyterlab/apputils';
 import type { INotebookTracker, NotebookPanel } from '@jupyterlab/notebook';
 import { Signal, type ISignal } from '@lumino/signaling';
 
@@ -34,8 +34,20 @@ export class Graphs {
     return this._notebooks.currentWidget?.title.label ?? '';
   }
 
+  /** Goes to a cell of the notebook in front. */
+  goToCell(id: string): void {
+    if (this._notebooks.currentWidget !== null) {
+      goToCell(this._notebooks.currentWidget, id);
+    }
+  }
+
   private _follow(panel: NotebookPanel): void {
     const session = panel.sessionContext;
+    // A graph in an output offers its button only below this attribute; see `render` in graph.js.
+    panel.node.toggleAttribute('data-zkp-cells', true);
+    panel.node.addEventListener('zkp-go-to-cell', event =>
+      goToCell(panel, (event as CustomEvent<string>).detail)
+    );
     panel.node.addEventListener(ASK, event => {
       const question = (event as CustomEvent<IQuestion>).detail;
       question.answer = this._all.get(session)?.ask(question.request);
@@ -57,4 +69,15 @@ export class Graphs {
     });
     this._changed.emit();
   }
+}
+
+function goToCell({ content }: NotebookPanel, id: string): void {
+  const index = content.widgets.findIndex(cell => cell.model.id === id);
+  if (index < 0) {
+    Notification.info('That cell is no longer in this notebook.', { autoClose: 4000 });
+    return;
+  }
+  content.deselectAll();
+  content.activeCellIndex = index;
+  void content.scrollToItem(index, 'start').then(() => content.activate());
 }

@@ -13,6 +13,12 @@ import type { IAnswer } from './trail';
 /** Name of the comm's target; the kernel opens the comm at `%load_ext zkp_nb`. */
 export const TARGET = 'zkp_nb.graph';
 
+const SAVED_GRAPH = '__import__("importlib").import_module("zkp_nb.notebook.graphcomm").saved_graph()';
+
+interface IExpression {
+  readonly data?: { readonly 'application/json'?: IGraph };
+}
+
 /** Frames by state. */
 export type Counts = Readonly<Record<string, number>>;
 
@@ -22,7 +28,8 @@ export class KernelGraph implements IDisposable {
   private _comm: Kernel.IComm | null = null;
   private _counts: Counts = {};
   private _graph: IGraph | null = null;
-  private _trouble = '';
+  /** What the project's folder has, until the kernel tells more. Undefined until it was asked for. */
+  private _saved: IGraph | null | undefined;
   private _server = '';
   private _away = false;
   private _wanted = false;
@@ -54,12 +61,7 @@ export class KernelGraph implements IDisposable {
 
   /** The picture; null until it has come. */
   get graph(): IGraph | null {
-    return this._comm === null ? null : this._graph;
-  }
-
-  /** Why there is no picture; empty where it has come or is on its way. */
-  get trouble(): string {
-    return this._trouble;
+    return (this._comm === null ? null : this._graph) ?? this._saved ?? null;
   }
 
   /** The address of the server whose ledger the kernel uses; empty for a local ledger. */
@@ -77,6 +79,7 @@ export class KernelGraph implements IDisposable {
     if (wanted !== this._wanted) {
       this._wanted = wanted;
       this._send({ show: wanted });
+      void this._askForSaved();
     }
   }
 
@@ -105,6 +108,7 @@ export class KernelGraph implements IDisposable {
 
   private _attach(): void {
     this._comm = null;
+    this._saved = undefined;
     this._kernel = this._session.session?.kernel ?? null;
     const kernel = this._kernel;
     // Of several connections to a kernel one gets its comms.
@@ -126,6 +130,35 @@ export class KernelGraph implements IDisposable {
     }
   }
 
+  /** Gets the graph before any cell has run. A kernel without zkp_nb answers with an error, which nobody sees. */
+  private async _askForSaved(): Promise<void> {
+    const kernel = this._kernel;
+    if (!this._wanted || this._comm !== null || this._saved !== undefined || kernel?.status !== 'idle') {
+      return;
+    }
+    this._saved = null;
+    try {
+      if ((await kernel.info).language_info.name !== 'python') {
+        return;
+      }
+      const request = {
+        code: '',
+        silent: true,
+        stop_on_error: false,
+        user_expressions: { graph: SAVED_GRAPH }
+      };
+      const { content } = await kernel.requestExecute(request).done;
+      const value =
+        content.status === 'ok' ? (content.user_expressions.graph as IExpression | undefined) : undefined;
+      if (kernel === this._kernel) {
+        this._saved = value?.data?.['application/json'] ?? null;
+        this._changed.emit();
+      }
+    } catch {
+      this._saved = undefined; // The kernel was restarted meanwhile.
+    }
+  }
+
   private _adopt(comm: Kernel.IComm): void {
     this._comm = comm;
     this._counts = {};
@@ -143,7 +176,7 @@ export class KernelGraph implements IDisposable {
   }
 
   private _onMessage({ content, buffers }: KernelMessage.ICommMsgMsg): void {
-    const data = content.data as { counts?: Counts; graph?: IGraph; trouble?: string; receipt?: number };
+    const data = content.data as { counts?: Counts; graph?: IGraph; receipt?: number };
     const bytes = buffers?.[0];
     const { answer } = content.data;
     if (typeof answer === 'number') {
@@ -157,7 +190,6 @@ export class KernelGraph implements IDisposable {
     }
     this._counts = data.counts ?? this._counts;
     this._graph = data.graph ?? this._graph;
-    this._trouble = data.trouble ?? '';
     this._server = typeof content.data.server === 'string' ? content.data.server : '';
     this._away = content.data.away === true;
     this._changed.emit();
@@ -165,7 +197,10 @@ export class KernelGraph implements IDisposable {
 
   private _onStatus(_: ISessionContext, status: Kernel.Status): void {
     if (status === 'restarting' || status === 'autorestarting' || status === 'dead') {
+      this._saved = undefined;
       this._lose(this._comm);
+    } else if (status === 'idle') {
+      void this._askForSaved();
     }
   }
 

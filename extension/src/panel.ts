@@ -3,18 +3,21 @@
 import type { Message } from '@lumino/messaging';
 import { Widget } from '@lumino/widgets';
 
-import { showGraph } from '../../zkp_nb/views/static/graph.js';
+import { showGraph, type IGraph } from '../../zkp_nb/views/static/graph.js';
 import { add } from '../../zkp_nb/views/static/receipt.js';
 import type { Graphs } from './graphs';
 import type { KernelGraph } from './kernelgraph';
 
-/** A picture of more frames is too small to read in the panel. */
-const LIST_ABOVE = 12;
-
 /** Shows the graph of whatever notebook is in front. */
 export class GraphPanel extends Widget {
+  private _graph: IGraph | null = null;
   private _looked: KernelGraph | null = null;
-  private _drawn: { of: KernelGraph; server: string; shown: ReturnType<typeof showGraph> } | null = null;
+  private _drawn: {
+    of: KernelGraph;
+    server: string;
+    isLive: boolean;
+    shown: ReturnType<typeof showGraph>;
+  } | null = null;
 
   constructor(private readonly _graphs: Graphs) {
     super();
@@ -48,7 +51,7 @@ export class GraphPanel extends Widget {
     this._enter();
   }
 
-  /** Hands the focus on to the picture or the list. */
+  /** Hands the focus on to the picture. */
   private _enter(): void {
     if (document.activeElement === this.node) {
       this.node.querySelector<SVGElement>('.zkp-node[tabindex="0"]')?.focus();
@@ -65,26 +68,37 @@ export class GraphPanel extends Widget {
       now.wanted = true;
     }
     const graph = now?.graph ?? null;
-    if (now !== null && graph !== null && this._drawn?.of === now && this._drawn.server === now.server) {
-      this._drawn.shown.update(graph);
+    const isLive = now?.counts !== null;
+    const drawn = this._drawn;
+    if (graph !== null && drawn?.of === now && drawn.server === now.server && drawn.isLive === isLive) {
+      if (graph !== this._graph) {
+        drawn.shown.update(graph);
+      }
+      this._graph = graph;
       return;
     }
+    this._graph = graph;
+    drawn?.shown.remove();
     this._drawn = null;
     this.node.replaceChildren();
-    add(this.node, 'h2', 'Where the frames came from');
+    const title = add(this.node, 'h2', 'Where the frames came from');
     if (now === null || graph === null) {
       add(this.node, 'p', whyEmpty(now), 'zkp-quiet');
       return;
     }
-    add(this.node, 'p', this._graphs.title, 'zkp-quiet');
+    add(title, 'small', ` ${this._graphs.title}`);
     if (now.server !== '') {
       add(this.node, 'p', `Logged on ${now.server}`, 'zkp-quiet');
     }
-    const saveReceipt = (entry: number) => now.saveReceipt(entry);
+    const goToCell = (id: string) => this._graphs.goToCell(id);
+    const actions = isLive
+      ? { goToCell, saveReceipt: (entry: number) => now.saveReceipt(entry) }
+      : { goToCell };
     this._drawn = {
       of: now,
       server: now.server,
-      shown: showGraph(add(this.node, 'div'), graph, { saveReceipt, listAbove: LIST_ABOVE, fitsWidth: true })
+      isLive,
+      shown: showGraph(add(this.node, 'div'), graph, actions)
     };
     this._enter();
   }
@@ -97,5 +111,5 @@ function whyEmpty(graph: KernelGraph | null): string {
   if (graph.counts === null) {
     return 'Run “%load_ext zkp_nb” in the notebook. The graph grows here as you commit and prove.';
   }
-  return graph.trouble || 'The graph is on its way.';
+  return 'The graph is on its way.';
 }

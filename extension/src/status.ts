@@ -6,7 +6,7 @@ import { add } from '../../zkp_nb/views/static/receipt.js';
 import type { Graphs } from './graphs';
 import type { Counts } from './kernelgraph';
 
-const TOLD = ['proven', 'weak', 'asserted', 'pending', 'failed'];
+const TOLD = ['proven', 'weak', 'asserted', 'pending', 'deferred', 'failed'];
 
 /** The counts in words: "zkp: 12 proven, 1 asserted, 2 pending". */
 export function countWords(counts: Counts): string {

@@ -69,7 +69,7 @@ def show_panel(page: Page) -> None:
 
 
 def names(page: Page) -> list[str]:
-    return sorted(page.locator(".zkp-side .zkp-node .zkp-name").all_text_contents())
+    return sorted(page.locator(".zkp-side .zkp-node text.zkp-name").all_text_contents())
 
 
 def test_the_first_tutorial_live_then_reloaded_then_restarted(
@@ -106,13 +106,14 @@ def test_the_first_tutorial_live_then_reloaded_then_restarted(
 
     page.evaluate("void jupyterapp.commands.execute('kernelmenu:restart')")
     page.get_by_role("button", name="Confirm Kernel Restart").click()
-    page.get_by_text("Run “%load_ext zkp_nb”").wait_for()
-    assert page.locator(".zkp-status button").all_inner_texts() in ([], [""])
-    # The log remembers: the graph is back as soon as the kernel has loaded zkp_nb.
+    # The log remembers: the graph is back before any cell has run, and the session has no project yet.
+    page.get_by_role("button", name="zkp: 1 proven").wait_for(state="hidden")
+    page.locator(".zkp-side .zkp-node").first.wait_for()
+    assert names(page) == made
     page.get_by_text("| Idle").wait_for()
     page.locator(".jp-Cell.jp-CodeCell").first.click()
     page.evaluate("jupyterapp.commands.execute('notebook:run-cell')")
-    page.locator(".zkp-side .zkp-node").first.wait_for()
+    page.get_by_role("button", name="zkp: 1 proven, 2 weak, 1 asserted").wait_for()
     assert names(page) == made
 
 
@@ -151,13 +152,19 @@ def test_keyboard_alone(page: Page, jupyter: Jupyter, at_work: Path, shot: Shot)
     assert "b is exactly the rows of a with y > 3, in any order." in told.inner_text()
     assert page.evaluate("document.activeElement.getAttribute('aria-pressed')") == "true"
     shot("panel-chosen")
-    page.keyboard.press("Tab")
+    for _ in ("Overview", "its code", "its cell", "its receipt"):
+        page.keyboard.press("Tab")
     assert page.evaluate("document.activeElement.textContent").startswith("Save receipt of entry")
     with page.expect_download() as waiting:
         page.keyboard.press("Enter")
     from zkp_nb import verify
 
     assert verify(Path(waiting.value.path()).read_bytes()).status == "proven"
+    page.keyboard.press("Shift+Tab")
+    page.keyboard.press("Enter")
+    page.wait_for_function(
+        "document.activeElement.closest('.jp-Cell')?.textContent.includes('b = a[a.y > 3]')"
+    )
 
 
 def test_the_status_item_opens_the_panel_and_follows_the_notebook_in_front(
@@ -175,7 +182,7 @@ def test_the_status_item_opens_the_panel_and_follows_the_notebook_in_front(
         "path => jupyterapp.commands.execute('docmanager:open', { path })",
         str(other.relative_to(jupyter.folder)),
     )
-    page.get_by_text("Run “%load_ext zkp_nb”").wait_for()
+    page.locator(".zkp-side h2", has_text="other.ipynb").wait_for()
     item.wait_for(state="hidden")
     page.get_by_role("tab", name="tracked.ipynb").click()
     item.wait_for()
@@ -211,6 +218,8 @@ def test_letters_stay_in_the_graph_and_shortcuts_go_on(
     cells = "jupyterapp.shell.currentWidget.content.widgets.length"
     assert page.evaluate(cells) == len(GRAPHED)
     assert page.evaluate("document.activeElement.dataset.id !== undefined")
+    page.locator(".jp-OutputArea").get_by_role("button", name="Go to its cell").click()
+    page.wait_for_function("jupyterapp.shell.currentWidget.content.activeCellIndex === 1")
     page.evaluate("jupyterapp.shell.currentWidget.content.activeCell.model.sharedModel.setSource('1')")
     page.keyboard.press("Control+S")
     page.wait_for_function("!jupyterapp.shell.currentWidget.context.model.dirty")
@@ -235,7 +244,7 @@ def test_a_saved_graph_is_live_as_long_as_its_kernel_and_a_picture_from_then_on(
     assert live.count() == 0
 
 
-def test_many_frames_open_as_a_list(page, jupyter, at_work, shot, dark):
+def test_many_frames_stay_readable(page, jupyter, at_work, shot, dark):
     filters = "\n".join(f"over_{n} = sales[sales.units > {n}]" for n in range(33))
     cells = (
         TRACKED[0],
@@ -248,7 +257,7 @@ def test_many_frames_open_as_a_list(page, jupyter, at_work, shot, dark):
     run_all(page)
     done(page, 5)
     chosen_in_palette(page, "Show Provenance Graph")
-    page.wait_for_function("document.activeElement.closest('.zkp-graph-list')")
+    page.wait_for_function("document.activeElement.closest('.zkp-graph-box')")
     assert len(names(page)) == 35
     details = page.get_by_role("region", name="About the chosen frame")
     for key in ("End", "ArrowUp", "Enter"):
@@ -256,12 +265,9 @@ def test_many_frames_open_as_a_list(page, jupyter, at_work, shot, dark):
     assert "units > 31" in details.inner_text()
     shot("list-light")
     page.keyboard.type("/hashed\n")
-    assert details.inner_text().startswith("hashed")
+    assert details.locator(".zkp-graph-title").inner_text().startswith("hashed")
     dark()
     shot("list-dark")
-    page.get_by_role("button", name="List the frames").press("Enter")
-    page.locator(".zkp-side svg .zkp-node").nth(34).wait_for()
-    assert page.locator(".zkp-graph-list").is_hidden()
 
 
 def test_a_branching_graph_fits_the_default_width(page, jupyter, at_work, shot):

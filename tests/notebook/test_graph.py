@@ -1,10 +1,11 @@
 from __future__ import annotations
 
 import json
+import random
 import re
-import sys
 import threading
 import xml.etree.ElementTree as ET
+from dataclasses import replace
 from typing import TYPE_CHECKING
 
 import pytest
@@ -13,12 +14,13 @@ from zkp_nb.errors import StatementError
 from zkp_nb.notebook import session
 from zkp_nb.notebook.tracking import current
 from zkp_nb.verification.verdict import verify
-from zkp_nb.views.folding import folded_graph
+from zkp_nb.views.folding import MAX_ROWS, opening_graph
 from zkp_nb.views.graph import Graph, Node, State, graph_of
 from zkp_nb.views.graphview import GRAPH_TYPE, WIDGET_TYPE, graph_bundle, graph_html, graph_text
 from zkp_nb.views.graphwidget import GraphWidget
-from zkp_nb.views.layout import laid_out
-from zkp_nb.views.picture import graph_svg
+from zkp_nb.views.lanes import rows_of
+from zkp_nb.views.markup import to_html
+from zkp_nb.views.picture import NARROW, graph_svg, legend
 
 if TYPE_CHECKING:
     from tests.notebook.conftest import Notebook
@@ -145,20 +147,11 @@ def test_one_bundle_with_every_form(followed: Notebook) -> None:
     assert "small [proven, draft]" in bundle["text/plain"]
 
 
-def test_without_quickjs_the_table_stays(followed: Notebook, monkeypatch: pytest.MonkeyPatch) -> None:
-    laid_out.cache_clear()
-    monkeypatch.setitem(sys.modules, "quickjs", None)
-    bundle = graph_bundle(session.graph())
-    assert set(bundle) == {"text/plain", "text/html"}
-    assert "<img" not in bundle["text/html"]
-    assert "x &lt; 9" in bundle["text/html"]
-
-
-def test_steps_to_one_frame_can_be_told_apart() -> None:
-    names = ("claims, version 3, step 1", "claims, version 3, step 2", "claims, version 3")
-    picture = graph_svg(Graph(tuple(Node(each, each, 3, (), "proven", "") for each in names)))
-    shown = re.findall(r'class="zkp-name" y="18">([^<]*)<', picture)
-    assert sorted(shown) == ["claims v3, step 1", "claims v3, step 2", "claims, version 3"]
+def test_long_names_keep_their_ends() -> None:
+    names = [f"{'features_of_the_' * 9}{part}" for part in ("train", "valid")]
+    picture = graph_svg(Graph(tuple(Node(name, name, 3, (), "proven", "") for name in names)), NARROW)
+    shown = re.findall(r'class="zkp-name"[^>]*>([^<]*)<', picture)
+    assert [name[-5:] for name in shown] == ["…rain", "…alid"]
 
 
 @pytest.mark.quick
@@ -187,22 +180,41 @@ def test_what_takes_too_long_to_lay_out_has_no_picture() -> None:
 
 def test_a_parent_that_was_logged_later_is_drawn_and_breaks_nothing() -> None:
     nodes = (Node("a", "a", 1, (), "proven", "", ("b",)), Node("b", "b", 1, (), "proven", "", ("a", "b")))
-    assert graph_svg(Graph(nodes)).count("zkp-edge zkp-") == 2
+    assert graph_svg(Graph(nodes)).count('class="zkp-edge"') == 2
 
 
 def test_every_state_is_told_without_colour() -> None:
-    states = ("proven", "asserted", "committed", "pending", "failed")
-    bodies = []
-    for state in states:
-        svg = graph_svg(Graph((Node("a", "a", 1, (), state, ""),)))
-        body = re.sub(r"<style>.*?</style>", "", svg)
-        assert state in "".join(ET.fromstring(body).itertext())
-        bodies.append(re.sub(rf"zkp-{state}", "", "".join(re.findall(r"<(?:rect|path)[^>]*>", body))))
-    assert len(set(bodies)) == len(states) - 1, "asserted has the outline of proven, dashed"
-    assert "--zkp-dash" in graph_svg(Graph(()))
-    dev, other = (graph_svg(Graph((Node("a", "a", 1, (), "proven", "", dev=dev),))) for dev in (True, False))
-    assert ">untrusted<" in dev
-    assert ">untrusted<" not in other
+    for state in ("weak", "asserted", "pending", "failed", "committed"):
+        picture = ET.fromstring(graph_svg(Graph((Node("a", "a", 1, (), state, ""),))))
+        texts = [part.text for part in picture.iter() if part.tag.endswith("}text")]
+        assert ("Source" if state == "committed" else state) in texts
+    dev, other = (
+        to_html(legend(Graph((Node("a", "a", 1, (), "proven", "", dev=dev),)))) for dev in (True, False)
+    )
+    assert "untrusted setup" in dev
+    assert "untrusted" not in other
+
+
+@pytest.mark.parametrize("seed", range(40))
+def test_no_edge_runs_through_another_frame(seed: int) -> None:
+    draw = random.Random(seed)
+    nodes = []
+    for number in range(30):
+        parents = tuple(
+            {str(draw.randrange(max(0, number - 7), number)) for _ in range(min(number, draw.randrange(3)))}
+        )
+        nodes.append(Node(str(number), draw.choice("abcd"), 1, (), "proven", "", parents))
+    draw.shuffle(nodes)
+    rows = rows_of(Graph(tuple(nodes)), {})
+    position = {row.node.id: number for number, row in enumerate(rows)}
+    assert len(position) == len(nodes)
+    owners = {(number, row.lane): row.node.id for number, row in enumerate(rows)}
+    for row in rows:
+        for parent in row.node.parents:
+            assert position[parent] < position[row.node.id]
+            lane = rows[position[parent]].trunks[row.node.id]
+            for number in range(position[parent] + 1, position[row.node.id]):
+                assert owners.setdefault((number, lane), parent) == parent
 
 
 def _versions() -> Graph:
@@ -231,13 +243,25 @@ def test_a_chain_is_unbroken_only_if_every_step_is_shown_and_proven() -> None:
     }
 
 
-def test_folding_keeps_branches_and_never_hides_an_asserted_step() -> None:
-    graph = folded_graph(_versions())
-    nodes = _by_name(graph.nodes)
-    assert [*nodes] == ["raw", "df", "df, version 3", "train", "sample", "joined"]
-    assert (nodes["df"].parents, nodes["df"].kind) == (("raw",), "filter, derive")
-    assert (nodes["df, version 3"].state, nodes["df, version 3"].absorbed) == ("asserted", ("df, version 2",))
-    assert graph.chains["train"] == "broken"
+def test_a_long_graph_opens_short_and_never_hides_a_weak_step_or_the_largest_drop() -> None:
+    nodes = [Node("0", "raw", 900, (), "committed", "")]
+    for number in range(1, 200):
+        name = f"df, version {number}" if number < 100 else f"frame_{number}"
+        nodes.append(
+            Node(
+                str(number), name, 900 - number - 500 * (number >= 120), (), "proven", "", (str(number - 1),)
+            )
+        )
+    nodes[30] = replace(nodes[30], state="weak")
+    nodes[150] = replace(nodes[150], state="asserted")
+    nodes.append(Node("look", "output 7", 1, (), "proven", "", ("50",)))
+    opening = opening_graph(Graph(tuple(nodes)))
+    assert len(opening.nodes) < MAX_ROWS
+    alone = {node.id for node in opening.nodes if not node.absorbed}
+    assert {"0", "30", "120", "150", "199"} <= alone
+    assert sum(1 + len(node.absorbed) for node in opening.nodes) == 200
+    assert len(opening.edges) == len(opening.nodes) - 1
+    assert opening.chains["199"] == "broken"
 
 
 def test_a_column_that_is_only_asserted_breaks_its_own_chain(notebook: Notebook) -> None:
@@ -250,4 +274,4 @@ def test_a_column_that_is_only_asserted_breaks_its_own_chain(notebook: Notebook)
     nodes = _by_name(graph.nodes)
     assert (nodes["scored"].kind, nodes["small"].kind) == ("compute", "filter")
     assert (nodes["small"].unlinked, graph.chains[nodes["small"].id]) == (("z",), "partial")
-    assert "2/3 columns" in graph_svg(graph)
+    assert "exact chain of proofs from the sources, except z." in graph_svg(graph)

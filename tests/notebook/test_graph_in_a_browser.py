@@ -3,6 +3,7 @@
 from __future__ import annotations
 
 import json
+import re
 from collections.abc import Iterator
 from dataclasses import replace
 from pathlib import Path
@@ -13,6 +14,7 @@ from playwright.sync_api import expect
 
 from zkp_nb.views import graphwidget
 from zkp_nb.views.graph import Graph, Node
+from zkp_nb.views.graph_nodes import ColumnOrigin, StepFacts
 from zkp_nb.views.graphview import graph_html, graph_json
 from zkp_nb.views.picture import graph_svg
 
@@ -65,35 +67,39 @@ def page(browser: Browser) -> Iterator[Page]:
 
 
 def test_the_keyboard_alone_goes_everywhere(page: Page) -> None:
-    for label in ("Find a frame", "List the frames", "Zoom out", "Zoom in", "Fit the whole graph"):
-        page.keyboard.press("Tab")
-        assert page.evaluate("document.activeElement.ariaLabel") == label
+    page.keyboard.press("Tab")
+    assert page.evaluate("document.activeElement.ariaLabel") == "Find a frame, step or column"
     page.keyboard.press("Tab")
     assert page.evaluate("document.activeElement.dataset.id") == "a"
-    page.keyboard.press("ArrowRight")
-    first = page.evaluate("document.activeElement.dataset.id")
-    page.keyboard.press("End")
-    page.keyboard.press("Home")
-    page.keyboard.press("End")
-    assert page.evaluate("document.activeElement.dataset.id") == "c"
-    assert first in ("b", "c")
+    for key, reached in (
+        ("ArrowRight", "b"),
+        ("ArrowDown", "c"),
+        ("ArrowLeft", "a"),
+        ("End", "c"),
+        ("ArrowUp", "b"),
+    ):
+        page.keyboard.press(key)
+        assert page.evaluate("document.activeElement.dataset.id") == reached
     assert page.locator('.zkp-node[tabindex="0"]').count() == 1
     page.locator('[data-id="b"]').focus()
     page.keyboard.press("Enter")
     assert page.locator('[data-id="b"]').get_attribute("aria-pressed") == "true"
-    page.keyboard.press("Tab")
-    page.keyboard.press("Enter")
+    for key in ("Tab", "Tab", "Enter"):
+        page.keyboard.press(key)
     assert page.evaluate("saved") == [3]
+    page.keyboard.press("Escape")
+    assert page.evaluate("document.activeElement.dataset.id") == "b"
 
 
 def test_a_click_tells_columns_sentence_and_facts_as_text(page: Page) -> None:
     page.locator('[data-id="b"]').click()
     panel = page.locator(".zkp-graph-panel")
-    assert "<b>dear</b> ✓ proven, untrusted setup, 20 rows" in panel.inner_text()
+    assert "<b>dear</b> 20 rows, proven" in panel.inner_text()
     assert "Rows with x > 1." in panel.inner_text()
     assert "A fact." in panel.inner_text()
     assert panel.locator("b").count() == 0
     page.locator('[data-id="a"]').click()
+    panel.get_by_role("button", name="id", exact=True).click()
     assert "integer, 64 bits" in panel.inner_text()
 
 
@@ -101,9 +107,9 @@ def test_a_change_is_announced_and_keeps_the_place(page: Page) -> None:
     page.locator('[data-id="c"]').focus()
     page.keyboard.press("Enter")
     page.evaluate("(newer) => shown.update(newer)", graph_json(_graph("proven")))
-    assert page.locator("[role=status]").inner_text() == "sums: ✓ proven."
+    assert page.locator("[role=status]").inner_text() == "sums: proven."
     assert page.evaluate("document.activeElement.dataset.id") == "c"
-    assert "✓ proven" in page.locator(".zkp-graph-panel").inner_text()
+    assert "sums proven" in page.locator(".zkp-graph-panel").inner_text()
 
 
 def test_a_change_leaves_the_focus_on_the_button(page: Page) -> None:
@@ -141,59 +147,81 @@ def _wide(number: int = 40) -> Graph:
     return Graph(tuple(frames))
 
 
-def test_a_graph_too_wide_opens_at_its_newest_frame_and_can_be_seen_whole(page: Page) -> None:
-    page.evaluate(
-        "graph => { shown.remove(); shown = showGraph(document.getElementById('here'), graph); }",
-        graph_json(_wide()),
-    )
-    first, newest = page.locator('[data-id="0"] .zkp-box'), page.locator('[data-id="40"] .zkp-box')
-    expect(newest).to_be_in_viewport(ratio=0.99)
-    expect(first).not_to_be_in_viewport()
-    page.get_by_role("button", name="Fit the whole graph").focus()
-    page.keyboard.press("Enter")
-    expect(first).to_be_in_viewport(ratio=0.99)
-    expect(newest).to_be_in_viewport(ratio=0.99)
-    page.keyboard.press("Enter")
-    expect(newest).to_be_in_viewport(ratio=0.99)
-    expect(first).not_to_be_in_viewport()
+TOO_SMALL_OR_OVERLAPPING = """() => {
+    const texts = [...document.querySelectorAll(".zkp-graph text")].filter((text) => text.textContent.trim());
+    const boxes = texts.map((text) => text.getBoundingClientRect());
+    const overlap = (a, b) => a.left < b.right && b.left < a.right && a.top < b.bottom && b.top < a.bottom;
+    const size = (text) => parseFloat(getComputedStyle(text).fontSize) * text.getScreenCTM().a;
+    const faulty = (text, at) => size(text) < 11 || boxes.some((box, other) => other < at && overlap(box, boxes[at]));
+    return texts.filter(faulty).map((text) => text.textContent);
+}"""
 
 
-def test_a_graph_a_little_too_wide_is_shown_whole_until_it_grows(page: Page) -> None:
-    page.evaluate(
-        "graph => { shown.remove(); shown = showGraph(document.getElementById('here'), graph); }",
-        graph_json(_wide(5)),
-    )
-    first, last = page.locator('[data-id="0"] .zkp-box'), page.locator('[data-id="5"] .zkp-box')
-    for each in (first, last):
-        expect(each).to_be_in_viewport(ratio=0.99)
+@pytest.mark.parametrize("width", [390, 700, 1100])
+def test_a_long_graph_opens_with_its_source_and_its_result_in_view(page: Page, width: int) -> None:
+    page.set_viewport_size({"width": 1366, "height": 768})
+    page.evaluate("width => { here.style.width = `${width}px`; }", width)
+    nodes = [
+        replace(node, name=f"{'WIDE_名前_' * (int(node.id) % 5)}{node.name}") for node in _wide(300).nodes
+    ]
+    page.evaluate("graph => shown.update(graph)", graph_json(Graph(tuple(nodes))))
+    for end in ("0", "300"):
+        expect(page.locator(f'[data-id="{end}"] .zkp-band')).to_be_in_viewport(ratio=0.99)
+    assert page.locator(".zkp-graph-box").evaluate("box => box.scrollWidth <= box.clientWidth")
+    assert page.evaluate(TOO_SMALL_OR_OVERLAPPING) == []
+    page.get_by_role("button", name="Every step", exact=True).click()
+    expect(page.locator(".zkp-node")).to_have_count(301)
+
+
+def test_search_goes_to_a_frame_even_if_it_is_folded(page: Page) -> None:
     page.evaluate("graph => shown.update(graph)", graph_json(_wide()))
-    expect(page.locator('[data-id="40"] .zkp-box')).to_be_in_viewport(ratio=0.99)
-    expect(first).not_to_be_in_viewport()
-
-
-def test_search_goes_to_a_frame_and_zoom_changes_its_size(page: Page) -> None:
-    page.evaluate("graph => shown.update(graph)", graph_json(_wide()))
-    search, wanted = page.get_by_label("Find a frame"), page.locator('[data-id="17"] .zkp-box')
+    search = page.get_by_label("Find a frame")
     search.fill("frame_1")
-    expect(page.locator(".zkp-match")).to_have_count(11)
-    search.fill("FRAME_17")
+    expect(page.get_by_text("11 found")).to_be_visible()
+    search.fill("FRAME_7")
     search.press("Enter")
-    expect(wanted).to_be_in_viewport(ratio=0.99)
-    expect(page.locator(".zkp-graph-panel")).to_contain_text("Every step from its sources is proven.")
-    width = "box => box.getBoundingClientRect().width"
-    before = wanted.evaluate(width)
-    page.get_by_role("button", name="Zoom in").click()
-    assert wanted.evaluate(width) == pytest.approx(1.4 * before, rel=0.02)
-    expect(wanted).to_be_in_viewport(ratio=0.99)
+    expect(page.locator('[aria-pressed="true"]')).to_have_attribute("data-holds", re.compile(r"\b7\b"))
+    expect(page.locator(".zkp-graph-title")).to_contain_text("frame_7")
+    expect(page.locator(".zkp-graph-panel")).to_contain_text("Every step from its sources is exact.")
 
 
-def test_many_versions_open_folded(page: Page) -> None:
-    source, *later = _wide().nodes
-    versions = (replace(node, name=f"df, version {node.id}") for node in later)
-    page.evaluate("graph => shown.update(graph)", graph_json(Graph((source, *versions))))
-    expect(page.locator(".zkp-node")).to_have_count(2)
-    page.get_by_role("button", name="Fold versions and steps").click()
-    expect(page.locator(".zkp-node")).to_have_count(41)
+def test_a_column_lights_its_way_with_its_formulas(page: Page) -> None:
+    pay, name, year = (("pay", "int"), ("name", "text"), ("<i>year</i>", "int"))
+    copy = ColumnOrigin(((0, 0),))
+    computed = StepFacts((), ("raw",), (ColumnOrigin(((0, 0),), (), "Added `year = pay * 12`."),), ((0, 1),))
+    nodes = (
+        Node("raw", "raw", 9, (pay, name), "committed", ""),
+        Node("years", "years", 9, (year,), "proven", "", ("raw",), _step=computed),
+        Node(
+            "names",
+            "names",
+            9,
+            (name,),
+            "proven",
+            "",
+            ("raw",),
+            _step=StepFacts((), ("raw",), (ColumnOrigin(((0, 1),)),)),
+        ),
+        Node(
+            "later", "later", 9, (year,), "proven", "", ("years",), _step=StepFacts((), ("years",), (copy,))
+        ),
+    )
+    page.evaluate("graph => shown.update(graph)", graph_json(Graph(nodes)))
+    panel = page.locator(".zkp-graph-panel")
+    panel.get_by_role("button", name="<i>year</i>").press("Enter")
+    expect(page.locator(".zkp-node.zkp-dimmed")).to_have_attribute("data-id", "names")
+    expect(page.locator('[data-id="raw"] .zkp-followed')).to_have_text("pay")
+    told = " ".join(panel.inner_text().split())
+    for part in (
+        "Computed from pay of raw",
+        "year = pay * 12",
+        "also depend on name of raw",
+        "its values later",
+    ):
+        assert part in told
+    assert panel.evaluate("panel => panel.contains(document.activeElement)")
+    page.keyboard.press("Escape")
+    expect(page.locator('[data-id="raw"] .zkp-effect')).to_have_text("2 columns")
 
 
 def test_choosing_a_frame_dims_what_is_not_its_lineage(page: Page) -> None:
@@ -227,6 +255,11 @@ def test_the_saved_picture_has_the_colours_of_the_page_not_those_of_the_system(p
 
 
 def test_names_roles_and_states_reach_the_accessibility_tree(page: Page) -> None:
-    assert page.get_by_role("button", name="orders, 60 rows, committed").count() == 1
-    assert page.get_by_role("button", name="20 rows, proven, untrusted setup").count() == 1
+    assert page.get_by_role("button", name="orders, 60 rows, source").count() == 1
+    assert (
+        page.get_by_role(
+            "button", name="20 rows, proven. filter, \N{MINUS SIGN}40 rows. From orders."
+        ).count()
+        == 1
+    )
     assert page.get_by_role("region", name="About the chosen frame").count() == 1

@@ -55,7 +55,7 @@ def test_without_tracking_a_step_spans_its_cells(read):
     read.run("alias = df\nalias.zkp.commit('df')")
 
     step = note(read, "adults")
-    assert (step.calls, step.place) == (("copy", "str.upper"), "cells 4 to 6")
+    assert (step.calls, step.place) == (("str.upper",), "cells 4 to 6")
     assert "head" not in step.code
     assert (note(read, "df").origin, note(read, "df").variable) == ("loans.csv", "df")
 

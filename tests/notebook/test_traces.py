@@ -49,8 +49,8 @@ def test_the_graph_is_drawn_from_receipts_alone(
     assert "is said to have come from <code>loans</code> and <code>grades</code> by 2 steps" in html
     (picture,) = re.findall(r'src="data:image/svg\+xml;base64,([^"]+)"', html)
     drawn = base64.b64decode(picture).decode()
-    assert drawn.count("zkp-edge zkp-proven") == 2
-    assert drawn.count("zkp-edge zkp-asserted") == 1
-    assert "join" in drawn.partition('class="zkp-label"')[2].partition("</g>")[0]
+    assert drawn.count('class="zkp-edge"') == 3
+    assert drawn.count("zkp-node zkp-asserted") == 1
+    assert "joined tables" in drawn.lower()
     assert "zkp-node zkp-proven zkp-unbroken" in drawn
     assert not (tmp_path / "nothing").exists()

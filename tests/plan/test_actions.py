@@ -85,6 +85,11 @@ SCALER = "from sklearn.preprocessing import {0}\nt[['n', 'g']] = {0}().fit_trans
         ("t.assign(x=t.x.fillna(t.x.mean()))[t.n > 0]", "Filled missing `x` with its mean over `t`."),
         ("t.rename(columns={'n': 'm'}).drop(columns='s')", "Renamed `n` to `m`. Dropped `s`."),
         ("t.sort_values('id', ascending=False)", "Sorted by `id` descending."),
+        ("t.assign(c=t.s.str.strip().str.lower())", "Added `c = lower(trim(s, whitespace()))`."),
+        (
+            "from sklearn.preprocessing import LabelEncoder\nt['g'] = LabelEncoder().fit_transform(t.g)",
+            "Encoded `g` as its place among the sorted values of `g` in `t` (kept one row for each `g`), from 0. The",
+        ),
         ("t.iloc[2:5]", "Kept rows 3 to 5."),
         ("pd.get_dummies(t, columns=['g'])", "Added `g_1` and `g_2` to mark where `g` is `1` and `2`,"),
         ("t.merge(u[['k', 'm']].dropna(), 'left', 'k')", "Took `m` from `u`."),
@@ -127,6 +132,10 @@ def test_a_random_plan_has_every_operator_and_column_mentioned(seed):
 
 
 MEAN = grouped(where(T, ">", K, number(5)), [], measure("avg", X, name="avg_x#1"))
+
+
+def ranks(key):
+    return window(grouped(U, [J]), [], measure("row_number", order=by(key)))
 
 
 @pytest.mark.parametrize(
@@ -172,6 +181,13 @@ MEAN = grouped(where(T, ">", K, number(5)), [], measure("avg", X, name="avg_x#1"
         (
             in_order(joined(T, select(U, J, y=number(1)), call("=", K, J), "left"), Y),
             "CASE WHEN matched() THEN 1",
+        ),
+        # A lookup of category numbers that drops rows, or numbers them by something else.
+        (in_order(joined(T, ranks(J), call("=", K, J)), M), "keeping only rows that match"),
+        (in_order(joined(T, ranks(call("neg", J)), call("=", K, J), "left"), M), "Left-joined `u`"),
+        (
+            in_order(joined(T, ranks(J), call("=", K, J), "left"), M),
+            "`m = category(k)`, with `category(k)` its place",
         ),
         (select(T, K, X), "The order of the rows is not proven."),
     ],

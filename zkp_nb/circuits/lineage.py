@@ -53,14 +53,17 @@ def _dependencies(statement: Statement, records: Records) -> dict[Cell, frozense
     return {each: inputs_for(each[1]) for each in outputs}
 
 
-def tainted_columns(steps: Iterable[Step], records: Records, *, by_choice: bool = True) -> set[Cell]:
+def tainted_columns(
+    steps: Iterable[Step], records: Records, *, by_choice: bool = True, known: Iterable[Cell] = ()
+) -> set[Cell]:
     """The columns without an unbroken chain, given the steps that make tables, parents first.
 
     Args:
         by_choice: a free choice of rows may depend on any column, and so passes on its taint to all. Turn that off only
             to tell which values are asserted, and never for a verdict.
+        known: such columns of tables that earlier steps made.
     """
-    tainted = set[Cell]()
+    tainted = set(known)
     for statement, outputs in steps:
         if statement is None:
             tainted.update(_cells(outputs, records))

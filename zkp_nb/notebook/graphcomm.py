@@ -7,7 +7,7 @@ comm by its target name. Outside a kernel this costs nothing.
 The kernel's main thread never asks a server here, since all cells would wait with it.
 
     kernel to page: {"counts": {state: number}, "server": url, "away": bool}, while it is shown with "graph"
-                    (`graph_json`) or the "trouble" with it; {"receipt": entry} with the bytes of the `.zkp` file
+                    (`graph_json`); {"receipt": entry} with the bytes of the `.zkp` file
     page to kernel: {"show": bool}, {"receipt": entry}
 
 The buttons of cards use it too:
@@ -19,17 +19,22 @@ The buttons of cards use it too:
 from __future__ import annotations
 
 import re
-from collections import Counter
 from collections.abc import Callable
-from contextlib import suppress
+from contextlib import closing, suppress
+from dataclasses import dataclass
 from functools import partial
 from typing import Any, Final
 
 from zkp_nb.errors import ZkpError
 from zkp_nb.notebook import session
 from zkp_nb.notebook.errands import Errands
+from zkp_nb.notebook.shell import notebook_path
 from zkp_nb.notebook.tracking import Tracker, current
-from zkp_nb.views.graph import Graph
+from zkp_nb.proving.project import Project, project_folder
+from zkp_nb.proving.project.folders import LEDGER_FILE
+from zkp_nb.views.folding import notebook_graph
+from zkp_nb.views.graph import Graph, graph_of
+from zkp_nb.views.graph_words import count_states
 from zkp_nb.views.graphview import graph_json
 
 TARGET: Final = "zkp_nb.graph"
@@ -39,7 +44,7 @@ _DATASET_ID: Final = re.compile("[0-9a-f]{64}")
 
 MAX_UNASKED: Final = 100
 """A graph of so many frames is drawn also before a page said whether it looks: what pages say waits until the
-cells that run now are done. Drawing takes 70 ms at most."""
+cells that run now are done."""
 
 
 class GraphComm:
@@ -132,13 +137,10 @@ class GraphComm:
         self._size = session.log_size()
         empty = self._tracker is None and not self._size
         graph = Graph(()) if empty else session.graph().read()
-        state: dict[str, Any] = {"counts": Counter(node.state for node in graph.nodes)}
+        state: dict[str, Any] = {"counts": count_states((notebook_graph(graph) or graph).nodes)}
         state |= {"server": session.server_url(), "away": False}
         if self._shown or (self._shown is None and len(graph.nodes) <= MAX_UNASKED):
-            try:
-                state["graph"] = graph_json(graph, down=True)
-            except ImportError:
-                state["trouble"] = "The picture needs the package quickjs-ng: pip install quickjs-ng."
+            state["graph"] = graph_json(graph)
         return state | self._tracked_state()
 
     def _send_receipt(self, entry: int) -> None:
@@ -180,6 +182,28 @@ class GraphComm:
             self._told = {}
             self._count()
             self._read_ledger(self._redraw)
+
+
+@dataclass(frozen=True, repr=False)
+class SavedGraphReply:
+    """A graph as the value of a user expression."""
+
+    data: dict[str, Any]
+
+    def _repr_json_(self) -> dict[str, Any]:
+        return self.data
+
+
+def saved_graph() -> SavedGraphReply | None:
+    """Returns the graph of the ledger in the project's folder, for a page whose kernel has not loaded the extension.
+
+    It leaves the session as it is, since the first cell may yet choose another folder, a server or a policy.
+    """
+    folder = project_folder()
+    if not (folder / LEDGER_FILE).exists() or session.uses_server():
+        return None
+    with closing(Project(folder)) as project:
+        return SavedGraphReply(graph_json(graph_of(project, notebook=notebook_path())))
 
 
 _open: GraphComm | None = None

@@ -374,18 +374,17 @@ class ZkpMagics(Magics):
 
         With `anywidget` installed, it updates as proofs finish, and is interactive:
 
-            Tab, arrow keys, Home, End   enter the graph, and move between frames
-            click or Enter, Escape       show a frame's columns, statements and receipt; clear the selection
-            /                            search by name, column, operation or status; Enter goes to the next match
-            +, -, Ctrl and wheel, drag   zoom and pan
-            0 or Fit                     switch between the whole graph and the selected frame
+            Tab, up, down, Home, End   enter the graph, and move between its rows
+            left, right                go to a frame's parent or child
+            click or Enter, Escape     show a step's code, meaning, columns and receipt; return to the overview
+            /                          search by frame, call, column or state; Enter goes to the next match
 
-        Fold hides earlier versions and intermediate tables behind a frame's last version, which shows their worst
-        status. Frames with proven facts or several children stay. A graph of more than 20 frames opens folded, and
-        JupyterLab's panel opens as a list beyond 12.
+        It opens without the frames that were only displayed. Beyond 24 rows, runs of exact steps share a row, but a
+        step that is not exact never does. "Every step" unfolds it, and "Other notebooks" adds their frames.
 
-        Of a long ledger, it draws the newest 500 entries and the lineage of the 80 newest datasets, so name an older
-        frame to see it. After a restart, it leaves out frames that the notebook has replaced; they stay in the log.
+        It draws the newest 5,000 entries of the project's own ledger. Of a server's, it draws the newest 500 and the
+        lineage of your own tables. After a restart, it leaves out frames that the notebook has replaced; they stay in
+        the log.
         A frame that was committed under two trusted setups is drawn once, unless its origins differ: the earlier is
         then named `NAME (other setup)`.
 

@@ -73,7 +73,7 @@ def describe_step(
             statements = statements_behind(code, variable, parents, in_one_cell=is_tracked)
         else:
             statements = _statements_with(read_by, code)
-        note = _with_code(note, statements, parents)
+        note = _with_code(note, statements, parents, is_tracked=is_tracked)
         if is_source:
             note = _with_origin(note, statements, code, read_by)
     return replace(note, time=note.time or datetime.now(UTC).isoformat(timespec="seconds"))
@@ -110,7 +110,7 @@ def _statements_with(call: str, code: Sequence[str]) -> list[CellStatement]:
 
 
 def _with_code(
-    note: StepNote, statements: Sequence[CellStatement], parents: Collection[VariableAt]
+    note: StepNote, statements: Sequence[CellStatement], parents: Collection[VariableAt], *, is_tracked: bool
 ) -> StepNote:
     if not statements:
         return note
@@ -119,10 +119,13 @@ def _with_code(
     on_frames = (it for it in statements if it.reads & frames or any(reading_calls(it.node)))
     first, last = cell_run(next(on_frames, statements[-1]).cell), cell_run(statements[-1].cell)
     code = without_secrets("\n".join(statement.text for statement in statements))
+    # With tracking, what the cell did to other variables is a step of its own, or only prepares this one.
+    assignments = [statement for statement in statements if note.variable in statement.writes]
+    calls = calls_in(assignments, ()) if is_tracked else ()
     return replace(
         note,
         code=code if len(code) <= _MAX_CODE else f"{code[:_MAX_CODE]}\n…",
-        calls=calls_in(statements, frames),
+        calls=calls or calls_in(statements, frames),
         cell=last.number,
         first_cell=first.number,
         cell_id=last.cell_id,

@@ -32,8 +32,16 @@ from zkp_nb.notebook.code.lineage import (
 )
 from zkp_nb.notebook.code.literals import all_literals, query_literals, read_written
 from zkp_nb.notebook.derivations import forget_layouts, from_code, remember_layout
-from zkp_nb.notebook.noting import held_tables, note_new_tables
-from zkp_nb.notebook.shell import cells, current_shell, is_cell, running_line, script_arguments, variables
+from zkp_nb.notebook.noting import held_tables, note_new_tables, renumbered
+from zkp_nb.notebook.shell import (
+    cells,
+    current_shell,
+    is_cell,
+    notebook_path,
+    running_line,
+    script_arguments,
+    variables,
+)
 from zkp_nb.notebook.sql.calls import with_tables
 from zkp_nb.notebook.sql.running import Queried, queried
 from zkp_nb.notebook.untracked_steps import UnsupportedStatements
@@ -540,7 +548,8 @@ def graph(frame: object | None = None) -> GraphView:
     def read() -> Graph:
         opened = project()
         versions = tracking.versions() if tracking is not None else ()
-        return graph_of(opened, versions, about, run_starts.get(opened.ledger_id, 0))
+        run_start = run_starts.get(opened.ledger_id)
+        return graph_of(opened, versions, about, run_start, notebook=notebook_path(), renumbered=renumbered)
 
     return GraphView(read, _receipt_of, _watch)
 

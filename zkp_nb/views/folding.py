@@ -1,65 +1,100 @@
-"""Folds the intermediate tables and earlier versions of a frame into its last version."""
+"""Chooses what a graph shows when it opens, so that the whole way from the sources to the results is in view."""
 
 from __future__ import annotations
 
-from collections import Counter
+from collections.abc import Callable
 from dataclasses import replace
 from typing import Final
 
-from zkp_nb.views.graph import Graph, Node
-from zkp_nb.views.superseded import frame_name
+from zkp_nb.util.graphs import reachable
+from zkp_nb.views.graph_nodes import Graph, Node, frame_name, is_displayed
+from zkp_nb.views.graph_words import GraphWords
 
-FOLD_ABOVE: Final = 20
-"""A graph of more nodes opens folded."""
-
-_WORST_FIRST: Final = ("failed", "asserted", "pending", "weak", "proven")
-
-
-def folded_graph(graph: Graph) -> Graph:
-    """Returns the graph without the nodes that only lead to a later version of the same frame.
-
-    Sources, and nodes with facts or several children, stay. A node takes the worst state of those that it absorbs,
-    so folding never hides an asserted step.
-    """
-    children = Counter(parent for parent, _ in graph.edges)
-    absorbed_by = {
-        graph.nodes[parent].id: graph.nodes[child].id
-        for parent, child in graph.edges
-        # The log's order also rules out cycles, which a stranger's asserted entries could form.
-        if parent < child and children[parent] == 1 and _is_earlier(graph.nodes[parent], graph.nodes[child])
-    }
-    nodes: dict[str, Node] = {}
-    for node in graph.nodes:
-        earlier = [
-            nodes.pop(each) for each in dict.fromkeys(node.parents) if absorbed_by.get(each) == node.id
-        ]
-        nodes[node.id] = _merged(earlier, node) if earlier else node
-    return replace(graph, nodes=tuple(nodes.values()))
+MAX_ROWS: Final = 24
+"""So many rows fit a small laptop's screen. A source takes two."""
 
 
 def opening_graph(graph: Graph) -> Graph:
-    """Returns the graph as it is first shown."""
-    return folded_graph(graph) if len(graph.nodes) > FOLD_ABOVE else graph
+    """Returns the graph as it is first shown.
+
+    Frames that were only displayed are left out, and tables made for a proof join their step. While it is still too
+    long, runs of exact steps become one row: first the versions of a variable, then any. A source, a final frame, a
+    step that is not exact and the one that dropped the most rows always keep their own.
+    """
+    looks = {node.id for node in graph.nodes if _is_mere_look(node) and not graph._children[node.id]}
+    graph = replace(graph, nodes=tuple(node for node in graph.nodes if node.id not in looks))
+    graph = _fold(graph, _is_part_of_step)
+    words = GraphWords(graph)
+    kept = {*words.splits, *([words.largest_drop.id] if words.largest_drop else [])}
+
+    def is_plain(parent: Node, child: Node) -> bool:
+        is_exact = parent.state == child.state == "proven"
+        return is_exact and not parent.model and parent.id not in kept and child.id not in kept
+
+    def is_version(parent: Node, child: Node) -> bool:
+        return is_plain(parent, child) and frame_name(parent) == frame_name(child)
+
+    for may_fold in (is_version, is_plain):
+        graph = _fold(graph, may_fold, _rows(graph) - MAX_ROWS)
+    return graph
 
 
-def _is_earlier(parent: Node, child: Node) -> bool:
-    same_frame = frame_name(parent) == frame_name(child)
-    return same_frame and not parent.facts and {parent.state, child.state} <= {*_WORST_FIRST}
+def notebook_graph(graph: Graph) -> Graph | None:
+    """Returns the frames of the notebook that shows a graph, with their ancestors; None if that leaves none out."""
+    own = [node.id for node in graph.nodes if node._note and node._note.notebook == graph._notebook]
+    if not graph._notebook or not own:
+        return None
+    shown = reachable(own, lambda key: graph._by_id[key].parents if key in graph._by_id else ())
+    # A publication has no note of its own.
+    shown |= {
+        node.id for node in graph.nodes if node.kind == "publish" and not shown.isdisjoint(node.parents)
+    }
+    nodes = tuple(node for node in graph.nodes if node.id in shown)
+    return replace(graph, nodes=nodes) if len(nodes) < len(graph.nodes) else None
 
 
-def _merged(earlier: list[Node], node: Node) -> Node:
-    steps, gone = [*earlier, node], {each.id for each in earlier}
+def _is_mere_look(node: Node) -> bool:
+    """Whether it was only displayed. Such a result is logged only if it is exact, so a failure is no weak link."""
+    return is_displayed(node) and node.state not in ("weak", "asserted")
+
+
+def _is_part_of_step(parent: Node, child: Node) -> bool:
+    return parent._step.is_intermediate and parent.state == "proven"
+
+
+def _rows(graph: Graph) -> int:
+    return sum(2 if node.state == "committed" else 1 for node in graph.nodes)
+
+
+def _fold(graph: Graph, may_fold: Callable[[Node, Node], bool], most: int | None = None) -> Graph:
+    """Folds at most that many nodes into their only child, the earliest first."""
+    left = len(graph.nodes) if most is None else most
+    if left <= 0:
+        return graph
+    children = {key: {*ids} for key, ids in graph._children.items()}
+    nodes: dict[str, Node] = {}
+    for node in graph.nodes:
+        # Only nodes that came earlier are folded, which also rules out the cycles that asserted entries can form.
+        while left:
+            parents = (nodes[key] for key in node.parents if key in nodes and children[key] == {node.id})
+            parent = next((parent for parent in parents if may_fold(parent, node)), None)
+            if parent is None:
+                break
+            for grandparent in parent.parents:
+                if grandparent in children:
+                    children[grandparent] = children[grandparent] - {parent.id} | {node.id}
+            node = _merged(nodes.pop(parent.id), node)
+            left -= 1
+        nodes[node.id] = node
+    return replace(graph, nodes=tuple(nodes.values()))
+
+
+def _merged(parent: Node, node: Node) -> Node:
+    parents = (key for own in node.parents for key in (parent.parents if own == parent.id else [own]))
     return replace(
         node,
-        state=min((each.state for each in steps), key=_WORST_FIRST.index),
-        sentence="\n".join(each.sentence for each in steps),
-        outline=tuple(line for step in steps for line in step.outline or [step.sentence])
-        if any(step.outline for step in steps)
-        else (),
-        parents=tuple(
-            dict.fromkeys(parent for each in steps for parent in each.parents if parent not in gone)
-        ),
-        dev=any(each.dev for each in steps),
-        kind=", ".join(dict.fromkeys(kind for each in steps for kind in each.kind.split(", ") if kind)),
-        absorbed=tuple(name for each in earlier for name in (*each.absorbed, each.name)),
+        parents=tuple(dict.fromkeys(parents)),
+        dev=parent.dev or node.dev,
+        absorbed=(*parent.absorbed, parent.name, *node.absorbed),
+        _folded=(*parent._folded, replace(parent, _folded=(), absorbed=()), *node._folded),
     )

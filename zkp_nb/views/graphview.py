@@ -9,15 +9,16 @@ from __future__ import annotations
 import base64
 from collections.abc import Callable
 from dataclasses import dataclass
-from itertools import groupby
 from typing import Any, Final
 
 from zkp_nb.util.modules import imported
 from zkp_nb.views.cards import Bundle, card
-from zkp_nb.views.folding import FOLD_ABOVE, folded_graph, opening_graph
-from zkp_nb.views.graph import Graph, Node
-from zkp_nb.views.markup import Content, Element, bullets, element, folded, prose, table
-from zkp_nb.views.picture import chain_words, graph_svg, legend
+from zkp_nb.views.folding import notebook_graph, opening_graph
+from zkp_nb.views.graph_details import node_json, outline_of, overview
+from zkp_nb.views.graph_nodes import Graph
+from zkp_nb.views.graph_words import GraphWords
+from zkp_nb.views.markup import Content, element, folded, prose, table
+from zkp_nb.views.picture import NARROW, WIDE, Picture, graph_svg, legend
 from zkp_nb.views.saved_graph import SavedGraph
 from zkp_nb.views.words import SHAPES
 
@@ -61,17 +62,17 @@ class GraphView:
 
 
 def graph_bundle(view: GraphView) -> Bundle:
-    """All forms of a graph; the picture only where QuickJS is installed, the widget where anywidget is too."""
+    """All forms of a graph; the widget only where anywidget is installed."""
     return _static_bundle(view.read()) | _widget_bundle(view)
 
 
 def _static_bundle(graph: Graph) -> Bundle:
-    bundle: Bundle = {"text/plain": graph_text(graph)}
-    try:
-        picture = graph_svg(opening_graph(graph))
-    except ImportError:
-        return bundle | {"text/html": graph_html(graph)}
-    return bundle | {"text/html": graph_html(graph, picture), "image/svg+xml": picture}
+    picture = graph_svg(opening_graph(notebook_graph(graph) or graph))
+    return {
+        "text/plain": graph_text(graph),
+        "text/html": graph_html(graph, picture),
+        "image/svg+xml": picture,
+    }
 
 
 def _widget_bundle(view: GraphView) -> Bundle:
@@ -79,7 +80,7 @@ def _widget_bundle(view: GraphView) -> Bundle:
         from zkp_nb.views.graphwidget import GraphWidget
 
         shown = GraphWidget(view)._repr_mimebundle_()
-    except ImportError:  # of anywidget or QuickJS
+    except ImportError:  # of anywidget
         return {}
     return {} if shown is None else dict.fromkeys((WIDGET_TYPE, GRAPH_TYPE), shown[0][WIDGET_TYPE])
 
@@ -109,7 +110,7 @@ def graph_parts(graph: Graph, picture: str = "") -> Content:
             node.name,
             node.standing,
             ", ".join(names[each] for each in node.parents if each in names) or "–",
-            [_outline(node), prose(" ".join(node.facts))]
+            [outline_of(node), prose(" ".join(node.facts))]
             if node.outline
             else prose(" ".join((node.sentence, *node.facts))),
         )
@@ -124,61 +125,41 @@ def graph_parts(graph: Graph, picture: str = "") -> Content:
     alt = "Where the frames came from; the table says the same"
     image = element("img", alt=alt, src=f"data:image/svg+xml;base64,{data}")
     return (
-        element("div", image, class_="zkp-wide"),
-        legend(graph),
+        legend(notebook_graph(graph) or graph),
+        element("div", image, class_="zkp-wide zkp-fitted"),
         note,
         folded("The same as a table", listing),
     )
 
 
-def graph_json(graph: Graph, down: bool = False) -> dict[str, Any]:
-    """The input of static/graph.js: the picture, and the details of each node.
+def graph_json(graph: Graph) -> dict[str, Any]:
+    """Returns the input of static/graph.js: the details of each node, and the pictures of all of them.
 
-    `folded` is the same for the folded graph, or None if nothing folds; `opens_folded` says which is shown first.
+    `own` has the pictures of this notebook's frames, or is None if it would show the same.
     """
-
-    def drawn(each: Graph) -> dict[str, Any]:
-        return {"svg": graph_svg(each, down), "nodes": [_details(node, each) for node in each.nodes]}
-
-    shorter = folded_graph(graph)
-    return drawn(graph) | {
-        "folded": drawn(shorter) if len(shorter.nodes) < len(graph.nodes) else None,
-        "opens_folded": len(graph.nodes) > FOLD_ABOVE,
-        "legend": legend(graph),
+    words = GraphWords(graph)
+    own = notebook_graph(graph)
+    return _scope_json(words) | {
+        "nodes": [node_json(node, words) for node in graph.nodes],
+        "own": own and _scope_json(GraphWords(own)),
         "note": graph.note,
     }
 
 
-def _details(node: Node, graph: Graph) -> dict[str, Any]:
-    chain = graph.chains.get(node.id)
-    notes = [chain_words(node, chain)] if chain else []
-    notes += [f"Folded into it: {'; '.join(node.absorbed)}."] if node.absorbed else []
-    return {
-        "id": node.id,
-        "name": node.name,
-        "state": node.standing,
-        "mark": [node.state, SHAPES[node.state]],
-        "caveat": {"broken": "after an asserted step", "partial": "not exact for every column"}.get(
-            chain or ""
-        ),
-        "rows": None if node.rows is None else "at most " * node.is_padded + f"{node.rows:,}",
-        "operations": node.kind,
-        "parents": list(node.parents),
-        "absorbed": list(node.absorbed),
-        "text": [
-            *(_outline(node) if node.outline else [element("p", prose(node.sentence))]),
-            *(element("p", prose(fact)) for fact in node.facts),
-            *(element("p", prose(each), class_="zkp-graph-quiet") for each in notes),
-        ],
-        "columns": [list(each) for each in node.columns],
-        "entry": node.entry,
+def _scope_json(words: GraphWords) -> dict[str, Any]:
+    """The pictures of every step and, as `folded`, of the opening view if that is shorter."""
+    graph = words.graph
+    opening = opening_graph(graph)
+    is_shorter = len(opening.nodes) < len(graph.nodes)
+    return _pictures(words) | {
+        "folded": _pictures(GraphWords(opening)) if is_shorter else None,
+        "opens_folded": is_shorter,
+        "ids": [node.id for node in graph.nodes],
+        "legend": legend(graph),
+        "overview": overview(words),
     }
 
 
-def _outline(node: Node) -> list[Element]:
-    """The actions of a node's steps, with their queries under Details."""
-    parts: list[Element] = []
-    for is_list, group in groupby(node.outline, lambda line: line.startswith("- ")):
-        lines = [line.removeprefix("- ") for line in group]
-        parts.append(bullets(lines) if is_list else element("p", prose(" ".join(lines))))
-    return [*parts, folded("Details", element("p", prose(node.sentence)))]
+def _pictures(words: GraphWords) -> dict[str, Any]:
+    picture = Picture(words)
+    return {"svg": picture.svg(WIDE), "narrow": picture.svg(NARROW)}

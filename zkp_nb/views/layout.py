@@ -1,6 +1,6 @@
-"""Lays out a graph from left to right with dagre, which QuickJS runs in this process.
+"""Lays out the graph of a method from left to right with dagre, which QuickJS runs in this process.
 
-The live widget, the saved picture and viewers without scripts share one layout, so it cannot be left to a browser.
+Its picture is for viewers without scripts, so the layout cannot be left to a browser.
 dagre is vendored in static/, unchanged except for the URL of its source map.
 
 Source: Gansner et al., A Technique for Drawing Directed Graphs (1993), as dagre implements it.

@@ -3,7 +3,7 @@
 from __future__ import annotations
 
 import base64
-from collections.abc import Collection
+from collections.abc import Callable, Collection, Sequence
 from html import escape
 from typing import Final, NamedTuple
 
@@ -12,9 +12,9 @@ from zkp_nb.formats.methods.document import Method
 from zkp_nb.formats.plan import operators as op
 from zkp_nb.formats.plan.expressions import TRUE, Column, columns_of
 from zkp_nb.util.text import printable
-from zkp_nb.views.layout import laid_out
+from zkp_nb.views.layout import Point, laid_out
 from zkp_nb.views.markup import Content, element
-from zkp_nb.views.picture import arrow, svg_document, truncate
+from zkp_nb.views.picture import fitted, svg_document
 
 _SIZE: Final = 124, 46
 _GAP: Final = 26
@@ -98,7 +98,7 @@ def method_graph(method: Method) -> Content:
     place = ("{1} {0}" if is_down else "{0} {1}").format
     width, height = (layout.height, layout.width) if is_down else (layout.width, layout.height)
     arrows = "".join(
-        arrow(layout.corners[source], layout.corners[target], route, size, place)
+        _arrow(layout.corners[source], layout.corners[target], route, size, place)
         for (source, target), route in zip(edges, layout.routes, strict=True)
     )
     boxes = "".join(_box(step, place(*corner)) for step, corner in zip(steps, layout.corners, strict=True))
@@ -112,12 +112,43 @@ def method_graph(method: Method) -> Content:
 
 
 def _box(step: Step, corner: str) -> str:
-    title, detail = (
-        escape(truncate(printable(text), room)) for text, room in ((step.title, 13), (step.detail, 17))
-    )
+    room = _SIZE[0] - 16
+    title = escape(fitted(printable(step.title), room, size=14))
+    detail = escape(fitted(printable(step.detail), room, size=11))
     return (
         f'<g class="zkp-{"committed" if step.is_table else "step"}" transform="translate({corner})">'
         f'<rect class="zkp-box" width="{_SIZE[0]}" height="{_SIZE[1]}" rx="{0 if step.is_table else 8}"/>'
         f'<text class="zkp-name" x="10" y="{20 if detail else 28}">{title}</text>'
         f'<text class="zkp-foot" x="10" y="36">{detail}</text></g>'
     )
+
+
+def _arrow(
+    parent: Point,
+    child: Point,
+    route: Sequence[Point],
+    size: Point,
+    at: Callable[[float, float], str],
+) -> str:
+    """An edge from a parent to its child, which runs straight past the nodes of the layers between them."""
+    sign = 1 if child[0] > parent[0] else -1
+    (x, y), (end, height) = _side(parent, sign, size), _side(child, -sign, size)
+    path = f"M{at(x, y)}"
+    for centre, lane in route:
+        near = centre - sign * size[0] // 2
+        path += f"{_bend((x, y), (near, lane), at)} L{at(near + sign * size[0], lane)}"
+        x, y = near + sign * size[0], lane
+    back = end - sign * 9
+    return (
+        f'<path d="{path}{_bend((x, y), (end - sign * 8, height), at)}"/>'
+        f'<path class="zkp-tip" d="M{at(end, height)} L{at(back, height - 4.5)} L{at(back, height + 4.5)} z"/>'
+    )
+
+
+def _side(corner: Point, sign: int, size: Point) -> Point:
+    return corner[0] + (size[0] if sign > 0 else 0), corner[1] + size[1] // 2
+
+
+def _bend(start: Point, end: Point, at: Callable[[float, float], str]) -> str:
+    half = (end[0] - start[0]) // 2
+    return f" C{at(start[0] + half, start[1])} {at(end[0] - half, end[1])} {at(*end)}"

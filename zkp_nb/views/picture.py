@@ -1,147 +1,353 @@
 """Draws a graph as a standalone SVG, with its own light and dark colours.
 
-A state is shown by a word, a symbol, an outline and a line style as well as by colour; a development setup by a tag.
-The live widget turns the nodes into buttons.
+Each step is a row: the frame, what was called, its cell, and what it did. Text is never scaled, but cut to the width
+of its column. A state is shown by a symbol as well as by colour. The live graph turns the rows into
+buttons.
 """
 
 from __future__ import annotations
 
-from collections.abc import Callable, Sequence
-from functools import cache
+from collections.abc import Mapping, Sequence
+from functools import cache, lru_cache
 from html import escape
 from importlib.resources import files
-from textwrap import wrap
-from typing import Final
+from itertools import accumulate
+from typing import Final, NamedTuple
 from unicodedata import east_asian_width
 
-from zkp_nb.circuits.models.roles import NOUNS
-from zkp_nb.circuits.wording import count_of
-from zkp_nb.views.graph import Graph, Lineage, Node, unlinked_words
-from zkp_nb.views.layout import Point, laid_out
+from zkp_nb.views.graph_nodes import Graph, Node
+from zkp_nb.views.graph_words import (
+    GraphWords,
+    chain_words,
+    rows_words,
+    short_name,
+    source_words,
+    state_word,
+)
+from zkp_nb.views.lanes import Row, rows_of
 from zkp_nb.views.markup import Element, element, minified, without_fences
 from zkp_nb.views.words import SHAPES
 
-WIDTH: Final = 172
-HEIGHT: Final = 62
-"""Size of a node, in pixels."""
+NARROW: Final = 380
+WIDE: Final = 640
+PAGE: Final = 860
+"""Widths in pixels: of a side panel, of a cell's output beside the details, and of a report."""
 
-NAME_ROOM: Final = 18.0
-"""The width available for a name, in average letters. Anything wider is clipped at the border."""
-
-MAX_NODES: Final = 1000
-MAX_EDGES: Final = 1500
-"""Above these a layout takes minutes. One asserted entry of a stranger can name hundreds of tables on either side."""
+MAX_NODES: Final = 3000
+MAX_EDGES: Final = 6000
+"""One asserted entry of a stranger can name hundreds of tables on either side."""
 
 TITLE: Final = "Where the frames came from"
 
+_ROW: Final = 20
+_GAP: Final = 3
+"""Between the rows of different frames."""
+_HEADS: Final = 18
+_BASELINE: Final = 14
+_LANE: Final = 15
+_NARROW_LANE: Final = 11
+_RADIUS: Final = 6.5
+_PADDING: Final = 8
+_STRIP_HEIGHT: Final = 380
+_CODE_WIDTH: Final = 0.605
+_BOLD: Final = 1.14
+_WEIGHTS: Final = 1.2, 1.0, 1.0
+
 _LEGEND: Final = {
-    "committed": "source",
-    "proven": "proven step",
-    "weak": "weak step",
-    "asserted": "asserted step",
+    "behind": "proven, after an inexact step",
+    "weak": "weak",
+    "asserted": "asserted",
     "pending": "not proven yet",
     "failed": "failed",
-    "unbroken": "proven back to the sources",
-    "partial": "not exact for every column",
-    "broken": "after an asserted step (~ upstream)",
 }
 
-_STRIP_HEIGHT: Final = 520
-
-_PAGE_WIDTH: Final = 1700
-"""The greatest width, in pixels, at which a picture stays readable when it is scaled to fit a report."""
-
-_LABEL_LENGTH: Final = 15
-"""The number of characters of an edge label that fit between two layers."""
-
-_CORNERS: Final = {"proven": 8, "weak": 8, "asserted": 8, "committed": 0, "pending": 20, "failed": 0}
+_LETTER_WIDTHS: Final = {
+    **dict.fromkeys("ijlI.,:;'|! ", 0.32),
+    **dict.fromkeys("frt()[]-/", 0.42),
+    **dict.fromkeys("_cksvxyz", 0.57),
+    **dict.fromkeys("mwMW@%+=<>\N{MINUS SIGN}…", 0.98),
+}
+"""In ems, for the widest of the common system fonts."""
 
 
-def graph_svg(graph: Graph, down: bool = False) -> str:
-    """The picture as SVG source.
+class _Texts(NamedTuple):
+    """The words of a row. `caption` is the line above a source."""
 
-    Args:
-        down: from top to bottom, for a narrow place, instead of from left to right.
-
-    Raises:
-        ImportError: QuickJS is not installed.
-    """
-    nodes, edges = graph.nodes, graph.edges
-    if len(nodes) > MAX_NODES or len(edges) > MAX_EDGES:
-        words = f"No picture: {len(nodes):,} frames, {len(edges):,} lines between them."
-        return svg_document(460, HEIGHT, f'<text class="zkp-name" x="12" y="36">{words}</text>')
-    # The layout goes along x; a picture that goes down is the same with x and y exchanged.
-    size = (HEIGHT, WIDTH) if down else (WIDTH, HEIGHT)
-    layout = laid_out(len(nodes), edges, size)
-    width, height = (layout.height, layout.width) if down else (layout.width, layout.height)
-    at = _exchanged if down else _plain
-    lines = "".join(
-        _edge(layout.corners[parent], layout.corners[child], route, (nodes[parent], nodes[child]), size, at)
-        for (parent, child), route in zip(edges, layout.routes, strict=True)
-    )
-    placed = [(node, at(*corner)) for node, corner in zip(nodes, layout.corners, strict=True)]
-    labels = "".join(_operation(node, corner, down) for node, corner in placed if node.kind and node.parents)
-    boxes = "".join(_node(node, corner, graph.chains.get(node.id)) for node, corner in placed)
-    return svg_document(width, height, lines + labels + boxes)
+    name: str
+    step: str
+    is_code: bool
+    cells: str
+    effects: Sequence[str]
+    rows: str
+    caption: tuple[str, str] | None
+    description: str
 
 
-def page_svg(graph: Graph) -> str:
-    """The picture in the direction that needs less shrinking to fit the width of a page."""
-    across = graph_svg(graph)
-    if len(graph.nodes) > MAX_NODES or len(graph.edges) > MAX_EDGES:
-        return across
-    width = laid_out(len(graph.nodes), graph.edges, (WIDTH, HEIGHT)).width
-    if width <= _PAGE_WIDTH or width <= laid_out(len(graph.nodes), graph.edges, (HEIGHT, WIDTH)).height:
-        return across
-    return graph_svg(graph, down=True)
+class _Columns(NamedTuple):
+    """Where the columns begin, and the size of their text. Each ends where the next begins."""
+
+    name: int
+    step: int
+    cells: int
+    effect: int
+    rows: int
+    end: int
+    size: int
+
+
+class Picture:
+    """The rows of a graph, which can be drawn at any width."""
+
+    def __init__(self, words: GraphWords) -> None:
+        self._words, self._graph = words, words.graph
+        self._is_too_large = len(self._graph.nodes) > MAX_NODES or len(self._graph.edges) > MAX_EDGES
+        self._rows = [] if self._is_too_large else rows_of(self._graph, words.splits)
+        self._texts = [*map(self._texts_of, self._rows)]
+        self._tops: list[int] = []
+        self.height = _HEADS
+        for row, texts in zip(self._rows, self._texts, strict=True):
+            self.height += (0 if row.joins else _GAP) + (_ROW if texts.caption else 0)
+            self._tops.append(self.height)
+            self.height += _ROW
+        self.height += _GAP
+
+    def svg(self, width: int) -> str:
+        """Returns the picture as SVG source."""
+        if self._is_too_large:
+            words = f"No picture: {len(self._graph.nodes):,} frames, {len(self._graph.edges):,} lines between them."
+            return svg_document(width, 2 * _ROW, f'<text x="4" y="24">{words}</text>')
+        if not self._rows:
+            return svg_document(width, 0, "")
+        lanes = max(max([row.lane, *row.trunks.values()]) for row in self._rows)
+        spacing = min(_LANE if width > NARROW else _NARROW_LANE, width / 5 / max(lanes, 1))
+
+        def x_of(lane: int) -> int:
+            return round(11 + lane * spacing)
+
+        centres = {
+            row.node.id: (x_of(row.lane), top + _ROW // 2)
+            for row, top in zip(self._rows, self._tops, strict=True)
+        }
+        columns = self._columns(x_of(lanes) + 12, width)
+        edges = (
+            _edge(row.node.id, child, centres, x_of(row.trunks.get(child, row.lane)))
+            for row in self._rows
+            for child in self._graph._children[row.node.id]
+        )
+        rows = (
+            self._row(row, texts, centres[row.node.id], columns)
+            for row, texts in zip(self._rows, self._texts, strict=True)
+        )
+        content = "".join([_heads(columns), self._groups(width), *edges, *rows])
+        return svg_document(width, self.height, content, "zkp-narrow" if width <= NARROW else "")
+
+    def _texts_of(self, row: Row) -> _Texts:
+        node, words = row.node, self._words
+        step, is_code = words.title(node)
+        cells, effects = words.cells(node), words.effects(node)
+        caption = source_words(node) if node.state == "committed" and not node.model else None
+        chain = self._graph.chains.get(node.id)
+        facts = [
+            ", ".join(filter(None, [short_name(node), rows_words(node), state_word(node)])),
+            ", ".join(filter(None, [*(caption or ()), step, cells and f"cell {cells}", effects[0]])),
+            self._origin_words(node),
+        ]
+        description = " ".join(f"{fact}." for fact in facts if fact)
+        if chain and node.state == "proven":
+            description += f" {without_fences(chain_words(node, chain))}"
+        return _Texts(
+            "" if row.joins == "versions" else short_name(node),
+            "" if row.joins == "split" else step,
+            is_code,
+            "" if row.joins == "split" else cells,
+            effects,
+            "" if node.rows is None or node.model else f"{'≤ ' * node.is_padded}{_short(node.rows)}",
+            caption,
+            description,
+        )
+
+    def _origin_words(self, node: Node) -> str:
+        """The edges into a node, for a screen reader."""
+        names = [short_name(self._graph._by_id[key]) for key in node.parents[:5] if key in self._graph._by_id]
+        return f"From {', '.join(names)}" if names else ""
+
+    def _columns(self, start: int, width: int) -> _Columns:
+        size = 11 if width <= NARROW else 12
+        cells = max(text_width(texts.cells, 11) for texts in self._texts)
+        cells = cells and max(cells, text_width("Cell", 11)) + _PADDING
+        rows = 0 if width <= NARROW else max(text_width(texts.rows, 11) for texts in self._texts) + _PADDING
+        end = width - 6
+        wanted = [
+            max(text_width(texts.name, _name_size(size)) for texts in self._texts),
+            max(text_width(texts.step, size, is_code=texts.is_code) for texts in self._texts),
+            max(
+                text_width(texts.effects[0], 11) + _state_width(row.node, size)
+                for row, texts in zip(self._rows, self._texts, strict=True)
+            ),
+        ]
+        name, step, effect = _shares(
+            [max(room, 40) + _PADDING for room in wanted], end - start - cells - rows
+        )
+        starts = accumulate([start, name, step, cells, effect])
+        return _Columns(*map(round, starts), end, size)  # type: ignore[call-arg]
+
+    def _groups(self, width: int) -> str:
+        """A box behind the versions of each variable, and behind the parts of each split."""
+        spans: list[list[int]] = []
+        for row, texts, top in zip(self._rows, self._texts, self._tops, strict=True):
+            if not row.joins:
+                spans.append([top - _ROW if texts.caption else top, top])
+            spans[-1][1] = top + _ROW
+        return "".join(
+            f'<rect class="zkp-group" x="1" y="{top}" width="{width - 2}" height="{bottom - top}" rx="5"/>'
+            for top, bottom in spans
+        )
+
+    def _row(self, row: Row, texts: _Texts, centre: tuple[int, int], columns: _Columns) -> str:
+        node, size = row.node, columns.size
+        above = _ROW if texts.caption else 0
+        state = _state_width(node, size)
+        is_largest = node is self._words.largest_drop
+        room = columns.rows - columns.effect - state - _PADDING // 2
+        effect_size = 11 * _BOLD if is_largest else 11
+        effect = next(
+            (text for text in texts.effects if text_width(text, effect_size) <= room), texts.effects[-1]
+        )
+        step_room = columns.cells - columns.step - _PADDING
+        parts = [
+            f'<rect class="zkp-band" x="1" y="{-above}" width="{columns.end + 4}" height="{_ROW + above}" rx="5"/>',
+            _dot(node, centre[0]),
+            _caption(texts.caption, columns) if texts.caption else "",
+            _clipped(
+                "zkp-name",
+                _fitted_name(texts.name, columns.step - columns.name - _PADDING, size),
+                *columns[:2],
+            ),
+            _clipped(
+                "zkp-code" if texts.is_code else "",
+                fitted(texts.step, step_room, size, is_code=texts.is_code),
+                columns.step,
+                columns.cells,
+            ),
+            _text("zkp-quiet zkp-end", texts.cells, columns.effect - _PADDING),
+            _clipped(
+                "zkp-effect zkp-largest" if is_largest else "zkp-effect",
+                fitted(effect, room, effect_size) or " ",
+                columns.effect,
+                round(columns.rows - state),
+            ),
+            _text("zkp-state zkp-end", state_word(node), columns.rows - _PADDING // 2) if state else "",
+            _text("zkp-quiet zkp-end", texts.rows, columns.end) if size > 11 else "",
+        ]
+        chain = self._graph.chains.get(node.id) if node.state == "proven" else None
+        holds = f' data-holds="{escape(" ".join(part.id for part in node._folded))}"' if node._folded else ""
+        description = escape(texts.description)
+        return (
+            f'<g class="zkp-node zkp-{node.state}{f" zkp-{chain}" if chain else ""}" role="img" '
+            f'data-id="{escape(node.id)}"{holds} aria-label="{description}" '
+            f'transform="translate(0 {centre[1] - _ROW // 2})"><title>{description}</title>{"".join(parts)}</g>'
+        )
+
+
+def graph_svg(graph: Graph, width: int = WIDE) -> str:
+    """Returns the picture of a graph as SVG source."""
+    return Picture(GraphWords(graph)).svg(width)
 
 
 def is_strip(graph: Graph) -> bool:
-    """Whether `page_svg` is low enough to stay readable in a quarter of a page."""
-    if len(graph.nodes) > MAX_NODES or len(graph.edges) > MAX_EDGES:
-        return True
-    layout = laid_out(len(graph.nodes), graph.edges, (WIDTH, HEIGHT))
-    return layout.width <= _PAGE_WIDTH and layout.height <= _STRIP_HEIGHT
-
-
-def chain_words(node: Node, chain: Lineage) -> str:
-    """Says how a node is linked to its sources."""
-    if chain == "partial":
-        return unlinked_words(node.unlinked, len(node.columns))
-    if chain == "broken":
-        return "An earlier step is only asserted, so its link to the sources is not proven."
-    return "Every step from its sources is proven."
+    """Whether the picture is low enough to stay readable in a quarter of a page."""
+    return Picture(GraphWords(graph)).height <= _STRIP_HEIGHT
 
 
 def legend(graph: Graph) -> Element:
-    """Returns what the outlines, fills and tags of this graph mean."""
-    present = {node.state for node in graph.nodes} | {*graph.chains.values()}
+    """Returns the count of a graph's steps, the caveat of their setup, and what its symbols mean."""
+    present: set[str] = {node.state for node in graph.nodes}
+    if any(node.state == "proven" and graph.chains.get(node.id) != "unbroken" for node in graph.nodes):
+        present.add("behind")
     keys = [
-        element("span", element("span", SHAPES.get(style), class_=f"zkp-key zkp-key-{style}"), f" {words} ")
+        element(
+            "span",
+            element(
+                "span",
+                SHAPES.get(style, SHAPES["proven"]),
+                class_=f"zkp-key zkp-key-{style}",
+                aria_hidden="true",
+            ),
+            f" {words} ",
+        )
         for style, words in _LEGEND.items()
         if style in present
     ]
-    for word in sorted({_setup_word(node) for node in graph.nodes if node.forgeable}):
-        meaning = " development setup " if word == "draft" else " untrusted setup"
-        keys.append(element("span", element("span", word, class_=f"zkp-key zkp-key-{word}"), meaning))
-    return element("p", keys, class_="zkp-legend")
+    setups = {"draft" if node.is_draft else "untrusted setup" for node in graph.nodes if node.forgeable}
+    caveats = [
+        element("span", word, class_=f"zkp-setup zkp-setup-{word.split()[0]}") for word in sorted(setups)
+    ]
+    return element(
+        "p", element("strong", f"{GraphWords(graph).counts()} "), caveats, " ", keys, class_="zkp-legend"
+    )
 
 
-def svg_document(width: int, height: int, content: str) -> str:
-    """A picture with the style sheet of graphs."""
+def svg_document(width: int, height: int, content: str, style: str = "") -> str:
+    """Returns a picture with the style sheet of graphs."""
     return (
-        f'<svg xmlns="http://www.w3.org/2000/svg" class="zkp-graph" role="group" aria-label="{TITLE}" '
-        f'width="{width}" height="{height}" viewBox="0 0 {width} {height}">'
+        f'<svg xmlns="http://www.w3.org/2000/svg" class="{f"zkp-graph {style}".strip()}" role="group" '
+        f'aria-label="{TITLE}" width="{width}" height="{height}" viewBox="0 0 {width} {height}">'
         f"<style>{_style()}</style>{content}</svg>"
     )
 
 
-def _plain(x: float, y: float) -> str:
-    return f"{x} {y}"
+def text_width(text: str, size: float, *, is_code: bool = False) -> float:
+    """Returns an estimate of a text's width in pixels, which errs on the wide side."""
+    return size * _ems(text, is_code)
 
 
-def _exchanged(x: float, y: float) -> str:
-    return f"{y} {x}"
+def fitted(text: str, room: float, size: float, *, is_code: bool = False) -> str:
+    """Returns a text, or as much of its beginning as fits into so many pixels."""
+    if text_width(text, size, is_code=is_code) <= room:
+        return text
+    widths = accumulate((size * _ems(letter, is_code) for letter in text), initial=size * _ems("…", is_code))
+    length = next(count for count, width in enumerate(widths) if width > room) - 1
+    return f"{text[: max(length, 0)].rstrip()}…"
+
+
+@lru_cache(maxsize=8192)
+def _ems(text: str, is_code: bool) -> float:
+    total = 0.0
+    for letter in text:
+        if not letter.isascii() and east_asian_width(letter) in "WF":
+            total += 1.21
+        elif is_code:
+            total += _CODE_WIDTH
+        else:
+            total += _LETTER_WIDTHS.get(letter) or (0.73 if letter.isupper() else 0.64)
+    return total
+
+
+def _name_size(size: int) -> float:
+    """Names are bold, except in a narrow picture."""
+    return size * _BOLD if size > 11 else size
+
+
+def _fitted_name(name: str, room: float, size: int) -> str:
+    """A name that is cut in its middle, since those of related frames often differ only at their ends."""
+    name_size = _name_size(size)
+    if text_width(name, name_size) <= room:
+        return name
+    end = name[-4:]
+    return fitted(name, room - text_width(end, name_size), name_size) + end
+
+
+def _shares(wanted: Sequence[float], room: float) -> list[float]:
+    """Divides room among the name, the step and the effect. If it is short, the greediest get their `_WEIGHTS`."""
+    if sum(wanted) <= room:
+        return [width + (room - sum(wanted)) / len(wanted) for width in wanted]
+    shares = [*wanted]
+    weight = sum(_WEIGHTS)
+    for at in sorted(range(len(wanted)), key=lambda at: wanted[at] / _WEIGHTS[at]):
+        shares[at] = min(wanted[at], room * _WEIGHTS[at] / weight)
+        room -= shares[at]
+        weight -= _WEIGHTS[at]
+    return shares
 
 
 @cache
@@ -149,148 +355,71 @@ def _style() -> str:
     return minified((files(__package__) / "static" / "graph.css").read_text("utf-8"))
 
 
-def _edge(
-    parent: Point,
-    child: Point,
-    route: Sequence[Point],
-    ends: tuple[Node, Node],
-    size: Point,
-    at: Callable[[float, float], str],
-) -> str:
-    source, node = ends
-    sentence = escape(f"{node.standing}: {without_fences(node.short_text)}")
-    return (
-        f'<g class="zkp-edge zkp-{node.state}" data-from="{escape(source.id)}" data-to="{escape(node.id)}">'
-        f"<title>{sentence}</title>{arrow(parent, child, route, size, at)}</g>"
-    )
+def _heads(columns: _Columns) -> str:
+    heads = [
+        _text("", "Frame", columns.name),
+        _text("", "Step", columns.step),
+        _text("", "Effect", columns.effect),
+    ]
+    if columns.effect > columns.cells:
+        heads.append(_text("zkp-end", "Cell", columns.effect - _PADDING))
+    if columns.size > 11:
+        heads.append(_text("zkp-end", "Rows", columns.end))
+    return f'<g class="zkp-heads" aria-hidden="true">{"".join(heads)}</g>'
 
 
-def arrow(
-    parent: Point,
-    child: Point,
-    route: Sequence[Point],
-    size: Point,
-    at: Callable[[float, float], str] = _plain,
-) -> str:
-    """An edge from a parent to its child, which runs straight past the nodes of the layers between them."""
-    sign = 1 if child[0] > parent[0] else -1
-    (x, y), (end, height) = _side(parent, sign, size), _side(child, -sign, size)
-    path = f"M{at(x, y)}"
-    for centre, lane in route:
-        near = centre - sign * size[0] // 2
-        path += f"{_bend((x, y), (near, lane), at)} L{at(near + sign * size[0], lane)}"
-        x, y = near + sign * size[0], lane
-    back = end - sign * 9
-    return (
-        f'<path d="{path}{_bend((x, y), (end - sign * 8, height), at)}"/>'
-        f'<path class="zkp-tip" d="M{at(end, height)} L{at(back, height - 4.5)} L{at(back, height + 4.5)} z"/>'
-    )
+def _edge(parent: str, child: str, centres: Mapping[str, tuple[int, int]], trunk: int) -> str:
+    """A line from the parent into a lane, down that lane, and into the child."""
+    (start, top), (end, bottom) = centres[parent], centres[child]
+    if bottom < top:  # only in a cycle
+        path = f"M{start} {top}C0 {top} 0 {bottom} {end} {bottom}"
+    else:
+        out, back = (max(-_ROW // 2, min(_ROW // 2, x - trunk)) for x in (start, end))
+        path = f"M{start} {top}H{trunk + out}Q{trunk} {top} {trunk} {top + abs(out)}"
+        path += f"V{bottom - abs(back)}Q{trunk} {bottom} {trunk + back} {bottom}H{end}"
+    return f'<path class="zkp-edge" data-from="{escape(parent)}" data-to="{escape(child)}" d="{path}"/>'
 
 
-def _side(corner: Point, sign: int, size: Point) -> Point:
-    return corner[0] + (size[0] if sign > 0 else 0), corner[1] + size[1] // 2
-
-
-def _bend(start: Point, end: Point, at: Callable[[float, float], str]) -> str:
-    half = (end[0] - start[0]) // 2
-    return f" C{at(start[0] + half, start[1])} {at(end[0] - half, end[1])} {at(*end)}"
-
-
-def _operation(node: Node, corner: str, down: bool) -> str:
-    """The label of the edges into a node, where they meet: up to two lines."""
-    lines = wrap(node.kind, _LABEL_LENGTH, max_lines=2, placeholder=" …")
-    x, y, anchor = (WIDTH // 2 + 8, -12, "start") if down else (-8, HEIGHT // 2 - 8, "end")
-    texts = "".join(
-        f'<text x="{x}" y="{y - 12 * above}" text-anchor="{anchor}">{escape(line)}</text>'
-        for above, line in enumerate(reversed(lines))
-    )
-    return f'<g class="zkp-label" data-to="{escape(node.id)}" transform="translate({corner})">{texts}</g>'
-
-
-def _node(node: Node, corner: str, chain: Lineage | None) -> str:
-    rows = (
-        f"{NOUNS[node.model]}, "
-        if node.model
-        else ""
-        if node.rows is None
-        else f"{'at most ' * node.is_padded}{node.rows:,} rows, "
-    )
-    words = [f"{node.name}, {rows}{node.standing_words}.", without_fences(node.short_text)]
-    words += [without_fences(chain_words(node, chain))] if chain else []
-    words += [f"{len(node.facts)} more said about it."] if node.facts else []
-    label = escape(" ".join(words))
-    foot = (
-        [NOUNS[node.model]]
-        if node.model
-        else []
-        if node.rows is None
-        else [f"{'≤ ' * node.is_padded}{_short(node.rows)} rows"]
-    )
-    if chain == "broken":
-        foot.append("~ upstream")
-    elif chain == "partial":
-        foot.append(f"{len(node.columns) - len(node.unlinked)}/{len(node.columns)} columns")
-    if node.absorbed:
-        foot.append(f"+{len(node.absorbed)} folded")
-    if node.facts:
-        foot.append(count_of(len(node.facts), "fact"))
-    # A nested svg element cuts off what is wider than it.
-    clip = f'<svg x="12" width="{WIDTH - 20}" height="{HEIGHT}">'
-    return (
-        f'<g class="zkp-node zkp-{node.state}{f" zkp-{chain}" if chain else ""}" role="img" '
-        f'data-id="{escape(node.id)}" aria-label="{label}" '
-        f'transform="translate({corner})"><title>{label}</title>{_outline(node)}'
-        f'{clip}<text class="zkp-name" y="18">{escape(_fitting(node.name))}</text>'
-        f'<text class="zkp-state" y="36">{SHAPES[node.state]} {node.state_words}</text>'
-        f'<text class="zkp-foot" y="52">{" · ".join(foot[:2])}</text></svg>'
-        f"{_setup_tag(node) if node.forgeable else ''}</g>"
-    )
-
-
-def _fitting(name: str) -> str:
-    """The name, truncated to fit. ", version 3" is first shortened to " v3", so that more of it remains."""
-    cut = truncate(name)
-    return cut if cut == name else truncate(name.replace(", version ", " v"))
-
-
-def truncate(name: str, room: float = NAME_ROOM) -> str:
-    """The name, cut to the width of that many average letters."""
-    for position, letter in enumerate(name):
-        if letter in "MWmw@%":
-            room -= 1.7
-        else:
-            room -= 1.9 if east_asian_width(letter) in "WF" else 1.2 if letter.isupper() else 1
-        if room < 0:
-            return f"{name[: position - 1]}…"
-    return name
-
-
-def _outline(node: Node) -> str:
-    if node.state == "failed":  # cut corners
-        right, low = WIDTH - 9, HEIGHT - 9
-        return f'<path class="zkp-box" d="M9 0 H{right} l9 9 V{low} l-9 9 H9 l-9 -9 V9 z"/>'
-    box = f'<rect class="zkp-box" width="{WIDTH}" height="{HEIGHT}" rx="{_CORNERS[node.state]}"/>'
+def _dot(node: Node, x: int) -> str:
     if node.state == "committed":
-        return box + f'<path class="zkp-bar" d="M3 3 V{HEIGHT - 3}"/>'
-    return box
+        return f'<rect class="zkp-dot" x="{x - 5.5}" y="4.5" width="11" height="11" rx="1"/>'
+    circle = f'<circle class="zkp-dot" cx="{x}" cy="{_ROW // 2}" r="{_RADIUS}"/>'
+    return circle + _text("zkp-shape", SHAPES[node.state], x)
 
 
-def _setup_word(node: Node) -> str:
-    return "draft" if node.is_draft else "untrusted"
-
-
-def _setup_tag(node: Node) -> str:
-    word = _setup_word(node)
-    width = 34 if node.is_draft else 54
-    left = WIDTH - 6 - width
+def _caption(caption: tuple[str, str], columns: _Columns) -> str:
+    origin, signers = caption
+    room = float(columns.end - columns.name)
+    signers = fitted(signers, room / 2, 11)
+    room -= text_width(f"Source: {signers}", columns.size) + _PADDING
+    origin = fitted(origin, room, columns.size * _BOLD)
+    words = f'Source: <tspan class="zkp-name">{escape(origin)}</tspan>' if origin else "Source"
+    words += f'<tspan class="zkp-quiet" dx="{_PADDING}">{escape(signers)}</tspan>'
     return (
-        f'<g class="zkp-tag zkp-tag-{word}"><rect x="{left}" y="25" width="{width}" height="15" rx="3"/>'
-        f'<text x="{left + width // 2}" y="36" text-anchor="middle">{word}</text></g>'
+        f'<svg x="{columns.name}" y="{-_ROW}" width="{columns.end - columns.name}" height="{_ROW}">'
+        f'<text y="{_BASELINE + 1}">{words}</text></svg>'
+    )
+
+
+def _state_width(node: Node, size: int) -> float:
+    """The room for the word of a step that is not exact. A narrow picture has only its symbol."""
+    if node.state in ("proven", "committed") or size <= 11:
+        return 0
+    return text_width(state_word(node), 11 * _BOLD) + _PADDING
+
+
+def _text(style: str, text: str, x: float) -> str:
+    return f'<text class="{style}" x="{x}" y="{_BASELINE}">{escape(text)}</text>' if text else ""
+
+
+def _clipped(style: str, text: str, start: int, end: int) -> str:
+    """Text in an svg element of its own, which cuts off letters that are wider than their estimate."""
+    return (
+        f'<svg x="{start}" width="{end - start}" height="{_ROW}">{_text(style, text, 0)}</svg>'
+        if text
+        else ""
     )
 
 
 def _short(rows: int) -> str:
-    for size, unit, least in ((10**6, "M", 10**6), (10**3, "k", 10**4)):
-        if rows >= least:
-            return f"{rows / size:.3g}{unit}"
-    return f"{rows:,}"
+    return f"{rows:,}" if rows < 10**6 else f"{rows / 10**6:,.1f}M"

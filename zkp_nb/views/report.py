@@ -62,7 +62,7 @@ from zkp_nb.views.markup import (
     to_html,
 )
 from zkp_nb.views.method import method_view
-from zkp_nb.views.picture import is_strip, legend, page_svg
+from zkp_nb.views.picture import PAGE, graph_svg, is_strip, legend
 from zkp_nb.views.published import all_values
 from zkp_nb.views.summary import summarize
 from zkp_nb.views.traceview import trace_graph
@@ -267,16 +267,12 @@ def _steps(finding: Finding, edges: Mapping[str, ProvenanceEdge]) -> Content:
     return [bullets(actions), whole]
 
 
-def _picture(trace: Trace) -> tuple[str, bool]:
+def _picture(trace: Trace, signers: Mapping[str, Sequence[str]] | None = None) -> tuple[str, bool]:
     """The lineage graph, and whether it is readable in a strip of the first page."""
-    graph = opening_graph(trace_graph(trace))
+    graph = opening_graph(trace_graph(trace, signers))
     if not graph.nodes:
         return "", False
-    try:
-        svg = page_svg(graph)
-    except ImportError:
-        return to_html(quiet(["The picture needs the package quickjs-ng: pip install quickjs-ng."])), True
-    return f"<figure>{svg}{to_html(legend(graph))}</figure>", is_strip(graph)
+    return f"<figure>{to_html(legend(graph))}{graph_svg(graph, PAGE)}</figure>", is_strip(graph)
 
 
 def claims_and_results(trace: Trace) -> Content:

@@ -2,13 +2,17 @@
 
 from __future__ import annotations
 
+from collections.abc import Mapping, Sequence
+from dataclasses import replace
+
 from zkp_nb.util.text import printable
 from zkp_nb.verification.provenance import Answer, Table, Trace
 from zkp_nb.verification.provenance.words import outline_step, remarks, result_origins, sentence_with_status
 from zkp_nb.verification.trust import FORGEABLE
 from zkp_nb.views.cards import Bundle, card, head, warnings
 from zkp_nb.views.folding import opening_graph
-from zkp_nb.views.graph import Graph, Node, columns_of, operations_of, origin_words
+from zkp_nb.views.graph_nodes import Graph, Node, StepFacts, columns_of, origin_words
+from zkp_nb.views.graph_steps import chained_facts, operations_of, step_facts, with_freedoms
 from zkp_nb.views.graphview import graph_parts
 from zkp_nb.views.markup import element, prose
 from zkp_nb.views.picture import graph_svg
@@ -16,12 +20,9 @@ from zkp_nb.views.words import limits
 
 
 def trace_bundle(trace: Trace) -> Bundle:
-    """All forms of a trace; the picture only where QuickJS is installed."""
+    """All forms of a trace."""
     graph = trace_graph(trace)
-    try:
-        picture = graph_svg(opening_graph(graph)) if graph.nodes else ""
-    except ImportError:
-        picture = ""
+    picture = graph_svg(opening_graph(graph)) if graph.nodes else ""
     heads = [
         [
             head(_grade(each), weakest_origin(trace), prose(each.sentence)),
@@ -33,8 +34,15 @@ def trace_bundle(trace: Trace) -> Bundle:
     return {"text/plain": str(trace), "text/html": card(heads, graph_parts(graph, picture), rest)}
 
 
-def trace_graph(trace: Trace) -> Graph:
-    """Tables as nodes, and how they came from each other as edges."""
+def trace_graph(trace: Trace, signers: Mapping[str, Sequence[str]] | None = None) -> Graph:
+    """Tables as nodes, and how they came from each other as edges.
+
+    Args:
+        signers: of a trail, the names of each signed source's signers. Its verdict tells what its setup is worth.
+    """
+    if signers is not None:
+        nodes = (_node(trace, table, False) for table in trace.tables)
+        return Graph(tuple(replace(node, _signers=tuple(signers.get(node.id, ()))) for node in nodes))
     held = (each.file for each in trace.receipts if each.file and each.verdict.origin in FORGEABLE)
     forgeable = {record.srs_id for file in held for record in file.records().values()}
     return Graph(tuple(_node(trace, table, table.record.srs_id in forgeable) for table in trace.tables))
@@ -73,4 +81,16 @@ def _node(trace: Trace, table: Table, forgeable: bool) -> Node:
         )
         if any(step.heading for step in table.steps)
         else (),
+        _step=_facts(trace, table),
     )
+
+
+def _facts(trace: Trace, table: Table) -> StepFacts:
+    """What the steps that made a table say, from its parents through the tables that were made for their proofs."""
+    facts: dict[str, StepFacts] = {}
+    for step in table.steps:
+        for output in step.outputs:
+            own = step_facts(step.statement, step.inputs, output, trace.records)
+            own = with_freedoms(own, step.freedoms, step.weakness or step.doubt or step.reason)
+            facts[output] = chained_facts(own, facts)
+    return facts.get(table.id, StepFacts())

@@ -42,7 +42,7 @@ def trail_report(audit: TrailAudit) -> bytes:
     header = to_html(element("h1", title), quiet([written]), words_banner("unconfirmed", claim))
     manifest = element("span", data_trail=base64.b64encode(audit._manifest.canonical()).decode())
     sections = {
-        "Lineage": report._picture(trace)[0],
+        "Lineage": report._picture(trace, _signers(audit))[0],
         "Steps": to_html(_steps(audit)),
         "Figures": to_html(_figures(audit, has_marks=False)),
         "Signatures": to_html(_statements(audit)),
@@ -74,6 +74,14 @@ def trail_view(audit: TrailAudit, medium: Medium = "page", *, can_ask: bool = Fa
         course,
         folded("Checks", report.checks_table(audit)),
     ]
+
+
+def _signers(audit: TrailAudit) -> dict[str, list[str]]:
+    """The domain or the name of each signer, by the id of the source."""
+    signers: dict[str, list[str]] = {}
+    for statement in (signature.statement for signature in audit._signed.signatures):
+        signers.setdefault(statement.dataset, []).append(statement.domain or statement.key_name)
+    return signers
 
 
 def _steps(audit: TrailAudit) -> Content:

@@ -6,7 +6,8 @@ import type { JSONObject } from '@lumino/coreutils';
 import { Signal } from '@lumino/signaling';
 
 const TARGET = 'zkp_nb.marks';
-const NO_PACKAGE = 'This kernel lacks zkp_nb. Install it there from its source or its wheel, or choose another kernel.';
+const NO_PACKAGE =
+  'This kernel lacks zkp_nb. Install it there from its source or its wheel, or choose another kernel.';
 
 /** Follows the kernel of a session through restarts. It runs no code until `connect` is called. */
 export class KernelLink {

@@ -90,7 +90,7 @@ def calls_in(statements: Sequence[CellStatement], frames: Collection[str]) -> tu
         if statement.reads & derived or any(reading_calls(statement.node)) or not frames:
             derived |= statement.writes
             calls += _statement_calls(statement.node, derived)
-    return tuple(dict.fromkeys(calls))
+    return tuple(call for call in dict.fromkeys(calls) if call != "copy")
 
 
 def _statement_calls(node: ast.AST, frames: Collection[str]) -> Iterator[str]:

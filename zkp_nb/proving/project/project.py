@@ -40,6 +40,7 @@ from zkp_nb.proving.project.publications import PublicationRecord, read_publicat
 from zkp_nb.proving.project.recorder import Recorder
 from zkp_nb.proving.project.setups import Setups
 from zkp_nb.proving.project.step import Chosen, Step
+from zkp_nb.proving.project.weakness import why_weak
 from zkp_nb.proving.project.workspace import Workspace
 from zkp_nb.proving.vault import Vault
 from zkp_nb.proving.vault.step_notes import StepNotes
@@ -48,6 +49,7 @@ from zkp_nb.receipt import Dataset, Receipt, without_project
 from zkp_nb.table.index import omitted_index
 from zkp_nb.table.rounding import as_floats
 from zkp_nb.util.connection import Connection, current_connection, split_addresses
+from zkp_nb.util.reasons import Reason
 from zkp_nb.verification.disclosure.report import Disclosure
 from zkp_nb.verification.known import KnownLogs
 from zkp_nb.verification.openings import AnyOpening, Opening
@@ -462,6 +464,16 @@ class Project:
     def _step_notes(self) -> StepNotes:
         """What the user did to make each dataset."""
         return StepNotes(self._vault)
+
+    def _why_weak(self, index: int) -> Reason:
+        """Why the step of an entry is not exact, with a remedy."""
+        return why_weak(self.workspace, self.receipt(index))
+
+    def _signers_of(self, dataset_id: str) -> tuple[str, ...]:
+        """The names of those who signed one of this project's datasets, or handed it over."""
+        handovers = self.endorser.handovers_of(dataset_id)
+        custodians = (handover.organisation or handover.key.partition("+")[0] for handover in handovers)
+        return tuple(dict.fromkeys([*self._setups.signers_of(dataset_id), *custodians]))
 
     def _publications(self) -> list[PublicationRecord]:
         """The notebooks that were published from this project, the oldest first."""

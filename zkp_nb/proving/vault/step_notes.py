@@ -10,7 +10,7 @@ from dataclasses import asdict, dataclass, fields
 from typing import Final
 
 from zkp_nb.proving.vault.vault import Vault
-from zkp_nb.util.addresses import base_name
+from zkp_nb.util.addresses import base_name, redacted
 
 _PREFIX: Final = "step note "
 
@@ -96,6 +96,11 @@ class StepNotes:
         """Returns a dataset's note from a notebook, or else its newest one."""
         notes = self.all_of(dataset_id)
         return next((note for note in notes if note.notebook == notebook), next(iter(notes), None))
+
+    @staticmethod
+    def of_file(path: str, notebook: str) -> StepNote:
+        """Returns a note for a source of which only the file is known, as for that of a publication."""
+        return StepNote(notebook=notebook, is_source=True, files=(redacted(path),), is_as_read=True)
 
     def all_of(self, dataset_id: str) -> list[StepNote]:
         """Returns a dataset's notes, the newest first. A damaged one is left out, since no proof needs it."""

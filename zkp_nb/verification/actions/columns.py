@@ -7,6 +7,8 @@ from __future__ import annotations
 
 from collections.abc import Iterator, Mapping, Sequence
 from dataclasses import dataclass, field
+from functools import cached_property
+from itertools import zip_longest
 from typing import Final, NamedTuple
 
 from zkp_nb.circuits.naming import fence
@@ -42,7 +44,6 @@ _CHANGES: Final = {
 
 _FILLED: Final = "Filled missing values"
 
-_WHITESPACE: Final = frozenset(" \t\n\r\x0b\x0c\xa0")
 _ZERO, _ONE = (Literal(type="number", value=digit) for digit in "01")
 
 
@@ -50,7 +51,7 @@ _ZERO, _ONE = (Literal(type="number", value=digit) for digit in "01")
 class _Group:
     """The columns of one sentence, and for indicators the value that each stands for."""
 
-    names: list[str] = field(default_factory=list)
+    columns: list[str] = field(default_factory=list)
     values: list[str] = field(default_factory=list)
     is_new: bool = False
 
@@ -67,13 +68,28 @@ class ColumnActions:
 
     def labels(self) -> Iterator[str]:
         """Yields the actions in two or three words each, without names or constants."""
-        groups, dropped = self._changes()
+        groups, dropped = self._changes
         for steps, group in groups.items():
             verb = "Added" if group.is_new else "Changed"
             yield from (wording.label or f"{verb} columns" for wording in steps)
         if dropped:
-            yield "Dropped columns"
+            yield (
+                "Dropped columns" if groups or len(dropped) <= len(self._rows.columns) else "Selected columns"
+            )
 
+    def by_column(self) -> dict[str, str]:
+        """Returns a clause for each new or changed column, by its name."""
+        clauses = {}
+        for steps, group in self._changes[0].items():
+            for name, value in zip_longest(group.columns, group.values, fillvalue=""):
+                parts = (
+                    before + (fence(name) if after or before.endswith(" ") else "") + after + value
+                    for before, after, _ in steps
+                )
+                clauses[name] = ", then ".join(parts)
+        return clauses
+
+    @cached_property
     def _changes(self) -> tuple[dict[tuple[Wording, ...], _Group], list[str]]:
         """The new and changed columns by their wordings, and the names of the dropped ones."""
         columns, own = self._rows.columns, self._rows.own
@@ -92,7 +108,7 @@ class ColumnActions:
             else:
                 wordings = self._column_wordings(name, expr)
             group = groups.setdefault(tuple(wordings), _Group())
-            group.names.append(fence(name))
+            group.columns.append(name)
             group.values += [value] if value else []
             group.is_new = name not in own
         return groups, [*dropped.values()]
@@ -100,16 +116,16 @@ class ColumnActions:
     def __iter__(self) -> Iterator[str]:
         columns, own = self._rows.columns, self._rows.own
         same = [name for name, expr in columns.items() if own.get(name) == expr]
-        groups, dropped = self._changes()
+        groups, dropped = self._changes
         for steps, group in groups.items():
             for before, after, _ in steps:
-                names = short_list(group.names) if after or before.endswith(" ") else ""
+                names = short_list(map(fence, group.columns)) if after or before.endswith(" ") else ""
                 values = (
                     short_list(group.values) + ", respectively" * (len(group.values) > 1)
                     if group.values
                     else ""
                 )
-                suffix = ", each" * (len(group.names) > 1 and after.startswith(" with its "))
+                suffix = ", each" * (len(group.columns) > 1 and after.startswith(" with its "))
                 yield before + names + suffix + after + values
         changed = {name for name in own.keys() & columns.keys() if own[name] != columns[name]}
         if any(
@@ -175,9 +191,7 @@ class ColumnActions:
         match expr:
             case Call(function=function, args=(inner,)) if function in _CHANGES:
                 return inner, _CHANGES[function]
-            case Call(function="trim", args=(inner, Literal(type="string", value=characters))) if {
-                *characters
-            } >= _WHITESPACE and characters.isspace():
+            case Call(function="trim", args=(inner, characters)) if characters == self._formulas.whitespace:
                 return inner, Wording("stripped whitespace from ", label="Stripped whitespace")
             case Call(
                 function="round" | "round_even", args=(inner, Literal(type="number", value=digits))
@@ -196,6 +210,12 @@ class ColumnActions:
                 is_median = measure.function == "quantile" and measure.fraction == "0.5"
                 if noun := "median" if is_median else _STATISTICS.get(measure.function):
                     return inner, Wording("filled missing ", f" with its {noun}{where}", _FILLED)
+            case Call(function="-", args=(number, one)) if one == _ONE:
+                leaf = self._formulas.leaf(number)
+                if leaf and leaf.encodes:
+                    return leaf.encodes, Wording(
+                        "encoded ", f" as {leaf.meaning}, from 0", "Encoded categories"
+                    )
             case Call(function="/", args=(Call(function="-", args=(inner, centre)), scale)):
                 return self._match_scaling(inner, centre, scale)
         return None

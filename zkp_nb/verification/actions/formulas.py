@@ -15,7 +15,7 @@ from zkp_nb.circuits.naming import fence
 from zkp_nb.circuits.wording import listed
 from zkp_nb.formats.plan.conditions import is_check
 from zkp_nb.formats.plan.expression_text import Sql, to_sql
-from zkp_nb.formats.plan.expressions import TRUE, Call, Column, Expr, call, nodes_of, walk
+from zkp_nb.formats.plan.expressions import TRUE, Call, Column, Expr, Literal, call, nodes_of, walk
 from zkp_nb.formats.plan.operators import Measure, SortKey
 from zkp_nb.formats.plan.recursion import cache_recursion
 
@@ -29,6 +29,8 @@ _MAX_NODES: Final = 120
 """The most nodes in an expression. Inlining columns could otherwise make it grow exponentially."""
 
 _MAX_LISTED: Final = 12
+_WHITESPACE: Final = frozenset(" \t\n\r\x0b\x0c\xa0")
+_TRIMS: Final = ("trim", "ltrim", "rtrim")
 _SQL_QUOTES: Final = re.compile(r"""(['"])(.*?)\1""")
 _WORD: Final = re.compile(r"(?:`[^`]*`|[^ `])+")
 
@@ -45,6 +47,7 @@ class Leaf:
         scopes: the rows among which `text` needs no explanation; see `Formulas.scope_notes`.
         meaning: the explanation, such as "over `sales`"; "" if it never needs one.
         reads: the leaves that it is computed from.
+        encodes: if it numbers the categories of a value, that value. Its `meaning` then tells which categories.
     """
 
     text: str
@@ -55,6 +58,7 @@ class Leaf:
     scopes: frozenset[object] = frozenset()
     meaning: str = ""
     reads: Sequence[Leaf] = field(default=(), repr=False)
+    encodes: Expr | None = None
 
     def is_clear_in(self, scopes: frozenset[object]) -> bool:
         """Whether its text needs no explanation in a sentence about these rows."""
@@ -66,6 +70,8 @@ class Formulas:
 
     def __init__(self) -> None:
         self._leaves: dict[str, Leaf] = {}
+        self.whitespace = self.add(Leaf("whitespace()"))
+        """Stands for the dozens of characters that `str.strip()` removes."""
 
     def add(self, leaf: Leaf) -> Column:
         """The column that stands for a new leaf."""
@@ -101,6 +107,8 @@ class Formulas:
         if is_check(expr) and expr.args[1] != TRUE:
             return self.inline(expr.args[1], columns)
         args = [self.inline(arg, columns) for arg in expr.args]
+        if expr.function in _TRIMS and len(args) == 2 and _is_whitespace(args[1]):
+            args[1] = self.whitespace
         whole = call(expr.function, *args)
         if next(islice(nodes_of(whole), _MAX_NODES, None), None) is None:
             return whole
@@ -142,6 +150,11 @@ class Formulas:
                 groups.setdefault(leaf.meaning, {})[code_span(label.text)] = None
         clauses = [f"{short_list(labels)} {meaning}" for meaning, labels in groups.items()]
         return f", with {truncate(', and '.join(clauses))}" if clauses else ""
+
+
+def _is_whitespace(expr: Expr) -> bool:
+    """Whether it is a string of all common whitespace characters, and no others."""
+    return isinstance(expr, Literal) and {*expr.value} >= _WHITESPACE and expr.value.isspace()
 
 
 def code_span(sql: str) -> str:

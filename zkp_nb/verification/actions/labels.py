@@ -2,9 +2,12 @@
 
 from __future__ import annotations
 
+from collections.abc import Mapping, Sequence
 from typing import Final
 
 from zkp_nb.circuits.statement import Records, Statement
+from zkp_nb.circuits.wording import names_of
+from zkp_nb.util.shared_work import shared_by
 
 NOT_PROVEN: Final = "Changed without a proof"
 """The label of an asserted step."""
@@ -50,6 +53,11 @@ _KINDS: Final = {
 }
 _LABELS: Final = {kind: label for label, kinds in _KINDS.items() for kind in kinds}
 
+REGROUPING: Final = frozenset(
+    {"Aggregated rows", "Fitted a regression", "Pivoted the table", "Stacked rows", "Trained a model"}
+)
+"""The labels of steps whose rows are not those of their input, so that fewer rows do not mean dropped ones."""
+
 _MAX_JOINED: Final = 3
 
 
@@ -61,30 +69,41 @@ def step_labels(statement: Statement, records: Records) -> tuple[str, ...]:
     labels: list[str] = []
     for part in statement.parts:
         if part.outputs:
-            labels += _plan_labels(part, records) if part.kind == "plan" else [_kind_label(part)]
+            labels += _plan_summary(part, records)[0] if part.kind == "plan" else [_kind_label(part)]
     return tuple(dict.fromkeys(labels))
 
 
 def step_label(statement: Statement, records: Records) -> str:
     """Returns a statement's labels as one phrase, such as "Removed duplicates, added columns"."""
-    labels = step_labels(statement, records)
+    return joined_labels(step_labels(statement, records))
+
+
+def joined_labels(labels: Sequence[str]) -> str:
+    """Returns the first few labels as one phrase."""
     shown = [*labels[:1], *(label.lower() for label in labels[1:_MAX_JOINED])]
     return ", ".join(shown) + (", and more" if len(labels) > _MAX_JOINED else "")
+
+
+def column_sentences(step: Statement, records: Records) -> Mapping[str, str]:
+    """Returns how a step computes each new or changed column of its output; nothing unless it has a plan."""
+    return _plan_summary(step, records)[1] if step.is_plan and step.kind != "trained" else {}
 
 
 def _kind_label(step: Statement) -> str:
     return _LABELS.get(step.kind) or step.kind.replace("-", " ").capitalize()
 
 
-def _plan_labels(step: Statement, records: Records) -> list[str]:
+@shared_by(lambda step, records: step.canonical())  # The ids in a statement fix the records of its tables.
+def _plan_summary(step: Statement, records: Records) -> tuple[list[str], dict[str, str]]:
     # Imported on first use: building the classes of plans takes time.
     from zkp_nb.circuits.plans.statement import PlanStatement
     from zkp_nb.formats.plan.operators import tables_of
-    from zkp_nb.verification.actions.plans import plan_labels
+    from zkp_nb.verification.actions.plans import plan_summary
 
     assert isinstance(step, PlanStatement)
-    tables = {
-        table: records[dataset] for table, dataset in zip(tables_of(step.plan), step.inputs, strict=True)
-    }
+    ids = dict(zip(tables_of(step.plan), step.inputs, strict=True))
+    tables = {table: records[dataset] for table, dataset in ids.items()}
+    names = names_of({dataset: records[dataset] for dataset in step.inputs})
     outputs = [column.name for column in records[step.outputs[0]].columns]
-    return plan_labels(step.plan, tables, outputs) or ["Copied the table"]
+    labels, sentences = plan_summary(step.plan, tables, {table: names[ids[table]] for table in ids}, outputs)
+    return labels or ["Copied the table"], sentences

@@ -62,7 +62,7 @@ def plan_actions(
     if is_free_numbering(plan):
         return ["Numbered the rows in an order that the prover chose."]
     reader = Reader(records, names)
-    if (read := read_plan(plan, reader, outputs)) is None:
+    if (read := _read_plan(plan, reader, outputs)) is None:
         return ["Ran a query that is too long to summarize."]
     rows, result = read
     sort = top_sort(plan)
@@ -76,13 +76,15 @@ def plan_actions(
     return [*map(as_sentence, clauses)]
 
 
-def plan_labels(plan: Plan, records: Mapping[str, DatasetRecord], outputs: Sequence[str]) -> list[str]:
-    """Returns what a plan does, in two or three words for each kind of action. See `plan_actions`."""
+def plan_summary(
+    plan: Plan, records: Mapping[str, DatasetRecord], names: Mapping[str, str], outputs: Sequence[str]
+) -> tuple[list[str], dict[str, str]]:
+    """Returns the labels of a plan's actions, and a sentence for each new or changed column. See `plan_actions`."""
     if is_free_numbering(plan):
-        return ["Shuffled rows"]
-    reader = Reader(records, {table: table for table in records})
-    if (read := read_plan(plan, reader, outputs)) is None:
-        return ["Ran a long query"]
+        return ["Shuffled rows"], {}
+    reader = Reader(records, names)
+    if (read := _read_plan(plan, reader, outputs)) is None:
+        return ["Ran a long query"], {}
     rows, result = read
     labels = [*rows.labels]
     sort = top_sort(plan)
@@ -91,12 +93,13 @@ def plan_labels(plan: Plan, records: Mapping[str, DatasetRecord], outputs: Seque
         labels += [] if "Sampled rows" in labels else ["Shuffled rows"]
     elif keys and not rows.is_grouped and "Joined tables" not in labels and "Stacked rows" not in labels:
         labels.append("Sorted rows")
+    columns = ColumnActions(reader, result, _model_columns(plan, records, outputs))
     if not rows.is_grouped:
-        labels += ColumnActions(reader, result, _model_columns(plan, records, outputs)).labels()
-    return labels
+        labels += columns.labels()
+    return labels, {name: as_sentence(clause) for name, clause in columns.by_column().items()}
 
 
-def read_plan(plan: Plan, reader: Reader, outputs: Sequence[str]) -> tuple[Relation, Relation] | None:
+def _read_plan(plan: Plan, reader: Reader, outputs: Sequence[str]) -> tuple[Relation, Relation] | None:
     """Returns the rows that a plan sorts, and its result with these names; None if the plan is too long to read."""
     if fold(plan, lambda _, sizes: 1 + sum(sizes))[plan] > _MAX_OPERATORS:
         return None

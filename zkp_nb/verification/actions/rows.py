@@ -20,6 +20,7 @@ from zkp_nb.formats.plan.expressions import (
     Literal,
     all_of,
     call,
+    columns_of,
     conjuncts,
     has_call,
 )
@@ -55,6 +56,7 @@ class Relation:
         own: the columns of the first table, by name; after an aggregate, the columns that are its keys.
         order: the keys by which the rows are in the order of the inputs.
         marks: tokens of the last aggregate and union, whose leaves need no explanation here.
+        unique_by: the keys of its last aggregate, unless a later join may repeat them.
         is_single: it has exactly one row.
     """
 
@@ -66,6 +68,7 @@ class Relation:
     actions: tuple[str, ...] = ()
     labels: tuple[str, ...] = ()
     marks: frozenset[object] = frozenset()
+    unique_by: tuple[Expr, ...] = ()
     is_grouped: bool = False
     is_single: bool = False
 
@@ -345,6 +348,7 @@ class Reader:
             },
             order=(),
             marks=frozenset([mark, *(token for token in rows.marks if isinstance(token, Leaf))]),
+            unique_by=tuple(keys.values()),
             is_grouped=True,
             is_single=not keys,
         )
@@ -387,6 +391,7 @@ class Reader:
             own={},
             order=(),
             marks=scopes,
+            unique_by=(),
             is_grouped=True,
             is_single=False,
         )
@@ -406,6 +411,8 @@ class Reader:
         left, right = self.read(plan.left), self.read(plan.right)
         if plan.on == TRUE and plan.how in ("inner", "left") and right.is_single and right.is_grouped:
             return replace(left, columns={**left.columns, **right.columns})
+        if codes := self._category_columns(plan, left, right):
+            return replace(left, columns={**left.columns, **codes})
         tables, other = self._alias_join_tables(left, right)
         on = self.formulas.inline(plan.on, {**left.columns, **right.columns})
         actions = left.actions
@@ -430,8 +437,53 @@ class Reader:
         }
         order = left.order + (() if right.is_single else right.order)
         return replace(
-            left, columns=columns, tables=tables, order=order, actions=actions, labels=labels, is_single=False
+            left,
+            columns=columns,
+            tables=tables,
+            order=order,
+            actions=actions,
+            labels=labels,
+            unique_by=(),
+            is_single=False,
         )
+
+    def _category_columns(self, plan: op.Join, left: Relation, right: Relation) -> dict[str, Expr]:
+        """The right side's columns, if a join only looks up the number of a category, as an encoder does.
+
+        Such a join neither drops nor repeats a row, so it needs no action. The result is empty for any other.
+        """
+        if plan.how != "left" or len(right.unique_by) != 1:
+            return {}
+        (key,) = right.unique_by
+        on = plan.on
+        if not (isinstance(on, Call) and on.function in ("=", "not_distinct") and len(on.args) == 2):
+            return {}
+        own, other = on.args
+        if not (isinstance(other, Column) and right.columns.get(other.name) == key):
+            return {}
+        if not columns_of(own) <= left.columns.keys():
+            return {}
+        if not all(expr == key or self._is_rank_of(expr, key, right) for expr in right.columns.values()):
+            return {}
+        value = self.formulas.inline(own, left.columns)
+        text, reads = self.formulas.sql(value), self.formulas.leaves(value, key)
+        if any(leaf.meaning for leaf in reads):
+            return {}
+        categories = f"among the sorted values of {self.formulas.code_spans(key)[0]} in {right.phrase}"
+        if on.function == "not_distinct":
+            categories += ", where missing is a value too"
+        number = Leaf(f"category({text})", meaning=f"its place {categories}", reads=reads, encodes=value)
+        match = Leaf(f"matched({text})", meaning=f"the value itself if it is {categories}", reads=reads)
+        return {
+            name: self.formulas.add(match if expr == key else number) for name, expr in right.columns.items()
+        }
+
+    def _is_rank_of(self, expr: Expr, key: Expr, rows: Relation) -> bool:
+        """Whether an expression numbers these very rows in the ascending order of a key."""
+        leaf = self.formulas.leaf(expr)
+        if leaf is None or leaf.measure is None or leaf.partition or not leaf.is_clear_in(rows.scopes):
+            return False
+        return leaf.measure.function == "row_number" and leaf.measure.order == (op.SortKey(expr=key),)
 
     def _alias_join_tables(self, left: Relation, right: Relation) -> tuple[dict[str, Sequence[Leaf]], str]:
         """The tables of a join, and the phrase for its right side, whose ambiguous columns get their table's name."""

@@ -77,19 +77,6 @@ def curves_by(operations: Any) -> None:
     Bn254.arithmetic = CompiledArithmetic(operations)
 
 
-def graphs_by(layout: Callable[[str], str]) -> None:
-    """Has the browser's own JavaScript place the nodes of a graph, as QuickJS does elsewhere."""
-
-    class Context:
-        def eval(self, source: str) -> None:
-            """The page has these sources already."""
-
-        def get(self, _: str) -> Callable[[str], str]:
-            return layout
-
-    _module("quickjs", Context=Context)
-
-
 def _module(name: str, **content: object) -> None:
     module = ModuleType(name)
     module.__path__ = []

@@ -26,8 +26,6 @@ const tasks = {
     inside = python.pyimport("zkp_nb.views.page.inside");
     inside.preload();
     inside.signatures_by(python.pyimport("ecdsa"));
-    const scripts = ["dagre.min.js", "layout.js"].map((name) => text(`page/zkp_nb/views/static/${name}`));
-    inside.graphs_by((await module(`${scripts.join(";")}; export { layout };`)).layout);
     graphScript = text("page/zkp_nb/views/static/graph.js");
     await module(text("mcl.js")); // which sets `self.mcl`
     const { arithmetic } = await module(text("page/zkp_nb/views/page/arithmetic.js"));

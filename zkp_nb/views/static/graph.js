@@ -1,339 +1,470 @@
-// Shows a graph: the picture that the kernel drew or a list, with zoom, search, folding, arrow keys and a details panel.
+// Shows a graph: the picture that the kernel drew, with search, arrow keys, details, and the way of a column.
 //
-//   const shown = showGraph(element, { svg, nodes }, { saveReceipt: (entry) => ... });
-//   shown.update({ svg, nodes });   // from then on
+//   const shown = showGraph(element, graph, { saveReceipt: (entry) => ..., goToCell: (id) => ... });
+//   shown.update(graph);   // from then on
 //   shown.remove();
 //
-// The JSON is that of `graph_json` in graphview.py. The widget below and the side panel of the JupyterLab
-// extension both use this. Text from the kernel enters the page as text only; the picture is parsed as XML,
+// The JSON is that of `graph_json` in graphview.py. The widget below, the side panel of the JupyterLab extension and
+// the verifier page all use this. Text from the kernel enters the page as text only; the picture is parsed as XML,
 // and was escaped where it was made.
 
-const MARGIN = 14; // of the picture, in pixels
-const READABLE = 0.7; // the least scale at which a graph opens whole
-const FAR = 0.45; // below this scale only names are drawn
-const SCROLLBAR = 17; // pixels
-const ZOOM_STEP = 1.4;
-const MAX_SCALE = 2;
+const WIDE = 640; // as in picture.py
+const BESIDE = 920; // the least width with the details beside the picture
+const MAX_LISTED = 40;
+const LETTER = 7.4; // pixels of a bold letter in the picture
 
-export function showGraph(element, graph, { saveReceipt, listAbove = Infinity, fitsWidth = false } = {}) {
+export function showGraph(element, graph, { saveReceipt, goToCell, hasCells = () => true } = {}) {
   const frame = add(element, "div", "zkp-graph-frame");
   const tools = add(frame, "div", "zkp-graph-tools");
   const search = add(tools, "input");
-  Object.assign(search, { type: "search", placeholder: "Find a frame, column or operation", ariaLabel: "Find a frame" });
+  Object.assign(search, { type: "search", placeholder: "Find a frame, step or column", ariaLabel: "Find a frame, step or column" });
   const found = add(tools, "span");
   found.setAttribute("aria-live", "polite");
+  const legend = add(frame, "div", "zkp-graph-legend");
   const box = add(frame, "div", "zkp-graph-box");
-  const list = add(frame, "div", "zkp-graph-list");
-  list.setAttribute("role", "group");
-  list.ariaLabel = "Frames, oldest first";
-  const legend = add(frame, "div");
-  keepKeys(element);
-  const panel = add(element, "div", "zkp-graph-panel");
+  const panel = add(frame, "div", "zkp-graph-panel");
   panel.setAttribute("role", "region");
   panel.setAttribute("aria-label", "About the chosen frame");
+  panel.tabIndex = -1;
   const news = add(element, "div", "zkp-graph-news");
   news.setAttribute("role", "status");
+  keepKeys(element);
+  let nodes = indexed(graph.nodes);
+  let rows = new Map(); // by id, also those of the nodes that are folded into a row
   let chosen = null;
+  let column = null; // the number of the chosen node's column that is followed
   let told = null;
-  let folding = null; // what the user chose, if anything
-  let listing = null; // likewise
+  let drawn = null;
   let matches = [];
+  const shows = { everyStep: false, others: false };
 
-  const isTooWide = () => fitsWidth && element.offsetWidth > 0 && element.offsetWidth < FAR * widthOf(graph.folded && graph.opens_folded ? graph.folded : graph);
-  let opensAsList = false; // decided when it is drawn, so that it does not change with the panel's width
-  const isList = () => listing ?? opensAsList;
-  const isFolded = () => Boolean(graph.folded) && (folding ?? (graph.opens_folded && !isList()));
-  const shown = () => (isFolded() ? graph.folded : graph);
-  const nodes = () => [...frame.querySelectorAll(".zkp-node")];
-  const current = () => frame.querySelector('.zkp-node[aria-pressed="true"]') ?? nodes().at(-1);
-  const reveal = (node, readable) => (isList() ? node?.scrollIntoView({ block: "nearest" }) : view.reveal(node, readable));
+  const scope = () => (graph.own && !shows.others ? graph.own : graph);
+  const allRows = () => [...box.querySelectorAll(".zkp-node")];
+  const searchWords = () => search.value.toLowerCase().split(/\s+/).filter(Boolean);
 
-  function tool(text, label, act) {
+  function toggle(text, key) {
     const button = add(tools, "button", "", text);
-    button.ariaLabel = button.title = label;
-    button.addEventListener("click", act);
+    button.addEventListener("click", () => {
+      shows[key] = !shows[key];
+      draw();
+    });
     return button;
   }
-  const asList = tool("List", "List the frames", () => {
-    listing = !isList();
-    draw();
-    reveal(current());
-  });
-  const fold = tool("Fold", "Fold versions and steps", () => {
-    folding = !isFolded();
-    draw();
-    reveal(current());
-  });
-  const zoomOut = tool("−", "Zoom out", () => view.zoom(1 / ZOOM_STEP));
-  const zoomIn = tool("+", "Zoom in", () => view.zoom(ZOOM_STEP));
-  const fit = tool("Fit", "Fit the whole graph", () => view.toggleFit());
-  const view = viewport(box, current, fitsWidth, (whole) => fit.setAttribute("aria-pressed", String(whole)));
+  const everyStep = toggle("Every step", "everyStep");
+  const others = toggle("Other notebooks", "others");
 
-  function choose(id) {
-    chosen = id;
-    mark();
-    tell();
+  function choose(id, number = null) {
+    chosen = nodes.has(id) ? id : null;
+    column = chosen === null ? null : number;
+    const way = column === null ? null : followColumn(nodes, chosen, column);
+    frame.classList.toggle("zkp-chosen", chosen !== null || searchWords().length > 0);
+    light(way);
+    tell(way);
   }
 
-  // Dims what does not match the search or, without one, what is not in the lineage of the chosen frame.
-  function mark() {
-    const words = search.value.toLowerCase().split(/\s+/).filter(Boolean);
-    matches = words.length ? matching(shown().nodes, words) : [];
-    const lit = words.length ? new Set(matches) : lineage(shown().nodes, chosen);
-    for (const each of frame.querySelectorAll(".zkp-node, .zkp-edge, .zkp-label")) {
-      const { id, from, to } = each.dataset;
-      each.classList.toggle("zkp-dimmed", lit !== null && [id, from, to].some((end) => end && !lit.has(end)));
-      each.classList.toggle("zkp-match", words.length > 0 && lit.has(id));
-      if (id) each.setAttribute("aria-pressed", String(id === chosen));
+  // Dims what is not on the way of the column, does not match the search, or is not in the chosen frame's lineage.
+  function light(way) {
+    const words = searchWords();
+    matches = words.length ? matching(scope().ids.map((id) => nodes.get(id)), words) : [];
+    const ids = way ? [...way.back.keys(), ...way.forward.keys()] : words.length ? matches : chosen && lineage(nodes, chosen);
+    const lit = ids && new Set([...ids].map((id) => rows.get(id)));
+    for (const row of allRows()) {
+      const id = row.dataset.id;
+      row.classList.toggle("zkp-dimmed", Boolean(lit) && !lit.has(row));
+      row.classList.toggle("zkp-match", (Boolean(way) || words.length > 0) && lit.has(row));
+      row.setAttribute("aria-pressed", String(row === rows.get(chosen)));
+      const numbers = way?.back.get(id) ?? way?.forward.get(id);
+      showColumns(row, numbers && [...numbers].map((number) => nodes.get(id).columns[number][0]));
+    }
+    for (const edge of box.querySelectorAll(".zkp-edge")) {
+      const isLit = !lit || (lit.has(rows.get(edge.dataset.from)) && lit.has(rows.get(edge.dataset.to)));
+      edge.classList.toggle("zkp-dimmed", !isLit);
     }
     const at = matches.indexOf(chosen) + 1;
     found.textContent = !words.length ? "" : at ? `${at} of ${matches.length}` : `${matches.length} found`;
   }
 
+  function tell(way) {
+    const node = nodes.get(chosen);
+    const folded = (rows.get(chosen)?.dataset.holds?.split(" ") ?? []).map((id) => nodes.get(id));
+    // What has not changed stays as it is, and with it the focus and a click that is half done.
+    const now = JSON.stringify([node ?? [scope().overview, graph.note, search.value], column, folded.length, nodes.size]);
+    if (now === told) return;
+    told = now;
+    const focused = panel.querySelector(":focus")?.textContent;
+    panel.replaceChildren();
+    if (way) tellColumn(panel, nodes, node, column, way);
+    else if (node) tellNode(node, folded);
+    else tellOverview();
+    for (const time of panel.querySelectorAll("time")) time.textContent = localTime(time.textContent);
+    if (focused === undefined) return;
+    const same = [...panel.querySelectorAll("button")].find((button) => button.textContent === focused);
+    (same ?? panel).focus({ preventScroll: true });
+  }
+
+  function tellOverview() {
+    const words = searchWords();
+    const columns = words.length ? columnsNamed(scope().ids.map((id) => nodes.get(id)), words) : [];
+    if (columns.length) {
+      add(panel, "h4", "", "Follow a column");
+      chips(panel, columns, ([node, number]) => [node.columns[number][0], node.id, number]);
+    } else {
+      for (const part of scope().overview) build(panel, part);
+    }
+    add(panel, "p", "zkp-graph-quiet", graph.nodes.length ? "Choose a row for its code, its columns and what depends on it." : "Nothing is committed yet.");
+    if (graph.note) add(panel, "p", "", graph.note);
+  }
+
+  function tellNode(node, folded) {
+    link(add(panel, "p", "zkp-graph-back"), "← Overview", "");
+    for (const part of node.head) build(panel, part);
+    const actions = add(panel, "p", "zkp-graph-actions");
+    if (node.cell_id && goToCell && hasCells()) add(actions, "button", "", "Go to its cell").onclick = () => goToCell(node.cell_id);
+    if (node.entry !== null && saveReceipt) {
+      add(actions, "button", "", `Save receipt of entry ${node.entry}`).onclick = () => saveReceipt(node.entry);
+    }
+    const relatives = [...lineage(nodes, node.id)].filter((id) => id !== node.id).map((id) => nodes.get(id));
+    const later = reached([node.id], (id) => nodes.get(id).children);
+    const dependents = () => tellFrames(panel, "Depends on it", relatives.filter((other) => later.has(other.id)));
+    if (!node.parents.length) dependents();
+    for (const part of node.text) build(panel, part);
+    if (folded.length) {
+      add(panel, "h4", "", "Steps in this row");
+      chips(panel, [...folded, nodes.get(rows.get(node.id).dataset.id)], (step) => [step.step, step.id]);
+    }
+    if (node.columns.length) {
+      add(panel, "h4", "", "Follow a column");
+      const numbers = [...node.columns.keys()];
+      const computed = (number) => Number(Boolean(node.flow.columns[number]?.[2]));
+      numbers.sort((a, b) => computed(b) - computed(a));
+      chips(panel, numbers, (number) => [node.columns[number][0], node.id, number, node.columns[number][1]]);
+    }
+    const sources = relatives.filter((other) => !other.parents.length && !later.has(other.id));
+    if (sources.length) {
+      add(panel, "h4", "", "Comes from");
+      chips(panel, sources, (source) => [source.origin || source.variable, source.id]);
+    }
+    if (node.parents.length) dependents();
+    for (const part of node.foot) build(panel, part);
+  }
+
+  function go(id, number = null) {
+    choose(id, number);
+    panel.scrollTop = 0;
+    const row = rows.get(chosen);
+    if (!row) return;
+    enter(row);
+    reveal(row);
+  }
+
+  // Scrolls only the picture, and never the notebook around it.
+  function reveal(row) {
+    const [at, seen] = [row.getBoundingClientRect(), box.getBoundingClientRect()];
+    if (at.top < seen.top || at.bottom > seen.bottom) box.scrollBy(0, at.top + at.height / 2 - seen.top - seen.height / 2);
+  }
+
+  // One stop for the Tab key, however many frames there are; arrow keys go from row to row.
+  function enter(row) {
+    box.querySelector('.zkp-node[tabindex="0"]')?.setAttribute("tabindex", "-1");
+    row?.setAttribute("tabindex", "0");
+  }
+
+  function neighbour(row, key) {
+    const all = allRows();
+    const node = nodes.get(row.dataset.id);
+    const first = (ids) => ids.map((id) => rows.get(id)).find((other) => other && other !== row);
+    const held = (row.dataset.holds?.split(" ") ?? []).flatMap((id) => nodes.get(id).parents);
+    return {
+      ArrowUp: all[all.indexOf(row) - 1],
+      ArrowDown: all[all.indexOf(row) + 1],
+      ArrowLeft: first([...held, ...node.parents]),
+      ArrowRight: first(node.children),
+      Home: all[0],
+      End: all.at(-1),
+      "/": search,
+    }[key];
+  }
+
   search.addEventListener("input", () => {
-    mark();
-    reveal(nodes().find((node) => node.dataset.id === matches[0]));
+    choose(null);
+    if (rows.has(matches[0])) reveal(rows.get(matches[0]));
   });
   search.addEventListener("keydown", (event) => {
     if (event.key !== "Enter" || !matches.length) return;
     const at = matches.indexOf(chosen);
-    choose(matches.at(event.shiftKey ? Math.max(at, 0) - 1 : (at + 1) % matches.length));
-    enter(current());
-    reveal(current(), true);
+    go(matches.at(event.shiftKey ? Math.max(at, 0) - 1 : (at + 1) % matches.length));
   });
   box.addEventListener("click", (event) => {
-    if (!event.target.closest(".zkp-node") && !view.wasDragged()) choose(null);
+    const row = event.target.closest(".zkp-node");
+    row?.focus({ preventScroll: true });
+    go(row?.dataset.id);
+  });
+  box.addEventListener("focusin", (event) => event.target.matches(".zkp-node") && enter(event.target));
+  box.addEventListener("keydown", (event) => {
+    const row = event.target.closest(".zkp-node");
+    if (!row || isShortcut(event)) return;
+    if (event.key === "Enter" || event.key === " ") go(row.dataset.id);
+    else if (/^(Arrow|Home|End|\/)/.test(event.key)) neighbour(row, event.key)?.focus();
+    else return;
+    event.preventDefault();
+  });
+  panel.addEventListener("click", (event) => {
+    const target = event.target.closest("[data-node]")?.dataset;
+    if (target) go(target.node, target.column === undefined ? null : Number(target.column));
+  });
+  frame.addEventListener("keydown", (event) => {
+    if (event.key !== "Escape" || event.target === search) return;
+    if (panel.contains(event.target)) box.querySelector('.zkp-node[tabindex="0"]')?.focus({ preventScroll: true });
+    choose(null);
   });
 
-  function tell() {
-    const node = shown().nodes.find((each) => each.id === chosen);
-    // What has not changed stays as it is, and with it the focus and a click that is half done.
-    const now = JSON.stringify(node ?? [graph.nodes.length, graph.note]);
-    if (now === told) return;
-    told = now;
-    const focused = panel.querySelector(":focus") !== null;
-    panel.replaceChildren();
-    if (!node) {
-      add(panel, "p", "", graph.nodes.length ? "Choose a frame to see what is said about it." : "Nothing is committed yet.");
-      if (graph.note) add(panel, "p", "", graph.note);
-      return;
-    }
-    const head = add(panel, "p");
-    add(head, "strong", "", node.name);
-    add(head, "span", "", ` ${node.state}${node.rows === null ? "" : `, ${node.rows} rows`}`);
-    for (const each of node.text) build(panel, each);
-    if (node.entry !== null && saveReceipt) {
-      const button = add(add(panel, "p"), "button", "", `Save receipt of entry ${node.entry}`);
-      button.addEventListener("click", () => saveReceipt(node.entry));
-      if (focused) button.focus({ preventScroll: true });
-    }
-    if (node.columns.length) columnsOf(node, add(add(panel, "div", "zkp-graph-columns"), "table"));
-  }
-
-  // One stop for the Tab key, however many frames there are; arrow keys go from frame to frame.
-  function enter(node) {
-    for (const each of nodes()) each.setAttribute("tabindex", each === node ? "0" : "-1");
-  }
-
-  function onKey(event, node) {
-    if (isShortcut(event)) return;
-    const all = nodes();
-    let next = null;
-    if (event.key === "Enter" || event.key === " ") choose(node.dataset.id);
-    else if (event.key === "Escape") choose(null);
-    else if (isList() && "+=-0".includes(event.key)) return;
-    else if (event.key === "+" || event.key === "=") view.zoom(ZOOM_STEP);
-    else if (event.key === "-") view.zoom(1 / ZOOM_STEP);
-    else if (event.key === "0") view.toggleFit();
-    else if (event.key === "/") next = search;
-    else if (event.key === "Home") next = all[0];
-    else if (event.key === "End") next = all[all.length - 1];
-    else if (event.key.startsWith("Arrow")) next = nearest(all, node, event.key);
-    else return;
-    next?.focus();
-    event.preventDefault();
-  }
-
   function draw() {
-    opensAsList = graph.nodes.length > listAbove || isTooWide();
-    const focused = frame.querySelector(".zkp-node:focus")?.dataset.id;
-    const stop = frame.querySelector('.zkp-node[tabindex="0"]')?.dataset.id;
-    for (const part of [box, legend, zoomOut, zoomIn, fit]) part.hidden = isList();
-    list.hidden = !isList();
-    asList.setAttribute("aria-pressed", String(isList()));
-    list.replaceChildren(...(isList() ? listRows(shown().nodes) : []));
-    if (isList()) box.replaceChildren();
-    else view.show(document.importNode(new DOMParser().parseFromString(shown().svg, "image/svg+xml").documentElement, true));
-    const all = nodes();
-    for (const node of all) {
-      node.setAttribute("role", "button");
-      node.addEventListener("click", () => {
-        node.focus();
-        choose(node.dataset.id);
-      });
-      node.addEventListener("focus", () => enter(node));
-      node.addEventListener("keydown", (event) => onKey(event, node));
-    }
-    enter(all.find((node) => node.dataset.id === stop) ?? all[0]);
-    all.find((node) => node.dataset.id === focused)?.focus({ preventScroll: true });
-    fold.hidden = !graph.folded;
-    fold.setAttribute("aria-pressed", String(isFolded()));
+    // There is no width before the page has room for the graph.
+    const width = frame.offsetWidth || WIDE;
+    frame.classList.toggle("zkp-beside", width >= BESIDE);
+    const view = (!shows.everyStep && scope().folded) || scope();
+    const source = width < WIDE ? view.narrow : view.svg;
+    if (source !== drawn) drawPicture(source);
+    everyStep.hidden = !scope().folded;
+    everyStep.setAttribute("aria-pressed", String(shows.everyStep));
+    others.hidden = !graph.own;
+    others.setAttribute("aria-pressed", String(shows.others));
     legend.replaceChildren();
-    build(legend, graph.legend);
-    choose(chosen);
-    view.resize();
+    if (graph.nodes.length) build(legend, scope().legend);
+    choose(chosen, column);
+  }
+
+  function drawPicture(source) {
+    drawn = source;
+    const focused = box.querySelector(".zkp-node:focus")?.dataset.id;
+    const stop = box.querySelector('.zkp-node[tabindex="0"]')?.dataset.id;
+    const top = box.scrollTop;
+    box.replaceChildren(document.importNode(new DOMParser().parseFromString(source, "image/svg+xml").documentElement, true));
+    rows = new Map();
+    for (const row of allRows()) {
+      row.setAttribute("role", "button");
+      row.setAttribute("tabindex", "-1");
+      for (const id of [row.dataset.id, ...(row.dataset.holds?.split(" ") ?? [])]) rows.set(id, row);
+    }
+    if (top) box.scrollTop = top;
+    enter(rows.get(stop) ?? allRows()[0]);
+    rows.get(focused)?.focus({ preventScroll: true });
   }
 
   function update(newer) {
-    const before = new Map(graph.nodes.map((node) => [node.id, node.state]));
-    const changed = newer.nodes.filter((node) => before.get(node.id) !== node.state);
+    const changed = newer.nodes.filter((node) => nodes.get(node.id)?.word !== node.word);
     graph = newer;
+    nodes = indexed(graph.nodes);
     draw();
     // Screen readers hear what changed, not the whole picture again.
     if (changed.length > 3) news.textContent = `${changed.length} frames changed.`;
-    else if (changed.length) news.textContent = changed.map((node) => `${node.name}: ${node.state}.`).join(" ");
+    else if (changed.length) news.textContent = changed.map((node) => `${node.variable}: ${node.word}.`).join(" ");
   }
 
   draw();
+  // Only the width counts: drawing changes the height.
+  let width = frame.offsetWidth;
+  const sized = new ResizeObserver(() => {
+    if (frame.offsetWidth !== width) requestAnimationFrame(() => frame.isConnected && draw());
+    width = frame.offsetWidth;
+  });
+  sized.observe(frame);
   const remove = () => {
-    view.close();
+    sized.disconnect();
     element.replaceChildren();
   };
   return { update, remove };
 }
 
-const widthOf = ({ svg }) => Number(/viewBox="\S+ \S+ (\S+)/.exec(svg)?.[1] ?? 0);
-
-// A row for each frame. Rows have the class of the picture's nodes, and so share their keys, search and details.
-function listRows(nodes) {
-  const names = new Map(nodes.map((node) => [node.id, node.name]));
-  return nodes.map((node) => {
-    const row = Object.assign(document.createElement("div"), { className: "zkp-node" });
-    const [state, shape] = node.mark;
-    const parents = node.parents.map((id) => names.get(id)).filter(Boolean).join(", ");
-    row.dataset.id = node.id;
-    add(row, "span", `zkp-key zkp-key-${state}`, shape).ariaHidden = "true";
-    add(row, "strong", "zkp-name", node.name);
-    add(row, "span", "", node.rows === null ? "" : `${node.rows} ${node.rows === "1" ? "row" : "rows"}`);
-    add(row, "small", "", [node.state.replace(shape, ""), node.caveat, parents && `${node.operations} from ${parents}`].filter(Boolean).join(" · "));
-    return row;
-  });
+// The nodes by id, each with the ids of its `children`. Parents that are not shown are left out of `known`.
+export function indexed(list) {
+  const nodes = new Map(list.map((node) => [node.id, { ...node, children: [] }]));
+  for (const node of nodes.values()) {
+    node.known = node.parents.filter((id) => nodes.has(id));
+    for (const id of node.known) nodes.get(id).children.push(node.id);
+  }
+  return nodes;
 }
 
-// Zooms and pans the picture in `box`, which scrolls. `current` gives the node to keep in view.
-// With `fitsWidth`, a picture that is too large to open whole opens at the width of the box.
-function viewport(box, current, fitsWidth, onFit) {
-  let asked = null; // a scale, "fit", or null until the user chooses
-  let scale = 1;
-  let whole = false;
-  let placed = false;
-  let dragged = false;
-  const natural = () => box.firstChild.viewBox.baseVal;
-
-  function fitting() {
-    const most = parseFloat(getComputedStyle(box).maxHeight) || Infinity;
-    return Math.min(1, (box.offsetWidth - 1) / natural().width, (most - 1) / natural().height);
-  }
-
-  function apply() {
-    const picture = box.firstChild;
-    picture.style.width = `${natural().width * scale}px`;
-    picture.style.height = `${natural().height * scale}px`;
-    picture.classList.toggle("zkp-far", scale < FAR);
-  }
-
-  function resize() {
-    // There is no size before the page has room for the graph.
-    if (!box.offsetWidth) return;
-    const [wasWhole, room] = [whole, fitting()];
-    whole = asked === "fit" || (asked === null && room >= READABLE);
-    const opening = fitsWidth ? Math.min(1, (box.offsetWidth - SCROLLBAR) / natural().width) : 1;
-    scale = whole ? room : (asked ?? opening);
-    apply();
-    onFit(whole);
-    if (!placed || (wasWhole && asked === null && !whole)) reveal(current());
-    placed = true;
-  }
-
-  // Keeps the point under the pointer, or else the middle, in place.
-  function zoom(factor, pointer) {
-    const [seen, before] = [box.getBoundingClientRect(), scale];
-    const [x, y] = pointer ? [pointer.clientX - seen.x, pointer.clientY - seen.y] : [seen.width / 2, seen.height / 2];
-    const [left, top] = [box.scrollLeft + x, box.scrollTop + y];
-    asked = Math.min(MAX_SCALE, Math.max(fitting(), scale * factor));
-    resize();
-    box.scrollTo((left * scale) / before - x, (top * scale) / before - y);
-  }
-
-  function reveal(node, readable = false) {
-    if (!node) return;
-    if (readable && scale < READABLE) zoom(1 / scale);
-    const [at, seen] = [node.getBoundingClientRect(), box.getBoundingClientRect()];
-    const across = at.width + 2 * MARGIN > seen.width ? at.x - seen.x : at.x + at.width / 2 - seen.x - seen.width / 2;
-    box.scrollBy(across, at.y + at.height / 2 - seen.y - seen.height / 2);
-  }
-
-  // A pinch on a touchpad arrives as a wheel event with Ctrl. Without Ctrl the wheel scrolls, as in any output.
-  const onWheel = (event) => {
-    if (!event.ctrlKey && !event.metaKey) return;
-    event.preventDefault();
-    zoom(ZOOM_STEP ** Math.max(-1, Math.min(1, -event.deltaY / 50)), event);
-  };
-  box.addEventListener("wheel", onWheel, { passive: false });
-  box.addEventListener("pointerdown", () => (dragged = false));
-  box.addEventListener("pointermove", (event) => {
-    if (event.pointerType !== "mouse" || event.buttons !== 1 || event.target === box) return;
-    dragged ||= Math.abs(event.movementX) + Math.abs(event.movementY) > 1;
-    box.scrollBy(-event.movementX, -event.movementY);
-  });
-  // Only the width counts: resizing the picture changes the height of the box.
-  let width = 0;
-  const sized = new ResizeObserver(() => {
-    if (box.offsetWidth !== width) requestAnimationFrame(() => box.isConnected && resize());
-    width = box.offsetWidth;
-  });
-  sized.observe(box);
-
-  return {
-    resize,
-    zoom,
-    reveal,
-    wasDragged: () => dragged,
-    close: () => sized.disconnect(),
-    show(picture) {
-      const [left, top] = [box.scrollLeft, box.scrollTop];
-      box.replaceChildren(picture);
-      apply();
-      box.scrollTo(left, top);
-    },
-    toggleFit() {
-      asked = whole ? 1 : "fit";
-      resize();
-      reveal(current());
-    },
-  };
+function reached(starts, onward) {
+  const found = new Set(starts);
+  for (const each of found) for (const next of onward(each)) found.add(next);
+  return found;
 }
+
+// The ids of a node, its ancestors and its descendants.
+function lineage(nodes, id) {
+  return new Set([...reached([id], (each) => nodes.get(each).known), ...reached([id], (each) => nodes.get(each).children)]);
+}
+
+// The way of a column, by the data flow that the verifier derived. Each result maps ids to numbers of columns:
+//   back, forward   what its values are copied or computed from, and what is copied or computed from them
+//   deciding        what else it depends on: the columns of filters, joins, groups and sorts on its way
+//   decided         what else depends on it in that way
+export function followColumn(nodes, id, column) {
+  const key = (table, number) => `${number} ${table}`;
+  const ROWS = -1; // stands for which rows a table has, and their order
+  const places = (node, list) => list.map(([table, number]) => [node.flow.tables[table], number]).filter(([table]) => nodes.has(table));
+  const inputs = (table, number, isDirect) => {
+    const node = nodes.get(table);
+    if (number === ROWS) return [...places(node, node.flow.deciders), ...node.known.map((parent) => [parent, ROWS])];
+    const [operands = [], selectors = []] = node.flow.columns[number] ?? [];
+    return isDirect ? places(node, operands) : [...places(node, [...operands, ...selectors]), [table, ROWS]];
+  };
+  const later = [...reached([id], (each) => nodes.get(each).children)];
+  const readers = (isDirect) => {
+    const byInput = new Map();
+    for (const table of later) {
+      for (let number = isDirect ? 0 : ROWS; number < nodes.get(table).columns.length; number++) {
+        for (const input of inputs(table, number, isDirect)) append(byInput, key(...input), [table, number]);
+      }
+    }
+    return (table, number) => byInput.get(key(table, number)) ?? [];
+  };
+  const walk = (onward, without = new Map()) => {
+    const seen = new Map([[key(id, column), [id, column]]]);
+    for (const place of seen.values()) for (const next of onward(...place)) seen.has(key(...next)) || seen.set(key(...next), next);
+    const byTable = new Map();
+    for (const [table, number] of seen.values()) {
+      if (number !== ROWS && !without.get(table)?.has(number)) byTable.set(table, (byTable.get(table) ?? new Set()).add(number));
+    }
+    return byTable;
+  };
+  const back = walk((table, number) => inputs(table, number, true));
+  const forward = walk(readers(true));
+  return { back, forward, deciding: walk((table, number) => inputs(table, number, false), back), decided: walk(readers(false), forward) };
+}
+
+function append(map, key, value) {
+  if (map.has(key)) map.get(key).push(value);
+  else map.set(key, [value]);
+}
+
+function tellColumn(panel, nodes, node, column, way) {
+  const [name, type] = node.columns[column];
+  link(add(panel, "p", "zkp-graph-back"), `← ${node.variable}`, node.id);
+  const title = add(panel, "p", "zkp-graph-title");
+  add(title, "strong", "", name);
+  title.append(` of ${node.variable}: ${type}`);
+  if (node.parents.length) tellSources(panel, nodes, "Computed from", way.back);
+  const inOrder = (columns) => [...nodes.values()].filter((step) => columns.has(step.id));
+  const hasFormulas = tellFormulas(panel, "By these formulas", inOrder(way.back), way.back);
+  if (!hasFormulas && node.parents.length) add(panel, "p", "", "No step changes its values.");
+  tellSources(panel, nodes, "Its rows and their order also depend on", way.deciding);
+  const open = [...reached([node.id], (id) => nodes.get(id).known)].map((id) => nodes.get(id)).filter((step) => step.flow.has_open_rows);
+  if (open.length) {
+    add(panel, "h4", "", "No proof says what chose the rows in");
+    chips(panel, open, (step) => [step.step, step.id]);
+  }
+  const later = inOrder(way.forward).filter((step) => step !== node);
+  tellFormulas(panel, "It goes into", later.filter((step) => !step.is_displayed), way.forward);
+  tellFrames(panel, "Frames with its values", later);
+  tellFrames(panel, "It also decides rows of", inOrder(way.decided).filter((step) => step !== node));
+}
+
+function tellSources(panel, nodes, heading, columns) {
+  const sources = [...nodes.values()].filter((node) => columns.has(node.id) && !node.known.length);
+  if (sources.length) add(panel, "h4", "", heading);
+  for (const source of sources) {
+    const numbers = [...columns.get(source.id)].sort((a, b) => a - b);
+    const line = chips(panel, numbers, (number) => [source.columns[number][0], source.id, number]);
+    line.append(`of ${source.origin || source.variable}`);
+  }
+}
+
+// Lists the steps that compute some of these columns, and returns whether there are any.
+function tellFormulas(panel, heading, steps, columns) {
+  const computing = steps
+    .map((step) => [step, [...columns.get(step.id)].map((number) => step.flow.columns[number]).filter((origin) => origin?.[2] || origin?.[3])])
+    .filter(([, origins]) => origins.length);
+  if (!computing.length) return false;
+  add(panel, "h4", "", heading);
+  const list = add(panel, "ol");
+  for (const [step, origins] of computing.slice(0, MAX_LISTED)) {
+    const item = add(list, "li");
+    link(item, step.step, step.id);
+    for (const [, , sentence] of origins.slice(0, 3)) for (const part of [" ", ...sentence]) build(item, part);
+    if (origins.length > 3) item.append(` And ${origins.length - 3} more columns.`);
+    if (origins.some((origin) => origin[3])) item.append(" Without a proof, this may read any column.");
+    if (step.code) build(item, step.code);
+  }
+  if (computing.length > MAX_LISTED) add(panel, "p", "", `And ${computing.length - MAX_LISTED} more steps.`);
+  return true;
+}
+
+// Lists frames by their variables, each once.
+function tellFrames(panel, heading, frames) {
+  const variables = new Map(frames.filter((frame) => !frame.is_displayed).map((frame) => [frame.variable, frame]));
+  const displayed = frames.filter((frame) => frame.is_displayed).length;
+  if (!frames.length) return;
+  add(panel, "h4", "", heading);
+  const line = chips(panel, [...variables.values()], (frame) => [frame.variable, frame.id]);
+  if (displayed) line.append(`${variables.size ? "and " : ""}${displayed} displayed ${displayed === 1 ? "result" : "results"}`);
+}
+
+// Appends a line of buttons. `describe` gives the text, node, column and tooltip of an item. Many open on request.
+function chips(parent, items, describe) {
+  const line = add(parent, "p", "zkp-graph-chips");
+  const buttons = (some) => some.flatMap((item) => [link(line, ...describe(item)), " "]);
+  line.append(...buttons(items.slice(0, MAX_LISTED)));
+  if (items.length > MAX_LISTED) {
+    const more = add(line, "button", "", `${items.length - MAX_LISTED} more`);
+    more.onclick = () => {
+      const rest = buttons(items.slice(MAX_LISTED));
+      more.replaceWith(...rest);
+      rest[0].focus();
+    };
+  }
+  return line;
+}
+
+function link(parent, text, id, column, tooltip) {
+  const button = add(parent, "button", "", text);
+  button.dataset.node = id;
+  if (column !== undefined) button.dataset.column = column;
+  if (tooltip) button.title = tooltip;
+  return button;
+}
+
+// Puts the names of the followed columns in place of a row's effect, or the effect back.
+function showColumns(row, names) {
+  const text = row.querySelector(".zkp-effect");
+  if (!names && text.dataset.effect === undefined) return;
+  text.dataset.effect ??= text.textContent;
+  text.classList.toggle("zkp-followed", Boolean(names));
+  const room = Math.floor(text.parentNode.getAttribute("width") / LETTER);
+  let shown = names ? names.join(", ") : text.dataset.effect;
+  if (names && shown.length > room) shown = names.length > 3 ? `${names.length} columns` : `${shown.slice(0, room - 1)}…`;
+  text.textContent = shown;
+  if (!names) delete text.dataset.effect;
+}
+
+const has = (words, ...texts) => {
+  const text = texts.join("\n").toLowerCase();
+  return words.every((word) => text.includes(word));
+};
 
 // The ids of the nodes that have every word; those that have them in their name come first.
 function matching(nodes, words) {
-  const has = (...texts) => words.every((word) => texts.join("\n").toLowerCase().includes(word));
-  const named = nodes.filter((node) => has(node.name));
-  const others = nodes.filter((node) => has(node.name, node.state, node.operations, ...node.absorbed, ...node.columns.map(([name]) => name)));
+  const named = nodes.filter((node) => has(words, node.name));
+  const others = nodes.filter((node) => has(words, node.name, node.word, node.step, node.origin, node.operations, ...node.columns.map(([name]) => name)));
   return [...new Set([...named, ...others])].map((node) => node.id);
 }
 
-// A node with its ancestors and descendants; null if it is not shown.
-function lineage(nodes, id) {
-  const parents = new Map(nodes.map((node) => [node.id, node.parents]));
-  if (!parents.has(id)) return null;
-  const children = new Map(nodes.map((node) => [node.id, []]));
-  for (const node of nodes) for (const parent of node.parents) children.get(parent)?.push(node.id);
-  const reached = (onward) => {
-    const found = new Set([id]);
-    for (const each of found) for (const next of onward.get(each) ?? []) found.add(next);
-    return found;
-  };
-  return new Set([...reached(parents), ...reached(children)]);
+// For each name of a column that has every word, its last version: the latest step that computes it, or else its source.
+function columnsNamed(nodes, words) {
+  const found = new Map();
+  for (const node of nodes.filter((each) => !each.is_displayed)) {
+    node.columns.forEach(([name], number) => {
+      if ((!found.has(name) || node.flow.columns[number]?.[2]) && has(words, name)) found.set(name, [node, number]);
+    });
+  }
+  return [...found.values()];
+}
+
+function localTime(text) {
+  const time = new Date(text);
+  return Number.isNaN(time.getTime()) ? text : time.toLocaleString(undefined, { dateStyle: "medium", timeStyle: "short" });
 }
 
 // Appends an element tree of markup.py. Its strings enter as text. receipt.js has the same: each file is loaded alone.
@@ -365,36 +496,6 @@ function add(parent, tag, className, text) {
   return made;
 }
 
-function columnsOf(node, table) {
-  add(table, "caption", "", "Columns");
-  for (const [name, type] of node.columns) {
-    const row = add(table, "tr");
-    add(row, "th", "", name).setAttribute("scope", "row");
-    add(row, "td", "", type);
-  }
-}
-
-function nearest(nodes, from, key) {
-  const centre = (node) => {
-    const box = node.getBoundingClientRect();
-    return [box.x + box.width / 2, box.y + box.height / 2];
-  };
-  const [dx, dy] = { ArrowLeft: [-1, 0], ArrowRight: [1, 0], ArrowUp: [0, -1], ArrowDown: [0, 1] }[key];
-  const [x, y] = centre(from);
-  let best = null;
-  let least = Infinity;
-  for (const node of nodes) {
-    const [px, py] = centre(node);
-    const along = (px - x) * dx + (py - y) * dy;
-    const across = Math.abs((px - x) * dy) + Math.abs((py - y) * dx);
-    if (along > 1 && along + 2 * across < least) {
-      least = along + 2 * across;
-      best = node;
-    }
-  }
-  return best;
-}
-
 // The widget: the same, fed by the kernel.
 
 function download(entry, data) {
@@ -414,7 +515,10 @@ function render({ model, el }) {
       note.textContent = "The kernel that drew this graph has ended. Run this cell again, then save the receipt.";
     }
   };
-  const shown = showGraph(el, model.get("graph"), { saveReceipt });
+  // The JupyterLab extension marks the notebooks in which it answers this event.
+  const goToCell = (id) => el.dispatchEvent(new CustomEvent("zkp-go-to-cell", { bubbles: true, detail: id }));
+  const hasCells = () => el.closest("[data-zkp-cells]") !== null;
+  const shown = showGraph(el, model.get("graph"), { saveReceipt, goToCell, hasCells });
   const note = add(el, "p", "zkp-graph-note");
   note.setAttribute("role", "status");
   const draw = () => shown.update(model.get("graph"));
@@ -426,6 +530,7 @@ function render({ model, el }) {
   return () => {
     model.off("change:graph", draw);
     model.off("msg:custom", save);
+    shown.remove();
   };
 }
 

@@ -1,0 +1,143 @@
+"""Times the provenance graph of a project with 500 frames, from the kernel to the picture in Chromium.
+
+    python benchmarks/graph.py [--frames 500] [--project FOLDER]
+
+The frames come from one source by filters and computed columns, with real proofs. Making them takes minutes, so name
+a folder to use the project again. Each time is a median.
+"""
+
+from __future__ import annotations
+
+import argparse
+import json
+import os
+import random
+import shutil
+import time
+from collections.abc import Callable
+from contextlib import closing
+from importlib.resources import files
+from pathlib import Path
+from statistics import median
+from tempfile import TemporaryDirectory
+from typing import Final
+
+from IPython.core.interactiveshell import InteractiveShell
+from playwright.sync_api import sync_playwright
+from traitlets.config import Config
+
+from zkp_nb.notebook import session
+from zkp_nb.proving.project import Project, is_project
+from zkp_nb.views.graph import graph_of
+from zkp_nb.views.graphview import graph_json
+from zkp_nb.views.graphwidget import GraphWidget
+
+REPEATS: Final = 5
+
+_SOURCE: Final = (
+    "f0 = pd.DataFrame({name: np.random.default_rng(ord(name)).permutation(400) for name in 'abcdefgh'})"
+)
+
+_IN_THE_PAGE: Final = """async (text) => {
+    const timed = async (act) => {
+        await new Promise(requestAnimationFrame);
+        const start = performance.now();
+        act();
+        // A task that is queued in an animation frame runs after that frame is painted.
+        await new Promise((done) => requestAnimationFrame(() => setTimeout(done)));
+        return (performance.now() - start) / 1000;
+    };
+    const click = (target) => target.dispatchEvent(new MouseEvent("click", { bubbles: true }));
+    const opening = await timed(() => showGraph(document.body, JSON.parse(text)));
+    click(document.querySelector(".zkp-graph-tools button"));
+    const rows = [...document.querySelectorAll(".zkp-node")];
+    const [nodes, columns] = [[], []];
+    for (const row of [rows[0], rows[rows.length >> 1], rows.at(-1)]) {
+        nodes.push(await timed(() => click(row)));
+        columns.push(await timed(() => click(document.querySelector("[data-column]"))));
+    }
+    return [rows.length, opening, Math.max(...nodes), Math.max(...columns)];
+}"""
+
+
+def make_project(frames: int) -> None:
+    """Tracks a notebook that makes that many frames, mostly each from the one before."""
+    draw = random.Random(0)
+    cells = ["%load_ext zkp_nb\nimport numpy as np, pandas as pd\n%zkp_track on", _SOURCE]
+    for number in range(1, frames):
+        parent = f"f{max(0, number - draw.choice([1, 1, 1, 1, 2, 5]))}"
+        x, y = draw.sample("bcdefgh", 2)
+        steps = [
+            f"{parent}.assign({x}=({parent}.{y} + {parent}.a + {number}) % 997)",
+            f"{parent}.assign({x}=({parent}.{x} + {number}) % 997)",
+            f"{parent}[{parent}.a != {number // 5}]",
+        ]
+        cells.append(f"f{number} = {steps[2] if number % 5 == 0 else draw.choice(steps[:2])}")
+    config = Config()
+    config.HistoryManager.enabled = False
+    shell = InteractiveShell.instance(config=config)
+    for cell in [*cells, "%zkp_track wait", "%zkp_track off"]:
+        shell.run_cell(cell, store_history=True).raise_error()
+    session.close()
+
+
+def seconds_of(work: Callable[[], object], repeats: int = REPEATS) -> float:
+    """Returns the median processor time of some work."""
+    times = []
+    for _ in range(repeats):
+        start = time.process_time()
+        work()
+        times.append(time.process_time() - start)
+    return median(times)
+
+
+def measure(folder: Path) -> None:
+    """Prints the times of the kernel and of the page."""
+
+    def drawn(project: Project) -> str:
+        return json.dumps(graph_json(graph_of(project)))
+
+    def opened_anew() -> str:
+        with closing(Project(folder)) as project:
+            return drawn(project)
+
+    (folder / ".graph.tmp").unlink(missing_ok=True)
+    print(f"kernel, first look at the project: {seconds_of(opened_anew, 1):.2f} s")
+    print(f"kernel, project opened again:      {seconds_of(opened_anew):.2f} s")
+    with closing(Project(folder)) as project:
+        print(f"kernel, project already open:      {seconds_of(lambda: drawn(project)):.2f} s")
+    text = opened_anew()
+    script = (files("zkp_nb.views") / "static" / "graph.js").read_text("utf-8")
+    runs = []
+    with sync_playwright() as driver:
+        browser = driver.chromium.launch(executable_path=shutil.which("chromium"))
+        for _ in range(REPEATS):
+            with browser.new_page(viewport={"width": 1366, "height": 768}) as page:
+                page.set_content(
+                    f"<style>{GraphWidget._css}</style><body><script type=module>{script}\n"
+                    "window.showGraph = showGraph;</script>"
+                )
+                runs.append(page.evaluate(_IN_THE_PAGE, text))
+    rows, opening, node, column = map(median, zip(*runs, strict=True))
+    print(f"page, {rows} frames of {len(text) / 1e6:.1f} MB: opening {opening:.3f} s")
+    print(f"page, the slowest of three choices: a frame {node:.3f} s, a column {column:.3f} s")
+
+
+def main() -> None:
+    """Makes the project unless it exists, and measures."""
+    parser = argparse.ArgumentParser(
+        description=__doc__, formatter_class=argparse.RawDescriptionHelpFormatter
+    )
+    parser.add_argument("--frames", type=int, default=500)
+    parser.add_argument("--project", type=Path)
+    given = parser.parse_args()
+    with TemporaryDirectory() as scratch:
+        folder = (given.project or Path(scratch, "project")).absolute()
+        os.environ["ZKP_NB_PROJECT"] = str(folder)
+        if not is_project(folder):
+            make_project(given.frames)
+        measure(folder)
+
+
+if __name__ == "__main__":
+    main()

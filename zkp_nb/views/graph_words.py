@@ -1,0 +1,226 @@
+"""The few words that the graph has for a step: what was called, where, and what it did to rows and columns."""
+
+from __future__ import annotations
+
+from collections import Counter
+from collections.abc import Iterable, Mapping, Sequence
+from functools import cached_property
+from typing import Final, NamedTuple
+
+from zkp_nb.circuits.models.roles import NOUNS
+from zkp_nb.circuits.wording import count_of, listed, steps_text
+from zkp_nb.util.text import printable
+from zkp_nb.verification.actions.labels import REGROUPING, joined_labels
+from zkp_nb.views.graph_nodes import Graph, Lineage, Node, frame_name, is_displayed, unlinked_words
+
+MINUS: Final = "\N{MINUS SIGN}"
+
+_MAX_NAMED_COLUMNS: Final = 3
+
+
+class ColumnChanges(NamedTuple):
+    """The names of the columns that a step adds, changes and drops."""
+
+    added: Sequence[str] = ()
+    changed: Sequence[str] = ()
+    dropped: Sequence[str] = ()
+
+
+class GraphWords:
+    """Words for the nodes of a graph, some of which depend on their neighbours."""
+
+    def __init__(self, graph: Graph) -> None:
+        self.graph = graph
+        # A folded node still knows those that it was made from.
+        self._nodes = {part.id: part for node in graph.nodes for part in (*node._folded, node)}
+        self._changes: dict[str, ColumnChanges] = {}
+
+    def input_of(self, node: Node) -> Node | None:
+        """Returns the first table that a node's rows come from, if it is shown."""
+        inputs = (self._nodes.get(parent) for parent in node.parents)
+        return next((table for table in inputs if table and not table.model), None)
+
+    @cached_property
+    def splits(self) -> Mapping[str, str]:
+        """For each part of a split, a key that it shares with the other parts."""
+        candidates: dict[str, list[Node]] = {}
+        for node in self.graph.nodes:
+            if node._step.split:
+                candidates.setdefault(node._step.split, []).append(node)
+        splits: dict[str, str] = {}
+        for key, parts in candidates.items():
+            rows = Counter[tuple[str, ...]]()
+            for part in parts:
+                rows[part.parents] += part.rows or 0
+            # One draw from a shuffle is a sample.
+            whole = [
+                part for part in parts if (table := self.input_of(part)) and rows[part.parents] == table.rows
+            ]
+            splits |= {part.id: key for part in whole if len(whole) > 1}
+        return splits
+
+    def dropped_rows(self, node: Node) -> int:
+        """Returns how many rows a step dropped; 0 if it splits or aggregates them, or if that is not known."""
+        table = self.input_of(node)
+        if table is None or node.rows is None or table.rows is None or node.is_padded or table.is_padded:
+            return 0
+        if node.id in self.splits or is_displayed(node) or not REGROUPING.isdisjoint(node._step.labels):
+            return 0
+        return max(table.rows - node.rows, 0)
+
+    @cached_property
+    def largest_drop(self) -> Node | None:
+        """The node of the step that dropped the most rows; None if none dropped any."""
+        node = max(self.graph.nodes, key=self.dropped_rows, default=None)
+        return node if node and self.dropped_rows(node) else None
+
+    def column_changes(self, node: Node) -> ColumnChanges:
+        """Returns what a node's step, and those that are folded into it, did to columns."""
+        if node.id not in self._changes:
+            self._changes[node.id] = self._column_changes(node)
+        return self._changes[node.id]
+
+    def _column_changes(self, node: Node) -> ColumnChanges:
+        table = self.input_of(node)
+        if table is None or not table.columns or not node.columns:
+            return ColumnChanges()
+        before, after = dict(table.columns), dict(node.columns)
+        rewritten = {
+            name
+            for step in (*node._folded, node)
+            for (name, _), origin in zip(step.columns, step._step.columns, strict=False)
+            if origin.sentence or (origin.is_asserted and step.state != "asserted")
+        }
+        return ColumnChanges(
+            [name for name in after if name not in before],
+            [name for name in after if name in before and name in rewritten],
+            [name for name in before if name not in after],
+        )
+
+    def effects(self, node: Node) -> list[str]:
+        """Returns what a step did, such as "-60 rows" or "+ log_income", in ever shorter wordings."""
+        table = self.input_of(node)
+        if node.model:
+            return [NOUNS[node.model]]
+        if table is None or node.rows is None or table.rows is None:
+            return [count_of(len(node.columns), "column") if node.columns else ""]
+        if node.id in self.splits:
+            return [
+                f"{node.rows / max(table.rows, 1):.0%} of the rows",
+                f"{node.rows / max(table.rows, 1):.0%}",
+            ]
+        if node.is_padded or table.is_padded:
+            rows = []
+        elif not REGROUPING.isdisjoint(node._step.labels) and node.rows <= table.rows:
+            return [f"gives {count_of(node.rows, 'row')}", count_of(node.rows, "row")]
+        else:
+            rows = _row_change(node.rows - table.rows)
+        changes = self.column_changes(node)
+        names = [name for name, _ in node.columns]
+        named = [*rows, *_column_phrases(changes, names, _MAX_NAMED_COLUMNS)]
+        counted = [*rows, *_column_phrases(changes, names, 1)]
+        if not named:
+            return [""]
+        wordings = [", ".join(named), ", ".join(counted)]
+        first = counted[0] if len(counted) == 1 else f"{counted[0]}, …"
+        return [*wordings, first, first.replace(" columns", " cols")]
+
+    def steps_of(self, node: Node) -> list[Node]:
+        """Returns the user's steps that a node stands for, which are several if it is folded."""
+        return [*(step for step in node._folded if not step._step.is_intermediate), node]
+
+    def title(self, node: Node) -> tuple[str, bool]:
+        """Returns what was called or else a label, and whether that is code."""
+        steps = self.steps_of(node)
+        if len(steps) > 1:
+            titles = ", ".join(filter(None, dict.fromkeys(map(step_title, steps))))
+            return f"{len(steps):,} steps: {titles}".removesuffix(": "), False
+        if node._note and node._note.called:
+            return step_title(node), True
+        labels = dict.fromkeys(label for step in (*node._folded, node) for label in step._step.labels)
+        return joined_labels([*labels]) or step_title(node), False
+
+    def cells(self, node: Node) -> str:
+        """Returns the number of a step's cell, or the range of several; empty if they are not known."""
+        notes = [step._note for step in self.steps_of(node) if step._note and step._note.cell is not None]
+        if not notes:
+            return ""
+        first, last = notes[0].first_cell, notes[-1].cell
+        return str(last) if first in (None, last) else f"{first}\N{EN DASH}{last}"
+
+    def counts(self) -> str:
+        """Returns the count of steps as a card words it: "11 steps, of which 2 are weak"."""
+        states = count_states(self._nodes.values())
+        logged = {state: states[state] for state in ("proven", "weak", "asserted") if states[state]}
+        waiting = [
+            f"{states[state]:,} {state}" for state in ("pending", "deferred", "failed") if states[state]
+        ]
+        return "; ".join([steps_text(logged) if logged else "No steps yet", *waiting])
+
+
+def count_states(nodes: Iterable[Node]) -> Counter[str]:
+    """Returns the number of frames in each state, as tracking counts them for the status bar."""
+    return Counter(
+        "deferred" if node.is_deferred else node.state
+        for node in nodes
+        if not node._step.is_intermediate and node.kind != "publish"
+    )
+
+
+def state_word(node: Node) -> str:
+    """Returns the state of a node's step in one word."""
+    if node.is_deferred:
+        return "deferred"
+    return "source" if node.state == "committed" else node.state
+
+
+def short_name(node: Node) -> str:
+    """Returns a frame's name as the user wrote it."""
+    return "(displayed)" if is_displayed(node) else frame_name(node)
+
+
+def step_title(node: Node) -> str:
+    """Returns what the user called in a step, or else what its statement does."""
+    if node._note and node._note.called:
+        return printable(node._note.called)
+    return joined_labels(node._step.labels) or node.kind
+
+
+def source_words(node: Node) -> tuple[str, str]:
+    """Returns the file or query of a source, and who signed it. Each is empty if it is not known."""
+    origin = printable(node._note.origin) if node._note else ""
+    if origin and node._note and not node._note.is_as_read:
+        origin += ", then changed"
+    if node._signers is None:
+        return origin, ""
+    return origin, printable(f"signed by {listed(node._signers)}") if node._signers else "not signed"
+
+
+def chain_words(node: Node, chain: Lineage) -> str:
+    """Says how a node is linked to its sources."""
+    if chain == "partial":
+        return unlinked_words(node.unlinked, len(node.columns))
+    if chain == "broken":
+        return "An earlier step is only asserted, so its link to the sources is not proven."
+    return "Every step from its sources is exact."
+
+
+def rows_words(node: Node) -> str:
+    """Returns "300 rows" or "at most 512 rows"; empty if the number is not known."""
+    return "" if node.rows is None else "at most " * node.is_padded + count_of(node.rows, "row")
+
+
+def _row_change(change: int) -> list[str]:
+    return [f"{'+' if change > 0 else MINUS}{count_of(abs(change), 'row')}"] if change else []
+
+
+def _column_phrases(changes: ColumnChanges, remaining: Sequence[str], most_named: int) -> list[str]:
+    def phrase(sign: str, names: Sequence[str]) -> list[str]:
+        if not names:
+            return []
+        return [f"{sign} {', '.join(names) if len(names) <= most_named else count_of(len(names), 'column')}"]
+
+    phrases = [*phrase("+", changes.added), *phrase("sets", changes.changed)]
+    if not phrases and len(changes.dropped) > len(remaining):
+        return phrase("only", remaining)
+    return [*phrases, *phrase(MINUS, changes.dropped)]
