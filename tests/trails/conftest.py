@@ -16,6 +16,7 @@ from traitlets.config import Config
 import zkp_nb as zkp
 from tests.notebook.conftest import Notebook
 from tests.parties.conftest import party
+from tests.server.conftest import settings as settings
 from tests.signing.conftest import site as site
 from zkp_nb.formats.embedded import embedded_receipts, with_checksum
 from zkp_nb.formats.receipt import ReceiptFile

@@ -74,5 +74,6 @@ def restore_order_plan(
         return
     if dataset.id in tables_with_unproven_order(project.ledger, [dataset.id], {}):
         parents = [workspace.tables[table].record for table in statement.inputs]
-        step = Step(workspace, job.frame, dataset.name, parents, (), (), job.written, None)
-        step.restore_order_plan(replace(code, max_seconds=None), dataset.id)
+        with workspace.tables.step_scope():
+            step = Step(workspace, job.frame, dataset.name, parents, (), (), job.written, None)
+            step.restore_order_plan(replace(code, max_seconds=None), dataset.id)

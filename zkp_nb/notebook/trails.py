@@ -145,5 +145,6 @@ def _receipts(project: Project, record: DatasetRecord) -> list[ReceiptFile]:
             )
         # A log holds no values, so any that a server attaches are not the author's.
         own = session.published.get((receipt.ledger_id, receipt.index))
-        files.append(receipt.file.with_output_values(()).with_values(own.file.published if own else None))
+        values = own.file.published if own and record.id in own.file.values_by_table() else None
+        files.append(receipt.file.with_output_values(()).with_values(values))
     return files

@@ -17,9 +17,9 @@ from zkp_nb.verification.trails.course import step_title
 from zkp_nb.verification.trails.verdict import TrailAudit
 from zkp_nb.views import report
 from zkp_nb.views.cards import quiet, warnings
-from zkp_nb.views.frontpage import has_more_values, next_steps, published_values, words_banner
+from zkp_nb.views.frontpage import next_steps, words_banner
 from zkp_nb.views.markup import Content, bullets, element, folded, prose, table, to_html
-from zkp_nb.views.published import key_line
+from zkp_nb.views.published import all_values, key_line
 from zkp_nb.views.signatures import signatures_view
 
 _WHAT_A_READER_DOES: Final = (
@@ -107,8 +107,7 @@ def _figures(audit: TrailAudit, *, has_marks: bool) -> list[Content]:
             audit._mark_of(figure) if has_marks else "◐ With the author's numbers" if figure.is_typed else ""
         )
         figures.append(element("p", element("b", f"{mark}: ") if mark else None, prose(figure.sentence)))
-    if audit.trace.published:
-        figures += [published_values(audit), report.all_published(audit) if has_more_values(audit) else None]
+        figures.append(all_values(figure.values) if figure.values else None)
     return figures
 
 

@@ -204,25 +204,30 @@ class CommittedTables:
         return dataset_id in self._held
 
     def bound_table(self, dataset_id: str) -> BoundTable:
-        """A loaded table as statements take it, without parents. One under another setup is copied first."""
-        return self.as_committed(self.in_setup(dataset_id))
+        """A loaded table as statements take it, without parents. See `in_setup`."""
+        return self._as_committed(self.in_setup(dataset_id))
 
-    def as_committed(self, dataset_id: str) -> BoundTable:
+    def _as_committed(self, dataset_id: str) -> BoundTable:
         """A loaded table under its own setup."""
         held = self._held[dataset_id]
         return BoundTable(dataset_id, held.record, held.table)
 
     def bound_tables(self) -> list[BoundTable]:
         """The same for each of the user's own loaded tables, newest first."""
-        return [*map(self.as_committed, self)]
+        return [*map(self._as_committed, self)]
 
     def is_in_setup(self, dataset_id: str) -> bool:
         """Whether a loaded table is under the setup of the running step."""
         return not self.setups.signed_datasets() or self._held[dataset_id].record.srs_id == self._srs_id()
 
     def in_setup(self, dataset_id: str) -> str:
-        """The id of a loaded table under the setup of the running step: its own, or that of a signed one or a copy."""
-        return dataset_id if self.is_in_setup(dataset_id) else self.copy_of(dataset_id, self._srs_id())
+        """The id of a loaded table under the setup of the running step: its own, or that of a signed one or a copy.
+
+        Outside a step it is always its own, so that looking at a table logs nothing.
+        """
+        if not self.setups.has_chosen or self.is_in_setup(dataset_id):
+            return dataset_id
+        return self.copy_of(dataset_id, self._srs_id())
 
     def load_signed(self, dataset_id: str) -> str:
         """Loads the signed dataset with the values of a loaded table, and returns its id; "" if this setup has none."""

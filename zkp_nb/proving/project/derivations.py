@@ -113,7 +113,7 @@ class Inputs:
     def add_dataset(self, dataset_id: str, name: str = "") -> tuple[str, BoundTable]:
         """A committed table and its name, which is by default that of its dataset."""
         table = self._bound(dataset_id)
-        known = (it for it, each in self.tables.items() if each.dataset_id == dataset_id)
+        known = (it for it, each in self.tables.items() if each.dataset_id == table.dataset_id)
         name = name or next(known, "") or self._unused_name(table.name)
         self.tables[name] = table
         return name, table

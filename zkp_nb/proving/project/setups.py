@@ -89,6 +89,7 @@ class Setups:
         # An agreement's setup, and one that the environment names, are not left without being asked.
         self._is_named = srs.override() is not None or bool(os.environ.get("ZKP_NB_SETUP"))
         self._choice = _Choice()
+        self._is_in_scope = False
         self._adopted = _Adopted()
         self._provers: dict[str, Prover] = {}
 
@@ -125,21 +126,30 @@ class Setups:
     @contextmanager
     def scope(self) -> Iterator[None]:
         """Ends any choice that is made inside it. One that was made before stays."""
-        before = self._choice
+        before = self._choice, self._is_in_scope
+        self._is_in_scope = True
         try:
             yield
         finally:
-            self._choice = before
+            self._choice, self._is_in_scope = before
+
+    @property
+    def has_chosen(self) -> bool:
+        """Whether a step is running, and has its setup. In a project without signatures, none ever chooses."""
+        return bool(self._choice.srs_id)
 
     @property
     def must_choose(self) -> bool:
-        """Whether the project has signatures, and the running step has no setup yet."""
-        return not self._choice.srs_id and bool(self.signed_datasets())
+        """Whether the project has signatures, and the running step has no setup yet.
+
+        Outside a `scope` nothing may be chosen, since the choice would stay for all later steps.
+        """
+        return self._is_in_scope and not self.has_chosen and bool(self.signed_datasets())
 
     @property
     def is_changed(self) -> bool:
         """Whether the running step is under another setup than the usual one."""
-        return bool(self._choice.srs_id) and self._choice.srs_id != self._usual_id()
+        return self.has_chosen and self._choice.srs_id != self._usual_id()
 
     def choose(self, wanted: Collection[str], rows: int = 0) -> None:
         """Takes the setup that a step's tables call for, or the usual one if that is impossible. Requires `scope`.

@@ -236,9 +236,7 @@ class Workspace:
         written: Written | None = None,
     ) -> tuple[Content, str | None, VariableAt | None]:
         variable = self.variable_of(frame)
-        sources = self.parentage.parents_in_code(variable)
-        if not (scales or widths):
-            sources = [*map(self.tables.in_setup, sources)]
+        sources = [*map(self.tables.in_setup, self.parentage.parents_in_code(variable))]
         with self.streams.cache_reads():
             content = self.tables.read(self.streams.rows(frame), scales, widths, sources, variable)
             content = self.streams.with_table_version(content, frame)
@@ -281,7 +279,7 @@ class Workspace:
         independent: Container[object] = (),
     ) -> Content:
         """The content under column names that may be public, and the datasets that have it under these."""
-        table, parents = content.table, [*map(self.tables.as_committed, sources)]
+        table, parents = content.table, [*map(self.tables.bound_table, sources)]
         if content.known and "values" not in self.gate.policy.publish:
             naming = self.gate.naming_of(content.known[0].record.id)
         else:
@@ -332,7 +330,7 @@ class Workspace:
                 raise VaultError(
                     f"The data of `{frame.name}` are not loaded.", todo="Load the frame and commit it again."
                 )
-            return frame.id
+            return self.tables.in_setup(frame.id)
         return self.commit(frame)[0].id
 
     def records_of(self, statement: Statement) -> Records:

@@ -97,6 +97,8 @@ def _check_seal(manifest: TrailManifest, trace: Trace) -> bytes:
         raise ReceiptError("A receipt was added to the trail, changed or left out.", todo=_ASK_AGAIN)
     if manifest.frame not in trace.records:
         raise ReceiptError("No receipt of the trail names its frame.", todo=_ASK_AGAIN)
+    if trace.published.keys() - {manifest.frame}:  # They would seem to be covered by the verdict.
+        raise ReceiptError("The trail holds the values of another table than its frame.", todo=_ASK_AGAIN)
     srs_id = trace.records[manifest.frame].srs_id
     if any(setup != srs_id for file in files for setup in file.setups):
         raise ReceiptError("The receipts of the trail are under different trusted setups.", todo=_ASK_AGAIN)

@@ -4,7 +4,7 @@ from __future__ import annotations
 
 from collections import Counter
 from collections.abc import Collection, Iterator, Mapping, Sequence
-from dataclasses import dataclass
+from dataclasses import dataclass, field
 from typing import NamedTuple
 
 from zkp_nb.circuits.freedom import Bound
@@ -16,10 +16,11 @@ from zkp_nb.verification.auditing.precision import strings_in_fact
 from zkp_nb.verification.auditing.tables import steps_of
 from zkp_nb.verification.edges import ProvenanceEdge
 from zkp_nb.verification.provenance import Answer, Table, Trace
+from zkp_nb.verification.published import PublishedTable
 
 
 class Figure(NamedTuple):
-    """A proven fact about the frame.
+    """A proven fact about the frame, or its published values.
 
     Attributes:
         is_typed: it reads a column that may hold the author's numbers or text.
@@ -29,6 +30,7 @@ class Figure(NamedTuple):
     sentence: str
     is_typed: bool
     is_on_trail: bool
+    values: PublishedTable | None = None
 
 
 @dataclass(frozen=True)
@@ -39,6 +41,7 @@ class Course:
         tables: all of them, parents first. The frame is the last.
         gap: a sentence on the first step that keeps the frame from being exact; "" if it is exact.
         typed_rows: the name of the first table into which typed rows enter, or "".
+        picks_rows: a step names single rows by their positions.
         typed_columns: those of the frame that may hold the author's numbers or text.
         changed_columns: its other columns that do not have, in each row, the value of one own row of a source.
         loose_bounds: of the columns whose errors have added up to more than an exact step allows.
@@ -47,9 +50,10 @@ class Course:
     tables: tuple[Table, ...]
     gap: str = ""
     typed_rows: str = ""
+    picks_rows: bool = False
     typed_columns: tuple[str, ...] = ()
     changed_columns: tuple[str, ...] = ()
-    loose_bounds: Mapping[str, Bound] | None = None
+    loose_bounds: Mapping[str, Bound] = field(default_factory=dict)
     figures: tuple[Figure, ...] = ()
 
     @property
@@ -91,10 +95,11 @@ def course_of(trace: Trace, frame: str, sources: Sequence[str]) -> Course:
         answer.tables,
         gap="" if answer.exact else _first_gap(answer),
         typed_rows=typed_rows,
+        picks_rows=any(map(_picks_rows, steps)),
         typed_columns=typed,
         changed_columns=tuple(name for name in _changed_columns(trace, frame, sources) if name not in typed),
         loose_bounds={name: bound for name, bound in answer.bounds.items() if not bound.is_tight},
-        figures=tuple(_figures(trace.table(frame), typed_by_table, on_trail)),
+        figures=tuple(_figures(trace, trace.table(frame), typed_by_table, on_trail)),
     )
 
 
@@ -128,6 +133,14 @@ def authors_share(trace: Trace, steps: Sequence[ProvenanceEdge]) -> tuple[str, d
     return next(with_rows, ""), {table: tuple(typed_columns(part)) for table, part in parts.items()}
 
 
+def _picks_rows(step: ProvenanceEdge) -> bool:
+    if step.statement is None or not step.statement.is_plan:
+        return False
+    from zkp_nb.circuits.plans.freedoms import position_notes
+
+    return bool(position_notes(dict(step.statement)["plan"]))
+
+
 def _changed_columns(trace: Trace, frame: str, sources: Sequence[str]) -> list[str]:
     graph = FlowGraph(trace)
     changed = graph.columns(frame)
@@ -157,8 +170,11 @@ def _first_gap(answer: Answer) -> str:
 
 
 def _figures(
-    frame: Table, typed_by_table: Mapping[str, Collection[str]], on_trail: Collection[str]
+    trace: Trace, frame: Table, typed_by_table: Mapping[str, Collection[str]], on_trail: Collection[str]
 ) -> Iterator[Figure]:
+    if values := trace.published.get(frame.id):
+        sentence = f"These are the values of {fence(frame.name)}."
+        yield Figure(sentence, bool(typed_by_table.get(frame.id)), True, values)
     for fact in frame.facts:
         if fact.proven and not fact.outputs:
             typed = {name for table in fact.inputs for name in typed_by_table.get(table, ())}

@@ -66,7 +66,7 @@ class TrailAudit(Audit):
         course = self._course
         tone: Tone
         if self.status == "confirmed":
-            tone = "vouched" if course.typed_columns else "confirmed"
+            tone = "vouched" if course.typed_columns or course.picks_rows else "confirmed"
             status = "Confirmed by the report's writer." if medium == "report" else "Confirmed."
             basis = [_who_signed([signature for signature in self._signed.signatures if signature.counts])]
         else:
@@ -75,7 +75,14 @@ class TrailAudit(Audit):
             basis = [finding.detail for finding in self.failures if finding.rule != "setup"]
             basis += [_COULD_FORGE] if any(finding.rule == "setup" for finding in self.failures) else []
         is_frame = f"{fence(self._file)} is that frame." if self._file else ""
-        sentences = [status, course.origin, *basis, _typed_sentence(course), is_frame]
+        sentences = [
+            status,
+            course.origin,
+            *basis,
+            _picked_sentence(course),
+            _typed_sentence(course),
+            is_frame,
+        ]
         return Words(tone, SHAPES[tone], " ".join(filter(None, sentences)), tuple(self._notes(course)))
 
     def _notes(self, course: Course) -> Iterator[Note]:
@@ -121,6 +128,7 @@ class TrailAudit(Audit):
             _who_signed([signature._replace(domain=signature.statement.domain) for signature in signatures]),
             *(finding.detail for finding in self.failures if finding.rule == "lineage"),
             f"Nobody has signed {listed(unsigned)}." if unsigned else "",
+            _picked_sentence(course),
             _typed_sentence(course),
         ]
         return " ".join(filter(None, sentences))
@@ -179,6 +187,7 @@ class TrailAudit(Audit):
             yield from _bullet_lines(actions if details else [], "action")
         for figure in self._course.figures:
             yield printable(f"{self._mark_of(figure)}: {figure.sentence}")
+            yield from (f"    {line}" for line in (figure.values.lines() if figure.values else ()))
 
     def lines(self) -> Iterator[str]:
         """Yields the steps with their actions, the figures, and each finding."""
@@ -213,6 +222,10 @@ def _who_signed(signatures: Sequence[DatasetSignature]) -> str:
         f"{fence(signer)} signed {listed(dict.fromkeys(tables))}."
         for signer, tables in tables_by_signer.items()
     )
+
+
+def _picked_sentence(course: Course) -> str:
+    return "The author chose some rows by their positions." if course.picks_rows else ""
 
 
 def _typed_sentence(course: Course) -> str:
