@@ -72,6 +72,7 @@ nav:
       - publishing.md
       - sites.md
       - signers.md
+      - trails.md
       - notebook.md
       - models.md
       - disclosure.md
@@ -118,6 +119,7 @@ nav:
       - specification/kept-datasets.md
       - specification/key-backups.md
       - specification/signed-datasets.md
+      - specification/trails.md
       - specification/questions.md
       - specification/privacy-review.md
       - specification/output-rules.md

@@ -30,6 +30,10 @@ def test_the_demonstration_accepts_what_is_true_and_refuses_every_forgery(
     delays = load_flights()["dep_delay"][:3614].dropna()
     assert f"Of «{len(delays):,}» flights, «{(delays > 15).mean():.1%}» left late." in out
     assert "Confirmed. `editor@example.org` signed the data behind all 4 results." in out
+    cleaned = load_flights()[:3614].dropna(subset=["dep_delay"]).query("distance >= 200")
+    origin = f"`cleaned` ({len(cleaned):,} rows) came from `departures` (3,614 rows) by 2 steps, all exact."
+    assert f"Confirmed. {origin} `editor@example.org` signed `departures`." in out
+    assert re.search(r"Refused, as it must be\. forged\.html#\S+ The proof", out)
     assert "Draft. The proofs are valid" in out
     assert re.search("Refused, .* The published values are not those of", out)
     cells = json.loads((tmp_path / "confirmed.ipynb").read_bytes())["cells"]

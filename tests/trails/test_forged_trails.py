@@ -262,9 +262,10 @@ def test_a_signer_who_submits_steps_to_the_ledger(signed, server):
     with kernel(READ, "%zkp_commit staff", "paid = staff.dropna()") as notebook:
         source, paid = notebook.run("staff.zkp.commit(), paid.zkp.commit()")
         project = session.project()
-        with patch.object(project.workspace.recorder, "append", side_effect=KeyboardInterrupt) as append:
-            with pytest.raises(BaseException):  # noqa: B017, PT011 - it only yields the author's next entry
-                notebook.run("paid.zkp.prove()")
+        # A failed append yields the entry that the author is about to log.
+        failing = patch.object(project.workspace.recorder, "append", side_effect=LedgerError("It is away."))
+        with failing as append, pytest.raises(LedgerError):
+            notebook.run("paid.zkp.prove()")
         entry = append.call_args.args[-1]
         junk = tuple(base64.b64encode(bytes(len(proof))).decode() for proof in entry.proof_bytes())
         statement = {"version": 1, "kind": "asserted", "witnesses": [], "parameters": {}, "results": {}}

@@ -38,6 +38,7 @@ def teams(signed):
     return frame
 
 
+@pytest.mark.slow("workflows")
 def test_a_story_on_the_same_values_carries_the_frames_signature(signed):
     published = publish(
         prepare(run_notebook(Path.cwd(), [f"import pandas as pd\n{READ}", "print(staff.age.sum())"]))
@@ -75,6 +76,7 @@ def test_earlier_steps_get_the_signature_when_their_cells_run_again(signed, rest
     )
 
 
+@pytest.mark.slow("workflows")
 def test_other_tables_keep_their_setup_and_a_join_keeps_both_trails(signed, teams):
     low = "low = teams[teams.floor < 4].reset_index(drop=True)"
     cells = [TEAMS, low, READ, 'both = staff.merge(low, on="team")']
@@ -114,6 +116,7 @@ def test_a_step_that_outgrows_the_signers_setup_is_still_proven(signed):
     assert "needs a larger setup" in told
 
 
+@pytest.mark.slow("workflows")
 def test_a_chosen_setup_is_left_only_on_request(signed, monkeypatch):
     ceremony.write_new_bases(Path("own.bases"), "the cluster", 100)
     own = ceremony.install("own.bases")

@@ -30,11 +30,11 @@ from zkp_nb.cli.verify import page, trace, verify
 @click.command()
 @click.option("--out", type=data_file, help="Keep its files and receipts in this folder, not in zkp-demo.")
 def demo(out: Path | None) -> int:
-    """Sign, publish and confirm a story on real flights.
+    """Confirm a frame and a story on real, signed flights.
 
-    An editor signs a table of 6,099 flights, and a reporter publishes an ordinary notebook on it. The command succeeds
-    only if the story is confirmed with the editor's key, is a draft without it, and a forgery is refused. It writes
-    the result, its page and the confirmed notebook.
+    An editor signs a table of 6,099 flights. A reporter cleans it, and publishes an ordinary notebook on it. The
+    command succeeds only if the editor's key confirms both, and a forged step and a forged figure are refused. It
+    writes the frame's trail, the story's result and page, and the confirmed notebook.
 
     It needs the extra `examples`, and does not use your own keys or ledger.
     """

@@ -27,9 +27,7 @@ _WHAT_A_READER_DOES: Final = (
     "whoever sent you this. It works offline.",
     "Drop this HTML file on it. If you have the data and their `.opening` file, drop those too.",
 )
-_ADD_THE_SIGNER: Final = (
-    "Enter the signer's key, which you get from the signer, or have the page ask their site."
-)
+_ADD_THE_SIGNER: Final = "Enter the signer's key, which you get from the signer."
 
 
 def trail_report(audit: TrailAudit) -> bytes:

@@ -14,7 +14,7 @@ from zkp_nb.circuits.naming import fence
 from zkp_nb.circuits.wording import first_few, listed
 from zkp_nb.errors import LedgerError, MethodError, ZkpError
 from zkp_nb.formats.bundles import bundle_kind, open_bundle
-from zkp_nb.formats.embedded import is_html
+from zkp_nb.formats.embedded import embedded_trail, is_html
 from zkp_nb.formats.methods.document import Method
 from zkp_nb.formats.receipt import SUFFIX
 from zkp_nb.formats.signed_datasets import is_key
@@ -25,6 +25,7 @@ from zkp_nb.verification.auditing.conclusions import trace_as_trusted
 from zkp_nb.verification.auditing.verdicts import Medium
 from zkp_nb.verification.editions.following import id_of_edition
 from zkp_nb.verification.editions.previous import with_changes
+from zkp_nb.verification.openings import SUFFIX as OPENING
 from zkp_nb.verification.register.downloads import Download
 from zkp_nb.verification.register.standing import history_fetch, with_standing
 from zkp_nb.verification.result_check import METHOD_SUFFIXES, check_result, parse_id
@@ -90,9 +91,10 @@ def check_files(
         files = _write(_RECEIVED, {name: data for name, data in received.items() if name not in loose_slips})
         enclosed = [file for file in files if file.suffix in METHOD_SUFFIXES]
         audit, view = None, list[Content]()
-        if paths := _result_paths(files):
+        table, opening = _file_of_trail(files)
+        if paths := _result_paths([file for file in files if file not in (table, opening)]):
             try:
-                audit = _audit(paths, method, policy, download, own.signer_list)
+                audit = _audit(paths, method, policy, download, own.signer_list, table, opening)
                 audit = replace(audit, trace=trace_as_trusted(audit))
                 view.append(audit_view(audit, own.medium, can_ask=own.can_ask))
             except (MethodError, PolicyError):
@@ -115,9 +117,13 @@ def _audit(
     policy: AuditPolicy,
     download: Download | None,
     fetch_list: FetchList,
+    table: Path | None,
+    opening: Path | None,
 ) -> Audit:
-    if download is None:
-        return check_result(paths, given_id, policy, online=False, _fetch_list=fetch_list)
+    if download is None or table:
+        return check_result(
+            paths, given_id, policy, online=False, table=table, opening=opening, _fetch_list=fetch_list
+        )
     if given_id and len(paths) == 1 and bundle_kind(paths[0]) == "result":
         with open_bundle(paths[0], "result") as bundle:
             given_id = id_of_edition(Method.in_bundle(bundle), given_id, "", download)
@@ -167,6 +173,21 @@ def _read_confirmations(own: Confirmations) -> tuple[str | None, AuditPolicy]:
         raise PolicyError("That is not a signer's key.", todo="Enter all of it. It has the form name+id+key.")
     policy = policy._with_dataset_signers(filter(None, [own.signer, *own.signer_lists]))
     return method_id, policy.with_method(methods[0] if methods else None)
+
+
+def _file_of_trail(received: Sequence[Path]) -> tuple[Path | None, Path | None]:
+    """The data file and its opening, if these two came with a trail."""
+    trails = [file for file in received if is_html(file) and embedded_trail(file) is not None]
+    openings = [file for file in received if file.suffix == OPENING]
+    tables = [file for file in received if file not in (*trails, *openings) and not file.name.startswith(".")]
+    if len(trails) != 1 or not (openings or tables) or any(file.suffix == SUFFIX for file in tables):
+        return None, None
+    if len(openings) != 1 or len(tables) != 1:
+        raise ZkpError(
+            "A trail is checked alone, or with one data file and its opening.",
+            todo=f"Add the data and the file that ends with {OPENING}, or remove all but {fence(trails[0].name)}.",
+        )
+    return tables[0], openings[0]
 
 
 def _result_paths(received: Sequence[Path]) -> list[Path]:

@@ -247,8 +247,15 @@ function showForm() {
   document.body.dataset.layout = "form";
 }
 
+// A trail has no agreement. Its reader needs only the signer's key, and an id that they have entered stays in view.
+function showTrailForm(isTrail) {
+  document.body.classList.toggle("has-trail", isTrail && idField.value === "");
+  if (isTrail) document.getElementById("more").open = true;
+}
+
 function draw(answer) {
   build(verdict, answer.verdict);
+  showTrailForm(verdict.querySelector(":scope > div > .zkp-trail") !== null);
   proofs.hidden = !answer.hasProofs;
   drawProofs();
 }
