@@ -71,10 +71,13 @@ def test_the_first_link_leads_to_the_correction(story, capsys):
 def test_an_answer_stands_while_the_newest_edition_has_its_data(story, capsys):
     assert check(story.answer.link, capsys)[0] == 0
     with party("author"), without_page():
+        assert prepare(Path("pay.ipynb")).answer_warnings() == []
         try:
             STAFF.iloc[1:].to_csv("staff.csv", index=False)
             notebook = run_notebook(Path.cwd(), [READ, "print(len(staff))"])
-            publish(prepare(notebook), edition=EditionRequest("One has left"))
+            publication = prepare(notebook)
+            assert "it takes down the answer `And the mean?`" in " ".join(publication.lines())
+            publish(publication, edition=EditionRequest("One has left"))
         finally:
             for file in filter(Path.is_file, (story.base / "corrected").iterdir()):
                 shutil.copy(file, file.name)

@@ -30,7 +30,7 @@ from zkp_nb.parties.publication.author import default_author
 from zkp_nb.parties.publication.checks import ARTICLE, ArticleSource
 from zkp_nb.parties.publication.datasets import DatasetPlan, plan_datasets
 from zkp_nb.parties.publication.disclosure import disclosed_sentences
-from zkp_nb.parties.publication.earlier import uncompared_editions
+from zkp_nb.parties.publication.earlier import lost_answer_warnings, uncompared_editions
 from zkp_nb.parties.publication.editions import EditionRequest
 from zkp_nb.parties.publication.registers import Registers
 from zkp_nb.parties.publication.setups import SetupChoice
@@ -39,6 +39,7 @@ from zkp_nb.parties.sites.choice import Site, SiteRequest, chosen_site
 from zkp_nb.progress import Progress
 from zkp_nb.proving.disclosure.policy import Policy
 from zkp_nb.proving.project import is_project, project_folder
+from zkp_nb.proving.project.publications import read_publications
 from zkp_nb.proving.project.signatures import read_signatures
 from zkp_nb.proving.public_setup import bytes_to_download
 from zkp_nb.srs import MAX_SMALL_ROWS
@@ -139,6 +140,14 @@ class Publication:
         plan = self.dataset_plan(setup or self.usual_setup(fresh_id=fresh_id), fresh_id=fresh_id)
         return [*plan.signature_sentences(), *plan.loss_sentences()]
 
+    def answer_warnings(self, setup: SetupChoice | None = None, *, fresh_id: bool = False) -> list[str]:
+        """The answers that it would take down as an edition, since it does not keep their datasets."""
+        if not read_publications(self.project):
+            return []
+        plan = self.dataset_plan(setup or self.usual_setup(fresh_id=fresh_id), fresh_id=fresh_id)
+        kept = [dataset.record.id for dataset in plan.kept.values()]
+        return list(lost_answer_warnings(self.notebook, self.project, kept))
+
     def dataset_sentences(self, setup: SetupChoice | None = None, *, fresh_id: bool = False) -> list[str]:
         """What happens to the id of each source, under the chosen setup or else under both."""
         if setup := setup or (None if fresh_id else self.signed_setup):
@@ -232,6 +241,7 @@ class Publication:
             yield f"It is written into the site {self.site.folder}, for the address {self.site.address}/. {_PERMANENT}"
         yield from dict.fromkeys(self.review.assumptions)
         yield from self.git_notes
+        yield from self.answer_warnings(setup, fresh_id=fresh_id)
         yield from (f"! {sentence}" for sentence in self.warnings)
 
 

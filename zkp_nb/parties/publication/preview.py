@@ -37,7 +37,7 @@ def preview_content(publication: Publication, without: Collection[str] | None = 
     return [
         element("p", element("strong", "Results: "), f"{tally(marked.marks)}."),
         [element("p", prose(sentence)) for sentence in publication.signature_sentences()],
-        warnings([*others, *marked.cautions, *publication.git_notes]),
+        warnings([*others, *marked.cautions, *publication.git_notes, *publication.answer_warnings()]),
         quiet([*(str(mark) for mark in marked.marks if not (mark.name or mark.is_published))]),
         element("section", article.whole(shown), class_="zkp-preview", aria_label="What readers see"),
         element("p", element("strong", "The file also holds")),
