@@ -24,6 +24,7 @@ from zkp_nb.cli import run
 from zkp_nb.errors import ZkpError
 from zkp_nb.ledger import DatasetEntry, Ledger
 from zkp_nb.server import Settings, create_app
+from zkp_nb.server.backup import backup as copy_node
 from zkp_nb.server.backups import config
 from zkp_nb.server.backups.config import BackupError
 from zkp_nb.server.backups.pgbackrest import archive_parameters, configure
@@ -175,7 +176,6 @@ def test_a_node_restored_on_a_new_machine_starts_only_once_it_is_known_to_be_com
     for number, each in enumerate(folders):
         (tmp_path / f"kept-{number}").write_bytes(add(each, "two"))
     SinglePlan(BackupSection(), data).take("full")
-    (tmp_path / "later").write_bytes(add(data, "three"))
     assert run(["backups", "restore", f"--restore-from={data / 'backups'}", f"--into={new}"]) == 0
     assert capsys.readouterr().out.count("2 entries, consistent") == 2
     with pytest.raises(ZkpError, match="was restored from a backup"):
@@ -184,11 +184,40 @@ def test_a_node_restored_on_a_new_machine_starts_only_once_it_is_known_to_be_com
     monkeypatch.setenv("JWT_SECRET", JWT_SECRET)
     monkeypatch.setenv("ZKP_LEDGER_SERVER__DATA_FOLDER", str(new))
     monkeypatch.chdir(tmp_path)
-    for files, said in ((["later", "kept-1"], "but 3 were signed"), (["kept-0"], "Nothing shows that")):
+    (tmp_path / "altered").write_bytes((tmp_path / "kept-0").read_bytes().replace(b"\n2\n", b"\n7\n", 1))
+    for files, said in ((["altered", "kept-1"], "signature"), (["kept-0"], "Nothing shows that")):
         assert run(["backups", "resume", *files]) == 1
         assert said in capsys.readouterr().err
     assert run(["backups", "resume", "kept-0", "kept-1"]) == 0
     create_app(settings(server={"data_folder": new})).state.node.close()
+
+
+def test_resume_remembers_a_checkpoint_until_a_restore_has_it(data, tmp_path, monkeypatch, capsys):
+    monkeypatch.setenv("JWT_SECRET", JWT_SECRET)
+    monkeypatch.setenv("ZKP_LEDGER_SERVER__DATA_FOLDER", str(tmp_path / "new"))
+    monkeypatch.chdir(tmp_path)
+    for name in ("older", "newer"):
+        (tmp_path / name).write_bytes(add(data, name))
+        copy_node(data, tmp_path / f"{name} snapshot")
+
+    def restore(name):
+        assert run(["backups", "restore", f"--restore-from={name} snapshot", "--into=new", "--replace"]) == 0
+
+    def refuses(name):
+        return (
+            run(["backups", "resume", name, "--unchecked"]) == 1
+            and "but 3 were signed" in capsys.readouterr().err
+        )
+
+    restore("older")
+    assert refuses("newer")
+    assert refuses("older")
+    restore("older")
+    assert refuses("older")
+    shutil.rmtree(next(Path("new").glob("before-*")))  # Its name has only whole seconds.
+    restore("newer")
+    assert run(["backups", "resume", "older", "--unchecked"]) == 0
+    assert not list(Path("new").glob("restored*"))
 
 
 def test_a_restore_in_place_keeps_the_former_files_and_the_marks(data):

@@ -16,10 +16,12 @@ from tests.deploy.cluster import until
 from tests.server import services
 from tests.server.conftest import Join, body_of, client_of, make_record
 from tests.server.test_ledger_api import problem
-from zkp_nb.errors import LedgerError
+from zkp_nb.errors import LedgerError, LedgerInconsistent
+from zkp_nb.formats.note import Checkpoint, NoteError
 from zkp_nb.ledger import DatasetEntry
+from zkp_nb.ledger.identity import read_signer
 from zkp_nb.server.backups.config import BackupError, Fenced
-from zkp_nb.server.backups.database import raise_fence
+from zkp_nb.server.backups.database import raise_fence, raise_promotion_fence
 from zkp_nb.server.backups.resume import resume
 from zkp_nb.server.cluster import postgres as database
 from zkp_nb.server.settings import SettingsError
@@ -292,6 +294,30 @@ async def test_a_promoted_database_without_marks_is_fenced_until_it_is_resumed(
         assert "zkp_promotion_fenced 0.0" in (await client.get("/metrics")).text
         assert (await client.post("/api/v1/entries", json=entries[1])).json()["index"] == 1
         assert (await client.post("/api/v1/entries", json=entries[2])).status_code == 201
+
+
+async def test_resume_remembers_a_checkpoint_that_the_database_lacks(join: Join) -> None:
+    app = join("node-0")
+    node = app.state.node
+    async with client_of(app) as client:
+        await client.post("/api/v1/entries", json=body_of(DatasetEntry(record=make_record("a"))))
+        older = (await client.get("/api/v1/checkpoint")).content
+    signer = read_signer(node.settings.cluster.signing_key)
+    newer = signer.sign(Checkpoint(signer.key.name, 2, bytes(32)).text())
+    altered = older.replace(b"\n1\n", b"\n5\n", 1)
+    with database.open_pool(node.settings) as pool, pool.connection() as session:
+        raise_promotion_fence(session)
+    with pytest.raises(NoteError):
+        resume(node.settings, [altered], unchecked=False)
+    assert resume(node.settings, [older], unchecked=False)
+
+    with database.open_pool(node.settings) as pool, pool.connection() as session:
+        raise_promotion_fence(session)
+    with pytest.raises(NoteError):
+        resume(node.settings, [altered, newer], unchecked=False)
+    for unchecked in (False, True):
+        with pytest.raises(LedgerInconsistent, match="has 1 entries, but 2 were signed"):
+            resume(node.settings, [older], unchecked=unchecked)
 
 
 async def test_a_node_that_loses_every_race_for_the_mark_still_answers(

@@ -112,8 +112,19 @@ def raise_fence(session: Session, lacking: Sequence[bytes]) -> None:
         session.execute(sql.SQL("SET LOCAL ROLE {}").format(sql.Identifier(owner)))  # a node lifts it
         _refuse_entries(session)
         session.execute("COMMENT ON TABLE public.restore_fence IS NULL")
-        for note in lacking:
-            session.execute("INSERT INTO public.restore_fence VALUES (%s) ON CONFLICT DO NOTHING", (note,))
+        _insert_lacking(session, lacking)
+
+
+def remember_lacking(session: Session, lacking: Sequence[bytes]) -> None:
+    """Keep further missing checkpoints with a fence that is raised already."""
+    with session.transaction():
+        session.execute("SET TRANSACTION READ WRITE")
+        _insert_lacking(session, lacking)
+
+
+def _insert_lacking(session: Session, lacking: Sequence[bytes]) -> None:
+    for note in lacking:
+        session.execute("INSERT INTO public.restore_fence VALUES (%s) ON CONFLICT DO NOTHING", (note,))
 
 
 def raise_promotion_fence(session: Session) -> bool:
@@ -141,7 +152,7 @@ def _refuse_entries(session: Session) -> None:
 
 
 def fence(session: Session) -> list[bytes] | None:
-    """The checkpoints that the restore knew to be missing; None where there is no fence."""
+    """The checkpoints that the restore or `resume` found missing; None where there is no fence."""
     with session.transaction():
         if session.execute("SELECT to_regclass('public.restore_fence')").fetchall() == [(None,)]:
             return None

@@ -3,12 +3,12 @@
 from __future__ import annotations
 
 from collections.abc import Iterable, Iterator, Sequence
-from contextlib import ExitStack, closing, contextmanager
+from contextlib import ExitStack, closing, contextmanager, suppress
 from dataclasses import dataclass
 from pathlib import Path
 
 from zkp_nb.errors import LedgerInconsistent
-from zkp_nb.formats.note import Checkpoint, VerifierKey
+from zkp_nb.formats.note import Checkpoint, NoteError, VerifierKey
 from zkp_nb.ledger import tree
 from zkp_nb.ledger.fsck import check_log
 from zkp_nb.ledger.sqlite import SqliteStore
@@ -76,6 +76,17 @@ def missing(logs: Sequence[StoredLog], notes: Iterable[bytes]) -> dict[bytes, st
                 f"The first {signed.size} entries of {signed.origin} are not those that were signed."
             )
     return found
+
+
+def signed_but_missing(logs: Sequence[StoredLog], notes: Iterable[bytes]) -> list[bytes]:
+    """Returns those checkpoints that one of the logs has signed, and does not contain. Any other note is ignored."""
+    names = {log.key.name for log in logs}
+    lacking: list[bytes] = []
+    for note in notes:
+        if origin(note) in names:
+            with suppress(NoteError):
+                lacking += missing(logs, [note])
+    return lacking
 
 
 def require(logs: Sequence[StoredLog], notes: Iterable[bytes], what: str, todo: str = "") -> None:

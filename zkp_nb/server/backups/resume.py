@@ -47,6 +47,8 @@ def _checkpoint_in(content: bytes, path: Path) -> bytes:
 def resume(settings: Settings, notes: Sequence[bytes], unchecked: bool) -> bool:
     """Let restored logs sign again, if they contain `notes` and whatever else is known to have been signed.
 
+    A note that a log has signed and lacks is kept with the fence, so that an older one cannot lift it afterwards.
+
     Args:
         settings: of a node.
         notes: the newest checkpoints that anybody holds.
@@ -64,8 +66,11 @@ def resume(settings: Settings, notes: Sequence[bytes], unchecked: bool) -> bool:
         if not single.is_fenced(data):
             return False
         with logs.folder_logs(data) as found:
-            _check(found, notes, [], unchecked)
-        single.lift_fence(data)
+            home = found[0].key.name
+            if newly_lacking := logs.signed_but_missing(found, notes):
+                single.remember_lacking(data, home, newly_lacking)
+            _check(found, notes, single.lacking_checkpoints(data, home), unchecked)
+        single.lift_fence(data, home)
         return True
     from zkp_nb.server.cluster.coordination import Coordination
     from zkp_nb.server.cluster.postgres import open_pool
@@ -87,12 +92,16 @@ def resume_cluster(pool: Pool, coordination: Coordination, notes: Sequence[bytes
     """`resume` for a database, with the high-water marks that etcd holds."""
     import psycopg
 
-    from zkp_nb.server.backups.database import database_logs, fence, lift_fence
+    from zkp_nb.server.backups.database import database_logs, fence, lift_fence, remember_lacking
 
     try:
         with pool.connection() as session:
             if (lacking := fence(session)) is None:
                 return False
+            with database_logs(session) as found:
+                newly_lacking = logs.signed_but_missing(found, notes)
+            if newly_lacking:
+                remember_lacking(session, newly_lacking)
             marks = [each.value for each in coordination.below("checkpoint")]
             with database_logs(session) as found:
                 _check(found, [*notes, *marks], lacking, unchecked)

@@ -13,6 +13,7 @@ from pathlib import Path
 from typing import Final
 
 from zkp_nb.errors import ZkpError
+from zkp_nb.formats.documents import sha256_hex
 from zkp_nb.ledger.identity import read_signer
 from zkp_nb.server.backup import backup as copy_node
 from zkp_nb.server.backup import log_folders
@@ -24,6 +25,7 @@ from zkp_nb.server.backups.scheduler import Plan, Scheduler
 from zkp_nb.server.logs import log
 from zkp_nb.server.settings import BackupSection, Settings
 from zkp_nb.storage.sqlite import BUSY_TIMEOUT
+from zkp_nb.util.files import write_private
 
 _NAME: Final = "%Y%m%dT%H%M%SZ"
 _REMOTE: Final = "snapshots"
@@ -235,9 +237,29 @@ def is_fenced(data: Path) -> bool:
     return (data / _FENCE).exists()
 
 
-def lift_fence(data: Path) -> None:
+def lacking_checkpoints(data: Path, home: str) -> list[bytes]:
+    """Returns the checkpoints that `resume` has found missing in this folder, also before a later restore.
+
+    Args:
+        home: the name of the home namespace's log. The folder may have held another ledger before.
+    """
+    return [file.read_bytes() for file in sorted(_lacking_folder(data, home).glob("*.checkpoint"))]
+
+
+def remember_lacking(data: Path, home: str, notes: Iterable[bytes]) -> None:
+    """Add to `lacking_checkpoints`."""
+    for note in notes:
+        write_private(_lacking_folder(data, home) / f"{sha256_hex(note)}.checkpoint", note)
+
+
+def lift_fence(data: Path, home: str) -> None:
     """Let the node start."""
     (data / _FENCE).unlink()
+    shutil.rmtree(_lacking_folder(data, home), ignore_errors=True)
+
+
+def _lacking_folder(data: Path, home: str) -> Path:
+    return data / f"{_FENCE}-lacks-{home.rpartition('/')[2]}"
 
 
 def _add_key(folder: Path, name: str, places: Sequence[Path]) -> None:
