@@ -279,6 +279,7 @@ refuse_new_database() {
         answer=$(once "$service" needs-restore </dev/null)
         [ "$answer" = yes ] || return 0
     done
+    trap - EXIT # A rollback would not help.
     fail "${ZKP_BACKUP_FOLDER:-./backups} has backups, but the stack has no database. Restore it with import-secrets and restore. For an empty ledger, move that folder away."
 }
 

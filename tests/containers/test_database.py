@@ -5,13 +5,16 @@ import shlex
 import subprocess
 import sys
 from pathlib import Path
+from unittest.mock import patch
 
+import psycopg
 import pytest
 import yaml
 
 from tests.containers.test_manifests import COMPOSE, SECRETS, container_of
 from zkp_nb.server.backups.archiving import write_script
 from zkp_nb.server.deploy.containers import database
+from zkp_nb.server.deploy.containers.__main__ import run
 
 pytestmark = [
     pytest.mark.skipif(sys.platform != "linux", reason="the containers run on Linux"),
@@ -43,3 +46,23 @@ def test_patroni_starts_only_when_its_archive_script_exists(tmp_path):
         finally:
             process.kill()
     assert printed.startswith(b"patroni ")
+
+
+@pytest.mark.parametrize(("databases", "state"), [(["1"], "new"), (["1", "4", "5", "16385"], "stopped")])
+def test_only_a_folder_without_the_ledgers_database_keeps_the_permit(tmp_path, capsys, databases, state):
+    """A restore may put the ledger's database beside a permit."""
+    variables = {"ZKP_PLATFORM": "compose", "ZKP_MEMBER": "postgres-primary"}
+    container = container_of(tmp_path, "compose", "postgres", variables | SECRETS)
+    configuration = database.configure(container)
+    data, permit = database.data_folder(configuration), Path(configuration["database_permit"])
+    for name in databases:
+        (data / "base" / name).mkdir(parents=True)
+    (data / "PG_VERSION").touch()
+    permit.touch()
+    database._take_permit(container, configuration)
+    assert permit.exists() == (state == "new")
+    with patch(
+        "psycopg.connect", side_effect=psycopg.OperationalError
+    ):  # The container's name is unknown here.
+        assert run(container, ["database-state"]) == 0
+    assert capsys.readouterr().out == f"{state}\n"

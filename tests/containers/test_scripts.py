@@ -186,6 +186,8 @@ def test_backups_are_carried_over_before_and_after_the_servers_are_replaced(serv
 def test_no_new_database_starts_beside_backups(server):
     assert server.deploy(EMPTY="postgres-") == 1
     assert "has backups, but the stack has no database" in server.output
+    assert (server.checkout / ".deploy/current").exists()
+    assert "rollback" not in server.output
     assert server.called("^up |setup setup") == []
     assert server.deploy(EMPTY="postgres-(primary|standby) ") == 0
     assert server.recover("--restore-from=old backups", EMPTY="postgres-") == 0

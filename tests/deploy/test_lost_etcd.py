@@ -210,6 +210,28 @@ def test_empty_servers_never_begin_a_second_log(own_cluster: LocalCluster) -> No
         cluster.start()
 
 
+def test_a_first_start_that_is_killed_during_initdb_begins_again(own_cluster: LocalCluster) -> None:
+    cluster = own_cluster
+    machine = next(iter(cluster.machines))
+    lose_etcd_and_disks(cluster, *cluster.machines)
+    data, permit = (cluster.folder / machine / name for name in (layout.DATA, layout.PERMIT))
+    permit.touch()
+    patroni = cluster.services[machine]["patroni"]
+    patroni.start()
+    deadline = time.monotonic() + PATIENCE
+    while not (data / "global/pg_control").exists():  # initdb has begun its bootstrap.
+        assert time.monotonic() < deadline
+        time.sleep(0.005)
+    kill_part(cluster, machine)
+    assert (data / "PG_VERSION").exists()
+    assert permit.exists()
+
+    cluster.start()
+    assert append(cluster, "first").json()["index"] == 0
+    assert not permit.exists()
+    assert len(list(data.parent.glob("data.unfinished-*"))) == 1
+
+
 def test_patroni_discards_a_database_that_it_made_without_the_permit(own_cluster: LocalCluster) -> None:
     """As when a disk is emptied under a running Patroni."""
     cluster = own_cluster

@@ -89,7 +89,7 @@ def restore(
         LedgerInconsistent: a restored log is damaged.
     """
     refuse_root()
-    if (into / "postmaster.pid").exists() and _runs(into):
+    if server_runs(into):
         raise BackupError(f"PostgreSQL is running in {into}.", todo="Stop it, and Patroni, first.")
     if target.more_wal is not None and not os.access(target.more_wal, os.R_OK | os.X_OK):
         raise BackupError(f"The folder {target.more_wal} cannot be read.")
@@ -236,10 +236,10 @@ def _incomplete(tips: Sequence[Tip], longest: Tip, missing: Sequence[str]) -> Ba
     )
 
 
-def _runs(data: Path) -> bool:
+def server_runs(data: Path) -> bool:
     """Whether the process named in the lock file works in this folder; after a crash its id may be reused."""
-    pid = (data / "postmaster.pid").read_text().partition("\n")[0].lstrip("-")
     try:
+        pid = (data / "postmaster.pid").read_text().partition("\n")[0].lstrip("-")
         return Path(f"/proc/{pid}/cwd").samefile(data)
     except OSError:
         return False

@@ -81,7 +81,7 @@ def _take_permit(container: Container, configuration: Configuration) -> bool:
     if configuration["inventory_hostname"] != first:
         return True
     authority, permit = container.secret("authority.pem"), Path(configuration["database_permit"])
-    has_data = (data_folder(configuration) / "PG_VERSION").exists()
+    has_data = start_patroni.has_database(data_folder(configuration), permit)
     try:
         with _open_secrets(container) as store:
             provisioning.take_permit(store, authority, permit)
@@ -108,10 +108,11 @@ def describe(container: Container) -> Literal["new", "empty", "copy", "stopped",
     """
     configuration = configure(container)
     data = data_folder(configuration)
-    if not (data / "PG_VERSION").exists():
+    permit = Path(configuration["database_permit"])
+    if not start_patroni.has_database(data, permit):
         mounted = provisioning.Volumes(container.path(layout.SECRETS))
         is_offered = provisioning.offers_permit(mounted, container.secret("authority.pem"))
-        return "new" if is_offered or Path(configuration["database_permit"]).exists() else "empty"
+        return "new" if is_offered or permit.exists() else "empty"
     is_copy = holds_copy_of_standby(data)
     try:
         with psycopg.connect(
