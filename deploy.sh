@@ -38,6 +38,7 @@ On the Kubernetes cluster of the current kubectl context.
 Options of restore:
   --list                   Only show what each location holds
   --restore-from=LOCATION  Try only s3://BUCKET, a folder (Compose) or pvc://CLAIM (Kubernetes)
+  --wal-from=FOLDER        Also use a copy of a server's pg_wal; see Missing entries in docs/backups.md
   --accept-loss            Restore even if signed entries are missing; the log then never signs again
   --to-time TIME, --timeline N, --backup LABEL    See scripts/disaster-recovery.sh --help
 rollback --unchecked goes back without reading the data first, such as while the database is down.
@@ -378,10 +379,24 @@ locate_backup() { # a location; sets the options that mount it, and its name in 
     fi
 }
 
+locate_wal() { # sets the options that mount the folder of --wal-from, and passes its name in the container on
+    local folder=$wal_from
+    wal_mount=()
+    [ -n "$wal_from" ] || return 0
+    if [[ $wal_from != /opt/zkp-ledger/* || -d $wal_from ]]; then
+        [[ $folder == /* ]] || folder=$caller/$folder
+        [ -d "$folder" ] || fail "There is no folder $wal_from on this server. Copy a server's pg_wal to it; see Missing entries in docs/backups.md."
+        [[ $folder != *:* ]] || fail "Docker cannot mount $folder, because its path has a colon."
+        wal_mount=(--volume "$folder:/opt/zkp-ledger/wal:ro,z")
+        folder=/opt/zkp-ledger/wal
+    fi
+    restore_options+=("--wal-from=$folder")
+}
+
 on_backup() { # check-backup or restore, and a location
     locate_backup "$2"
     [ "$backup_source" = "$2" ] || echo "Reading $2 as $backup_source, with uid 1001."
-    once "${backup_mount[@]}" postgres-primary "$1" "${restore_options[@]}" "--restore-from=$backup_source"
+    once "${backup_mount[@]}" "${wal_mount[@]}" postgres-primary "$1" "${restore_options[@]}" "--restore-from=$backup_source"
 }
 
 try_backup() {
@@ -416,6 +431,7 @@ stop_ledger() { # the nodes first, so that the archive gets their last entries
 restore() {
     local service
     [ -z "$has_location" ] || locate_backup "$restore_from"
+    locate_wal
     confirm_secrets
     preflight
     tool authority >/dev/null || fail "The backup needs the secrets it was made with: ./deploy.sh import-secrets < ledger-secrets.json"

@@ -271,6 +271,11 @@ restore_cluster() {
     local name number claim source volume mount server machine locations=()
     [ -n "$(field secret/zkp-ledger-authority .kind)" ] \
         || fail "The backup needs the secrets it was made with: ./deploy.sh kubernetes import-secrets < ledger-secrets.yaml"
+    if [ -n "$wal_from" ]; then
+        [[ $restore_from == pvc://* && $wal_from == "$own_backups"/* ]] \
+            || fail "On Kubernetes, a restore reads no folder of this machine. Copy the pg_wal into a server's backup volume as $own_backups/pg_wal, and add --restore-from=pvc://CLAIM --wal-from=$own_backups/pg_wal. See Missing entries in docs/backups.md."
+        restore_options+=("--wal-from=$wal_from")
+    fi
     if [ -n "$has_location" ]; then
         locate_cluster_backup "$restore_from"
         locations=("$restore_from")

@@ -14,7 +14,7 @@ replaced_jwt_secret='' confirmed='' unset_certificate=''
 declare -A stored=() # the deployment's values, by name
 declare -A change=() # what this run does to each: Added, Changed, Removed or Kept
 unwanted=()          # the names after --unset
-restore_from='' restore_options=() has_location='' only_list='' unchecked=''
+restore_from='' wal_from='' restore_options=() has_location='' only_list='' unchecked=''
 
 is_among() { [[ " ${*:2} " == *" $1 "* ]]; }
 
@@ -35,6 +35,7 @@ read_arguments() { # whether those of a restore are allowed, then the arguments
         case $option in
             --unset) if [ "$value" = certificate ]; then unset_certificate=yes; else unwanted+=("$value"); fi ;;
             --restore-from) restore_from=$value has_location=yes ;;
+            --wal-from) wal_from=$value ;;
             *) restore_options+=("$option=$value") ;;
         esac
     done

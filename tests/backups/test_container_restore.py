@@ -3,6 +3,7 @@
 import json
 import os
 import shutil
+from contextlib import contextmanager
 
 import psycopg
 import pytest
@@ -14,15 +15,17 @@ from tests.server.services import etcd
 from zkp_nb.errors import ZkpError
 from zkp_nb.server.cluster.coordination import Coordination
 from zkp_nb.server.deploy.containers import layout, recovery
+from zkp_nb.server.deploy.containers.__main__ import run
 from zkp_nb.server.settings import ClusterSection
 
 
-def test_a_backup_that_lacks_signed_entries_needs_the_operators_word(folder, monkeypatch, capsys):
+@contextmanager
+def stack(folder, monkeypatch):
+    """Yields the container of the first server, a primary with backups, and the ledger's keys in an empty etcd."""
     variables = {"ZKP_PLATFORM": "compose", "ZKP_MEMBER": "postgres-primary", "DB_PASSWORD": "unused"}
     variables |= {"ZKP_LEDGER_CLUSTER_ID": "ours", "PATH": os.environ["PATH"]}
     container = container_of(folder, "compose", "postgres", variables)
-    volume = container.path(layout.DATA)
-    volume.mkdir()
+    container.path(layout.DATA).mkdir()
     certificates = folder / "secrets/etcd"
     parameters, plan = pgbackrest(folder)
     with running(folder / "data", parameters) as database, etcd(certificates) as endpoint:
@@ -41,12 +44,31 @@ def test_a_backup_that_lacks_signed_entries_needs_the_operators_word(folder, mon
             etcd_certificate=certificates / "server.crt",
             etcd_private_key=certificates / "server.key",
         )
+        yield container, database, plan, Coordination(cluster)
+
+
+def test_the_wal_of_a_server_completes_its_backups(home, monkeypatch, capsys):
+    with stack(home, monkeypatch) as (container, database, plan, _):
+        database.append("before the backup")
+        plan.take("full")
+        stale = f"--restore-from={shutil.copytree(home / 'local', home / 'stale', symlinks=True)}"
+        database.append("not yet archived")
+        wal = shutil.copytree(database.data / "pg_wal", home / "pg_wal")
+        run(container, ["check-backup", stale, f"--wal-from={wal}"])
+        assert "Restorable: 4 entries" in capsys.readouterr().out
+        with pytest.raises(ZkpError, match="cannot be read.*every file"):
+            run(container, ["check-backup", stale, f"--wal-from={home / 'absent'}"])
+
+
+def test_a_backup_that_lacks_signed_entries_needs_the_operators_word(folder, monkeypatch, capsys):
+    with stack(folder, monkeypatch) as (container, database, plan, marks):
+        volume = container.path(layout.DATA)
         home_mark, _ = database.append("before the backup")
         plan.take("full")
         stale = f"--restore-from={shutil.copytree(folder / 'local', folder / 'stale', symlinks=True)}"
         _, team_mark = database.append("not yet archived")
         for key, mark in (("checkpoint", home_mark), ("checkpoint/team", team_mark)):
-            assert Coordination(cluster).swap(key, mark, None)
+            assert marks.swap(key, mark, None)
 
         recovery.check_backup(container, ["--list", f"--restore-from={folder / 'local'}"])
         printed = capsys.readouterr().out

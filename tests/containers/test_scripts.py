@@ -253,6 +253,24 @@ def test_a_host_folder_is_mounted_and_checked_before_anything_stops(server):
     ]
 
 
+def test_a_folder_of_wal_is_mounted_for_the_trial_and_the_restore(server):
+    assert server.deploy("restore", "--wal-from", "absent") == 1
+    assert "There is no folder absent" in server.output
+    assert server.called("^stop|check-backup") == []
+    assert server.deploy("restore", "--wal-from", "old backups") == 0, server.output
+    mounted = f"--volume {server.folder}/old backups:/opt/zkp-ledger/wal:ro,z postgres-primary"
+    assert len(server.called(f"{mounted} (check-backup|restore) --wal-from=/opt/zkp-ledger/wal ")) == 2
+    inside = "--wal-from=/opt/zkp-ledger/backups/pg_wal"
+    assert server.deploy("restore", inside) == 0
+    assert len(server.called(f"-T postgres-primary (check-backup|restore) {inside} ")) == 2
+
+    assert server.deploy("kubernetes", "restore", "--wal-from", "old backups") == 1
+    assert inside in server.output
+    assert server.called("^scale|^create") == []
+    assert server.deploy("kubernetes", "restore", "--restore-from=pvc://backups-postgres-0", inside) == 0
+    assert len(server.called(f"^patch .*{inside}")) == 2
+
+
 @pytest.mark.parametrize(
     ("location", "fails", "message"),
     [

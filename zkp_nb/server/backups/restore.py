@@ -91,8 +91,8 @@ def restore(
     refuse_root()
     if server_runs(into):
         raise BackupError(f"PostgreSQL is running in {into}.", todo="Stop it, and Patroni, first.")
-    if target.more_wal is not None and not os.access(target.more_wal, os.R_OK | os.X_OK):
-        raise BackupError(f"The folder {target.more_wal} cannot be read.")
+    if target.more_wal is not None:
+        _check_wal_folder(target.more_wal)
     into.parent.mkdir(parents=True, exist_ok=True)
     with (
         open_archives(location, warn) as archives,
@@ -169,6 +169,16 @@ def refuse_root() -> None:
     if os.geteuid() == 0:
         raise BackupError(
             "This command cannot run as root.", todo="Run it as PostgreSQL's user: runuser -u postgres -- ..."
+        )
+
+
+def _check_wal_folder(folder: Path) -> None:
+    """PostgreSQL would take a file that it cannot read for the end of the WAL."""
+    is_open = folder.is_dir() and os.access(folder, os.R_OK | os.X_OK)
+    if not is_open or not all(os.access(file, os.R_OK) for file in folder.glob("????????????????????????")):
+        raise BackupError(
+            f"The folder {folder} cannot be read.",
+            todo=f"Name a copy of a server's pg_wal, in which uid {os.geteuid()} may read every file.",
         )
 
 
