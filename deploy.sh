@@ -300,7 +300,7 @@ require_database() {
             survey_database server_state "${servers[@]}"
         done
     fi
-    [ "$database_verdict" != stuck ] || refuse_lost_database "./deploy.sh compose exec SERVER"
+    [ "$database_verdict" != stuck ] || refuse_lost_database
 }
 
 prepare() { # all that needs no service to stop
@@ -406,6 +406,8 @@ try_backup() {
     return "$status"
 }
 
+read_server() { once "$1" read-server; }
+
 prepare_restore() { # with the new images, which become `latest` only if a backup passes
     local services locations=("$own_backups" ${S3_BUCKET:+"s3://$S3_BUCKET"})
     local -x ZKP_IMAGE_TAG=checked
@@ -414,7 +416,8 @@ prepare_restore() { # with the new images, which become `latest` only if a backu
     mapfile -t running < <(grep -E '^(zkp-ledger|postgres)-' <<<"$services")
     [[ -n $only_list && ${#running[@]} -gt 0 ]] || prepare
     start --no-deps --no-recreate etcd-1 etcd-2 etcd-3
-    if [[ ${#running[@]} -gt 0 || -z $has_location || -n $only_list ]]; then choose_backup try_backup "${locations[@]}"; fi
+    read_servers read_server postgres-primary postgres-standby postgres-standby-2
+    if [[ ${#running[@]} -gt 0 || -z $has_location || -n $only_list$longest_server ]]; then choose_backup try_backup "${locations[@]}"; fi
 }
 
 stop_ledger() { # the nodes first, so that the archive gets their last entries

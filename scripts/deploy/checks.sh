@@ -3,6 +3,7 @@
 
 trial_output=''
 database_holders=() database_verdict=''
+longest_server='' longest_entries=0 # of the servers that a restore was compared with
 readonly database_patience=35 # seconds; the lock of a lost primary expires within them
 
 # Sets database_holders to the servers with their own data, and database_verdict to one of these words:
@@ -23,15 +24,46 @@ survey_database() { # a function that runs `database-state` for a server, then t
     done
 }
 
-refuse_lost_database() { # the command that runs a program on a server, with SERVER for its name
+refuse_lost_database() {
     trap - EXIT # A rollback would not help.
     [ "${#database_holders[@]}" -gt 0 ] \
         || fail "No database server has the ledger's data, and a new database would sign a second history with the same key. Restore it from the backups: $deploy restore"
     fail "Only ${database_holders[0]} has its own data. It may lack acknowledged entries, so it does not take the lead by itself.
-If another server's volume can be brought back, do that, and run $deploy again. Otherwise, restore from the backups:
-  $deploy restore
-Or go on with this server's data, and follow Losing etcd in docs/backups.md:
-  ${1/SERVER/${database_holders[0]}} pg_ctl promote -D /opt/zkp-ledger/data/patroni/data && $deploy"
+If another server's volume can be brought back, do that, and run $deploy again. Otherwise, run the restore.
+It first compares the backups with this server, and says how to go on if the server has more:
+  $deploy restore"
+}
+
+# Without etcd's marks, only the servers can show that a backup lacks entries. Their checkpoints become options of the restore.
+read_servers() { # a function that runs `read-server` for a server, then the servers
+    local server answer note
+    for server in "${@:2}"; do
+        if ! answer=$("$1" "$server" </dev/null 2>&1); then
+            [ -z "$answer" ] || echo "$answer" >&2
+            warn "$server cannot be read, so the backups are not compared with it. Any data that it has is set aside, and not deleted."
+        elif [[ $answer =~ Published:\ ([0-9]+)([[:alnum:]\ +/=]*) ]]; then
+            echo "$server has published ${BASH_REMATCH[1]} entries."
+            if [[ -z $longest_server ]] || ((BASH_REMATCH[1] > longest_entries)); then
+                longest_server=$server longest_entries=${BASH_REMATCH[1]}
+            fi
+            for note in ${BASH_REMATCH[2]}; do restore_options+=("--survivor=$server:$note"); done
+        fi
+    done
+}
+
+refuse_backups() { # none has passed its trial
+    local start='./deploy.sh compose up --detach --wait --no-deps SERVER' on_server='./deploy.sh compose exec SERVER' first
+    [ -n "$longest_server" ] || fail "No backup passed its trial. Nothing was stopped. To see what each location holds: $deploy restore --list"
+    if [ "$command" = kubernetes ]; then
+        start='kubectl --namespace zkp-ledger scale statefulset postgres --replicas=3' on_server='kubectl --namespace zkp-ledger exec SERVER --'
+    fi
+    first='If a backup failed for a cause that you can correct, restore again, since it may have more.'
+    [ -z "$has_location" ] || first="Another location may have more, so first try all of them: $deploy restore"
+    fail "No backup passed its trial. Nothing was stopped. $longest_server has published $longest_entries entries.
+$first
+Otherwise go on with that server's data. Start it if it is stopped, and promote it:
+  ${start/SERVER/$longest_server}
+  ${on_server/SERVER/$longest_server} pg_ctl promote -D /opt/zkp-ledger/data/patroni/data && $deploy"
 }
 
 # A trial fails unless its logs have every signed entry, or the operator accepts the loss; see recovery.py.
@@ -55,7 +87,7 @@ choose_backup() { # a function that tries a location and sets trial_output, then
     done
     printf '%s\n' '' "${summary[@]}"
     [ -z "$only_list" ] || exit 0
-    ((most >= 0)) || fail "No backup passed its trial. Nothing was stopped. To see what each location holds: $deploy restore --list"
+    ((most >= 0)) || refuse_backups
     echo "Restoring from $restore_from."
 }
 

@@ -258,6 +258,15 @@ try_cluster_backup() {
         || fail "The trial did not compare the backup with what was signed, as older images cannot. Nothing was stopped. Export the ZKP_TAG of this checkout's images, and restore again."
 }
 
+read_pod() { # a server; one that does not answer is read from its volume
+    local machine
+    [ -n "$(field "pvc/data-$1" .kind)" ] || return 0
+    ! kube exec "$1" -- zkp-container read-server 2>/dev/null || return 0
+    machine=$(field "pod/$1" .spec.nodeName)
+    run_job read-server ", \"volumes\": [$(claim_volume data "data-$1")]${machine:+, \"nodeName\": \"$machine\"}" '' --only-volume || return
+    [ "$job_status" = 0 ]
+}
+
 stop_cluster() { # the nodes first, so that the archive gets their last entries
     kube scale deployment zkp-ledger-primary --replicas=0
     kube scale deployment zkp-ledger-secondary --replicas=0
@@ -300,7 +309,8 @@ restore_cluster() {
     fi
     kube apply -f k8s/restore/network-policies.yaml
 
-    if [[ ${counts[0]} != 0 || -z $has_location || -n $only_list ]]; then choose_backup try_cluster_backup "${locations[@]}"; fi
+    read_servers read_pod postgres-{0,1,2}
+    if [[ ${counts[0]} != 0 || -z $has_location || -n $only_list$longest_server ]]; then choose_backup try_cluster_backup "${locations[@]}"; fi
     locate_cluster_backup "$restore_from"
     restore_options+=("--restore-from=$source")
     job_status=1

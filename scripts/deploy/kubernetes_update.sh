@@ -77,7 +77,7 @@ require_cluster_database() { # the workload that was just changed
         [ "$database_verdict" != able ] || return 0
         if [ "$database_verdict" = stuck ]; then
             deadline=${deadline:-$((SECONDS + database_patience))}
-            [ "$SECONDS" -lt "$deadline" ] || refuse_lost_database "kubectl --namespace zkp-ledger exec SERVER --"
+            [ "$SECONDS" -lt "$deadline" ] || refuse_lost_database
         fi
         sleep 1
     done

@@ -3,19 +3,23 @@
 import json
 import os
 import shutil
+from base64 import b64encode
 from contextlib import contextmanager
 
 import psycopg
 import pytest
 
-from tests.backups.conftest import running
+from tests.backups.conftest import new_signer, running
 from tests.backups.test_restore import pgbackrest
 from tests.containers.test_manifests import container_of
 from tests.server.services import etcd
 from zkp_nb.errors import ZkpError
+from zkp_nb.formats.note import Checkpoint
+from zkp_nb.server.backups.resume import resume_cluster
 from zkp_nb.server.cluster.coordination import Coordination
-from zkp_nb.server.deploy.containers import layout, recovery
+from zkp_nb.server.deploy.containers import layout, recovery, survivors
 from zkp_nb.server.deploy.containers.__main__ import run
+from zkp_nb.server.deploy.containers.database import configure, data_folder
 from zkp_nb.server.settings import ClusterSection
 
 
@@ -56,8 +60,75 @@ def test_the_wal_of_a_server_completes_its_backups(home, monkeypatch, capsys):
         wal = shutil.copytree(database.data / "pg_wal", home / "pg_wal")
         run(container, ["check-backup", stale, f"--wal-from={wal}"])
         assert "Restorable: 4 entries" in capsys.readouterr().out
-        with pytest.raises(ZkpError, match="cannot be read.*every file"):
+        with pytest.raises(ZkpError, match=r"cannot be read.*every file"):
             run(container, ["check-backup", stale, f"--wal-from={home / 'absent'}"])
+
+
+def crashed_standby(container, database):
+    """Gives the container's volume what a standby has after a crash."""
+    data = data_folder(configure(container))
+    shutil.copytree(database.data, data)
+    (data / "standby.signal").touch()
+    return data
+
+
+def survivor_options(container, capsys, entries):
+    """Does what deploy.sh does with the answer of a server."""
+    capsys.readouterr()
+    run(container, ["read-server"])
+    label, count, *notes = capsys.readouterr().out.split()
+    assert (label, count) == ("Published:", str(entries))
+    return [f"--survivor=postgres-primary:{note}" for note in notes]
+
+
+@pytest.mark.parametrize("is_running", [True, False])
+def test_backups_do_not_replace_a_server_that_has_more(home, monkeypatch, capsys, is_running):
+    with stack(home, monkeypatch) as (container, database, plan, marks):
+        run(container, ["read-server"])
+        assert not capsys.readouterr().out.strip()
+        database.append("before the backup")
+        plan.take("full")
+        stale = f"--restore-from={shutil.copytree(home / 'local', home / 'stale', symlinks=True)}"
+        newest = database.append("only on the server")
+        data = crashed_standby(container, database)
+        files = {file: file.stat().st_mtime_ns for file in data.rglob("*")}
+        # The names of the containers do not resolve here.
+        address = database.address if is_running else f"host={home / 'nowhere'}"
+        monkeypatch.setattr(survivors, "own_conninfo", lambda *_: address)
+        options = survivor_options(container, capsys, 4)
+        for step in ("check-backup", "restore"):
+            with pytest.raises(ZkpError, match=r"are on postgres-primary.*has 1 entries, but 2 were signed"):
+                run(container, [step, stale, *options])
+        assert files == {file: file.stat().st_mtime_ns for file in data.rglob("*")}
+
+        run(container, ["check-backup", stale, "--accept-loss", *options])
+        assert "2 entries on timeline 1; lacks signed entries" in capsys.readouterr().out
+        assert marks.swap("checkpoint", newest[0], None)
+        run(container, ["read-server"])
+        assert not capsys.readouterr().out
+
+
+def test_backups_with_more_replace_a_server(home, monkeypatch, capsys):
+    with stack(home, monkeypatch) as (container, database, plan, marks):
+        old_receipts = database.append("on the server")
+        data = crashed_standby(container, database)
+        newest = database.append("only in the backups")
+        plan.take("full")
+        monkeypatch.setattr(survivors, "own_conninfo", lambda *_: f"host={home / 'nowhere'}")
+        options = survivor_options(container, capsys, 2)
+        stranger = new_signer()
+        foreign = b64encode(stranger.sign(Checkpoint(stranger.name, 9, bytes(32)).text())).decode()
+        source = f"--restore-from={home / 'local'}"
+        run(container, ["restore", source, *options, f"--survivor=postgres-standby:{foreign}"])
+        with running(data) as restored, restored.pool() as pool:
+            assert resume_cluster(pool, marks, old_receipts, unchecked=False)
+        assert {mark.value for mark in marks.below("checkpoint")} == set(newest)
+
+        for mark in marks.below("checkpoint"):
+            marks.delete(mark.key)
+        (data / "global/pg_control").write_bytes(b"damaged")
+        with pytest.raises(ZkpError, match="cannot be replayed"):
+            run(container, ["read-server"])
 
 
 def test_a_backup_that_lacks_signed_entries_needs_the_operators_word(folder, monkeypatch, capsys):

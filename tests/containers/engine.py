@@ -177,6 +177,9 @@ class Engine(socketserver.TCPServer):
             case [name, "database-state"]:
                 states = variables.get("STATES", "standby standby standby").split()
                 return states[layout.POSTGRES.members.index(name)]
+            case [name, "read-server"]:
+                entries = variables.get("SURVIVORS", "- - -").split()[layout.POSTGRES.members.index(name)]
+                return "" if entries == "-" else f"Published: {entries} aG9tZQ== dGVhbQ==\n"
             case [name, "needs-restore"]:
                 return "yes" if re.search(variables.get("EMPTY", "^$"), f"{name} ") else "no"
             case [_, "check-backup", *_, source]:

@@ -32,6 +32,8 @@ case "$*" in
     *"get statefulset/postgres"*replicas*) echo 3 ;;
     *"get statefulset/postgres"*"{.kind}") echo "${DATABASE-present}" ;;
     *database-state) states=(${STATES:-primary}) && echo "${states[${4#postgres-}]}" ;;
+    *"zkp-container read-server") [ "$4" != "${STOPPED:-}" ] && echo "${PUBLISHED:-}" ;;
+    *"logs job/read-server") echo "${ON_VOLUME:-}" ;;
     "get nodes -o"*) printf '%s\n' $REGIONS ;;
     *"logs job/check-backup") echo "${TRIAL-Restorable: 1 entries on timeline 1.}" ;;
     *"get deployment/zkp-ledger-primary"*replicas*) echo 1 ;;
@@ -198,10 +200,7 @@ def test_no_new_database_starts_beside_backups(server):
     ("states", "advice"),
     [
         ("empty empty empty", "Restore it from the backups: ./deploy.sh restore"),
-        (
-            "empty standby copy",
-            "./deploy.sh compose exec postgres-standby pg_ctl promote -D /opt/zkp-ledger/data/",
-        ),
+        ("empty standby copy", "if the server has more:\n  ./deploy.sh restore"),
         ("empty stopped stopped", ""),
         ("empty empty primary", ""),
         ("new empty empty", ""),
@@ -212,6 +211,7 @@ def test_lost_disks_get_advice_and_no_rollback(server, states, advice):
     assert server.deploy(STATES=states) == bool(advice)
     assert advice in server.output
     assert not advice or "rollback" not in server.output
+    assert "pg_ctl promote" not in server.output
 
 
 def be_impatient(server):
@@ -223,7 +223,7 @@ def be_impatient(server):
     ("states", "advice"),
     [
         ("empty empty empty", "Restore it from the backups: ./deploy.sh kubernetes restore"),
-        ("copy empty standby", "kubectl --namespace zkp-ledger exec postgres-2 -- pg_ctl promote"),
+        ("copy empty standby", "if the server has more:\n  ./deploy.sh kubernetes restore"),
         ("standby empty standby", ""),
     ],
 )
@@ -296,6 +296,45 @@ def test_a_restore_takes_the_longest_history(server, local, in_s3, chosen):
     server.engine.trials = {"/opt/zkp-ledger/backups": local, "s3://b": in_s3}
     assert server.recover(**S3) == 0, server.output
     assert [call.split("=")[-1] for call in server.called("primary restore")] == [chosen]
+
+
+def test_a_restore_gets_the_checkpoints_of_the_servers(server):
+    assert server.deploy("restore", SURVIVORS="- 7 -", FAILS="standby-2 read-server") == 0, server.output
+    assert "postgres-standby-2 cannot be read" in server.output
+    assert "pg_ctl promote" not in server.output
+    notes = "--survivor=postgres-standby:aG9tZQ== --survivor=postgres-standby:dGVhbQ== --restore-from"
+    assert len(server.called(f"primary (check-backup|restore) {notes}")) == 2
+
+
+def test_a_promotion_is_offered_only_if_no_backup_passes(server):
+    server.engine.trials = {"/opt/zkp-ledger/backups": None}
+    assert server.deploy("restore") == 1
+    assert "pg_ctl promote" not in server.output
+    assert server.deploy("restore", SURVIVORS="9 10 -") == 1
+    assert "postgres-standby has published 10 entries" in server.output
+    assert (
+        "./deploy.sh compose exec postgres-standby pg_ctl promote -D /opt/zkp-ledger/data/" in server.output
+    )
+    assert server.called("^stop|primary restore") == []
+
+    # Without any running service, a named location otherwise gets no trial.
+    server.engine.containers.clear()
+    assert server.deploy("restore", "--restore-from=/opt/zkp-ledger/backups", SURVIVORS="9 10 -") == 1
+    assert "first try all of them: ./deploy.sh restore" in server.output
+    assert server.called("primary restore") == []
+
+
+def test_a_stopped_pod_is_read_from_its_volume(server):
+    servers = {"PUBLISHED": "Published: 9 YQ==", "STOPPED": "postgres-2", "ON_VOLUME": "Published: 10 Yg=="}
+    assert server.recover("--kubernetes", FAILS="check-backup", **servers) == 1
+    assert len(server.called('^patch .*"read-server", "--only-volume".*data-postgres-2')) == 1
+    assert server.called(
+        '^patch .*"check-backup", .*"--survivor=postgres-1:YQ==", "--survivor=postgres-2:Yg=="'
+    )
+    assert "kubectl --namespace zkp-ledger exec postgres-2 -- pg_ctl promote" in server.output
+    assert server.called("^scale") == []
+    assert server.recover("--kubernetes", FAILS="read-server", **servers) == 0, server.output
+    assert "postgres-2 cannot be read" in server.output
 
 
 def test_listing_the_backups_stops_nothing(server):

@@ -198,6 +198,7 @@ def test_empty_servers_never_begin_a_second_log(own_cluster: LocalCluster) -> No
     last.log.write_text("")
     last.start()
     until(lambda: "pg_ctl promote" in last.log.read_text(), "the last server does not say what to do")
+    assert "compare the backups with this server, which has published 2 entries of" in last.log.read_text()
     assert is_standby(cluster, third)
 
     cluster.stop()

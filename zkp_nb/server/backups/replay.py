@@ -6,11 +6,12 @@ fatal here, and the point that the replay reached is compared with the archive's
 
 from __future__ import annotations
 
+import shutil
 import signal
 import subprocess
 import tempfile
 import time
-from collections.abc import Iterator
+from collections.abc import Iterator, Mapping
 from contextlib import contextmanager
 from dataclasses import dataclass
 from datetime import datetime
@@ -75,23 +76,17 @@ def replayed(
         history.touch()
     # A timeline that began before archiving did has no history file, and cannot be named by its number.
     timeline = "current" if backup.timeline == branch.timeline else str(branch.timeline)
-    with tempfile.TemporaryDirectory(prefix="zkp-") as name:
-        private = Path(name)
-        process = _start(archive, folder, private, target, timeline)
-        try:
-            with _connect(process, private, database) as session:
-                if target.time is None:
-                    _check_end(session, folder, branch.last_segment)
-                yield session
-            process.send_signal(signal.SIGINT)
-            if process.wait():
-                raise _failure(private)
-        except psycopg.Error as error:
-            why = f"PostgreSQL reports {type(error).__name__}."
-            raise BackupError(f"The database in the backup {backup.label} cannot be read.", why=why) from None
-        finally:
-            process.send_signal(signal.SIGQUIT)
-            process.wait()
+    absent = "exit 1" if target.more_wal is None else f'cp {quote(target.more_wal)}/%f "%p"'
+    recovery = {
+        # An exit code above 125 aborts the recovery.
+        "restore_command": f"({archive.restore_command()}); case $? in 0) ;; 1) {absent};; *) exit 255;; esac",
+        "recovery_target_timeline": timeline,
+        "recovery_target_time": "" if target.time is None else target.time.isoformat(" "),
+    }
+    with _recovering(folder, recovery, archive.variables, database, f"the backup {backup.label}") as session:
+        if target.time is None:
+            _check_end(session, folder, branch.last_segment)
+        yield session
     for history in taken:
         history.unlink()
         (folder / f"pg_wal/archive_status/{history.name}.done").unlink(missing_ok=True)
@@ -102,10 +97,56 @@ def replayed(
         Path(f"{status}.ready").touch()
 
 
+@contextmanager
+def recovered_copy(data: Path, folder: Path, database: str) -> Iterator[Session]:
+    """Copy a stopped server's data to the new `folder`, replay all WAL that it has, and connect to the result.
+
+    Raises:
+        BackupError: the data cannot be copied, or are damaged.
+    """
+    try:
+        shutil.copytree(data, folder, ignore=shutil.ignore_patterns("postmaster.pid", "standby.signal"))
+    except OSError as error:
+        raise BackupError(
+            f"{data} cannot be copied.", why=f"{error.strerror or 'A file is unreadable'}."
+        ) from None
+    folder.chmod(0o700)
+    (folder / "recovery.signal").touch()
+    recovery = {"restore_command": "exit 1", "recovery_target_timeline": "latest", "recovery_target_time": ""}
+    with _recovering(folder, recovery, {}, database, str(data)) as session:
+        yield session
+
+
+@contextmanager
+def _recovering(
+    folder: Path, recovery: Mapping[str, str], variables: Mapping[str, str], database: str, origin: str
+) -> Iterator[Session]:
+    """Run a server on a data folder, and connect to it once its recovery has ended.
+
+    Args:
+        recovery: PostgreSQL's parameters for that.
+        origin: names the data in an error.
+    """
+    with tempfile.TemporaryDirectory(prefix="zkp-") as name:
+        private = Path(name)
+        process = _start(folder, private, recovery, variables)
+        try:
+            with _connect(process, private, database) as session:
+                yield session
+            process.send_signal(signal.SIGINT)
+            if process.wait():
+                raise _failure(private)
+        except psycopg.Error as error:
+            why = f"PostgreSQL reports {type(error).__name__}."
+            raise BackupError(f"The database in {origin} cannot be read.", why=why) from None
+        finally:
+            process.send_signal(signal.SIGQUIT)
+            process.wait()
+
+
 def _start(
-    archive: Archive, folder: Path, private: Path, target: Target, timeline: str
+    folder: Path, private: Path, recovery: Mapping[str, str], variables: Mapping[str, str]
 ) -> subprocess.Popen[bytes]:
-    absent = "exit 1" if target.more_wal is None else f'cp {quote(target.more_wal)}/%f "%p"'
     (private / "postgresql.conf").touch()
     (private / "pg_hba.conf").write_text("local all all trust\n")  # only its owner can enter the folder
     parameters = {
@@ -119,17 +160,14 @@ def _start(
         "archive_mode": "off",
         "hot_standby": "off",
         "synchronous_standby_names": "",
-        # An exit code above 125 aborts the recovery.
-        "restore_command": f"({archive.restore_command()}); case $? in 0) ;; 1) {absent};; *) exit 255;; esac",
-        "recovery_target_timeline": timeline,
         "recovery_target_action": "promote",
-        "recovery_target_time": "" if target.time is None else target.time.isoformat(" "),
+        **recovery,
     }
     server = find("postgres", (folder / "PG_VERSION").read_text().strip())
     words = [server, "-D", str(folder), *(f"--{name}={value}" for name, value in parameters.items())]
     with (private / "log").open("wb") as log:
         return subprocess.Popen(
-            words, env=environment(archive.variables), stdin=subprocess.DEVNULL, stdout=log, stderr=log
+            words, env=environment(variables), stdin=subprocess.DEVNULL, stdout=log, stderr=log
         )
 
 

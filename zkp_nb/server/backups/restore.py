@@ -5,7 +5,7 @@ from __future__ import annotations
 import os
 import shutil
 import tempfile
-from collections.abc import Callable, Iterator, Sequence
+from collections.abc import Callable, Iterator, Mapping, Sequence
 from contextlib import contextmanager, suppress
 from dataclasses import dataclass, replace
 from datetime import UTC, datetime
@@ -34,6 +34,7 @@ class Restored:
         missing: a sentence for each log that is known to have signed more.
         previous: where the former content of the folder is now.
         timeline: the one that was replayed.
+        longer_servers: those of the survivors that have published more.
     """
 
     backup: Backup
@@ -41,6 +42,7 @@ class Restored:
     missing: list[str]
     previous: Path | None
     timeline: int
+    longer_servers: Sequence[str] = ()
 
 
 @contextmanager
@@ -76,12 +78,14 @@ def restore(
     warn: Callable[[str], object] = lambda _: None,
     signed: Sequence[bytes] = (),
     approve: Callable[[Restored], object] = lambda _: None,
+    survivors: Mapping[str, Sequence[bytes]] | None = None,
 ) -> Restored:
     """Make `into` a data folder of PostgreSQL whose logs were checked and sign nothing yet.
 
     It is not touched unless all went well; then what it held is moved aside. If the newest backup is damaged,
     `warn` is told, and an older one is used with the WAL since. `signed` are checkpoints that it should contain.
-    `approve` sees the result before it replaces anything, and may raise.
+    `approve` sees the result before it replaces anything, and may raise. `survivors` are the checkpoints that each
+    server with data has published, which it should contain too.
 
     Raises:
         BackupError: there is no backup, a file of it cannot be had, the target was not reached, or the target names
@@ -114,9 +118,14 @@ def restore(
                     if missing and target.time is None and target.timeline is None:
                         raise _incomplete(tips, tip, list(missing.values()))
                     missing |= logs.missing(stored, signed)
+                    on_servers = _missing_by_server(stored, survivors or {})
+                    for lacking in on_servers.values():
+                        missing |= lacking
                 raise_fence(session, list(missing))
                 archiving.follow_fence(session, folder)
-            return Restored(backup, sizes, list(missing.values()), None, tip.branch.timeline)
+            return Restored(
+                backup, sizes, list(missing.values()), None, tip.branch.timeline, list(on_servers)
+            )
 
         def follow(tip: Tip) -> Restored:
             required = required_checkpoints(tips, tip, target, warn)
@@ -170,6 +179,18 @@ def refuse_root() -> None:
         raise BackupError(
             "This command cannot run as root.", todo="Run it as PostgreSQL's user: runuser -u postgres -- ..."
         )
+
+
+def _missing_by_server(
+    stored: Sequence[logs.StoredLog], survivors: Mapping[str, Sequence[bytes]]
+) -> dict[str, dict[bytes, str]]:
+    """`logs.missing` for each server that has more. One that shares no log holds another ledger, and is ignored."""
+    names = {log.key.name for log in stored}
+    by_server = {}
+    for server, notes in survivors.items():
+        if not names.isdisjoint(map(logs.origin, notes)) and (missing := logs.missing(stored, notes)):
+            by_server[server] = missing
+    return by_server
 
 
 def _check_wal_folder(folder: Path) -> None:

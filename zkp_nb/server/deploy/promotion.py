@@ -48,12 +48,24 @@ def may_promote(server: DatabaseServer) -> bool:
             _LOG.say(
                 f"{server.name} is not promoted yet. etcd has no high-water mark, and this server may lack entries."
                 f" {reason} Start another database server with its data. If the others' data is lost for good,"
+                f" compare the backups with this server, which has published {_published_sizes(server)}."
+                " `zkp backups check --restore-from=LOCATION` prints their sizes, and `./deploy.sh restore` compares"
+                " them by itself. Restore from the backups unless they have less or are unusable. Only then"
                 f" run `{server.programs}/pg_ctl promote -D {server.data}` as PostgreSQL's user,"
                 " and then `zkp backups resume`."
             )
         except (Undecided, LedgerError) as reason:
             _LOG.say(f"{server.name} is not promoted yet. {reason}")
     return False
+
+
+def _published_sizes(server: DatabaseServer) -> str:
+    with (
+        psycopg.connect(server.conninfo, autocommit=True) as session,
+        database_logs(session, only_published=True) as published,
+    ):
+        sizes = [f"{log.reader.size():,} entries of {log.key.name}" for log in published]
+    return ", ".join(sizes) or "nothing"
 
 
 def _compare(server: DatabaseServer) -> bool:

@@ -61,7 +61,7 @@ def read_replica(name: str, conninfo: str) -> Iterator[Replica]:
     """Reads a primary or a standby as the superuser. Raises `psycopg.Error` if it does not answer."""
     with psycopg.connect(conninfo, autocommit=True) as session:
         [(is_standby,)] = session.execute("SELECT pg_is_in_recovery()").fetchall()
-        [(is_replaying,)] = session.execute(_IS_REPLAYING).fetchall()
+        is_still_replaying = is_replaying(session)
         # No SQL function gives a standby's timeline.
         with psycopg.connect(conninfo, autocommit=True, replication="database") as replication:
             [(system, timeline, lsn, _)] = replication.execute("IDENTIFY_SYSTEM").fetchall()
@@ -77,13 +77,19 @@ def read_replica(name: str, conninfo: str) -> Iterator[Replica]:
                 timeline=timeline,
                 lsn=parse_lsn(lsn),
                 is_primary=not is_standby,
-                is_replaying=is_replaying,
+                is_replaying=is_still_replaying,
                 is_copy_of_standby=_FROM_STANDBY in (label or ""),
                 is_fenced=is_fenced,
                 is_unconfirmed=is_fenced or was_promoted,
                 stored=stored,
                 published=published,
             )
+
+
+def is_replaying(session: Session) -> bool:
+    """Returns `Replica.is_replaying`."""
+    [(answer,)] = session.execute(_IS_REPLAYING).fetchall()
+    return bool(answer)
 
 
 def holds_copy_of_standby(data: Path) -> bool:

@@ -167,6 +167,8 @@ def run(container: Container, arguments: Sequence[str]) -> int:
             print("yes" if recovery.is_needed(container) else "no")
         case ["check-backup", *options]:
             recovery.check_backup(container, options)
+        case ["read-server", *options]:
+            recovery.read_server(container, may_connect="--only-volume" not in options)
         case ["archive-wal"]:
             recovery.archive_wal(container)
         case ["restore", *options]:

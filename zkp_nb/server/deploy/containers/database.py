@@ -12,6 +12,7 @@ import httpx
 import psycopg
 import yaml
 from psycopg import sql
+from psycopg.conninfo import make_conninfo
 
 from zkp_nb.server.backups.pgbackrest import archive_parameters
 from zkp_nb.server.deploy import start_patroni
@@ -115,21 +116,26 @@ def describe(container: Container) -> Literal["new", "empty", "copy", "stopped",
         return "new" if is_offered or permit.exists() else "empty"
     is_copy = holds_copy_of_standby(data)
     try:
-        with psycopg.connect(
-            host=configuration["address"],
-            port=configuration["ports"]["postgres"],
-            user="postgres",
-            password=container.secret("postgres_password"),
-            sslmode="verify-ca",
-            sslrootcert=str(container.etc / "authority.pem"),
-            connect_timeout=3,
-        ) as connection:
+        with psycopg.connect(own_conninfo(container, configuration)) as connection:
             [(is_standby,)] = connection.execute("SELECT pg_is_in_recovery()").fetchall()
     except psycopg.OperationalError:
         return "copy" if is_copy else "stopped"
     if not is_standby:
         return "primary"
     return "copy" if is_copy else "standby"
+
+
+def own_conninfo(container: Container, configuration: Configuration) -> str:
+    """Returns how to reach this server as the superuser, also from a one-off container beside it."""
+    return make_conninfo(
+        host=configuration["address"],
+        port=configuration["ports"]["postgres"],
+        user="postgres",
+        password=container.secret("postgres_password"),
+        sslmode="verify-ca",
+        sslrootcert=str(container.etc / "authority.pem"),
+        connect_timeout=3,
+    )
 
 
 def start(container: Container) -> Start:

@@ -183,6 +183,7 @@ def _restore() -> dict[str, list[Manifest]]:
         ),
         # On a new cluster, the stateful set later takes over the claim of this name.
         "restore/claim.yaml": [_object("v1", "PersistentVolumeClaim", name, spec=claim["spec"])],
+        "restore/read-server.yaml": [_database_job(("read-server", "--only-volume"), data)],
         "restore/check-backup.yaml": [_database_job(("check-backup", source), {"emptyDir": {}})],
         "restore/archive-wal.yaml": [_database_job(("archive-wal",), {"emptyDir": {}})],
         "restore/restore.yaml": [_database_job(("restore", source), data)],

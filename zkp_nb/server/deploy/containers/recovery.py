@@ -2,6 +2,7 @@
 
 The trial and the restore itself both compare the restored logs with the high-water marks in etcd, which are the newest
 checkpoints that were signed. The second comparison covers the entries that arrived during the trial.
+If etcd has lost its marks, the checkpoints of the servers that still have data take their place (`survivors.py`).
 """
 
 from __future__ import annotations
@@ -13,7 +14,7 @@ import os
 import ssl
 import sys
 import time
-from collections.abc import Sequence
+from collections.abc import Mapping, Sequence
 from contextlib import suppress
 from dataclasses import dataclass, replace
 from pathlib import Path
@@ -35,6 +36,7 @@ from zkp_nb.server.deploy.configuration import Configuration
 from zkp_nb.server.deploy.containers import layout
 from zkp_nb.server.deploy.containers.context import Container, log, process_environment
 from zkp_nb.server.deploy.containers.database import backup_environment, configure, data_folder
+from zkp_nb.server.deploy.containers.survivors import describe_survivor, parse_survivors
 
 _ETCD_WAIT_SECONDS: Final = 120
 _ARCHIVE_WAIT_SECONDS: Final = 90
@@ -54,12 +56,14 @@ class _Request:
     settings_file: Path | None
     accepts_loss: bool
     lists_backups: bool
+    survivors: Mapping[str, Sequence[bytes]]
 
 
 @click.command()
 @command.source_options
 @click.option("--accept-loss", is_flag=True)
 @click.option("--list", is_flag=True)
+@click.option("--survivor", multiple=True)
 def _options() -> None:
     """Declares the options of a restore in a container."""
 
@@ -79,6 +83,7 @@ def _parse_request(container: Container, options: Sequence[str]) -> _Request:
         settings_file=given["config"],
         accepts_loss=bool(given["accept_loss"] or until or given["timeline"]),
         lists_backups=given["list"],
+        survivors=parse_survivors(given["survivor"]),
     )
 
 
@@ -102,12 +107,22 @@ def check_backup(container: Container, options: Sequence[str]) -> None:
         restored = _restore_into(container, Path(scratch, "data"), request, signed)
     if restored.missing:
         outcome = "lacks signed entries"
+    elif signed:
+        outcome = "has every signed entry"
+    elif request.survivors:
+        outcome = "no server has more, and etcd has no checkpoint to compare them with"
     else:
-        outcome = "has every signed entry" if signed else "etcd has no checkpoint to compare them with"
+        outcome = "etcd has no checkpoint to compare them with"
     # deploy.sh compares the locations by this line.
     click.echo(
         f"Restorable: {sum(restored.sizes.values())} entries on timeline {restored.timeline}; {outcome}."
     )
+
+
+def read_server(container: Container, *, may_connect: bool) -> None:
+    """Prints what this server has published, unless etcd's marks say that for all servers."""
+    if not _signed_checkpoints(container):
+        click.echo(describe_survivor(container, may_connect=may_connect))
 
 
 def archive_wal(container: Container) -> None:
@@ -176,6 +191,13 @@ def _restore_into(
     container: Container, folder: Path, request: _Request, signed: Sequence[bytes]
 ) -> restoring.Restored:
     def approve(restored: restoring.Restored) -> None:
+        if restored.longer_servers and not request.accepts_loss:
+            raise config.BackupError(
+                f"These backups lack entries that are on {' and '.join(restored.longer_servers)},"
+                " so the database is unchanged.",
+                why=" ".join(restored.missing),
+                todo="To give the entries up, add --accept-loss: the log then never signs again.",
+            )
         if restored.missing and not request.accepts_loss:
             raise config.BackupError(
                 "These backups lack entries that were signed, so the database is unchanged.",
@@ -193,7 +215,15 @@ def _restore_into(
                 )
             location = config.parse_location(request.location, config.load(request.settings_file))
             restored = restoring.restore(
-                location, folder, request.target, request.database, click.echo, _warn, signed, approve
+                location,
+                folder,
+                request.target,
+                request.database,
+                click.echo,
+                _warn,
+                signed,
+                approve,
+                request.survivors,
             )
     except OSError as error:
         raise config.BackupError("The backup cannot be restored.", why=f"{error}.") from None
