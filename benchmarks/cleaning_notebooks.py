@@ -1,0 +1,120 @@
+"""Runs public notebooks that clean data with tracking on, and grades the trail of each one's final frame.
+
+    python benchmarks/cleaning_notebooks.py FOLDER [NAME ...] [--remedies] [--cards]
+
+This RUNS the notebooks, so read them first. cleaning_notebooks.toml lists their sources, and FOLDER has a checkout of
+each repository under its NAME. They were written for pandas 2. With --remedies, the changes that their weak steps
+advise are made first. --cards prints what each frame's card says of its trail.
+"""
+
+from __future__ import annotations
+
+import argparse
+import json
+import os
+import shutil
+import subprocess
+import sys
+import tomllib
+from contextlib import redirect_stderr, redirect_stdout
+from io import StringIO
+from pathlib import Path
+from tempfile import TemporaryDirectory
+from textwrap import indent
+from typing import Any, Final
+
+from IPython.core.interactiveshell import InteractiveShell
+
+NOTEBOOKS: Final = tomllib.loads(Path(__file__).with_suffix(".toml").read_text(encoding="utf-8"))
+
+
+def cells_of(path: Path, entry: dict[str, Any], *, with_remedies: bool) -> dict[int, str]:
+    """The code to run, by the position of its cell in the file."""
+    cells = {}
+    for position, cell in enumerate(json.loads(path.read_bytes())["cells"]):
+        is_skipped = position > entry.get("last_cell", position) or position in entry.get("skipped_cells", ())
+        if cell["cell_type"] == "code" and not is_skipped:
+            cells[position] = "".join(cell["source"])
+    for edit in [*entry.get("edits", ()), *(entry.get("remedies", ()) if with_remedies else ())]:
+        code = cells[edit["cell"]]
+        if edit.get("old", code) not in code:
+            raise SystemExit(f"Cell {edit['cell']} of {path.name} does not have {edit['old']!r}.")
+        cells[edit["cell"]] = code.replace(edit.get("old", code), edit["new"])
+    return cells
+
+
+def grade(name: str, *, with_remedies: bool) -> dict[str, Any]:
+    """Runs a notebook in the working directory, and returns the figures of its final frame."""
+    from zkp_nb.notebook import session
+    from zkp_nb.notebook.trails import collect_trail
+
+    entry = NOTEBOOKS[name]
+    cells = cells_of(Path(Path(entry["path"]).name), entry, with_remedies=with_remedies)
+    sys.path.insert(0, "")  # for the notebook's own modules
+    shell = InteractiveShell.instance()
+    shell.enable_gui = lambda gui=None: None
+    with redirect_stdout(StringIO()), redirect_stderr(StringIO()):
+        for code in ("%load_ext zkp_nb", "%zkp_track on", *cells.values()):
+            shell.run_cell(code, store_history=True).raise_error()
+
+    frame = shell.user_ns[entry["frame"]]
+    summary = session.trail_of(frame.zkp.prove(quiet=True))
+    dataset = session.project().dataset(frame)
+    trace = collect_trail(frame, quiet=True).trace
+    steps = filter(None, map(trace.order.origins.get, trace.above(dataset.id)))
+    return {
+        "grades": summary.counts,
+        "sources": len(summary.sources),
+        "rows": all(step.proven and not step.open_rows for step in steps),
+        "columns": [len(trace.unbroken(dataset.id)), len(dataset.columns)],
+        "card": "\n".join([summary.sentence, *summary.warnings]),
+    }
+
+
+def run(folder: Path, name: str, *, with_remedies: bool) -> dict[str, Any]:
+    """Grades a notebook in a new process and a copy of its folder."""
+    with TemporaryDirectory(prefix="zkp-bench-") as scratch:
+        shutil.copytree((folder / name / NOTEBOOKS[name]["path"]).parent, copy := Path(scratch, "notebook"))
+        environment = os.environ | {"ZKP_NB_PROJECT": str(Path(scratch, "project")), "ZKP_NB_SERVER": ""}
+        environment |= {"MPLBACKEND": "Agg", "IPYTHONDIR": str(Path(scratch, "ipython"))}
+        command = [sys.executable, str(Path(__file__).resolve()), ".", name, "--here"]
+        command += ["--remedies"] if with_remedies else []
+        done = subprocess.run(command, cwd=copy, env=environment, stdout=subprocess.PIPE, check=True)
+    figures: dict[str, Any] = json.loads(done.stdout.splitlines()[-1])
+    return figures
+
+
+def main() -> None:
+    """Prints a table with one row for each notebook."""
+    parser = argparse.ArgumentParser(
+        description=__doc__, formatter_class=argparse.RawDescriptionHelpFormatter
+    )
+    parser.add_argument("folder", type=Path)
+    parser.add_argument("names", nargs="*", default=[*NOTEBOOKS], help=f"default: {' '.join(NOTEBOOKS)}")
+    parser.add_argument("--remedies", action="store_true")
+    parser.add_argument("--cards", action="store_true")
+    parser.add_argument("--here", action="store_true", help=argparse.SUPPRESS)
+    options = parser.parse_args()
+    if unknown := {*options.names} - {*NOTEBOOKS}:
+        parser.error(f"There is no notebook {min(unknown)}. Choose from: {', '.join(NOTEBOOKS)}.")
+    if options.here:
+        print(json.dumps(grade(options.names[0], with_remedies=options.remedies)))
+        return
+    print("| Notebook | Set | Sources | Exact, weak, asserted steps | Exact rows | Exact columns |")
+    print("|---|---|---:|---|---|---:|")
+    for name in options.names:
+        figures = run(options.folder, name, with_remedies=options.remedies)
+        grades = ", ".join(str(figures["grades"].get(kind, 0)) for kind in ("proven", "weak", "asserted"))
+        exact_columns, columns = figures["columns"]
+        print(
+            f"| `{name}` | {NOTEBOOKS[name]['set']} | {figures['sources']} | {grades} "
+            f"| {'yes' if figures['rows'] else 'no'} "
+            f"| {exact_columns} of {columns} |",
+            flush=True,
+        )
+        if options.cards:
+            print(indent(figures["card"], "    "))
+
+
+if __name__ == "__main__":
+    main()

@@ -1,0 +1,176 @@
+"""Seeded pipelines run three ways: with tracking, without, and with a restart at a random cell.
+
+Tracking never gives a worse verdict than `prove()` alone, and the restart gives the same one. To run further
+pipelines, set `ZKP_NB_PIPELINES` to `FIRST_SEED:COUNT`.
+"""
+
+from __future__ import annotations
+
+import atexit
+import os
+import random
+from contextlib import contextmanager
+from typing import NamedTuple
+
+import pandas as pd
+import pytest
+from IPython.core.interactiveshell import InteractiveShell
+from traitlets.config import Config
+
+import zkp_nb as zkp
+from tests.notebook.conftest import Notebook
+from zkp_nb.integrations import save_receipts
+from zkp_nb.notebook import session
+
+FIRST_SEED, COUNT = map(int, os.environ.get("ZKP_NB_PIPELINES", "0:24").split(":"))
+
+IMPORTS = """
+import numpy as np, pandas as pd
+from sklearn.model_selection import train_test_split
+from sklearn.preprocessing import StandardScaler
+"""
+
+# Each makes NEW from OLD, and keeps the columns number, team, age and pay. LABEL is a label that OLD has.
+FILTERS = ("NEW = OLD.dropna()", "NEW = OLD[OLD.age > 23]", "NEW = OLD.query('team != \"b\" or age < 50')")
+READ_THE_ORDER = (
+    "NEW = OLD.iloc[3:]",
+    "NEW = OLD.sample(frac=0.9, random_state=3)",
+    "NEW, rest = train_test_split(OLD, test_size=0.15, random_state=0)",
+)
+STEPS = (
+    *FILTERS,
+    *READ_THE_ORDER,
+    "NEW = OLD.drop_duplicates(['team', 'age'])",
+    "NEW = OLD.fillna({'pay': 0})",
+    "NEW = OLD.assign(pay=OLD.pay.fillna(OLD.pay.median()))",
+    "NEW = OLD.assign(senior=OLD.age >= 45, team=OLD.team.str.upper().str.lower())",
+    "NEW = OLD.assign(team_pay=OLD.groupby('team').pay.transform('max'))",
+    "NEW = OLD.copy()\nNEW[['scaled']] = StandardScaler().fit_transform(OLD[['age']])",
+    "NEW = OLD.sort_values('age', kind='stable')",
+    "NEW = OLD.sort_values(['team', 'number'], ascending=False)",
+    "NEW = OLD.sort_index()",
+    "NEW = OLD.reset_index(drop=True)",
+    "NEW = OLD.assign(label=OLD.index)",
+    "NEW = OLD[OLD.index % 7 > 0]",
+    "NEW = OLD.drop(index=[LABEL])",
+    "NEW = OLD.copy()\nNEW.loc[LABEL, 'age'] = 33",
+    "NEW = OLD.drop(OLD[OLD.age > 57].index)",
+    "NEW = OLD\nfor label in OLD.index:\n    if OLD.loc[label, 'age'] % 9 == 0:\n        NEW = NEW.drop(label)",
+    "NEW = OLD.assign(trend=OLD.age.ewm(span=5).mean())",
+    "NEW = thinned(OLD)",
+)
+
+
+class Verdict(NamedTuple):
+    is_proven: bool
+    is_exact: bool
+    exact_columns: frozenset[str]
+
+
+def staff_table():
+    rows = range(90)
+    return pd.DataFrame(
+        {
+            "number": [7001 + row for row in rows],
+            "team": ["abc"[row * row % 7 % 3] for row in rows],
+            "age": [20 + row * 11 % 41 for row in rows],
+            "pay": [None if row % 17 == 3 else 24_000 + row * 7919 % 40_000 for row in rows],
+        }
+    )
+
+
+def thinned(frame):
+    """A function of another module, whose code is not translated."""
+    return frame[frame.number % 11 > 0]
+
+
+def pipeline(draw):
+    """Some cells, and the variable of their result. The cells run here too, to find labels that exist."""
+    variables = {"staff": staff_table(), "thinned": thinned}
+    exec(IMPORTS, variables)  # noqa: S102
+    cells, old = [], "staff"
+    steps = draw.choices(STEPS, k=draw.randint(2, 5))
+    if draw.random() < 0.5:
+        # A filter's row order is proven only when a later step reads it, which a restart must not prevent.
+        steps = [
+            *steps[:-2],
+            draw.choice(FILTERS),
+            *steps[-1:] * draw.randint(0, 1),
+            draw.choice(READ_THE_ORDER),
+        ]
+    for number, step in enumerate(steps):
+        reuses_name = old != "staff" and "\n" not in step and draw.random() < 0.3
+        new = old if reuses_name else f"frame{number}"
+        code = (
+            step.replace("NEW", new)
+            .replace("OLD", old)
+            .replace("LABEL", str(draw.choice(variables[old].index)))
+        )
+        exec(code, variables)  # noqa: S102
+        if cells and draw.random() < 0.2:
+            cells[-1] += f"\n{code}"
+        else:
+            cells.append(code)
+        old = new
+    return cells, old
+
+
+@contextmanager
+def kernel(folder, monkeypatch):
+    """A new shell, which shares only the project in the folder with earlier ones."""
+    folder.mkdir(exist_ok=True)
+    monkeypatch.setenv("ZKP_NB_PROJECT", str(folder / "project"))
+    monkeypatch.chdir(folder)
+    InteractiveShell.clear_instance()
+    notebook = Notebook(InteractiveShell.instance(config=Config({"HistoryManager": {"enabled": False}})))
+    notebook.set(staff_table=staff_table, thinned=thinned)
+    try:
+        yield notebook.begin("%load_ext zkp_nb").begin(IMPORTS)
+    finally:
+        notebook.run("%zkp_track off")
+        session.close()
+        atexit.unregister(notebook.shell.atexit_operations)
+        InteractiveShell.clear_instance()
+
+
+def run_tracked(notebook, cells):
+    for cell in ("%zkp_track on", "staff = staff_table()", *cells, "%zkp_track wait"):
+        notebook.run(cell)
+
+
+def verdict_on(notebook, name):
+    frame = notebook.run(name)
+    trace = zkp.trace(save_receipts(frame, folder="receipts"))
+    dataset_id = session.project().dataset(frame).id
+    answer = trace.came_from(dataset_id, "staff")
+    return Verdict(answer.ok, answer.exact, frozenset(answer.unbroken))
+
+
+@pytest.mark.slow("workflows", one_in=12)
+@pytest.mark.parametrize("seed", range(FIRST_SEED, FIRST_SEED + COUNT))
+def test_tracking_is_never_worse_and_a_restart_changes_nothing(seed, tmp_path, monkeypatch):
+    draw = random.Random(seed)
+    cells, result = pipeline(draw)
+    before_restart = cells[: max(len(cells) - draw.choice([0, 1, 1, 1, 2, 3]), 1)]
+    code = "\n\n".join(cells)
+
+    with kernel(tmp_path / "untracked", monkeypatch) as notebook:
+        notebook.begin("staff = staff_table()", "staff")
+        for cell in (*cells, f"{result}.zkp.prove()"):
+            notebook.run(cell)
+        untracked = verdict_on(notebook, result)
+    with kernel(tmp_path / "tracked", monkeypatch) as notebook:
+        run_tracked(notebook, cells)
+        tracked = verdict_on(notebook, result)
+    with kernel(tmp_path / "restarted", monkeypatch) as notebook:
+        run_tracked(notebook, before_restart)
+    with kernel(tmp_path / "restarted", monkeypatch) as notebook:
+        run_tracked(notebook, cells)
+        restarted = verdict_on(notebook, result)
+
+    assert all(with_tracking >= without for with_tracking, without in zip(tracked, untracked, strict=True)), (
+        f"{tracked} is worse than {untracked}:\n{code}"
+    )
+    assert restarted == tracked, f"After a restart at cell {len(before_restart)}:\n{code}"
+    if "thinned" not in code and "ewm" not in code and "sample" not in code and "split" not in code:
+        assert tracked.is_exact, code
