@@ -59,7 +59,8 @@ class PreparedFile(NamedTuple):
         statement: the top-level statement that makes it.
         inputs: the files of the sources that the statement depends on.
         adds_columns: it has only columns for rows that the plan derives.
-        is_committed: it is the frame that `%zkp_commit` was given in the author's kernel.
+        is_committed: it is the frame that `%zkp_commit` was given in the author's kernel, or the table in a pickle.
+        is_pickle: it is the latter, and so no step of the notebook has made its values.
     """
 
     point: CutPoint
@@ -67,6 +68,7 @@ class PreparedFile(NamedTuple):
     inputs: tuple[Path, ...]
     adds_columns: bool
     is_committed: bool
+    is_pickle: bool = False
 
 
 @dataclass(frozen=True)
@@ -228,6 +230,11 @@ class CompiledResult:
     dropped_parts: tuple[str, ...] = ()
     chart_input: ChartInput | None = None
     shows_only_time: bool = False
+
+    @property
+    def statements(self) -> tuple[Location, ...]:
+        """The top-level statement that shows it, and the last one that changes it."""
+        return self.site.statement, self.changed_at or self.site.statement
 
 
 @dataclass(frozen=True)

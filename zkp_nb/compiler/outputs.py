@@ -51,7 +51,11 @@ def draft_outputs() -> dict[Path, Draft]:
             if table is not ABSENT
         ]
         if tables := [(guard, table) for guard, table in guarded if guard is not False]:
-            drafts[file] = draft_table(tables, location, session.control.failures)
+            failures = session.control.failures
+            if session.cutter:
+                dependence = session.cutter.dependence
+                failures = dependence.relevant_failures(failures, dependence.behind_file(file))
+            drafts[file] = draft_table(tables, location, failures)
     return drafts
 
 
@@ -99,6 +103,12 @@ def _proven_failures(failures: Sequence[Failure]) -> Iterator[Failure]:
     for failure in failures:
         if not session.cutter or failure.guard is False:
             yield failure
+            continue
+        if not _reach(failure.guard).is_known:
+            if failure.is_explicit:
+                session.notes.assumptions.append(
+                    f"{failure.location}: This check is not proven, because it cannot be compiled."
+                )
             continue
         if session.cutter.marks_expressions and any(
             map(session.files.step_of, _reach(failure.guard).sources)

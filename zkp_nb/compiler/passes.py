@@ -34,7 +34,7 @@ from zkp_nb.compiler.schema.empty_columns import EmptyColumns
 from zkp_nb.compiler.session import MAX_OPERATIONS, Session
 from zkp_nb.compiler.shown.log import LOG
 from zkp_nb.compiler.shown.results import draft_shown, without_dummy_texts
-from zkp_nb.compiler.source.script import Script, read_source
+from zkp_nb.compiler.source.script import Location, Script, read_source
 from zkp_nb.compiler.state import Doubts, EnvironmentState, Libraries, Restrictions, Site, Skipping
 from zkp_nb.compiler.variables import computed_variables
 from zkp_nb.errors import ZkpError
@@ -249,11 +249,13 @@ class _Passes:
             types=TypeUses(emptied=emptied or Emptied()),
         )
 
-        spread_cells: dict[int, int] = {}
+        spread_statements: dict[int, list[Location]] = {}
 
-        def values_of(number: int | None, plan: op.Project) -> list[Literal]:
-            if number is not None and self._script.shown.is_on:
-                spread_cells[number] = LOG.get().statement.cell
+        def note_spread(number: int) -> None:
+            if self._script.shown.is_on:
+                spread_statements.setdefault(number, []).append(LOG.get().statement)
+
+        def values_of(_: int | None, plan: op.Project) -> list[Literal]:
             exprs = (expr for operator in op.operators_of(plan) for expr in op.expressions_of(operator))
             if columns_of(*exprs) & session.control.parameters:
                 raise Unsupported(
@@ -262,7 +264,7 @@ class _Passes:
                 )
             return self._files.distinct_values(self._canonical(plan))
 
-        spreads = Spreads(values_of, is_written, probe.pivots if probe else None)
+        spreads = Spreads(values_of, is_written, probe.pivots if probe else None, note_spread)
         try:
             with executed(session, spreads):
                 if self._is_survey:  # It only lists the cut points.
@@ -270,10 +272,10 @@ class _Passes:
                 wanted = probe.outputs if probe else None
                 shown, drafts = draft_shown(wanted) if self._script.shown.is_on else ([], draft_outputs())
                 variables = tuple(computed_variables())
-                cells = list(spread_cells.values())
+                statements = list(spread_statements.values())
                 asserting = LOG.get().last_asserting_cell if shown else 0
                 return Run(
-                    session, spreads.all, self._with_guards(drafts), variables, shown, cells, asserting
+                    session, spreads.all, self._with_guards(drafts), variables, shown, statements, asserting
                 )
         except TooManyPaths as error:
             cause = "The tests of the data up to here have too many combinations."

@@ -2,6 +2,7 @@
 
 A run with placeholders for the labels shows whether an output treats all categories alike. If it does not, its
 template requires the categories of the given data, for the pivots that `probing` finds it to depend on.
+In an author's notebook, the statements behind an output mostly tell that without a further run.
 """
 
 from __future__ import annotations
@@ -23,7 +24,7 @@ from zkp_nb.compiler.session import MAX_OPERATIONS
 from zkp_nb.errors import ZkpError
 from zkp_nb.formats.methods.template import Template
 from zkp_nb.formats.plan import operators as op
-from zkp_nb.formats.plan.expressions import Unsupported
+from zkp_nb.formats.plan.expressions import Literal, Unsupported, distinct_nodes
 from zkp_nb.frontends.categories import PLACEHOLDER, Spread
 from zkp_nb.proving.planner.templates import general_template, listing_template
 from zkp_nb.util.interruption import uninterruptible
@@ -34,6 +35,9 @@ _MAX_PROBING: Final = 2 * MAX_OPERATIONS
 
 _MAX_PROBED_PIVOTS: Final = 1_000
 """The most pivots in all probing runs together. A pivot takes much longer than most other operations."""
+
+_MAX_UNPROBED: Final = 6
+"""The most pivots that an output lists without a probe. Each adds a check to its proof."""
 
 
 class Probe(NamedTuple):
@@ -93,8 +97,7 @@ class PivotTemplates:
         schemas, listing = self._files.schemas, Template(plan=self._canonical(plan))
         if general := self._generalized.get(path):
             return self.general, *general
-        numbers = relevant_pivots(len(self._first.spreads), partial(self._ignored_by, path, listing.plan))
-        spreads = [self._first.spreads[number] for number in numbers]
+        spreads = [self._first.spreads[number] for number in self._relevant_spreads(path, listing.plan)]
         if not all(spread.is_ordered for spread in spreads):
             raise Unsupported(
                 "The script takes the columns of a pivot or transpose one by one, and their order is not known.",
@@ -111,6 +114,22 @@ class PivotTemplates:
         if is_shown and not self._script.is_copy and any(map(self._has_rare_category, spreads)):
             self.with_rare_categories.add(path)
         return self._first, plan, listing_template(plan, spreads, schemas)
+
+    def _relevant_spreads(self, path: Path, plan: op.Project) -> list[int]:
+        """Returns the numbers of the spreads whose categories an output must list."""
+        spreads = self._first.spreads
+        ignored_among = partial(self._ignored_by, path, plan)
+        behind = self._first.spreads_behind(path) if spreads else None
+        if not behind or len(behind) > _MAX_UNPROBED:
+            return relevant_pivots(len(spreads), ignored_among)
+        # To list a spread that the output ignores does no harm if the plan has all its categories anyway.
+        literals = {node for node in distinct_nodes([plan]) if isinstance(node, Literal)}
+        spelled = {
+            number
+            for number in behind
+            if spreads[number].is_ordered and literals.issuperset(spreads[number].values)
+        }
+        return sorted([*spelled, *relevant_pivots(len(spreads), ignored_among, behind - spelled)])
 
     @cached_property
     @uninterruptible

@@ -10,17 +10,21 @@ from __future__ import annotations
 from collections.abc import Callable, Iterator, Set
 
 
-def relevant_pivots(count: int, ignored_among: Callable[[frozenset[int]], Set[int]]) -> list[int]:
+def relevant_pivots(
+    count: int, ignored_among: Callable[[frozenset[int]], Set[int]], suspects: Set[int] | None = None
+) -> list[int]:
     """The numbers of the pivots that an output may depend on.
 
     Args:
         ignored_among: runs a probe of some pivots, and returns those that it shows the output to ignore.
+        suspects: the only pivots to test, each of which may be ignored. By default all, of which one is not.
     """
-    candidates = {*range(count)}
-    for probe in _halves(count):
+    candidates = set(range(count) if suspects is None else suspects)
+    halves = list(_halves(count))
+    for probe in halves if len(candidates) > len(halves) else ():
         if probe & candidates:
             candidates -= ignored_among(probe)
-    if len(candidates) > 1:
+    if len(candidates) > 1 or suspects is not None:
         for number in sorted(candidates):
             candidates -= ignored_among(frozenset([number]))
     return sorted(candidates)

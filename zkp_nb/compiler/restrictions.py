@@ -55,7 +55,7 @@ def is_restricted(kind: SiteKind) -> bool:
 def restrict(kind: SiteKind, guard: Guard, line: int | None = None) -> None:
     """Adds a condition, and a note for the user."""
     current().notes.assumptions.append(f"{current().location(line)} {_NOTES[kind]}")
-    flow.assume(guard)
+    flow.assume(guard, is_restriction=True)
 
 
 def fixed_flags(flags: Sequence[Col]) -> list[bool] | None:

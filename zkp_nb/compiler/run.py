@@ -9,21 +9,31 @@ from pathlib import Path
 from zkp_nb.compiler.compilation import CompiledResult, Problem
 from zkp_nb.compiler.outputs import Draft
 from zkp_nb.compiler.session import Session
+from zkp_nb.compiler.source.script import Location
 from zkp_nb.formats.plan import operators as op
 from zkp_nb.frontends.categories import Spread
 
 
 @dataclass(frozen=True)
 class Run:
-    """The session of a finished run, and the outputs that it has drafted."""
+    """The session of a finished run, and the outputs that it has drafted.
+
+    Attributes:
+        spread_statements: for each spread, the top-level statements that make it, if shown results are outputs.
+    """
 
     session: Session
     spreads: Sequence[Spread]
     drafts: Mapping[Path, Draft]
     variables: tuple[str, ...]
     shown: Sequence[CompiledResult] = ()
-    spread_cells: Sequence[int] = ()
+    spread_statements: Sequence[Sequence[Location]] = ()
     last_asserting_cell: int = 0
+
+    @property
+    def spread_cells(self) -> list[int]:
+        """The cell that first makes each spread."""
+        return [statements[0].cell for statements in self.spread_statements]
 
     @property
     def problems(self) -> list[Problem]:
@@ -78,6 +88,18 @@ class Run:
             return None
         # An `assert` is a condition of the results above it too.
         return max(*cells, self.last_asserting_cell)
+
+    def spreads_behind(self, path: Path) -> set[int] | None:
+        """Returns the spreads in the statements that an author's output depends on. None if these are not known."""
+        if not self.session.cutter:
+            return None
+        dependence = self.session.cutter.dependence
+        own = [statement for shown in self.shown if path in shown.outputs for statement in shown.statements]
+        behind = dependence.behind_statements(own) if own else dependence.behind_file(path)
+        if behind is None:
+            return None
+        behind |= dependence.behind_checks(self.session.control.failures)
+        return {number for number, made in enumerate(self.spread_statements) if behind.intersection(made)}
 
     def plan_of(self, path: Path) -> op.Project | None:
         """The plan of an output, unless a problem refuses the output or the script."""

@@ -40,12 +40,14 @@ class Failure(NamedTuple):
     Attributes:
         guard: the data that a condition of the method must exclude, beyond those of earlier failures.
         is_explicit: the script fails on purpose, as with `assert`.
+        is_restriction: it is no error, but excludes the data that `restrictions` rules out.
     """
 
     path: Guard
     location: Location
     guard: Guard
     is_explicit: bool = False
+    is_restriction: bool = False
 
 
 @dataclass(eq=False)

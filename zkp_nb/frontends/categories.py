@@ -11,7 +11,7 @@ from collections.abc import Callable, Container, Sequence
 from decimal import Decimal
 from typing import TYPE_CHECKING, Final, NamedTuple
 
-from zkp_nb.formats.plan.expressions import Column, Expr, Literal
+from zkp_nb.formats.plan.expressions import Column, Expr, Literal, call
 from zkp_nb.formats.plan.operators import Project
 
 if TYPE_CHECKING:
@@ -31,7 +31,7 @@ class Spread(NamedTuple):
         is_ordered: the real columns are in the order of the labels.
         has_empty_category: the code lists a category, such as a bin, that the data lack.
         is_unstacked: pandas orders the columns by first appearance if the index has lost one of its labels.
-        has_own_order: the code lists its categories in another order than the ascending one.
+        has_own_order: the code or the data may give its categories another order than the ascending one.
     """
 
     name: str
@@ -57,6 +57,7 @@ class Spreads:
         values_of: the distinct values of a plan's only column, given the number of its spread if it is one.
         is_written: whether the code may name a label. None gives all labels and no placeholders.
         only: the numbers of the spreads that get placeholders, if not all do.
+        on_use: gets the number of a spread each time that the code makes it.
     """
 
     def __init__(
@@ -64,8 +65,10 @@ class Spreads:
         values_of: Callable[[int | None, Project], Sequence[Literal]],
         is_written: Callable[[object], bool] | None,
         only: Container[int] | None = None,
+        on_use: Callable[[int], None] = lambda _: None,
     ) -> None:
         self._values_of, self._is_written, self._only = values_of, is_written, only
+        self._on_use = on_use
         self._numbers: dict[object, int] = {}
         self.all: list[Spread] = []
 
@@ -106,6 +109,7 @@ class Spreads:
             )
             self.all.append(spread)
             self._numbers[key] = number
+        self._on_use(number)
         if not is_ordered:
             self.all[number] = self.all[number]._replace(is_ordered=False)
         known = self.all[number].labels
@@ -115,6 +119,20 @@ class Spreads:
         """Marks the spread that `labels` has made for an expression."""
         number = self._numbers[rows.members, expr, False]
         self.all[number] = self.all[number]._replace(is_unstacked=True)
+
+    def note_own_order(self, rows: Rows, expr: Expr) -> None:
+        """Marks a spread whose columns the data put in order."""
+        number = self._numbers[rows.members, expr, False]
+        self.all[number] = self.all[number]._replace(has_own_order=True)
+
+    def in_order_of_appearance(self, rows: Rows, number: Expr, count: int) -> list[int]:
+        """Returns the values of an expression from 0 to `count - 1` that the data at hand have, the first first."""
+        groups = rows.group([number])
+        first = groups.measure("min", rows.position())
+        code = call("+", call("*", first, Literal(type="number", value=str(count))), groups.key[0])
+        result = groups.result([("value", code)])
+        codes = self._values_of(None, Project(input=result.plan, columns=result.columns))
+        return [int(code.value) % count for code in codes]
 
     def peek(self, rows: Rows, scalar: Expr) -> Literal:
         """The value of an aggregate in the data at hand. A plan that relies on it needs a condition."""

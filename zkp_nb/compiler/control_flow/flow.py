@@ -306,12 +306,13 @@ def leave_if(guard: Guard, signal: BaseException) -> None:
     fork([(guard, leave), (negate(guard), lambda: None)])
 
 
-def assume(guard: Guard) -> None:
+def assume(guard: Guard, *, is_restriction: bool = False) -> None:
     """Makes a guard a condition of the method, whatever the script catches."""
     session = current()
     if (violated := both(session.control.path, negate(guard))) is not False:
         condition = without_failures(both(current_guard(), negate(guard)))
-        session.control.failures.append(Failure(violated, session.location(), condition))
+        failure = Failure(violated, session.location(), condition, is_restriction=is_restriction)
+        session.control.failures.append(failure)
         session.control.path = both(session.control.path, guard)
         if session.control.path is False:
             raise Ended

@@ -67,7 +67,13 @@ class SavedRows:
         """Whether two runs gave the same. The last digits of floats may depend on the order of a parallel sum."""
         if (self.row_count, list(self.labels)) != (other.row_count, list(other.labels)):
             return False
-        return all(map(_are_close, self.columns, other.columns))
+        # A column that equals that of `base` is not saved, unless the run is a repeat.
+        pairs = enumerate(zip(self.columns, other.columns, strict=True))
+        return all(
+            _are_close(own, theirs)
+            for position, (own, theirs) in pairs
+            if own is not None or position not in self.unchanged
+        )
 
     def write(self, path: Path) -> None:
         """Writes a file that only `read` of the same installation is meant to open."""

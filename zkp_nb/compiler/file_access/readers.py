@@ -13,6 +13,7 @@ from typing import Final, Self
 
 from zkp_nb.compiler.control_flow import flow
 from zkp_nb.compiler.control_flow.iteration import require_fresh
+from zkp_nb.compiler.conventions.saved_rows import MAX_COLUMNS
 from zkp_nb.compiler.file_access.files import OpenFile, path_of, unknown_path
 from zkp_nb.compiler.file_access.public_advice import advice_for_constant
 from zkp_nb.compiler.file_access.reading_back import read_back
@@ -35,6 +36,10 @@ from zkp_nb.util.files import path_from
 _NOT_LOCAL: Final = (
     "A source must be a local file, or a table of a database that is opened with `sqlite3.connect` and only read.",
     "Save the table as a file, and read that.",
+)
+_NO_TABLE: Final = (
+    "No table can be taken from this pickle.",
+    f"Read a frame of at most {MAX_COLUMNS} columns into a variable, or save it as Parquet.",
 )
 
 
@@ -214,6 +219,11 @@ def _read(reader: str, file: Value, options: dict[str, Value]) -> Value:
             f"{name} does not exist.", "Put dummy data with the same columns there.", code="missing-file"
         )
     session.files.opened.add(path)
+    is_own_pickle = reader == "pandas.read_pickle" and session.cutter and is_constant(options)
+    if is_own_pickle and path not in session.disk.changed_files:
+        table = session.unknown(*_NO_TABLE)
+        table.pickle = path
+        return table
     sheets = options.get("sheet_name", 0) if reader == "pandas.read_excel" else 0
     if sheets is None:
         options = {**options, "all_sheets": (sheets := _sheet_names(path, options.get("engine")))}

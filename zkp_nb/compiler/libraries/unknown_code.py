@@ -110,6 +110,8 @@ def spoil_all(
     for part in [*parts_of([*values])][1:]:
         if isinstance(part, Foreign):
             aliases, part.aliases = part.aliases, ()
+            if part.pickle:
+                part.pickle = None
             spoil_all(aliases, unknown, with_frames=with_frames, with_held=with_held)
             tables = tables_behind(part) if with_held and not part.is_display else []
             if tables and (doubted := unknown_unless_assumed(HELD_TABLE, part)) is not None:

@@ -7,6 +7,7 @@ from collections import ChainMap, deque
 from collections.abc import Callable, Iterable, Iterator, MappingView, Sequence
 from dataclasses import dataclass, field
 from functools import partial
+from pathlib import Path
 from types import FunctionType, MethodType, ModuleType, SimpleNamespace
 from typing import Any, Final, NoReturn, TypeAlias
 
@@ -44,10 +45,12 @@ class Foreign(Unknown):
         dotted_name: its full name, if it is a member of a library that only shows things.
         is_text: it counts as a display only because it is a text. What a function makes of it may be data again.
         is_selection: it is taken for a mask or several labels, for which `loc` adds no row.
+        pickle: the file that `read_pickle` has read it from, unless it has changed since. Only a plain run opens that.
     """
 
     is_selection = False
     is_text = False
+    pickle: Path | None = None
 
     def __init__(
         self, reason: str, *, only_reads: bool = True, is_display: bool = False, aliases: Sequence[Value] = (),

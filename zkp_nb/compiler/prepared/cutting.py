@@ -20,6 +20,7 @@ from zkp_nb.compiler.conventions.saved_rows import Cells, SavedRows
 from zkp_nb.compiler.objects.constant_tables import is_constant_table
 from zkp_nb.compiler.objects.values import ABSENT, Choice, Foreign, Value
 from zkp_nb.compiler.prepared.aggregates import Aggregates
+from zkp_nb.compiler.prepared.dependence import Dependence
 from zkp_nb.compiler.prepared.origins import MISSING, Names, Origins, names_in
 from zkp_nb.compiler.prepared.plain_values import LastChange, Preparation
 from zkp_nb.compiler.prepared.tables import Anchor, columns_to_store, stand_in_for, with_public_labels
@@ -84,6 +85,7 @@ class Cutter:
         self.needs_survey = False
         self.last_changes: dict[str, LastChange] = {}
         self.aggregates = Aggregates()
+        self.dependence = Dependence()
         self._saved = preparation.values.saved if preparation.values and not is_survey else {}
         self._points: dict[CutPoint, int] = {}
         self._named: dict[int, tuple[str, ...]] = {}
@@ -153,6 +155,10 @@ class Cutter:
         if not self.is_survey:
             names = statement.names._replace(changed=frozenset([*objects, *changed]))
             self.aggregates.note_statement(statement.location.cell, names, variables)
+            session = current()
+            self.dependence.note_statement(
+                statement.location, names, session.disk.written, len(session.control.failures)
+            )
 
     def note_not_run(self, variables: Sequence[str]) -> None:
         """Notes a part of the running statement that a plain run skips, and that may change these variables."""
@@ -225,9 +231,11 @@ class Cutter:
         self, point: CutPoint, value: Value, saved: SavedRows, origins: frozenset[str]
     ) -> AnyTable | None:
         session = current()
-        anchor = self._anchor(point, value, saved)
+        pickle = value.pickle if isinstance(value, Foreign) else None
+        is_whole = point.is_committed or pickle is not None
+        anchor = None if pickle else self._anchor(point, value, saved)
         is_outside = not origins and len(saved.labels) <= _MAX_HEADER
-        if not (point.is_committed or is_outside):
+        if not (is_whole or is_outside):
             saved = with_public_labels(saved, _is_known_name, anchor)
         columns = columns_to_store(
             saved,
@@ -235,17 +243,19 @@ class Cutter:
             single_name=self._target_of(point) or "value",
             with_row_labels=not point.is_committed,
         )
-        if saved.row_count < MIN_ROWS and not point.is_committed:
+        if saved.row_count < MIN_ROWS and not is_whole:
             columns = {}
         if not (columns or (anchor and anchor.kept)):
             return None
         source = None
         if columns:
-            path = self._file_of(point, columns, adds_columns=anchor is not None)
+            path = self._file_of(point, columns, pickle, adds_columns=anchor is not None)
             assert self._statement
             inputs = tuple(session.files.path_of(name) for name in sorted(origins))
             is_kernels = point.is_committed and point in self._preparation.given
             step = PreparedFile(point, self._statement.location, inputs, anchor is not None, is_kernels)
+            if pickle:
+                step = step._replace(inputs=(), is_committed=True, is_pickle=True)
             reader = "polars.read_parquet" if saved.is_polars else "pandas.read_parquet"
             source = stand_in(session.files.prepared_source(reader, path, step))
         reason = value.reason if isinstance(value, Unknown) else session.reason(_NOT_STORED)
@@ -281,7 +291,14 @@ class Cutter:
             cols = {position: col for position, col in cols.items() if can_keep(table.rows, [col])}
         return Anchor(table, cols)
 
-    def _file_of(self, point: CutPoint, columns: dict[int, tuple[str, Cells]], *, adds_columns: bool) -> Path:
+    def _file_of(
+        self,
+        point: CutPoint,
+        columns: dict[int, tuple[str, Cells]],
+        pickle: Path | None,
+        *,
+        adds_columns: bool,
+    ) -> Path:
         """Writes the columns once for all runs. The name of the file becomes that of the source."""
         assert self._statement
         files = self._preparation.files
@@ -290,8 +307,8 @@ class Cutter:
             names = [name for name, _ in columns.values()]
             is_named_column = adds_columns and len(names) == 1 and names != ["value"]
             subject = names[0] if is_named_column else self._target_of(point)
-            stem = re.sub(r"[^\w ]+", "_", subject)[:60].strip() or "values"
-            if adds_columns or not point.is_committed:
+            stem = re.sub(r"[^\w ]+", "_", pickle.stem if pickle else subject)[:60].strip() or "values"
+            if adds_columns or not (point.is_committed or pickle):
                 stem += f" (cell {self._statement.location.cell})"
             stems = (f"{stem} {number}" if number > 1 else stem for number in count(1))
             paths = (self._preparation.folder / f"{stem}.parquet" for stem in stems)

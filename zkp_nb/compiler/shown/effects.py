@@ -99,14 +99,26 @@ def effects_of(
 def likely_effects(
     statements: Sequence[ast.stmt], module: ast.Module, variables: Mapping[str, Value]
 ) -> Effects:
-    """A guess where `effects_of` fails: statements change the tables that they name, and the containers they call."""
+    """Guesses, where `effects_of` fails, that statements change all tables that they name, but a list only visibly."""
     names = names_in(statements, module)
     read = {name for name in names.read if name in variables}
     tables = {name for name in read if isinstance(variables[name], Table | PolarsTable)}
+    nodes = [node for statement in statements for node in ast.walk(statement)]
+    for definition in module.body:
+        if isinstance(definition, ast.FunctionDef | ast.ClassDef) and definition.name in read:
+            nodes += ast.walk(definition)
+    mentioned = set(map(_variable_behind, _changed_objects(nodes)))
     containers = {
-        name for name in names.changed & read if isinstance(variables[name], list | dict | set | np.ndarray)
+        name for name in mentioned & read if isinstance(variables[name], list | dict | set | np.ndarray)
     }
     return Effects(read, set(names.assigned), tables | containers, may_make_mutator=False)
+
+
+def _variable_behind(target: ast.AST) -> str:
+    """Returns the variable through which an object is reached, such as `a` in `a.get(b)[c]`, or ""."""
+    while isinstance(target, ast.Attribute | ast.Subscript | ast.Call):
+        target = target.func if isinstance(target, ast.Call) else target.value
+    return target.id if isinstance(target, ast.Name) else ""
 
 
 def may_show(statements: Sequence[ast.stmt], text: SourceText) -> bool:

@@ -14,6 +14,7 @@ from zkp_nb.compiler.session import current
 from zkp_nb.compiler.shown.chart_inputs import show_chart_inputs
 from zkp_nb.compiler.shown.log import LOG
 from zkp_nb.compiler.source.script import Location
+from zkp_nb.compiler.state import Failure
 from zkp_nb.formats.methods.notebook import ShownResult
 
 
@@ -46,17 +47,25 @@ def draft_shown(wanted: Container[Path] | None = None) -> tuple[list[CompiledRes
     drafts = {
         path: draft for path, draft in drafts.items() if session.disk.layouts[path].file not in text_files
     }
-    for path in (path for compiled in results for path in compiled.outputs):
-        if wanted is not None and path not in wanted:
-            continue
-        frame, location, count = log.frames[path]
-        later = (
-            failure
-            for failure in session.control.failures[count:]
-            if failure.is_explicit and not any(test.is_unknown for test in tests_in(failure.guard))
-        )
-        drafts[path] = draft_table([(True, frame)], location, [*session.control.failures[:count], *later])
+    for compiled in results:
+        for path in compiled.outputs:
+            if wanted is None or path in wanted:
+                frame, location, count = log.frames[path]
+                drafts[path] = draft_table([(True, frame)], location, _failures_for(compiled, count))
     return [*results, *_unreached_results()], drafts
+
+
+def _failures_for(compiled: CompiledResult, count: int) -> list[Failure]:
+    """Returns the failures that become conditions of a result, given how many came before it."""
+    session = current()
+    failures = session.control.failures[:count]
+    if session.cutter:
+        dependence = session.cutter.dependence
+        failures = dependence.relevant_failures(failures, dependence.behind_statements(compiled.statements))
+    for failure in session.control.failures[count:]:
+        if failure.is_explicit and not any(test.is_unknown for test in tests_in(failure.guard)):
+            failures.append(failure)
+    return failures
 
 
 def _unreached_results() -> Iterator[CompiledResult]:

@@ -142,14 +142,17 @@ def _skip(text: SourceText, statements: Sequence[ast.stmt], problem: Problem) ->
     reason = session.reason_for(problem)
     variables = vars(session.code.modules["__main__"])
     effects = effects_of(statements, _module_of(text), variables) if statements else None
-    if session.cutter and effects is None:
+    is_guess = bool(session.cutter) and effects is None
+    if is_guess:
         effects = likely_effects(statements, _module_of(text), variables)
     if effects is None:
         session.stop(reason)
     _forget_arrays([variables[name] for name in effects.changed], reason)
     aliases = [variables[name] for name in sorted(effects.read)]
     changed = [*parts_of([variables[name] for name in effects.changed])][1:]
-    spoil_all([*changed, *_views_of(changed)], Foreign(reason))
+    # A plain run restores the tables that the statement names, but not their views.
+    views = [] if is_guess else list(_views_of(changed))
+    spoil_all([*changed, *views], Foreign(reason))
     for part in changed:
         if id(part) in session.links.shadows:
             session.links.shadows.clear()
@@ -164,12 +167,18 @@ def _skip(text: SourceText, statements: Sequence[ast.stmt], problem: Problem) ->
 def _views_of(changed: Sequence[object]) -> Iterator[object]:
     """The group-bys of these tables. Before pandas 3, any table with one of their columns may share its memory."""
     tables = [part for part in changed if isinstance(part, Table)]
-    exprs = {col.expr for table in tables for col in table.cols if not COPY_ON_WRITE}
+    columns = {key for table in tables for key in _column_keys(table) if not COPY_ON_WRITE}
     for target in flow.snapshot().targets:
         if isinstance(target, GroupBy) and any(target.origin is table for table in tables):
             yield target
-        if isinstance(target, Table) and any(col.expr in exprs for col in target.cols):
+        if isinstance(target, Table) and not columns.isdisjoint(_column_keys(target)):
             yield target
+
+
+def _column_keys(table: Table) -> list[object]:
+    """Returns what identifies each column. For an author, the namesakes in other files do not count."""
+    base = table.rows.members.lineage[-1] if current().cutter else None
+    return [(base, col.expr) for col in table.cols]
 
 
 def _forget_arrays(values: Sequence[object], reason: str) -> None:

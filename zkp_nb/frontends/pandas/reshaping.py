@@ -11,8 +11,10 @@ from typing import Any, Final
 
 import pandas as pd
 
+from zkp_nb.formats.methods.template import MAX_CATEGORIES
 from zkp_nb.formats.plan.expressions import Column, Expr, Unsupported
 from zkp_nb.formats.plan.operators import Union
+from zkp_nb.frontends.categories import is_placeholder
 from zkp_nb.frontends.pandas import arithmetic as a
 from zkp_nb.frontends.pandas import cols as c
 from zkp_nb.frontends.pandas import conditions, conversions, strings, times
@@ -112,6 +114,7 @@ def _pivoted(
     *,
     outer: bool,
     may_have_lost_labels: bool = False,
+    is_sorted: bool = True,
 ) -> Any:
     """One column for each column of the groups and each value of the keys in `rows`. With `outer`, labels name both."""
     table = groups.inside()
@@ -126,6 +129,9 @@ def _pivoted(
     if len(keys) > 1:
         shown = {each[-len(keys) :] for each in CONTEXT.get().result_labels if isinstance(each, tuple)}
         combinations = [each for each in combinations if each in shown] or combinations
+    is_complete = None
+    if len(keys) > 1 and CONTEXT.get().is_checked_by_run:
+        combinations, is_complete = _occurring_combinations(rows, keys, values, is_sorted=is_sorted)
     labels, cols = [], []
     for (label, series), combination in product(table.as_type(DataFrame).items(), combinations):
         tests = (_is_label(key.col, own, it) for key, own, it in zip(keys, values, combination, strict=True))
@@ -142,10 +148,34 @@ def _pivoted(
             col = c.filled(col, constant(fill_value))
         if len(keys) > 1:  # pandas has no column for a combination without rows.
             col = conditions.require_count(groups.whole.but(rows=rows), test, ">", 0, col)
+        if is_complete is not None:
+            col = conditions.require_count(groups.whole.but(rows=rows), c.negated(is_complete), "=", 0, col)
         cols.append(col)
     names = [*(table.columns.names if outer else []), *(each.name for each in keys)]
     index = pd.MultiIndex.from_tuples(labels, names=names)
     return groups.grouped(index if len(names) > 1 else index.get_level_values(0), cols)
+
+
+def _occurring_combinations(
+    rows: Rows, keys: Sequence[Level], values: Sequence[list[Any]], *, is_sorted: bool
+) -> tuple[list[tuple[Any, ...]], Col | None]:
+    """Returns the combinations of labels in an author's data, and a test for these if some others are missing."""
+    spreads = CONTEXT.get().spreads
+    combinations = list(product(*values))
+    assert spreads
+    if not is_sorted:
+        for key in keys:
+            spreads.note_own_order(rows, key.col.expr)
+    if len(combinations) > MAX_CATEGORIES or any(is_placeholder(label) for own in values for label in own):
+        return combinations, None
+    tests = [
+        c.logic("and", map(_is_label, (key.col for key in keys), values, combination))
+        for combination in combinations
+    ]
+    number = c.case([(test, constant(place)) for place, test in enumerate(tests)], constant(None))
+    places = spreads.in_order_of_appearance(rows, number.expr, len(combinations))
+    is_complete = c.logic("or", [tests[place] for place in places]) if len(places) < len(tests) else None
+    return [combinations[place] for place in (sorted(places) if is_sorted else places)], is_complete
 
 
 def _only(series: Series) -> Col:
@@ -162,8 +192,14 @@ def unstack(self: Table, level: Any = -1, fill_value: Any = None) -> Any:
 
 
 def _unstacked(
-    self: Table, level: object, fill_value: object = None, *, may_have_lost_labels: bool = False
+    self: Table,
+    level: object,
+    fill_value: object = None,
+    *,
+    may_have_lost_labels: bool = False,
+    is_sorted: bool = False,
 ) -> Any:
+    """Without `is_sorted`, the combinations of several levels come in the order of their first rows, as in pandas."""
     if len(self.levels) == 1:
         return stack(self, by_row=False).swaplevel()
     is_unique = conditions.is_key(self, [level.col.expr for level in self.levels]) if c.is_general() else True
@@ -182,6 +218,7 @@ def _unstacked(
         fill_value,
         outer=isinstance(self, DataFrame),
         may_have_lost_labels=may_have_lost_labels,
+        is_sorted=is_sorted,
     )
     rows, levels, labels = vars(self).get("stacked_from", (None, None, None))
     if rows is self.rows and levels is self.levels and self.ndim == 1 and moved == [len(self.levels) - 1]:
@@ -247,7 +284,7 @@ def pivot_table(
         is_single = columns and values is not None and not isinstance(values, list | tuple)
         cells = groups[values if is_single else sorted(listed(values) or keys.table.columns)].agg(aggfunc)
         cells = cells.dropna(how="all") if dropna else cells
-        cells = _unstacked(cells, [*range(-len(columns), 0)]) if columns else cells
+        cells = _unstacked(cells, [*range(-len(columns), 0)], is_sorted=True) if columns else cells
         return cells.each(c.filled, constant(fill_value))
     data = data.kept(
         c.logic("and", (c.not_null(each.col) for each in keys.by[len(index) :] + keys.by * margins))

@@ -126,15 +126,16 @@ def check_aggregates(draft: NotebookDraft, progress: Progress | None) -> None:
     report_stage(progress, "Counting the people behind them")
     evaluation = draft.evaluation()
     results = [compiled for compiled in draft.selection.all_results if compiled.outputs]
+    computed = {name for name, step in draft.prepared.items() if not step.is_pickle}
     outputs = {
         output_name(path): None
         for compiled in results
-        if draft.prepared_behind(compiled)
+        if computed.intersection(draft.prepared_behind(compiled))
         for path in compiled.outputs
     }
     if not outputs:
         return
-    repeating = set(repeats_prepared_rows(evaluation, draft.prepared, outputs))
+    repeating = set(repeats_prepared_rows(evaluation, computed, outputs))
     for compiled in results:
         if not repeating.isdisjoint(map(output_name, compiled.outputs)):
             draft.record({compiled.result.name: Outcome("withheld", PREPARED_ROWS, reason=LISTS_ROWS)})

@@ -200,9 +200,9 @@ def _mark_result(draft: NotebookDraft, compiled: CompiledResult) -> Mark:
     if is_removed or result.name in draft.script.shown.without:
         return mark._replace(state="withheld", detail="You have left it out.")
     if result.status == "withheld":
-        return mark._replace(
-            state="withheld", detail=_prepared_rows_detail(draft, compiled) if prepared else _ROWS
-        )
+        is_computed = not all(step.is_pickle for step in prepared)
+        detail = _prepared_rows_detail(draft, compiled) if is_computed else _ROWS
+        return mark._replace(state="withheld", detail=detail)
     if result.status == "constant":
         return mark._replace(state="constant", detail="It is published as your own words.")
     if compiled.shows_only_time and draft.script.mode.allows_unproven:
@@ -224,6 +224,8 @@ def _prepared_detail(steps: Sequence[PreparedFile]) -> str:
     )
     if first.point.is_committed:
         detail = "No compiled step makes this frame from a file, so readers must take your word for it."
+    if first.is_pickle:
+        detail = "The values in this pickle are committed as a source, which a signer can sign."
     cells = sorted({step.statement.cell for step in others} - {first.statement.cell})
     if cells:
         others_text = listed(f"cell {cell}" for cell in cells)

@@ -46,6 +46,8 @@ _GAP_LINE: Final = re.compile(r"[\s│┆.…]*(?:\.\.|…)[\s│┆]*")
 _UNCUT_WIDTH: Final = 28
 """Libraries may cut a longer string in a table."""
 
+_CUT: Final = "…"
+
 _LIBRARY_DECIMALS: Final = 3
 """A number with at least so many decimals may have been rounded by the library that shows it."""
 
@@ -160,7 +162,10 @@ class SavedOutputs:
         # pandas leaves out outer labels that repeat, and the numbers of tied rows are arbitrary.
         layout = self._layouts.get(part.output)
         start = table.labels if layout and layout.row_numbers else max(table.labels - 1, 0)
-        texts = (" ".join(map(_uncut_part, row[start:])) for row in self._rows_to_find(part, table))
+        texts = [" ".join(map(_uncut_part, row[start:])) for row in self._rows_to_find(part, table)]
+        texts.sort(
+            key=lambda text: _CUT in text
+        )  # What is left of a cut row may also fit the line of a whole one.
         rows = (_Expected(text, is_markdown=table.style == "markdown") for text in texts)
         before = [*self._unmatched]
         if difference := self._compare_lines(rows, ties):
@@ -244,7 +249,7 @@ def _text_lines(text: str) -> Iterator[_Expected]:
 def _uncut_part(cell: str) -> str:
     if len(cell) <= _UNCUT_WIDTH or not re.search(r"[^\W\d]", cell):
         return cell
-    return re.sub(r"[\w.,]*$", "", cell[:_UNCUT_WIDTH]) + "…"
+    return re.sub(r"([0-9][\w.,]*|\w*)$", "", cell[:_UNCUT_WIDTH]) + _CUT
 
 
 def _tokenize(text: str) -> list[_Token]:

@@ -4,18 +4,20 @@ from __future__ import annotations
 
 import ast
 import re
-from collections.abc import Collection, Iterator, Mapping
+from collections import Counter
+from collections.abc import Collection, Container, Iterator, Mapping
 from typing import Final
 
 from zkp_nb.circuits.naming import fence
 from zkp_nb.circuits.wording import count_of, first_few, listed
 from zkp_nb.formats.methods.document import Method
-from zkp_nb.formats.plan.expressions import Call, Literal, columns_of, distinct_nodes
+from zkp_nb.formats.plan.expressions import Call, Column, Literal, columns_of, distinct_nodes
 from zkp_nb.ledger.keys import own_signer
 from zkp_nb.methods.checks.review.people import People
 from zkp_nb.methods.marks.finishing import MarkedNotebook
 from zkp_nb.methods.marks.untyped_text import is_from_library, listed_categories, literal_texts
 from zkp_nb.proving.evaluation.plans import Tables
+from zkp_nb.table import Table
 from zkp_nb.table.cell_texts import cell_texts
 from zkp_nb.verification.disclosure.small_groups import FEW_ROWS
 
@@ -107,6 +109,8 @@ def naming_warnings(method: Method, marked: MarkedNotebook, *, only_advisory: bo
 def named_people_warnings(method: Method, tables: Tables, by_source: Mapping[str, People]) -> Iterator[str]:
     """As `naming_warnings`, given the people of each source."""
     texts = (listed_categories(method) | literal_texts(method)) - {""}
+    nodes = distinct_nodes(tuple(method.outputs.values()))
+    read = {node.name for node in nodes if isinstance(node, Column)}
     for source, people in by_source.items() if texts else ():
         table = tables[source].table
         for name in sorted((people.names | people.name_parts).intersection(table.names)):
@@ -119,9 +123,23 @@ def named_people_warnings(method: Method, tables: Tables, by_source: Mapping[str
                     holders.setdefault(text, set()).add(person)
             # In a column such as surnames or free text, only a rare value points to someone.
             named = [text for text, own in holders.items() if name in people.names or len(own) < FEW_ROWS]
+            if named and name not in read:
+                # The steps then mean the category, such as a team that is called like someone.
+                named = sorted(set(named) - _common_categories(table, people, read))
             if named:
                 values = listed(map(repr, sorted(named)))
                 yield f"The public steps name {values}, from the column {fence(name)} of {fence(source)}."
+
+
+def _common_categories(table: Table, people: People, columns: Container[str]) -> set[str]:
+    """Returns the texts that many people share in one of these columns."""
+    common: set[str] = set()
+    for column in table.columns:
+        if column.name in columns and column.type.kind == "text":
+            holders = set(zip(cell_texts(column), people.numbers.tolist(), strict=False))
+            counts = Counter(text for text, _ in holders)
+            common.update(text for text, count in counts.items() if text and count >= FEW_ROWS)
+    return common
 
 
 def _option_texts(method: Method) -> set[str]:

@@ -186,6 +186,7 @@ def _add_appearance(drawing: Drawing, trace: object, figure: Any) -> None:
 
     final = _attempt(partial(read_traces, [trace], figure.layout))
     drawing.appearance = final.appearance
+    drawing.titles = final.titles
     if final.problem or final.mark != drawing.mark or content_of(final) != content_of(drawing):
         drawing.appearance.distortion = final.problem or "it is changed after it is drawn"
         return

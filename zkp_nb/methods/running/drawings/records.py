@@ -117,7 +117,7 @@ class Drawing:
         mark: as in `Chart`, but a histogram has bars.
         is_horizontal: None if the artists do not tell.
         series_order: that of the legend, if it is known.
-        titles: those of its axes and its figure. None for a trace, whose figure is not known.
+        titles: those of its axes and its figure. None for a trace that is in no figure.
         has_tie: a value lies on the edge of a bin, so rounding errors decide on its side.
         problem: why it was not read.
         has_failed: the library has raised an error, as pandas does for an empty table.
