@@ -122,30 +122,43 @@ class CompiledOutput:
 
 
 class ShownSite(NamedTuple):
-    """Where something is shown: the top-level statement that is running, and the line of the call.
-
-    Attributes:
-        is_chart_input: the call does not show it, but gets it to draw an unsupported chart.
-    """
+    """Where something is shown: the top-level statement that is running, and the line of the call."""
 
     statement: Location
     location: Location
     kind: Kind
-    is_chart_input: bool = False
 
 
-class ChartInput(NamedTuple):
-    """The table that an unsupported chart starts from.
+class InputTable(NamedTuple):
+    """A table of aggregates that a lost result is made from; see `shown.input_tables`.
 
     Attributes:
-        function: the name of the function that gets it.
-        columns: those that the chart uses, after the named levels of the index have become columns.
-        is_certain: the chart is known to use all these rows and columns.
+        statement, location: as in `ShownSite`, of the operation that gets it.
+        width: the number of its columns.
+        columns: the positions of those that are published.
+        figures: the positions, among these, of the columns that hold no labels.
     """
 
-    function: str
-    columns: tuple[object, ...]
-    is_certain: bool
+    statement: Location
+    location: Location
+    width: int
+    columns: tuple[int, ...]
+    figures: tuple[int, ...]
+
+
+class Replacement(NamedTuple):
+    """Says that a result shows input tables in the place of what the script shows.
+
+    Attributes:
+        problems: why that is lost.
+        is_drawn_whole: it is a chart whose code is known to draw all their values.
+        is_seen: a plain run records it. Otherwise it is a picture of an unknown library.
+    """
+
+    problems: tuple[Problem, ...]
+    tables: tuple[InputTable, ...]
+    is_drawn_whole: bool
+    is_seen: bool
 
 
 Origin: TypeAlias = Literal["default", "typed", "table", "data"]
@@ -208,7 +221,7 @@ class CompiledResult:
         styling: that of an author's chart.
         line: set if it is the reference line of an author's chart.
         dropped_parts: what its tables have in the notebook, and readers do not get, such as "`style.bar`".
-        chart_input: set if it is a table that stands for an unsupported chart.
+        replacement: set if it has input tables in the place of a lost result.
         shows_only_time: it has no figure of the data, and only the clock keeps it from being fixed text.
     """
 
@@ -228,7 +241,7 @@ class CompiledResult:
     styling: Styling | None = None
     line: LineCall | None = None
     dropped_parts: tuple[str, ...] = ()
-    chart_input: ChartInput | None = None
+    replacement: Replacement | None = None
     shows_only_time: bool = False
 
     @property

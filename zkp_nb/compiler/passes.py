@@ -19,7 +19,7 @@ from zkp_nb.circuits.naming import fence
 from zkp_nb.circuits.wording import listed
 from zkp_nb.compiler.advice import with_advice
 from zkp_nb.compiler.allowance import Allowance, TooSlow, slow_output
-from zkp_nb.compiler.compilation import Compilation, CompiledOutput, Problem
+from zkp_nb.compiler.compilation import Compilation, CompiledOutput, CompiledResult, Problem
 from zkp_nb.compiler.control_flow.guards import TooManyPaths
 from zkp_nb.compiler.execution import executed
 from zkp_nb.compiler.file_access.sources import SourceFiles, compile_with_sources
@@ -98,7 +98,6 @@ class _Passes:
             self._prepare(preparation)
         if preparation and self._first.session.cutter:
             preparation.last_changes = self._first.session.cutter.last_changes
-            preparation.tables_behind = self._first.session.cutter.aggregates.by_cell
         self._restrictions = self._first.session.restrictions.applied
         self._guard_against_empty_columns()
         settings = self._restrictions, self._assumed, self._libraries
@@ -112,12 +111,7 @@ class _Passes:
         if shown and self._first.spreads:
             shown = [*without_dummy_texts(shown, self._templates.general.shown)]
         outputs = tuple(replace(output, problems=self._explained(output.problems)) for output in outputs)
-        shown = [
-            replace(
-                result, problems=self._explained(result.problems), omitted=self._explained(result.omitted)
-            )
-            for result in shown
-        ]
+        shown = [self._explained_result(result) for result in shown]
         code = "\n".join([*(text.code for text in session.code.texts.values()), *self._script.arguments])
         sources = {
             name: session.headers.describe(name, file, code) for name, file in self._files.files.items()
@@ -161,6 +155,15 @@ class _Passes:
     def _explained(self, problems: Sequence[Problem]) -> tuple[Problem, ...]:
         advised = (with_advice(problem, self._script) for problem in problems)
         return tuple(with_library_cause(problem, self._library_problems) for problem in advised)
+
+    def _explained_result(self, compiled: CompiledResult) -> CompiledResult:
+        replacement = compiled.replacement
+        if replacement:
+            replacement = replacement._replace(problems=self._explained(replacement.problems))
+        problems = self._explained(compiled.problems)
+        return replace(
+            compiled, problems=problems, omitted=self._explained(compiled.omitted), replacement=replacement
+        )
 
     def _past_stops(self, best: Run) -> Run:
         """The run that skips the statements at which the compiler gave up, where that is safe."""

@@ -49,6 +49,8 @@ class Run:
     def all_problems(self) -> list[Problem]:
         """The problems that refuse the script, and the problems of its shown results."""
         shown = [problem for compiled in self.shown for problem in (*compiled.problems, *compiled.omitted)]
+        for compiled in self.shown:
+            shown += compiled.replacement.problems if compiled.replacement else ()
         drafts = [self.drafts[path] for compiled in self.shown for path in compiled.outputs]
         return [*self.problems, *shown, *(problem for draft in drafts for problem in draft.problems)]
 
@@ -77,9 +79,9 @@ class Run:
 
     @property
     def whole_outputs(self) -> set[Path]:
-        """Those that compile, without texts that lack a line."""
-        partial_texts = {path for compiled in self.shown if compiled.omitted for path in compiled.outputs}
-        return {*filter(self.plan_of, self.drafts)} - partial_texts
+        """Those that compile, without input tables, and without texts that lack a line."""
+        partial = [compiled for compiled in self.shown if compiled.omitted or compiled.replacement]
+        return {*filter(self.plan_of, self.drafts)}.difference(*(compiled.outputs for compiled in partial))
 
     def last_cell_behind(self, path: Path) -> int | None:
         """The last cell that can affect a result of an author's notebook. None for any other output."""

@@ -29,6 +29,7 @@ from zkp_nb.proving.planner.rewriting import Pruning
 if TYPE_CHECKING:
     from zkp_nb.compiler.file_access.sources import SourceFiles
     from zkp_nb.compiler.prepared.cutting import Cutter
+    from zkp_nb.compiler.prepared.derivations import Derivations
 
 
 MAX_OPERATIONS: Final = 30_000
@@ -156,6 +157,11 @@ class Session:
         """Ends the run if a shell command may have changed files."""
         if self.skipping.shell_command:
             self.stop(self.reason_for(self.skipping.shell_command))
+
+    @property
+    def derivations(self) -> Derivations | None:
+        """The steps behind its values, if lost results may have input tables in their place."""
+        return self.cutter.derivations if self.cutter else None
 
     def note_sides(self) -> None:
         """Notes the branches around the running line."""

@@ -162,6 +162,8 @@ class _Slot(Carried):
         aliases = [part for part in parts_of([self._initial, self._sample]) if not is_scalar(part)]
         is_display = isinstance(self._sample, Foreign) and self._sample.is_display
         value = Foreign(unknown.reason, is_display=is_display, aliases=aliases)
+        if derivations := current().derivations:
+            derivations.note_merge(value, [self._sample])
         is_item = isinstance(self.target, dict) and "__builtins__" not in self.target
         may_lack = is_item and is_open([self._initial, self._sample])
         self._set(merge(current().unknown_guard(unknown), value, ABSENT) if may_lack else value)

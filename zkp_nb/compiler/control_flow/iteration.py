@@ -222,6 +222,9 @@ def _loop_with(loop: Loop, item: Value) -> Many:
     positions = (replace(loop.rows, members=members).position() for members in loop.rows.members.lineage)
     keys: list[tuple[Expr, ...]] = [loop.rows.key, *((position,) for position in positions)]
     loop.key = next((tuple(names[expr] for expr in key) for key in keys if {*key} <= names.keys()), ())
+    loop.labels = tuple(
+        part.col for part in parts_of(item) if isinstance(part, Scalar) and part.col.expr in loop.key
+    )
     loop.own(parts_of(item))
     return Many(loop, [item])
 

@@ -80,6 +80,8 @@ def choice_of(alternatives: Iterable[tuple[Guard, Value]]) -> Value:
             either = any_of([guard, other_guard])
             if combined := _combine(simplify(guard, either), value, other, joins_strings):
                 options[place] = either, combined[0]
+                if isinstance(combined[0], Foreign | Table) and (derivations := current().derivations):
+                    derivations.note_merge(combined[0], [value, other])
                 break
         else:
             options.insert(0, (guard, value))

@@ -49,6 +49,7 @@ from zkp_nb.compiler.objects.values import (
     is_open,
     is_script_function,
     is_stand_in,
+    parts_of,
     special_method,
     unknowns_in,
 )
@@ -198,6 +199,9 @@ def item(owner: Value, key: Value) -> Value:
     if isinstance(owner, Unknown) or unknowns_in(key):
         is_part = isinstance(owner, Unknown) or not is_stand_in(owner)
         unknown = derive([owner, key], operator.getitem, is_part=is_part)
+        if current().cutter:  # A later change of the item then leaves a list of labels as it is.
+            keys = set(map(id, parts_of(key))) - set(map(id, parts_of(owner)))
+            unknown.aliases = [alias for alias in unknown.aliases if id(alias) not in keys]
         link_stored_series(unknown, owner, key)
         return unknown
     if isinstance(owner, DataFrame) and isinstance(key, Scalar) and key.col.kind == "string":

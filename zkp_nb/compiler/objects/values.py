@@ -93,6 +93,7 @@ class Loop:
     Attributes:
         values: of each parameter, over `rows`.
         key: parameters that together differ in any two iterations, if that is known.
+        labels: those parameters as the scalars of its item.
         owned: by their ids, the objects that exist once for each iteration, each with the loop that made it.
     """
 
@@ -100,10 +101,11 @@ class Loop:
     values: ChainMap[str, Expr] = field(default_factory=ChainMap)
     key: tuple[Column, ...] = ()
     owned: dict[int, tuple[Value, Loop]] = field(default_factory=dict)
+    labels: tuple[Col, ...] = ()
 
     def over(self, rows: Rows) -> Loop:
         """The loop over some of the same iterations, in any order."""
-        return Loop(rows, self.values.new_child(), self.key, self.owned)
+        return Loop(rows, self.values.new_child(), self.key, self.owned, self.labels)
 
     def own(self, objects: Iterable[Value]) -> None:
         """Notes objects that each iteration makes."""

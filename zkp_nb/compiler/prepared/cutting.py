@@ -19,8 +19,8 @@ from zkp_nb.compiler.conventions.cut_points import CutPoint, RowsRequest, assign
 from zkp_nb.compiler.conventions.saved_rows import Cells, SavedRows
 from zkp_nb.compiler.objects.constant_tables import is_constant_table
 from zkp_nb.compiler.objects.values import ABSENT, Choice, Foreign, Value
-from zkp_nb.compiler.prepared.aggregates import Aggregates
 from zkp_nb.compiler.prepared.dependence import Dependence
+from zkp_nb.compiler.prepared.derivations import Derivations
 from zkp_nb.compiler.prepared.origins import MISSING, Names, Origins, names_in
 from zkp_nb.compiler.prepared.plain_values import LastChange, Preparation
 from zkp_nb.compiler.prepared.tables import Anchor, columns_to_store, stand_in_for, with_public_labels
@@ -77,6 +77,7 @@ class Cutter:
     Attributes:
         needs_survey: a variable of `%zkp_commit` does not come from a file.
         last_changes: see `Preparation`.
+        derivations: None in the survey, which shows no result.
     """
 
     def __init__(self, preparation: Preparation, *, is_survey: bool) -> None:
@@ -84,7 +85,7 @@ class Cutter:
         self.is_survey = is_survey
         self.needs_survey = False
         self.last_changes: dict[str, LastChange] = {}
-        self.aggregates = Aggregates()
+        self.derivations = None if is_survey else Derivations()
         self.dependence = Dependence()
         self._saved = preparation.values.saved if preparation.values and not is_survey else {}
         self._points: dict[CutPoint, int] = {}
@@ -125,6 +126,8 @@ class Cutter:
         values = self._preparation.values
         has_failed = values is not None and not self.is_survey and location in values.failed
         names = names_in(nodes, module)
+        if self.derivations:
+            self.derivations.statement = location
         self._named[line] = tuple(name for name in names.read if name in earlier)
         self._statement = _Statement(
             text, nodes[0], location, names, earlier, len(current().files.reads), has_failed
@@ -154,7 +157,6 @@ class Cutter:
             self.last_changes[name] = LastChange(line, paths, MISSING in own)
         if not self.is_survey:
             names = statement.names._replace(changed=frozenset([*objects, *changed]))
-            self.aggregates.note_statement(statement.location.cell, names, variables)
             session = current()
             self.dependence.note_statement(
                 statement.location, names, session.disk.written, len(session.control.failures)
@@ -248,6 +250,7 @@ class Cutter:
         if not (columns or (anchor and anchor.kept)):
             return None
         source = None
+        name = None
         if columns:
             path = self._file_of(point, columns, pickle, adds_columns=anchor is not None)
             assert self._statement
@@ -257,10 +260,15 @@ class Cutter:
             if pickle:
                 step = step._replace(inputs=(), is_committed=True, is_pickle=True)
             reader = "polars.read_parquet" if saved.is_polars else "pandas.read_parquet"
-            source = stand_in(session.files.prepared_source(reader, path, step))
+            stored = session.files.prepared_source(reader, path, step)
+            name = stored.table
+            source = stand_in(stored)
         reason = value.reason if isinstance(value, Unknown) else session.reason(_NOT_STORED)
         assert source is None or isinstance(source, AnyTable)
-        return stand_in_for(saved, anchor, source, list(columns), reason)
+        table = stand_in_for(saved, anchor, source, list(columns), reason)
+        if self.derivations:
+            self.derivations.note_cut(value, table, name)
+        return table
 
     def _anchor(self, point: CutPoint, value: Value, saved: SavedRows) -> Anchor | None:
         """The table whose rows the saved value has: the value itself, or a variable before the statement."""

@@ -2,7 +2,7 @@
 
 from __future__ import annotations
 
-from collections.abc import Callable, Collection, Mapping, Sequence
+from collections.abc import Callable, Collection, Mapping
 from dataclasses import dataclass, field
 from pathlib import Path
 from typing import NamedTuple
@@ -45,7 +45,6 @@ class Preparation:
         given: the values that the author's kernel holds.
         request, values: set by the survey, if the notebook needs one.
         last_changes: set by the compilation, for each variable that may hold rows.
-        tables_behind: set by the compilation. For a cell, the variables with compiled aggregates that it presents.
         files: the file of each cut point and choice of its columns.
     """
 
@@ -57,5 +56,4 @@ class Preparation:
     request: RowsRequest | None = None
     values: PlainValues | None = None
     last_changes: Mapping[str, LastChange] = field(default_factory=dict)
-    tables_behind: Mapping[int, Sequence[str]] = field(default_factory=dict)
     files: dict[object, Path] = field(default_factory=dict)

@@ -21,7 +21,6 @@ from zkp_nb.compiler.file_access.files import OpenFile, path_of
 from zkp_nb.compiler.objects.containers import entries_of
 from zkp_nb.compiler.objects.values import Choice, Foreign, is_open
 from zkp_nb.compiler.session import current
-from zkp_nb.compiler.shown.chart_inputs import note_chart_input
 from zkp_nb.compiler.shown.log import LOG, Piece
 from zkp_nb.compiler.shown.pieces import attempt, field_pieces, format_pieces, is_model, pieces_of
 from zkp_nb.compiler.shown.styles import Styled, table_text
@@ -69,7 +68,6 @@ def observe_call(
         observe_plot_call(function, args, options)
     else:
         observe_chart_call(function, args, options, result)
-        note_chart_input(function, args, options)
     if handle := _FUNCTIONS.get(name):
         handle(Call(name, None, args, options, result))
 

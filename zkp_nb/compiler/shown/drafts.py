@@ -31,12 +31,21 @@ from zkp_nb.compiler.objects.records import (
     stack_records,
     tables_of_list,
 )
-from zkp_nb.compiler.objects.values import ABSENT, Gap, Loop, Many
+from zkp_nb.compiler.objects.values import ABSENT, Gap, Many
 from zkp_nb.compiler.outputs import draft_table
 from zkp_nb.compiler.result_names import next_name
 from zkp_nb.compiler.session import current
 from zkp_nb.compiler.shown.lines import without_unknown_lines
-from zkp_nb.compiler.shown.log import LOG, Formatted, Shown, ShownFrame, Tabulated
+from zkp_nb.compiler.shown.log import (
+    LOG,
+    Formatted,
+    Iterations,
+    Piece,
+    Shown,
+    ShownFrame,
+    Tabulated,
+    TracedCall,
+)
 from zkp_nb.compiler.shown.pieces import attempt
 from zkp_nb.compiler.shown.tables import shown_rows
 from zkp_nb.formats.methods.notebook import IS_SHOWN, Part, ShownResult, ValuePart, iteration_column
@@ -49,25 +58,11 @@ from zkp_nb.frontends.symbolic import CONTEXT, Unknown, is_version_3
 FOLDER: Final = "shown"
 
 
-class _Iterations(NamedTuple):
-    """A loop around a result.
-
-    Attributes:
-        guard: where the loop runs.
-        counter: the number of the current iteration.
-    """
-
-    number: int
-    guard: Guard
-    loop: Loop
-    counter: Col
-
-
 class _Placed(NamedTuple):
     """A call, with the loops around it and the branch that it is in."""
 
     shown: Shown
-    loops: tuple[_Iterations, ...]
+    loops: tuple[Iterations, ...]
     guard: Guard
 
     def entries(self, item: object) -> list[object]:
@@ -94,6 +89,11 @@ def finish_statement() -> None:
         if call.shown.layer:
             log.charts[len(log.results)] = call.shown.layer, compile_call
             call.shown.layer.is_changed = False
+        if step := call.shown.step:
+            failures = len(session.control.failures)
+            log.traced_calls[len(log.results)] = TracedCall(
+                call.shown, [step], failures, call.loops, call.guard
+            )
         log.results.append(compile_call())
 
 
@@ -106,7 +106,7 @@ def update_charts() -> None:
         layer.is_changed = False
 
 
-def _place(entries: Sequence[object], loops: tuple[_Iterations, ...]) -> Iterator[_Placed]:
+def _place(entries: Sequence[object], loops: tuple[Iterations, ...]) -> Iterator[_Placed]:
     log = LOG.get()
     for guard, option in _options_in(entries):
         if isinstance(option, Many):
@@ -127,12 +127,12 @@ def _options_in(entries: Sequence[object]) -> Iterator[tuple[Guard, object]]:
                 yield reached, option
 
 
-def _number_iterations(guard: Guard, many: Many) -> _Iterations:
+def _number_iterations(guard: Guard, many: Many) -> Iterations:
     """Only iterations that show something count. A gap in the numbers would tell of a suppressed group."""
     is_shown = c.guarded(bind, many.loop, column_of(_shows_anything(many.entries)))
     loop = many.loop.over(many.loop.rows.filter(is_shown.expr))
     counter = add_parameter(loop, Col(loop.rows.position(), "int", nullable=False))
-    return _Iterations(next(LOG.get().loop_numbers), guard, loop, counter)
+    return Iterations(next(LOG.get().loop_numbers), guard, loop, counter)
 
 
 def _shows_anything(entries: Sequence[object]) -> Guard:
@@ -188,13 +188,18 @@ def _compile(call: _Placed, name: str, is_reached: Guard) -> CompiledResult:
     return replace(compiled, problems=problems, shows_only_time=shows_only_time and not shown.file)
 
 
-def compile_once(shown: Shown, failures: int, name: str) -> CompiledResult:
-    """Compiles an earlier call that runs once on any data, given how many of the session's failures came before it."""
-    compiled = _compile(_Placed(shown, (), True), name, True)
+def compile_in_place_of(
+    lost: CompiledResult, call: TracedCall, pieces: Sequence[Piece], *, is_repeated: bool
+) -> CompiledResult:
+    """Compiles other pieces under the name of an earlier result. They are shown once, or else in its loops."""
+    shown = Shown(call.shown.number, lost.site, pieces, None, is_new=lost.is_new)
+    placed = _Placed(shown, call.loops, call.guard) if is_repeated else _Placed(shown, (), True)
+    compiled = _compile(placed, lost.result.name, True)
     frames = LOG.get().frames
     for path in compiled.outputs:
-        frames[path] = frames[path]._replace(failures=failures)
-    return compiled
+        frames[path] = frames[path]._replace(failures=call.failures)
+    # A plain run shows the lost result as often as before, which decides how the others of its line are compared.
+    return replace(compiled, is_once=lost.is_once)
 
 
 def _problems_of(call: _Placed, fields: Sequence[Formatted]) -> Sequence[Problem]:

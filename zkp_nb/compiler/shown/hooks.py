@@ -3,9 +3,10 @@
 from __future__ import annotations
 
 import re
-from collections.abc import Callable, Sequence
+from collections.abc import Callable, Iterator, Mapping, Sequence
+from contextlib import contextmanager
 from functools import partial
-from types import SimpleNamespace
+from types import MethodType, SimpleNamespace
 from typing import Final, NamedTuple
 
 from zkp_nb.compiler import hooks
@@ -23,7 +24,16 @@ from zkp_nb.compiler.conventions.containers import joined
 from zkp_nb.compiler.conventions.cut_points import CUT
 from zkp_nb.compiler.conventions.statement_marks import MARKS
 from zkp_nb.compiler.libraries.modules import Module
-from zkp_nb.compiler.objects.values import HOOKS, Foreign, Items, is_instance
+from zkp_nb.compiler.objects.values import (
+    HOOKS,
+    Bound,
+    Foreign,
+    Items,
+    is_constant,
+    is_instance,
+    is_script_function,
+)
+from zkp_nb.compiler.prepared.derivations import Step
 from zkp_nb.compiler.rewriting.rewrite_expressions import Pattern
 from zkp_nb.compiler.session import current
 from zkp_nb.compiler.shown.calls import METHODS, Member, display_value, note_text, observe_call
@@ -36,7 +46,7 @@ from zkp_nb.compiler.shown.tables import DEFAULTS
 from zkp_nb.compiler.version_3.observing import observe_plot_attribute
 from zkp_nb.frontends.pandas.frame import DataFrame
 from zkp_nb.frontends.pandas.scalars import Scalar
-from zkp_nb.frontends.symbolic import is_version_3
+from zkp_nb.frontends.symbolic import Symbolic, is_version_3
 
 _WORK_OF_CALL: Final = 200
 
@@ -79,7 +89,7 @@ def observing_builtins() -> dict[str, object]:
     return {
         HOOKS: SimpleNamespace(**{name: wrappers.get(name, getattr(hooks, name)) for name in hooks.__all__}),
         MARKS: SimpleNamespace(
-            statement=lambda line: _Statement(line), display=display_value, commit=_commit, not_run=skip_line
+            statement=lambda line: _Statement(line), display=_display, commit=_commit, not_run=skip_line
         ),
         CUT: _cut,
         "display": lambda *_, **__: None,  # Not the function that also stands for `help`.
@@ -156,7 +166,11 @@ def _call(function: object, /, *args: object, **options: object) -> object:
     current().allowance.spend(_WORK_OF_CALL)
     # The call may use up a generator.
     given = [[*arg] if isinstance(arg, Items) and _is_method(function) else arg for arg in args]
-    result = hooks.call(function, *args, **options)
+    step = _step_of_call(function, given, options)
+    run = partial(hooks.call, function, *args, **options)
+    result = _trace(step, run, [function.owner if isinstance(function, Bound) else None, *args])
+    if step and step.function is not None and step.is_on_aggregates:
+        _note_unknown_call(step)
     if isinstance(result, Foreign) and result.name == "set_option":
         LOG.get().remember(result, _EarlierSettings({**LOG.get().settings}))
         for pattern, value in zip(args[::2], args[1::2], strict=False):
@@ -165,8 +179,49 @@ def _call(function: object, /, *args: object, **options: object) -> object:
         for name in _options_named(args[0]):
             LOG.get().settings.pop(name, None)
     else:
-        observe_call(function, given, options, result)
+        with _observing(step):
+            observe_call(function, given, options, result)
     return result
+
+
+def _note_unknown_call(step: Step) -> None:
+    session = current()
+    if step.statement.cell in session.script.shown.drawn_cells:
+        LOG.get().unknown_calls.append((step, len(session.control.failures)))
+
+
+def _display(value: object) -> None:
+    with _observing(_step_with([value])):
+        display_value(value)
+
+
+def _step_with(arguments: Sequence[object], function: object = None) -> Step | None:
+    derivations = current().derivations
+    return derivations.step_with(arguments, function) if derivations else None
+
+
+def _step_of_call(function: object, args: Sequence[object], options: Mapping[str, object]) -> Step | None:
+    """A function of the script has steps of its own. The axes of a chart bring none of their earlier figures."""
+    if is_script_function(function.__func__ if isinstance(function, MethodType) else function):
+        return None
+    return _step_with([*args, *(value for name, value in options.items() if name != "ax")], function)
+
+
+def _trace(step: Step | None, operation: Callable[[], object], targets: Sequence[object] = ()) -> object:
+    derivations = current().derivations
+    return derivations.trace(step, operation, targets) if derivations and step else operation()
+
+
+@contextmanager
+def _observing(step: Step | None) -> Iterator[None]:
+    """Gives a step to the results that are shown inside it."""
+    log = LOG.get()
+    outer = log.step
+    log.step = step if step and step.is_on_aggregates else None
+    try:
+        yield
+    finally:
+        log.step = outer
 
 
 def _is_method(function: object) -> bool:
@@ -189,17 +244,20 @@ def _set_attribute(owner: object, name: str, value: object) -> None:
     if isinstance(owner, Foreign) and owner.name == "display":
         _set_option(name, value)
     observe_assignment(owner, name, value)
-    hooks.set_attribute(owner, name, value)
+    step = _step_with([owner]) if isinstance(owner, Symbolic) else None
+    _trace(step, partial(hooks.set_attribute, owner, name, value), [owner])
 
 
 def _set_item(owner: object, key: object, value: object) -> None:
     observe_assignment(owner, key, value)
-    hooks.set_item(owner, key, value)
+    step = _step_with([owner, value]) if isinstance(owner, Symbolic) else None
+    _trace(step, partial(hooks.set_item, owner, key, value), [owner])
 
 
 def _attribute(owner: object, name: str) -> object:
     log = LOG.get()
-    value = hooks.attribute(owner, name)
+    step = _step_with([owner, name]) if isinstance(owner, Symbolic) else None
+    value = _trace(step, partial(hooks.attribute, owner, name))
     meaning = log.meaning_of(owner)
     if is_version_3():
         observe_plot_attribute(owner, name, value)
@@ -221,7 +279,9 @@ def _attribute(owner: object, name: str) -> object:
 
 
 def _item(owner: object, key: object) -> object:
-    value = hooks.item(owner, key)
+    # A mask or a list of labels only selects, so it gives the item no figures.
+    step = _step_with([owner, key if is_constant(key) else None]) if isinstance(owner, Symbolic) else None
+    value = _trace(step, partial(hooks.item, owner, key))
     observe_item(owner, key, value)
     tables = LOG.get().meaning_of(owner)
     if isinstance(tables, _SummaryTables) and isinstance(key, int) and key == 1:
@@ -257,7 +317,8 @@ def _join_strings(*parts: object) -> object:
 
 
 def _operate(hook: Callable[..., object], name: str, *operands: object) -> object:
-    result = hook(name, *operands)
+    step = _step_with(operands) if any(isinstance(operand, Symbolic) for operand in operands) else None
+    result = _trace(step, partial(hook, name, *operands), operands[:1])
     observe_operation(name, operands, result)
     if name == "mod" and isinstance(operands[0], str):
         note_text(result, partial(percent_pieces, operands[0], operands[1]))

@@ -11,7 +11,10 @@ from pathlib import Path
 from typing import Final, NamedTuple, TypeAlias
 
 from zkp_nb.compiler.charts.canvas import Canvas, Layer
-from zkp_nb.compiler.compilation import ChartInput, CompiledResult, ShownSite
+from zkp_nb.compiler.compilation import CompiledResult, ShownSite
+from zkp_nb.compiler.control_flow.guards import Guard
+from zkp_nb.compiler.objects.values import Loop
+from zkp_nb.compiler.prepared.derivations import Step
 from zkp_nb.compiler.session import current
 from zkp_nb.compiler.source.script import Location
 from zkp_nb.formats.methods.notebook import Kind, TablePart
@@ -52,6 +55,7 @@ class Shown:
         number: increases from call to call.
         layer: that of a chart, whose pieces later calls can change.
         is_new: as `CompiledResult.is_new`.
+        step: that of the call, if it has operands.
     """
 
     number: int
@@ -61,6 +65,7 @@ class Shown:
     layer: Layer | None = None
     is_new: bool = False
     is_markdown: bool = False
+    step: Step | None = None
 
 
 class ShownFrame(NamedTuple):
@@ -75,12 +80,34 @@ class ShownFrame(NamedTuple):
     failures: int
 
 
-class NotedTable(NamedTuple):
-    """A table that may have to stand for a chart. `failures` is as in `ShownFrame`."""
+class Iterations(NamedTuple):
+    """A loop around a result.
+
+    Attributes:
+        guard: where the loop runs.
+        counter: the number of the current iteration.
+    """
+
+    number: int
+    guard: Guard
+    loop: Loop
+    counter: Col
+
+
+class TracedCall(NamedTuple):
+    """A call that shows something which comes from aggregates.
+
+    Attributes:
+        steps: those that give it these aggregates.
+        failures: as in `ShownFrame`.
+        loops, guard: the loops around it, and the branch that it is in.
+    """
 
     shown: Shown
-    input: ChartInput
+    steps: Sequence[Step]
     failures: int
+    loops: tuple[Iterations, ...] = ()
+    guard: Guard = True
 
 
 @dataclass(eq=False)
@@ -97,6 +124,9 @@ class Log:
         markdown: the ids of those values that are `Markdown` objects.
         encodings: for each text file, that of each time it was opened; None for appending.
         charts: for the place of a chart among the results, its layer and what compiles it again.
+        step: that of the call that is being observed, if it has operands.
+        traced_calls: by the place of their results.
+        unknown_calls: those with operands in cells with a picture, each with the number of earlier failures.
         explored: for each line `# zkp: explore`, the line and the statement that have shown its table.
     """
 
@@ -113,7 +143,9 @@ class Log:
     frames: dict[Path, ShownFrame] = field(default_factory=dict)
     canvas: Canvas = field(default_factory=Canvas)
     charts: dict[int, tuple[Layer, Callable[[], CompiledResult]]] = field(default_factory=dict)
-    chart_inputs: list[NotedTable] = field(default_factory=list)
+    step: Step | None = None
+    traced_calls: dict[int, TracedCall] = field(default_factory=dict)
+    unknown_calls: list[tuple[Step, int]] = field(default_factory=list)
     explored: dict[Location, tuple[Location, Location]] = field(default_factory=dict)
     names: Counter[str] = field(default_factory=Counter)
     numbers: Iterator[int] = field(default_factory=count)
@@ -148,9 +180,12 @@ class Log:
                 "Show it in a loop over groups or constants.",
             )
             causes = [piece for piece in pieces if isinstance(piece, Unknown)] or [unknown]
-            self.uncounted.setdefault(site, Shown(next(self.numbers), site, causes, file, is_new=is_new))
+            self.uncounted.setdefault(
+                site, Shown(next(self.numbers), site, causes, file, is_new=is_new, step=self.step)
+            )
         else:
-            session.shown.append(Shown(next(self.numbers), site, pieces, file, layer, is_new, is_markdown))
+            shown = Shown(next(self.numbers), site, pieces, file, layer, is_new, is_markdown, self.step)
+            session.shown.append(shown)
 
 
 LOG: Final = ContextVar[Log]("shown results")

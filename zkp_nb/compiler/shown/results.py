@@ -11,7 +11,7 @@ from zkp_nb.compiler.control_flow.guards import tests_in
 from zkp_nb.compiler.outputs import Draft, draft_outputs, draft_table
 from zkp_nb.compiler.result_names import next_name
 from zkp_nb.compiler.session import current
-from zkp_nb.compiler.shown.chart_inputs import show_chart_inputs
+from zkp_nb.compiler.shown.input_tables import show_input_tables
 from zkp_nb.compiler.shown.log import LOG
 from zkp_nb.compiler.source.script import Location
 from zkp_nb.compiler.state import Failure
@@ -28,7 +28,7 @@ def draft_shown(wanted: Container[Path] | None = None) -> tuple[list[CompiledRes
     """
     session = current()
     log = LOG.get()
-    show_chart_inputs()
+    show_input_tables()
     drafts = {} if session.problems else draft_outputs()
     table_files = {session.disk.layouts[path].file for path, draft in drafts.items() if draft.plan}
     results = []

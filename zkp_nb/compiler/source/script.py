@@ -39,7 +39,7 @@ class ShownOptions(NamedTuple):
         has_rule: an output rule guards every row, and cannot follow the shortening of a long table.
         is_reviewed: a handover will review them on the real data, so only rows by construction are withheld.
         is_version_3: they are compiled as for a method of that version; see `making.stable_sources`.
-        drawn_cells: in these, a table of aggregates may stand for an unsupported chart; see `shown.chart_inputs`.
+        drawn_cells: in these, a table of aggregates may stand for an unsupported chart; see `shown.input_tables`.
     """
 
     is_on: bool = False

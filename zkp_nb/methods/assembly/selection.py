@@ -203,7 +203,7 @@ class ShownSelection:
         first_paths: dict[object, Path] = {}
         for name, compiled in self._results.items():
             # A guess of the compiler that turns out to be wrong must not cost another result.
-            if compiled.result.file or len(compiled.outputs) != 1 or compiled.advice:
+            if compiled.result.file or len(compiled.outputs) != 1 or compiled.advice or compiled.replacement:
                 continue
             output = self._outputs[compiled.outputs[0]]
             assert output.template

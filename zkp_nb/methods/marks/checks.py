@@ -2,14 +2,14 @@
 
 from __future__ import annotations
 
-from collections.abc import Sequence
+from collections.abc import Mapping, Sequence
 from dataclasses import replace
 from typing import Final
 
 from zkp_nb.circuits.naming import fence
 from zkp_nb.circuits.wording import first_few, listed
 from zkp_nb.compiler.compilation import CompiledResult
-from zkp_nb.formats.methods.gaps import LISTS_ROWS, NO_FIGURE, UNSUPPORTED_CHART
+from zkp_nb.formats.methods.gaps import LISTS_ROWS, NO_FIGURE, UNSUPPORTED_CHART, UNSUPPORTED_STEP
 from zkp_nb.formats.methods.left_out import outputs_by_result
 from zkp_nb.formats.published import output_name
 from zkp_nb.methods.assembly.selection import unprovable_reason
@@ -24,9 +24,9 @@ from zkp_nb.methods.checks.review.findings import ReviewFinding
 from zkp_nb.methods.checks.review.prepared_rows import people_with_prepared, repeats_prepared_rows
 from zkp_nb.methods.checks.review.reviewing import Review, Reviewer, people_in
 from zkp_nb.methods.checks.review.row_counts import RowCounts, count_rows
-from zkp_nb.methods.marks.chart_inputs import STANDS_FOR_CHART, remark_on
 from zkp_nb.methods.marks.draft import LEFT_OUT_AS, NotebookDraft
 from zkp_nb.methods.marks.file_faults import find_file_faults
+from zkp_nb.methods.marks.input_tables import is_in_story, remark_on, shows_all_values
 from zkp_nb.methods.marks.lineage import lineages_of
 from zkp_nb.methods.marks.outcomes import Outcome, apply_findings, compare_results
 from zkp_nb.methods.marks.own_content import KEEP_COMMENT
@@ -34,6 +34,7 @@ from zkp_nb.methods.marks.prepared import repeat_request, unrepeated_sources
 from zkp_nb.methods.marks.reference_lines import doubtful_lines, drop_stray_lines
 from zkp_nb.methods.marks.refused_steps import blame_refusal, doubted_results
 from zkp_nb.methods.marks.untyped_text import fixed_texts
+from zkp_nb.methods.running.shown_records import ShownRun
 from zkp_nb.progress import Progress, report_stage
 
 PREPARED_ROWS: Final = (
@@ -114,6 +115,7 @@ def check_against_notebook(draft: NotebookDraft, progress: Progress | None) -> N
     draft.drawn_lines = run.shown.lines
     outcomes |= _unrepeated_outcomes(draft)
     outcomes |= blame_refusal(draft, doubted, outcomes)
+    outcomes |= _input_table_outcomes(draft, outcomes, run.shown)
     draft.remarks = {name: outcome.detail for name, outcome in outcomes.items() if outcome.detail}
     faults = find_file_faults(evaluation.method, draft.script.folder, draft.compilation, selection.outputs)
     selection.drop(faults, "Its data file has a fault.")
@@ -207,6 +209,31 @@ def _results_from_kernel(draft: NotebookDraft) -> set[str]:
     }
 
 
+def _input_table_outcomes(
+    draft: NotebookDraft, outcomes: Mapping[str, Outcome], run: ShownRun
+) -> dict[str, Outcome]:
+    """Leaves out the input tables of results that the notebook does not show, and explains the others."""
+    changed = {}
+    for compiled in draft.selection.all_results:
+        name = compiled.result.name
+        if not (compiled.replacement and compiled.outputs and outcomes[name].state == "confirmable"):
+            continue
+        showings = run.showings.get(compiled.site, [])
+        neighbours = [other for other in draft.selection.all_results if other.site == compiled.site]
+        if len(showings) == len(neighbours) and all(other.is_once for other in neighbours):
+            showings = [showings[neighbours.index(compiled)]]
+        if not is_in_story(compiled, draft.document, showings):
+            changed[name] = Outcome("unconfirmed")
+            continue
+        cell = draft.document.code_cells[compiled.site.statement.cell]
+        is_whole = shows_all_values(compiled, cell, showings, draft.evaluation())
+        if is_whole:
+            draft.whole_inputs.add(name)
+        remark = remark_on(compiled, is_whole=is_whole)
+        changed[name] = Outcome("confirmable", f"{remark} {outcomes[name].detail}".rstrip())
+    return changed
+
+
 def _unrepeated_outcomes(draft: NotebookDraft) -> dict[str, Outcome]:
     outcomes = {}
     for compiled in draft.selection.all_results if draft.unrepeated else ():
@@ -259,18 +286,20 @@ def _unaccepted(draft: NotebookDraft, review: Review) -> dict[str, Outcome]:
     advisory = [finding for finding in review.findings if finding._is_advisory and finding.others]
     flagged = {finding.result for finding in advisory}
     on_pairs = [({finding.result}, finding) for finding in advisory if set(finding.others) - flagged]
-    # The author has seen the chart, but not the table that stands for it.
-    tables = [compiled for compiled in results if compiled.chart_input]
-    unclear = {
-        compiled.result.name: Outcome(
-            "withheld", f"{remark_on(compiled)} {_UNANSWERED}", reason=UNSUPPORTED_CHART
-        )
-        for compiled in results
-        if compiled.chart_input and not compiled.chart_input.is_certain
-    }
+    # The author has seen the lost result, but not its input tables.
+    unclear = {}
+    flagged_inputs: dict[str, Outcome] = {}
+    for compiled in results:
+        name = compiled.result.name
+        if compiled.replacement:
+            advice = f"{remark_on(compiled, is_whole=name in draft.whole_inputs)} {_UNANSWERED}"
+            if name not in draft.whole_inputs:
+                reason = UNSUPPORTED_CHART if compiled.site.kind == "chart" else UNSUPPORTED_STEP
+                unclear[name] = Outcome("withheld", advice, reason=reason)
+            flagged_inputs |= _withheld([compiled], on_prepared, advice)
     return (
         unclear
-        or _withheld(tables, on_prepared, f"{STANDS_FOR_CHART} {_UNANSWERED}")
+        or flagged_inputs
         or _withheld(prepared, on_prepared, _UNACCEPTED)
         or _withheld(results, on_pairs, _UNANSWERED)
     )

@@ -61,6 +61,7 @@ class NotebookDraft(ShownDraft):
         sightings, drawn_lines: the charts of the plain run by the name of their result, and its reference lines.
         remarks: what the comparison says about a result that passes it, by its name.
         unrepeated: the prepared sources for which a second run gave other values.
+        whole_inputs: the results whose input tables have no value that the notebook does not show.
         circuits: the sizes of the circuits that prove the results.
         rehearsed: the work on those that their proof can take over.
         reviewer, review: of the results that were left at the last review.
@@ -87,6 +88,7 @@ class NotebookDraft(ShownDraft):
         self.preparation = compiled.preparation
         self.prepared = prepared_files(self.compilation)
         self.unrepeated: set[str] = set()
+        self.whole_inputs: set[str] = set()
         self.circuits: Collection[CircuitSize] = ()
         self.rehearsed = RehearsedWork()
         self.reviewer: Reviewer | None = None

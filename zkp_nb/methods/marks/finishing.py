@@ -2,12 +2,17 @@
 
 from __future__ import annotations
 
+from collections import Counter
 from collections.abc import Collection, Iterator, Mapping, Sequence
 from dataclasses import dataclass, field, replace
 from pathlib import Path
 
-from zkp_nb.compiler.compilation import CompiledResult
+from zkp_nb.compiler.compilation import CompiledResult, ShownSite
+from zkp_nb.compiler.result_names import next_name
+from zkp_nb.compiler.source.script import Location
 from zkp_nb.formats.methods.document import Method, output_name
+from zkp_nb.formats.methods.gaps import IS_INPUT_TABLE, UNSUPPORTED_CHART
+from zkp_nb.formats.methods.notebook import ShownResult
 from zkp_nb.formats.methods.public_files import PublicFile
 from zkp_nb.methods.assembly.assembling import method_notes
 from zkp_nb.methods.assembly.cells import notebook_of
@@ -18,7 +23,6 @@ from zkp_nb.methods.checks.rehearsal import CircuitSize
 from zkp_nb.methods.checks.review import Review
 from zkp_nb.methods.checks.review.row_counts import RowCounts
 from zkp_nb.methods.making.pipeline import Purpose
-from zkp_nb.methods.marks.chart_inputs import as_chart
 from zkp_nb.methods.marks.draft import NotebookDraft
 from zkp_nb.methods.marks.exploring import review_explored_tables
 from zkp_nb.methods.marks.listing import list_cautions, list_marks, with_lines
@@ -138,6 +142,34 @@ def _with_typed_file_name(compiled: CompiledResult, typed: TypedWords) -> Compil
     )
 
 
+def _as_published(compiled: CompiledResult) -> CompiledResult:
+    """Tells readers of an input table. Their program does so by itself for a chart without a drawing."""
+    if not (compiled.replacement and compiled.outputs) or compiled.result.kind == "chart":
+        return compiled
+    return replace(
+        compiled, result=compiled.result.model_copy(update={"kind": "value", "reason": IS_INPUT_TABLE})
+    )
+
+
+def _lost_pictures(draft: NotebookDraft) -> Iterator[CompiledResult]:
+    """Yields a result for each picture of which the compiler has seen nothing, so that readers know of the gap."""
+    taken = {compiled.result.name for compiled in draft.selection.all_results}
+    for mark in list_marks(draft):
+        if (mark.name, mark.kind, mark.state) == (
+            "",
+            "chart",
+            "unconfirmed",
+        ) and mark.cell not in draft.removed_cells:
+            location = Location(draft.script.path, mark.line, mark.cell)
+            site = ShownSite(location, location, "chart")
+            counts = Counter[str]()
+            name = next_name(site, counts)
+            while name in taken:
+                name = next_name(site, counts)
+            result = ShownResult(name=name, kind="chart", status="unconfirmed", reason=UNSUPPORTED_CHART)
+            yield CompiledResult(result, site, is_once=True)
+
+
 def _final_method(
     draft: NotebookDraft, own_content: OwnContent, typed: TypedWords, public_files: tuple[PublicFile, ...]
 ) -> Method:
@@ -148,7 +180,8 @@ def _final_method(
     results = dress_results(draft).results
     if script.mode.allows_unproven:
         results = [compiled for compiled in results if not compiled.shows_only_time]
-        results = [_with_typed_file_name(as_chart(compiled), typed) for compiled in results]
+        results = [_with_typed_file_name(_as_published(compiled), typed) for compiled in results]
+        results += _lost_pictures(draft)
         document = own_content.with_numbered_pictures(document, script.folder)
     document.write(Path(script.path))
     notebook = own_content.added_to(notebook_of(script, results))

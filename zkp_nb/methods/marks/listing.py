@@ -17,9 +17,9 @@ from zkp_nb.compiler.source.script import without_magics
 from zkp_nb.formats.methods.document import Method
 from zkp_nb.formats.published import output_name
 from zkp_nb.methods.marks.analysis import Analysis
-from zkp_nb.methods.marks.chart_inputs import drawn_cells
 from zkp_nb.methods.marks.checks import PREPARED_ROWS
 from zkp_nb.methods.marks.draft import NotebookDraft
+from zkp_nb.methods.marks.input_tables import drawn_cells
 from zkp_nb.methods.marks.looks import dress_results
 from zkp_nb.methods.marks.mark import Mark
 from zkp_nb.methods.marks.opened_files import advice_on_opened_files
@@ -34,6 +34,7 @@ _ZKP_CALL: Final = re.compile(r"%zkp|\bzkp\.\w")
 _ROWS: Final = "It shows rows of the data, which stay private."
 _ONLY_TIME: Final = "It shows the time of your run and no figure of the data, so the article does without it."
 _KEPT_ROWS: Final = "Warning: it may show rows of the data, or single people."
+_KEEP_OUTPUT: Final = f"To publish the output as your own words, add the line `{KEEP_COMMENT}`."
 _OTHER_OUTPUT: Final = (
     "This cell's output is not published, because it comes from a widget, a magic or a library that the compiler "
     "does not know. To publish its figures, compute them from constants and the data, and show them with `print`."
@@ -122,17 +123,9 @@ def _with_kept_outputs(draft: NotebookDraft, marks: Sequence[Mark]) -> list[Mark
         elif is_gap and mark.cell in content.refusals:
             mark = mark._replace(detail=f"{mark.detail} {content.refusals[mark.cell]}")
         elif is_gap and mark.state == "unconfirmed" and draft.preparation:
-            offer = _offer(draft.preparation.tables_behind.get(mark.cell, ()))
-            mark = mark._replace(detail=f"{mark.detail} {offer}")
+            mark = mark._replace(detail=f"{mark.detail} {_KEEP_OUTPUT}")
         changed.append(mark)
     return changed
-
-
-def _offer(tables: Sequence[str]) -> str:
-    keep = f"To publish the output as your own words, add the line `{KEEP_COMMENT}`."
-    if not tables:
-        return keep
-    return f"The table behind it can be proven: add `display({tables[0]})` to this cell. {keep}"
 
 
 def _on_typed_lines(mark: Mark, analysis: Analysis) -> Mark:
@@ -180,12 +173,14 @@ def _mark_other_pictures(draft: NotebookDraft, marks: Sequence[Mark]) -> Iterato
 
 def _mark_result(draft: NotebookDraft, compiled: CompiledResult) -> Mark:
     result = compiled.result
-    statement, location, kind, is_chart_input = compiled.site
-    kind = "chart" if is_chart_input else kind
+    statement, location, kind = compiled.site
     line = location.line if location.cell == statement.cell else statement.line
     mark = Mark(result.name, statement.cell or len(draft.document.code_cells), line, kind, "unconfirmed")
     prepared = [draft.prepared[name] for name in draft.prepared_behind(compiled)]
     outcome = draft.outcomes.get(result.name)
+    is_explained = outcome is not None and outcome.state in ("pending", "withheld")
+    if compiled.replacement and not (compiled.outputs or is_explained or _is_left_out(draft, compiled)):
+        return _with_problem(mark, compiled.replacement.problems[0])
     if outcome and outcome.state == "confirmable" and prepared:
         _, line, cell = prepared[0].statement
         detail = f"{_prepared_detail(prepared)} {outcome.detail}".rstrip()
@@ -196,8 +191,7 @@ def _mark_result(draft: NotebookDraft, compiled: CompiledResult) -> Mark:
         return mark._replace(state=outcome.state, detail=outcome.detail, cause=outcome.cause)
     if compiled.outputs:
         return mark._replace(state="pending")
-    is_removed = statement.cell in draft.removed_cells and not result.file
-    if is_removed or result.name in draft.script.shown.without:
+    if _is_left_out(draft, compiled):
         return mark._replace(state="withheld", detail="You have left it out.")
     if result.status == "withheld":
         is_computed = not all(step.is_pickle for step in prepared)
@@ -210,6 +204,12 @@ def _mark_result(draft: NotebookDraft, compiled: CompiledResult) -> Mark:
     if problem := draft.selection.problems.get(result.name):
         return _with_problem(mark, problem)
     return mark._replace(detail=draft.selection.details.get(result.name, result.reason))
+
+
+def _is_left_out(draft: NotebookDraft, compiled: CompiledResult) -> bool:
+    """Whether the author has asked to leave a result out."""
+    is_removed = compiled.site.statement.cell in draft.removed_cells and not compiled.result.file
+    return is_removed or compiled.result.name in draft.script.shown.without
 
 
 def _prepared_rows_detail(draft: NotebookDraft, compiled: CompiledResult) -> str:

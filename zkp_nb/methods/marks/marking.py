@@ -15,11 +15,11 @@ from zkp_nb.methods.assembly.public_files import read_public_files
 from zkp_nb.methods.making.draft import MakingOptions
 from zkp_nb.methods.making.pipeline import Purpose, make
 from zkp_nb.methods.marks.analysis import extract_analysis
-from zkp_nb.methods.marks.chart_inputs import drawn_cells
 from zkp_nb.methods.marks.draft import NotebookDraft
 from zkp_nb.methods.marks.editing import Editing as Editing
 from zkp_nb.methods.marks.finishing import MarkedNotebook, finish
 from zkp_nb.methods.marks.hidden_content import without_hidden_content
+from zkp_nb.methods.marks.input_tables import drawn_cells
 from zkp_nb.methods.marks.prepared import committed_values
 from zkp_nb.methods.marks.purposes import MARKS
 from zkp_nb.methods.marks.source import NotebookSource

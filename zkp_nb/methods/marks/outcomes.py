@@ -22,7 +22,6 @@ from zkp_nb.methods.checks.self_check.charts.comparison import Sighting
 from zkp_nb.methods.checks.self_check.shown import ShownResults
 from zkp_nb.methods.evaluation.outputs import Evaluation, compiled_frames
 from zkp_nb.methods.evaluation.published import published_values
-from zkp_nb.methods.marks.chart_inputs import as_chart, remark_on
 from zkp_nb.methods.marks.mark import State
 from zkp_nb.methods.marks.rerun import Comparison, Tie, compare_run, run_again, tie_sentence
 from zkp_nb.methods.marks.saved_files import have_same_table, is_left_by_run
@@ -88,9 +87,7 @@ def compare_results(
     charts: dict[int, list[ShownResult]] = {}
     for compiled in results:
         if compiled.result.kind == "chart":
-            charts.setdefault((compiled.changed_at or compiled.site.statement).cell, []).append(
-                compiled.result
-            )
+            charts.setdefault(compiled.statements[-1].cell, []).append(_as_shown(compiled))
     # A chart that is left out counts too, so that leaving it out does not change the run.
     drawing = {(own.changed_at or own.site.statement).cell for own in compilation.shown if own.outputs}
     pictures = {
@@ -112,9 +109,7 @@ def compare_results(
     decimals = display_decimals(document)
     for number, cell in document.code_cells.items():
         if cell.outputs:
-            own = [
-                as_chart(compiled).result for compiled in results if compiled.site.statement.cell == number
-            ]
+            own = [_as_shown(compiled) for compiled in results if compiled.site.statement.cell == number]
             differences, further[number] = _compare_cell(
                 own, cell.outputs, method, evaluation, comparisons, decimals
             )
@@ -151,7 +146,7 @@ def compare_results(
                 "unconfirmed", f"It cannot be compared with a run from the top, because {comparison.failure}."
             )
         # Only a saved text is compared with the method itself. A picture or a file does not show float32's digits.
-        is_text = as_chart(compiled).result.kind in ("text", "value")
+        is_text = compiled.result.kind in ("text", "value")
         is_excused = name in saved if is_text else comparison.is_float32_noise
         if comparison.drift and not is_excused:
             return Outcome("different", _DRIFT.format(comparison.drift))
@@ -165,10 +160,6 @@ def compare_results(
         return Outcome("confirmable", " ".join(filter(None, notes)))
 
     outcomes = {compiled.result.name: decide(compiled) for compiled in results if compiled.outputs}
-    for compiled in results:
-        outcome = outcomes.get(compiled.result.name)
-        if outcome and outcome.state == "confirmable" and (remark := remark_on(compiled)):
-            outcomes[compiled.result.name] = outcome._replace(detail=f"{remark} {outcome.detail}".rstrip())
     return outcomes, run, shown.sightings
 
 
@@ -200,6 +191,16 @@ def apply_findings(
                 "confirmable", " ".join([outcomes[name].detail, "Warning:", *sentences.values()]).strip()
             )
     return changed
+
+
+def _as_shown(compiled: CompiledResult) -> ShownResult:
+    """Returns a result as its cell shows it, which is without any input table."""
+    result = compiled.result
+    return (
+        ShownResult(name=result.name, kind=result.kind, status="unconfirmed")
+        if compiled.replacement
+        else result
+    )
 
 
 def _compare_files(

@@ -61,15 +61,14 @@ def run_again(
     """Runs a script on the files in its folder, up to a cell, and renders the charts of some cells."""
     end = Location(read_source(script.folder / script.path, script.folder).name, sys.maxsize, last_cell)
     request = shown.request() or ShownRequest(end)
+    replacements = filter(None, (compiled.replacement for compiled in shown.compiled.values()))
     request = request._replace(
         last=end if request.last.cell > last_cell else request.last,
         is_repeat=True,
         pictured=tuple(pictured),
         rows=rows,
-        chart_inputs=tuple(
-            (compiled.site.location, compiled.chart_input)
-            for compiled in shown.compiled.values()
-            if compiled.chart_input
+        input_tables=tuple(
+            dict.fromkeys(table for replacement in replacements for table in replacement.tables)
         ),
     )
     return worker.run(
@@ -85,6 +84,9 @@ def compare_run(
     failure = next(filter(None, run.shown.statements.values()), run.failure)
     comparisons = {}
     for output in method.outputs:
+        if shown.is_heading(output):
+            comparisons[output] = Comparison()
+            continue
         frames: Sequence[Frame]
         try:
             if output in shown.by_output:

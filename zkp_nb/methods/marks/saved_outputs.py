@@ -11,6 +11,7 @@ from __future__ import annotations
 
 import math
 import re
+from collections import Counter
 from collections.abc import Iterable, Iterator, Mapping, Sequence
 from decimal import Decimal
 from itertools import groupby, takewhile
@@ -45,8 +46,6 @@ _GAP_LINE: Final = re.compile(r"[\s│┆.…]*(?:\.\.|…)[\s│┆]*")
 
 _UNCUT_WIDTH: Final = 28
 """Libraries may cut a longer string in a table."""
-
-_CUT: Final = "…"
 
 _LIBRARY_DECIMALS: Final = 3
 """A number with at least so many decimals may have been rounded by the library that shows it."""
@@ -122,6 +121,21 @@ class SavedOutputs:
         differences.append(self._compare_lines(_text_lines(text), ties))
         return next(filter(None, differences), "")
 
+    def has_cells(self, figures: Iterable[object], labels: Iterable[object]) -> bool:
+        """Whether the outputs have these cells in any places: each figure as often as it is given, each label once."""
+        counts = Counter(token for tokens in self._tokens for token in tokens)
+        if not all(token in counts for label in labels for token in _tokenize(str(label))):
+            return False
+        for token in (token for figure in figures for token in _tokenize(str(figure))):
+            rounded = (
+                other for other in counts if counts[other] and _is_same(other, token, (), self._decimals)
+            )
+            shown = token if counts[token] else next(rounded, None)
+            if shown is None:
+                return False
+            counts[shown] -= 1
+        return True
+
     def further_rows(self) -> Iterator[tuple[str, str]]:
         """After all results are matched: yields each whose table has a further row in the cell, with a sentence."""
         for lines, result in self._owners.items():
@@ -162,13 +176,9 @@ class SavedOutputs:
         # pandas leaves out outer labels that repeat, and the numbers of tied rows are arbitrary.
         layout = self._layouts.get(part.output)
         start = table.labels if layout and layout.row_numbers else max(table.labels - 1, 0)
-        texts = [" ".join(map(_uncut_part, row[start:])) for row in self._rows_to_find(part, table)]
-        texts.sort(
-            key=lambda text: _CUT in text
-        )  # What is left of a cut row may also fit the line of a whole one.
-        rows = (_Expected(text, is_markdown=table.style == "markdown") for text in texts)
+        rows = [row[start:] for row in self._rows_to_find(part, table)]
         before = [*self._unmatched]
-        if difference := self._compare_lines(rows, ties):
+        if difference := self._compare_rows(rows, ties, is_markdown=table.style == "markdown"):
             return difference
         matched = [number for number, tokens in enumerate(before) if tokens != self._unmatched[number]]
         for lines in self._tables:
@@ -177,6 +187,14 @@ class SavedOutputs:
                     self._owners[lines] = result
                 return self._compare_headings(table, lines, matched[0])
         return ""
+
+    def _compare_rows(self, rows: Sequence[Sequence[str]], ties: Sequence[Tie], *, is_markdown: bool) -> str:
+        """Looks for whole rows first, since the start of a row that a library has cut may also fit another line."""
+        missing = [
+            row for row in rows if not self._match(_Expected(" ".join(row), is_markdown=is_markdown), ties)
+        ]
+        starts = [" ".join(map(_uncut_part, row)) for row in missing]
+        return self._compare_lines((_Expected(start, is_markdown=is_markdown) for start in starts), ties)
 
     def _rows_to_find(self, part: TablePart, table: ShownTable) -> Sequence[Sequence[str]]:
         """An explored table is published whole, but its cell may show only the rows at both ends."""
@@ -249,7 +267,7 @@ def _text_lines(text: str) -> Iterator[_Expected]:
 def _uncut_part(cell: str) -> str:
     if len(cell) <= _UNCUT_WIDTH or not re.search(r"[^\W\d]", cell):
         return cell
-    return re.sub(r"([0-9][\w.,]*|\w*)$", "", cell[:_UNCUT_WIDTH]) + _CUT
+    return re.sub(r"([0-9][\w.,]*|\w*)$", "", cell[:_UNCUT_WIDTH]) + "…"
 
 
 def _tokenize(text: str) -> list[_Token]:

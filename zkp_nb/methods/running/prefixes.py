@@ -37,6 +37,7 @@ def prefix_keys(request: Request) -> dict[int, bytes]:
     settings = (script.path, script.folder, script.answers, report_files(request.files), request.series)
     digest = hashlib.sha256(repr((settings, shown.draws, shown.is_repeat, bool(shown.pictured))).encode())
     asked = _asked_by_cell(shown, text)
+    digest.update(repr(sorted(asked.get(0, ()))).encode())  # Any cell may import a module.
     keys = {}
     for cell, source in enumerate(text.cells, 1):
         if cell in last_lines and cell > min(last_lines):
@@ -62,7 +63,8 @@ def _asked_by_cell(shown: ShownRequest, text: SourceText) -> dict[int, list[str]
     """What a run is to record or to replace in each cell."""
     asked = [(cell, "picture") for cell in shown.pictured]
     asked += ((location.cell, repr(location)) for location in shown.failing)
-    asked += ((location.cell, repr((location, table))) for location, table in shown.chart_inputs)
+    for table in shown.input_tables:  # Its line is marked when its function is defined.
+        asked += ((location.cell, repr(table)) for location in (table.statement, table.location))
     if rows := shown.rows:
         lines = site_lines(text.code)
 

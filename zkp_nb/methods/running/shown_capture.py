@@ -23,7 +23,7 @@ from unittest.mock import patch
 
 import pandas as pd
 
-from zkp_nb.compiler.compilation import ChartInput, ShownSite
+from zkp_nb.compiler.compilation import ShownSite
 from zkp_nb.compiler.conventions.chart_calls import (
     ALTAIR_OUTPUTS,
     CHART_FUNCTIONS,
@@ -41,6 +41,7 @@ from zkp_nb.methods.running.drawings.recorder import DrawingRecorder, altair_dra
 from zkp_nb.methods.running.drawings.records import Drawing
 from zkp_nb.methods.running.overlay import Overlay
 from zkp_nb.methods.running.passed_files import PassedFiles
+from zkp_nb.methods.running.passing_tables import mark_passing_tables, note_passing
 from zkp_nb.methods.running.pictures import PictureRecorder
 from zkp_nb.methods.running.refusals import CAUSES, Refusal, take_records
 from zkp_nb.methods.running.runs import Failure
@@ -184,6 +185,8 @@ class ShownCapture:
             self._code_by_line = {node.lineno: ast.unparse(node) for node in tree.body}
             tree = mark_cut_points(tree, self._saver.sites)
         tree = ast.fix_missing_locations(_CallMarker(file if self._overlay.seen else None).visit(tree))
+        mark_passing_tables(tree, text, self._request.input_tables)
+        ast.fix_missing_locations(tree)
         if is_main:
             tree = mark_statements(tree, text)
             tree.body = [node for node in tree.body if not self._follows_error(text.location(node.lineno))]
@@ -268,27 +271,14 @@ class ShownCapture:
         """`owner.summary`."""
         return self._texts.summary_of(owner, name)
 
+    def passing(self, value: object, line: int) -> object:
+        """Records a value that may be an input table, and returns it."""
+        location = self._sources[sys._getframe(1).f_code.co_filename].location(line)
+        note_passing(value, self._statement, location, self._request.input_tables, self.run.passed)
+        return value
+
     def function(self, function: Function, is_discarded: bool) -> Function:
         """What is called in the place of a function."""
-        substitute = self._substitute(function, is_discarded)
-        for location, table in self._request.chart_inputs:
-            if table.function == getattr(function, "__name__", None) and location == self._caller():
-                return partial(self._pass_chart_input, location, table, substitute)
-        return substitute
-
-    def _pass_chart_input(
-        self, location: Location, wanted: ChartInput, draw: Function, /, *args: object, **options: object
-    ) -> object:
-        """Records the table that an unsupported chart starts from, and then makes the call."""
-        for table in (*args, *options.values()):
-            if isinstance(table, pd.DataFrame | pd.Series):
-                frame = table.to_frame() if isinstance(table, pd.Series) else table
-                frame = frame.reset_index(drop=all(name is None for name in frame.index.names))
-                site = ShownSite(self._statement, location, "value", is_chart_input=True)
-                self.run.showings.setdefault(site, []).append(RealShowing.of([frame[list(wanted.columns)]]))
-        return draw(*args, **options)
-
-    def _substitute(self, function: Function, is_discarded: bool) -> Function:
         if isinstance(function, FunctionType) and function.__code__.co_filename in self._sources:
             self._may_have_changed = True
             return function
@@ -320,8 +310,6 @@ class ShownCapture:
 
     def _caller(self) -> Location:
         frame = sys._getframe(2)
-        if frame.f_code.co_filename == __file__ and frame.f_back:
-            frame = frame.f_back
         return self._sources[frame.f_code.co_filename].location(frame.f_lineno)
 
     def _record(self, location: Location, kind: Kind, pieces: Sequence[str | pd.DataFrame]) -> None:

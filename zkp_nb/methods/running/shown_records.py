@@ -10,7 +10,7 @@ from typing import TYPE_CHECKING, Final, NamedTuple
 
 import pandas as pd
 
-from zkp_nb.compiler.compilation import ChartInput, ShownSite
+from zkp_nb.compiler.compilation import InputTable, ShownSite
 from zkp_nb.compiler.conventions.cut_points import CutPoint, RefusedStep, RowsRequest
 from zkp_nb.compiler.source.script import Location
 from zkp_nb.methods.running.drawings.records import Drawing
@@ -32,7 +32,7 @@ class ShownRequest(NamedTuple):
         failing: statements of a notebook that raise. As in Jupyter, each ends only its cell.
         pictured: the cells whose charts to render.
         rows: the values to save as prepared data.
-        chart_inputs: the tables to record as they enter a call on some line.
+        input_tables: the tables to look for on their lines.
     """
 
     last: Location
@@ -41,7 +41,7 @@ class ShownRequest(NamedTuple):
     failing: tuple[Location, ...] = ()
     pictured: tuple[int, ...] = ()
     rows: RowsRequest | None = None
-    chart_inputs: tuple[tuple[Location, ChartInput], ...] = ()
+    input_tables: tuple[InputTable, ...] = ()
 
 
 class RealShowing(NamedTuple):
@@ -67,6 +67,7 @@ class ShownRun:
         statements: the top-level statements that it has started, each with its failure or None.
         first_tie: in a repeat, the first cell in which a stable sort has changed the order of some rows.
         saved: the files of the values that `ShownRequest.rows` asked for.
+        passed: for each of `ShownRequest.input_tables`, the real tables that may be it.
         incomplete: the top-level statements of which any part did not run.
         refusal: the first one that may have changed a value.
     """
@@ -77,5 +78,6 @@ class ShownRun:
     first_tie: int = sys.maxsize
     rendered: PictureRecorder = field(default_factory=PictureRecorder)
     saved: dict[CutPoint, Path] = field(default_factory=dict)
+    passed: dict[InputTable, list[pd.DataFrame]] = field(default_factory=dict)
     incomplete: set[Location] = field(default_factory=set)
     refusal: RefusedStep | None = None

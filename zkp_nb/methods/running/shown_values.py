@@ -26,10 +26,11 @@ def as_data(value: object) -> Data | None:
     if isinstance(value, (*_SEQUENCES, list, tuple, range, KeysView, ValuesView)):
         items = value if isinstance(value, _SEQUENCES) else [*value]
         return pd.DataFrame(items) if np.asarray(items).ndim == 2 else pd.Series(items)
-    return _as_pandas(value)
+    return as_pandas(value)
 
 
-def _as_pandas(value: object) -> Data | None:
+def as_pandas(value: object) -> Data | None:
+    """The frame or series of pandas for a table of any library. None for another value."""
     if type(value).__name__ == "Styler":
         value = vars(value)["data"]
     elif type(value).__module__.startswith("polars") and hasattr(value, "to_pandas"):
@@ -93,7 +94,7 @@ class TableTexts:
 
     def pieces_of(self, value: object, *, is_quoted: bool = False) -> list[str | pd.DataFrame]:
         """The pieces of `str(value)`, or with `is_quoted` of `repr(value)`."""
-        if (table := _as_pandas(value)) is not None:
+        if (table := as_pandas(value)) is not None:
             return [pd.DataFrame(table).copy()]
         if type(value).__name__ in ("Markdown", "HTML"):
             return self._split(str(vars(value)["data"]))

@@ -21,6 +21,7 @@ from zkp_nb.methods.checks.self_check.charts.undescribed import check_table
 from zkp_nb.methods.checks.self_check.shown_frames import (
     ShownDifferently,
     displayed_frame,
+    most_similar,
     read_items,
     read_parts,
     read_value,
@@ -73,6 +74,11 @@ class ShownResults:
         results = self.by_output.get(output, ())
         return [sentence for result in results for sentence in self.compiled[result.name].advice]
 
+    def is_heading(self, output: str) -> bool:
+        """Whether an output only names the iterations that have an input table. No script shows that."""
+        results = self.by_output.get(output, ())
+        return any(self.compiled[result.name].replacement and output == result.values for result in results)
+
     def request(self) -> ShownRequest | None:
         """What a run must record."""
         statements = [
@@ -109,6 +115,9 @@ class ShownFrames:
         frames = []
         for result in self._shown.by_output[output]:
             if self._run.statements.get(self._shown.sites[result.name].statement, True) is None:
+                if self._shown.compiled[result.name].replacement:
+                    frames.append(self._input_table(result, output))
+                    continue
                 pairs = self._pairs_of(result)
                 is_values = output == result.values
                 try:
@@ -188,10 +197,7 @@ class ShownFrames:
         if result.kind == "chart":
             return self._chart_table(result, part, pairs)
         earlier = sum(other.style not in ("list", "dict") for at, other in parts.items() if at < place)
-        names = [column.name for column in self._shown.method.outputs[output].plan.columns]
-        width = len(names) - len(self._shown.layouts[output].index)
-        counters = names[width : width + len(result.loops) + bool(part.max_rows)]
-        labels = names[width + len(counters) :]
+        counters, labels = self._index_of(result, part)
         frames = []
         for values, real in pairs:
             text = read_parts(result, values, real)[place]
@@ -208,6 +214,40 @@ class ShownFrames:
                 frame = displayed_frame(part, table, labels)
                 counts.append(len(table))
             frames.append(frame.assign(**dict(zip(counters, counts, strict=False))))
+        return self._stacked(output, frames)
+
+    def _input_table(self, result: ShownResult, output: str) -> pd.DataFrame:
+        """Returns, for each iteration, that table on the input table's line which is most like the method's."""
+        replacement = self._shown.compiled[result.name].replacement
+        assert replacement
+        parts = [part for part in result.parts if isinstance(part, TablePart)]
+        part, table = next(
+            pair for pair in zip(parts, replacement.tables, strict=True) if pair[0].output == output
+        )
+        counters, labels = self._index_of(result, part)
+        passed = [real for real in self._run.passed.get(table, ()) if len(labels) in (0, real.index.nlevels)]
+        candidates = [displayed_frame(part, real, labels) for real in passed]
+        if not candidates:
+            raise ShownDifferently("the script has no such table")
+        own = self._evaluation.result_of(output)
+        records = [dict(zip(own.columns, row, strict=True)) for row in own.rows]
+        frames = []
+        for values in self._rows_of(result):
+            iteration = _iteration_in(values, result)
+            rows = [record for record in records if _iteration_in(record, result) == iteration]
+            frames.append(
+                most_similar(candidates, rows).assign(**dict(zip(counters, iteration, strict=True)))
+            )
+        return self._stacked(output, frames)
+
+    def _index_of(self, result: ShownResult, part: TablePart) -> tuple[list[str], list[str]]:
+        """Returns the names of the columns that count a table's iterations and rows, and those of its labels."""
+        names = [column.name for column in self._shown.method.outputs[part.output].plan.columns]
+        width = len(names) - len(self._shown.layouts[part.output].index)
+        counters = names[width : width + len(result.loops) + bool(part.max_rows)]
+        return counters, names[width + len(counters) :]
+
+    def _stacked(self, output: str, frames: Sequence[pd.DataFrame]) -> pd.DataFrame:
         frames = [frame for frame in frames if len(frame)]
         if not frames:
             return pd.DataFrame(columns=[*self._evaluation.result_of(output).columns])

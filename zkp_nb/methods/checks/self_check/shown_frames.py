@@ -4,9 +4,10 @@ from __future__ import annotations
 
 import ast
 import re
-from collections.abc import Mapping, Sequence
+from collections import Counter
+from collections.abc import Hashable, Iterable, Mapping, Sequence
 from decimal import Decimal
-from typing import Final
+from typing import Any, Final
 
 import pandas as pd
 
@@ -126,3 +127,21 @@ def displayed_frame(part: TablePart, real: pd.DataFrame, labels: Sequence[str]) 
     for level, name in enumerate(labels):
         columns[name] = pd.Series(real.index.get_level_values(level))
     return pd.DataFrame(columns)
+
+
+def most_similar(frames: Sequence[pd.DataFrame], rows: Sequence[Mapping[str, Cell]]) -> pd.DataFrame:
+    """Returns the frame that shares most cells with these rows, among those that have their length if any has."""
+
+    def cells_in(records: Iterable[Mapping[Any, object]]) -> Counter[Hashable]:
+        return Counter(
+            (number, name, float(cell) if isinstance(cell, int | float) else str(cell))
+            for number, record in enumerate(records)
+            for name, cell in record.items()
+        )
+
+    wanted = cells_in(rows)
+
+    def similarity(frame: pd.DataFrame) -> tuple[bool, int]:
+        return len(frame) == len(rows), (cells_in(frame.to_dict("records")) & wanted).total()
+
+    return max(frames, key=similarity)
