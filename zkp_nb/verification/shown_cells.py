@@ -12,7 +12,7 @@ from typing import TYPE_CHECKING, Final, NamedTuple
 
 from zkp_nb.errors import TableError
 from zkp_nb.formats.handovers import Gap
-from zkp_nb.formats.methods.gaps import REASONS
+from zkp_nb.formats.methods.gaps import IS_INPUT_TABLE, REASONS
 from zkp_nb.formats.methods.left_out import NarrowedMethod
 from zkp_nb.formats.methods.notebook import (
     KeptOutput,
@@ -40,6 +40,8 @@ if TYPE_CHECKING:
     from zkp_nb.formats.methods.document import Method
     from zkp_nb.verification.provenance import Trace
 
+_KNOWN_REASONS: Final = {"withheld": REASONS, "confirmed": (IS_INPUT_TABLE,)}
+
 _MAX_SIZE: Final = 5_000_000
 """Characters in all cells. A stranger's method could show one long table in each of them."""
 
@@ -63,7 +65,7 @@ class Passage:
         flow: of the whole method.
         number: its place among the outputs that have proven figures, from 1.
         writer: who wrote its text and typed its constants; see `writer_of`.
-        known_reason: why it is withheld from an author's own story, if that is one of our sentences.
+        known_reason: its `reason` in an author's own story, if that is one of our sentences.
         is_markdown: its text is Markdown.
     """
 
@@ -202,7 +204,8 @@ def notebook_with(
             number = number if picture and picture == previous else next(numbers)
             passage.number = number
         passage.prepared = prepared_sources(method, passage.outputs, sources or {})
-        if method.author_vouches and passage.status == "withheld" and passage.reason in REASONS:
+        is_known = passage.reason in _KNOWN_REASONS.get(passage.status, ())
+        if method.author_vouches and is_known:
             passage.known_reason = passage.reason
     return notebook
 

@@ -167,8 +167,12 @@ def figure_texts(shown: ShownNotebook) -> Iterator[str]:
                 yield from (part.text for line in paragraph for part in line if isinstance(part, Figure))
 
 
-def passage_lines(passage: Passage, verdict: str, *, with_name: bool = False) -> Iterator[str]:
-    """Yields the mark of an output, and then its content."""
+def passage_lines(
+    passage: Passage, verdict: str, *, with_name: bool = False, above: Passage | None = None
+) -> Iterator[str]:
+    """Yields the mark of an output, and its content. A layer of the chart `above` does not repeat the title."""
+    is_layer = above is not None and bool(passage.number) and above.number == passage.number
+    earlier_titles = list(map(_title_of, paragraphs_of(above))) if above and is_layer else []
     name = file_of(passage) or (passage.names[0] if with_name else "")
     mark = mark_of(passage, verdict) + (f" ({fence(_unbracketed(name))})" if name else "")
     reason = ""
@@ -181,11 +185,18 @@ def passage_lines(passage: Passage, verdict: str, *, with_name: bool = False) ->
         if isinstance(paragraph, ShownTable):
             if isinstance(previous, ShownTable):
                 yield ""
-            if paragraph.chart and paragraph.chart.description.title:
-                yield f"> {_unbracketed(safe_line(paragraph.chart.description.title))}"
+            title = _title_of(paragraph)
+            if title and title in earlier_titles:
+                yield "This is a part of the chart above."
+            elif title:
+                yield f"> {_unbracketed(safe_line(title))}"
             yield from (f"| {safe_line(line)}" for line in paragraph.text.split("\n"))
         elif paragraph:
             yield from (f"> {''.join(map(_part_text, line))}".rstrip() for line in paragraph)
+
+
+def _title_of(paragraph: Paragraph) -> str:
+    return paragraph.chart.description.title if isinstance(paragraph, ShownTable) and paragraph.chart else ""
 
 
 def _part_text(part: str | Figure) -> str:
@@ -201,8 +212,9 @@ def notebook_lines(shown: ShownNotebook, verdict: str) -> Iterator[str]:
     yield f'In a line that starts with ">", only the «figures» are proven. The rest is the {shown.writer}\'s text.'
     yield "A figure means only what the method defines. zkp check --report FILE writes the definitions."
     yield ""
-    for passage in shown.passages():
-        lines = [*passage_lines(passage, verdict, with_name=True)]
+    for above, passage in pairwise([None, *shown.passages()]):
+        assert passage
+        lines = [*passage_lines(passage, verdict, with_name=True, above=above)]
         yield from lines[:_MAX_LINES]
         if len(lines) > _MAX_LINES:
             yield f"… and {count_of(len(lines) - _MAX_LINES, 'more line')}. zkp check --notebook FILE writes them all."
