@@ -7,6 +7,9 @@ from tests.methods.marks.authoring import READ, edit_cells, run_notebook, staff_
 from zkp_nb.formats.methods.gaps import IS_INPUT_TABLE
 from zkp_nb.methods.marks.marking import Editing, mark_notebook
 from zkp_nb.methods.marks.purposes import PUBLICATION, unattended
+from zkp_nb.parties.publication.preparing import prepare
+from zkp_nb.parties.publication.preview import _filled_notebook
+from zkp_nb.verification.shown_text import notebook_lines
 
 BILL = "bill = staff.groupby(['desk', 'sex']).pay.agg(['sum', 'max'])"
 CHARTS = {
@@ -180,3 +183,20 @@ def test_without_the_author_the_output_must_show_all_values_of_the_table(story, 
         "printed",
     }
     assert published(marked) == whole
+
+
+def test_readers_are_told_of_an_input_table_and_see_a_title_once(tmp_path, worker):
+    layers = (
+        "figure = go.Figure(layout={'title': 'Pay by desk', 'barmode': 'stack'})\n"
+        "for sex in 'FM':\n"
+        "    part = staff[staff.sex == sex].groupby('desk').pay.sum()\n"
+        "    figure.add_trace(go.Bar(x=part.index, y=part.values, name=sex))\n"
+        "figure"
+    )
+    path = run_notebook(tmp_path, [READ, SETUP.replace("drawing, ", ""), "hidden(pay)", "pass"])
+    edit_cells(path, {4: layers})
+    publication = prepare(path, project=tmp_path / "project", editing=Editing(worker))
+    text = "\n".join(notebook_lines(_filled_notebook(publication), "Draft"))
+    assert IS_INPUT_TABLE in text
+    assert "The author's reason" not in text
+    assert (text.count("Pay by desk"), text.count("a part of the chart above")) == (1, 1)
