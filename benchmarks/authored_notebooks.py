@@ -1,6 +1,6 @@
 """Marks and publishes notebooks on their full data, as their authors would, and counts the confirmed results.
 
-    python benchmarks/authored_notebooks.py FOLDER... [--advised] [--marks-only] [--keep NEW_FOLDER]
+    python benchmarks/authored_notebooks.py FOLDER... [--advised] [--yes] [--marks-only] [--keep NEW_FOLDER]
 
 This RUNS the notebooks, so read them first. public_notebooks.tsv lists their sources. Needs Linux or macOS.
 Each FOLDER, or each folder in it, holds a notebook, its data, and a labels.json with:
@@ -13,10 +13,11 @@ The notebook is executed, marked, published as a draft, and checked. A cell is c
 number of results. Each mark must agree with the checked result. A published number is wrong if the executed cell does
 not show, draw or write it; no code of zkp_nb decides that. A chart that plotly or Altair aggregates in the browser is
 reported as wrong, and must be compared separately. The exit code is 1 if a step fails or anything is wrong.
-Results from prepared data are compared too, but counted apart. An output that is kept as the author's words is not
-confirmed.
+Results from prepared data are compared too, but counted apart. So are input tables, which may have numbers that their
+cell does not show. An output that is kept as the author's words is not confirmed.
 
 --advised takes NAME.advised.ipynb where it exists, and counts its edited lines. New cells must be at its end.
+--yes publishes without the author's answers.
 --timeout limits only the execution of each cell.
 """
 
@@ -52,6 +53,7 @@ from shown_numbers import drawn_in, missing_values, numbers_in, wrong_numbers
 import zkp_nb as zkp
 from zkp_nb.errors import ZkpError
 from zkp_nb.formats.methods.document import output_name
+from zkp_nb.formats.methods.gaps import IS_INPUT_TABLE
 from zkp_nb.methods.marks.mark import Mark
 from zkp_nb.parties.publication.preparing import prepare
 from zkp_nb.parties.publication.publishing import publish
@@ -59,6 +61,7 @@ from zkp_nb.verification.output_files.shown_tables import ShownTable
 from zkp_nb.verification.shown_cells import Passage, ShownNotebook
 
 PROVEN_STATES: Final = ("confirmable", "prepared")
+INPUT_TABLE: Final = "so readers get the table that"
 
 
 def publish_notebook(job: Path, work: Path, options: argparse.Namespace) -> Outcome:
@@ -78,11 +81,11 @@ def publish_notebook(job: Path, work: Path, options: argparse.Namespace) -> Outc
             shutil.copyfile(advised, path)
         plain_cells = execute(path, options.timeout)
         use_home(work.parent / "_author")
-        publication = prepare(path)
+        publication = prepare(path, is_attended=not options.yes)
         marks = publication.marked.marks
         (work / "marks.log").write_text("\n".join(map(str, marks)), encoding="utf-8")
         if options.marks_only:
-            outcome.confirmed, outcome.prepared = count_marked(marks, labels, outcome.causes)
+            count_marked(marks, labels, outcome)
             return outcome
         published = publish(publication)
         use_home(work.parent / "_reader")
@@ -95,14 +98,20 @@ def publish_notebook(job: Path, work: Path, options: argparse.Namespace) -> Outc
     # A print in a branch that the data do not take is proven too, but shows nothing.
     visible = {name for passage in checked._shown.passages() for name in passage.names}
     credited = [mark for mark in marks if mark.name in visible or mark.state not in PROVEN_STATES]
-    outcome.confirmed, outcome.prepared = count_marked(credited, labels, outcome.causes)
+    count_marked(credited, labels, outcome)
     outcome.wrong += disagreements(marks, checked._shown, visible)
     confirmed_cells = (cell for cell in confirmed.cells if cell.cell_type == "code")
     shown_cells = (shown for shown in checked._shown.cells if shown.cell.kind == "code")
     for number, (plain, cell, shown) in enumerate(
         zip(plain_cells, confirmed_cells, shown_cells, strict=False), 1
     ):
-        if wrong := [*wrong_numbers(cell, plain), *undrawn_values(shown.passages, plain)]:
+        wrong = [*wrong_numbers(cell, plain)]
+        if wrong and any(passage.known_reason == IS_INPUT_TABLE for passage in shown.passages):
+            outcome.notes.append(
+                f"Code cell {number} has an input table, and does not show {', '.join(wrong)}."
+            )
+            wrong = []
+        if wrong := [*wrong, *undrawn_values(shown.passages, plain)]:
             outcome.wrong.append(f"code cell {number}: {', '.join(wrong)}")
     compare_files(checked._shown, work, outcome)
     outcome.notes += (str(mark) for mark in marks if "exact tie" in mark.detail)
@@ -134,20 +143,21 @@ def count_edited_lines(original: Path, edited: Path) -> int:
     return sum(max(end - start, last - first) for kind, start, end, first, last in changes if kind != "equal")
 
 
-def count_marked(marks: Sequence[Mark], labels: Sequence[int], causes: Counter[str]) -> tuple[int, int]:
-    """Counts the confirmable and the prepared results among the labelled ones, and adds the causes of the others."""
-    total_confirmable = total_prepared = 0
+def count_marked(marks: Sequence[Mark], labels: Sequence[int], outcome: Outcome) -> None:
+    """Adds the labelled results that readers get, by their kind, and the causes of the others."""
     for number, labelled in enumerate(labels, 1):
         own = [mark for mark in marks if mark.cell == number and mark.kind != "file"]
-        states = Counter(mark.state for mark in own)
+        states = Counter(mark.state for mark in own if INPUT_TABLE not in mark.detail)
+        tables = sum(mark.state in PROVEN_STATES and INPUT_TABLE in mark.detail for mark in own)
         confirmable = min(labelled, states["confirmable"])
         prepared = min(labelled - confirmable, states["prepared"])
+        tables = min(labelled - confirmable - prepared, tables)
         reasons = [str(mark) for mark in own if mark.state not in PROVEN_STATES]
         reasons += [f"Code cell {number} has fewer marks than labels."] * labelled
-        causes.update(reasons[: labelled - confirmable - prepared])
-        total_confirmable += confirmable
-        total_prepared += prepared
-    return total_confirmable, total_prepared
+        outcome.causes.update(reasons[: labelled - confirmable - prepared - tables])
+        outcome.confirmed += confirmable
+        outcome.prepared += prepared
+        outcome.input_tables += tables
 
 
 def disagreements(marks: Sequence[Mark], shown: ShownNotebook, visible: set[str]) -> Iterator[str]:
@@ -219,6 +229,7 @@ def main() -> int:
     """Publishes every notebook."""
     parser = make_parser(__doc__)
     parser.add_argument("--advised", action="store_true", help="take the edited notebooks")
+    parser.add_argument("--yes", action="store_true", help="publish without the author's answers")
     parser.add_argument("--marks-only", action="store_true", help="stop before publishing")
     options = parser.parse_args()
     jobs = find_jobs(parser, options)

@@ -57,6 +57,7 @@ class Outcome:
     labelled: int
     confirmed: int = 0
     prepared: int = 0
+    input_tables: int = 0
     agree_ratio: float | None = None
     failure: str = ""
     wrong: list[str] = field(default_factory=list)
@@ -209,6 +210,8 @@ def print_outcome(name: str, outcome: Outcome, goal: str) -> None:
     print(f"{name}: {state}, {outcome.confirmed} of {outcome.labelled} aggregate results{ratio}")
     if outcome.prepared:
         print(f"  {outcome.prepared} more from prepared data")
+    if outcome.input_tables:
+        print(f"  {outcome.input_tables} more as input tables")
     if outcome.failure:
         print(f"  FAILED at {outcome.failure}")
     for wrong in outcome.wrong:
@@ -232,6 +235,8 @@ def print_totals(outcomes: Sequence[Outcome], agree_only: bool) -> None:
         print(f"\n{finished} of {len(outcomes)} gave a confirmed notebook, with {fraction}.")
         if prepared := sum(outcome.prepared for outcome in outcomes):
             print(f"{prepared} more came from prepared data.")
+        if tables := sum(outcome.input_tables for outcome in outcomes):
+            print(f"{tables} more came as input tables.")
         print(f"{sum(bool(outcome.wrong) for outcome in outcomes)} had a wrong number or mark.")
     if ratios := [outcome.agree_ratio for outcome in outcomes if outcome.agree_ratio is not None]:
         print(

@@ -151,7 +151,8 @@ def test_what_other_code_draws_is_marked_as_unconfirmed(tmp_path, editing):
     nbformat.write(notebook, path)
     marks = mark_notebook(path, editing=editing).marks
     assert [(mark.cell, mark.state) for mark in marks] == [(2, "unconfirmed"), (3, "unconfirmed")]
-    assert all("show them as a table" in mark.detail for mark in marks)
+    assert "show them as a table" in marks[0].detail
+    assert "atlas" in marks[1].detail
 
 
 def test_a_ranking_that_ends_among_tied_rows_gets_advice_that_works(tmp_path, editing):

@@ -12,12 +12,9 @@ from tests.methods.marks.authoring import READ, run_notebook
 from zkp_nb.errors import MethodError
 from zkp_nb.formats.methods.document import Method
 from zkp_nb.formats.methods.pictures import Picture
-from zkp_nb.methods.evaluation.published import published_rows
+from zkp_nb.methods.evaluation.published import published_tables, published_values
 from zkp_nb.methods.marks.marking import Editing, mark_notebook
 from zkp_nb.methods.running.runs import Worker
-from zkp_nb.proving.bound_table import uncommitted
-from zkp_nb.table import from_frame
-from zkp_nb.verification.published import PublishedTable
 from zkp_nb.verification.shown_cells import notebook_with
 from zkp_nb.views.markup import to_html
 from zkp_nb.views.shown_notebook import NotebookView
@@ -95,11 +92,11 @@ def marked(tmp_path_factory):
         return mark_notebook(path, editing=Editing(worker))
 
 
-def test_a_gap_offers_its_table_and_only_a_chosen_output_is_kept(marked):
+def test_a_lost_output_leaves_its_table_and_only_a_chosen_output_is_kept(marked):
     marks = {mark.cell: mark for mark in marked.marks}
     states = {cell: mark.state for cell, mark in marks.items()}
-    assert states == {1: "confirmable", 2: "unconfirmed", 3: "kept", 4: "kept", 5: "kept", 6: "unconfirmed"}
-    assert "add `display(by_sex)`" in marks[2].detail
+    assert states == {1: "confirmable", 2: "confirmable", 3: "kept", 4: "kept", 5: "kept", 6: "unconfirmed"}
+    assert "readers get the table" in marks[2].detail
     assert "rows of the data" in marks[4].detail
     assert "Only text and PNG or JPEG" in marks[6].detail
     cells = [cell for cell in marked.method.notebook.cells if cell.kind == "code"]
@@ -122,11 +119,8 @@ def test_the_preview_names_all_that_is_published_and_dropped(marked):
 def test_a_reader_sees_whose_they_are(marked):
     method = Method.from_bytes(marked.method.to_bytes(), "story.method")
     assert method.version == 5
-    table = from_frame(marked.review.results["cell_1"].table)
-    record = uncommitted(table, "cell_1").record
-    rows = published_rows(table, "cell_1")
-    tables = {"cell_1": PublishedTable._from_rows(record, rows, 0)}
-    shown = notebook_with(method, tables, {"cell_1": (record, rows)})
+    values = {name: published_values(marked.review.results[name], name) for name in method.outputs}
+    shown = notebook_with(method, published_tables(method, values), values)
     page = to_html(NotebookView(method, "Draft").whole(shown))
     assert page.count("<img") == page.count("Author&#x27;s picture, not checked") == 3
     assert page.count("Author&#x27;s output, not checked") == 2

@@ -155,11 +155,8 @@ def _lost_pictures(draft: NotebookDraft) -> Iterator[CompiledResult]:
     """Yields a result for each picture of which the compiler has seen nothing, so that readers know of the gap."""
     taken = {compiled.result.name for compiled in draft.selection.all_results}
     for mark in list_marks(draft):
-        if (mark.name, mark.kind, mark.state) == (
-            "",
-            "chart",
-            "unconfirmed",
-        ) and mark.cell not in draft.removed_cells:
+        is_lost = not mark.name and mark.kind == "chart" and mark.state == "unconfirmed"
+        if is_lost and mark.cell not in draft.removed_cells:
             location = Location(draft.script.path, mark.line, mark.cell)
             site = ShownSite(location, location, "chart")
             counts = Counter[str]()
