@@ -607,9 +607,9 @@ class Tracker:
         return found
 
     def _frames(self) -> dict[str, object]:
-        found = list(self._shell.user_ns.items())
-        followed = (pair for pair in found if is_followed(pair[1]) or is_labelled_series(pair[1]))
-        return {name: each for name, each in followed if not name.startswith("_")}
+        # IPython adds variables with an underscore for each cell.
+        named = [(name, value) for name, value in [*self._shell.user_ns.items()] if not name.startswith("_")]
+        return {name: value for name, value in named if is_followed(value) or is_labelled_series(value)}
 
     def _count(self) -> None:
         for counter in list(self.counters):

@@ -39,6 +39,10 @@ class Table:
         """The names of the columns in their order."""
         return tuple(column.name for column in self.columns)
 
+    @cached_property
+    def _nbytes(self) -> int:
+        return sum(part.nbytes for column in self.columns for part in column.parts)
+
     def column(self, name: str) -> Column:
         """The column of that name.
 

@@ -76,12 +76,8 @@ def needed(
     for each in history:
         if isinstance(each.node, (ast.Import, ast.ImportFrom)):
             imported |= each.writes
-        elif any(isinstance(node, (ast.FunctionDef, ast.Lambda)) for node in ast.walk(each.node)):
-            for name in (
-                each.writes
-                if isinstance(each.node, (ast.FunctionDef, ast.ClassDef)) or _is_lambda(each)
-                else ()
-            ):
+        elif _defines_function(each):
+            for name in each.writes:
                 bodies.setdefault(name, set()).update(each.reads)
     wanted, found = _with_bodies(names, bodies), set[int]()
     first_seed = next((place for place, statement in enumerate(history) if _SEEDS in statement.reads), None)
@@ -108,6 +104,12 @@ def last_shared_draw(history: Sequence[Statement], places: Collection[int]) -> i
     }
     draws = [place for place in places if _DRAWS in _with_bodies(history[place].reads, bodies)]
     return max(draws) if draws[1:] and any(_SEEDS in history[place].reads for place in places) else 0
+
+
+def _defines_function(statement: Statement) -> bool:
+    if isinstance(statement.node, ast.ClassDef):
+        return any(isinstance(node, (ast.FunctionDef, ast.Lambda)) for node in ast.walk(statement.node))
+    return isinstance(statement.node, ast.FunctionDef) or _is_lambda(statement)
 
 
 def _is_lambda(statement: Statement) -> bool:

@@ -274,10 +274,7 @@ class CommittedTables:
 
     def evict_oldest(self) -> None:
         """Evicts the oldest tables. Call it only between user operations: during one, any table may be needed."""
-        sizes = {
-            name: sum(p.nbytes for c in held.table.columns for p in c.parts)
-            for name, held in self._held.items()
-        }
+        sizes = {name: held.table._nbytes for name, held in self._held.items()}
         total, pinned = sum(sizes.values()), self.pinned()
         for name in [*sizes][:-1]:
             if total > HELD_BYTES and name not in pinned:
