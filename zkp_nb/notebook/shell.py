@@ -17,6 +17,8 @@ from typing import Any, Final, NamedTuple
 
 from zkp_nb.frontends.python.files import moved_line, one_per_line, statements_of
 from zkp_nb.notebook.code.marimo import cells_of
+from zkp_nb.proving.project.folders import project_folder
+from zkp_nb.proving.project.places import stored_path
 from zkp_nb.util.modules import imported
 
 _STRING: Final = r"""('(?:[^'\\\n]|\\.)*'|"(?:[^"\\\n]|\\.)*")"""
@@ -31,6 +33,8 @@ class CellRun(NamedTuple):
     cell_id: str = ""
     time: str = ""
 
+
+_stored_path: Final = lru_cache(maxsize=8)(stored_path)
 
 _cells: list[str] = []
 _runs: dict[int, CellRun] = {}
@@ -90,10 +94,12 @@ def latest_number(cell_id: str) -> int | None:
 
 
 def notebook_path() -> str:
-    """Returns the path of this session's notebook or script; empty if the front end does not tell it."""
+    """Returns the path of this session's notebook or script from the project's folder; empty if it is not known."""
     names = variables()
     known = names.get("__vsc_ipynb_file__") or names.get("__file__") or os.environ.get("JPY_SESSION_NAME")
-    return known if isinstance(known, str) and known.endswith((".ipynb", ".py", ".ipy")) else ""
+    if not (isinstance(known, str) and known.endswith((".ipynb", ".py", ".ipy"))):
+        return ""
+    return _stored_path(project_folder(), known) if os.path.isabs(known) else known
 
 
 def running_line(frame: FrameType, instruction: int | None = None) -> int:

@@ -14,7 +14,7 @@ MAX_ROWS: Final = 24
 """So many rows fit a small laptop's screen. A source takes two."""
 
 
-def opening_graph(graph: Graph) -> Graph:
+def opening_graph(graph: Graph, rows: int = MAX_ROWS) -> Graph:
     """Returns the graph as it is first shown.
 
     Frames that were only displayed are left out, and tables made for a proof join their step. While it is still too
@@ -35,7 +35,7 @@ def opening_graph(graph: Graph) -> Graph:
         return is_plain(parent, child) and frame_name(parent) == frame_name(child)
 
     for may_fold in (is_version, is_plain):
-        graph = _fold(graph, may_fold, _rows(graph) - MAX_ROWS)
+        graph = _fold(graph, may_fold, _rows(graph) - rows)
     return graph
 
 

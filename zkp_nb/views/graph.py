@@ -129,9 +129,7 @@ def _with_publications(
             node = by_id.get(source.dataset)
             step = source.prepared
             if node and not step and not node._note:
-                by_id[node.id] = replace(
-                    node, _note=project._step_notes.of_file(source.file, publication.notebook)
-                )
+                by_id[node.id] = replace(node, _note=project._step_notes.of_file(source.file))
             # A frame of `%zkp_commit` without inputs is a source, and tracking may have logged a step.
             if step and node and node.state == "committed" and (step.inputs or not step.is_committed):
                 by_id[node.id] = replace(

@@ -128,7 +128,7 @@ class Picture:
             row.node.id: (x_of(row.lane), top + _ROW // 2)
             for row, top in zip(self._rows, self._tops, strict=True)
         }
-        columns = self._columns(x_of(lanes) + 12, width)
+        columns = self._columns(x_of(lanes) + 14, width)
         edges = (
             _edge(row.node.id, child, centres, x_of(row.trunks.get(child, row.lane)))
             for row in self._rows

@@ -29,7 +29,7 @@ class StepNote:
         cell: the number that the notebook shows beside the last statement's cell; None in a script.
         first_cell: the same for the first statement. Without tracking, a step may span cells.
         cell_id: the id of `cell` in the notebook's file, if the front end sends it.
-        notebook: the path of the notebook or script, if it is known.
+        notebook: the path of the notebook or script from the project's folder, if it is known.
         time: when the code ran, in ISO 8601.
         is_source: no committed table went into it.
         files: the paths or addresses that a source was read from.
@@ -98,9 +98,9 @@ class StepNotes:
         return next((note for note in notes if note.notebook == notebook), next(iter(notes), None))
 
     @staticmethod
-    def of_file(path: str, notebook: str) -> StepNote:
+    def of_file(path: str) -> StepNote:
         """Returns a note for a source of which only the file is known, as for that of a publication."""
-        return StepNote(notebook=notebook, is_source=True, files=(redacted(path),), is_as_read=True)
+        return StepNote(is_source=True, files=(redacted(path),), is_as_read=True)
 
     def all_of(self, dataset_id: str) -> list[StepNote]:
         """Returns a dataset's notes, the newest first. A damaged one is left out, since no proof needs it."""

@@ -17,7 +17,7 @@ export function showGraph(element, graph, { saveReceipt, goToCell, hasCells = ()
   const frame = add(element, "div", "zkp-graph-frame");
   const tools = add(frame, "div", "zkp-graph-tools");
   const search = add(tools, "input");
-  Object.assign(search, { type: "search", placeholder: "Find a frame, step or column", ariaLabel: "Find a frame, step or column" });
+  Object.assign(search, { type: "search", placeholder: "Find a frame or column", ariaLabel: "Find a frame, step or column" });
   const found = add(tools, "span");
   found.setAttribute("aria-live", "polite");
   const legend = add(frame, "div", "zkp-graph-legend");
@@ -35,6 +35,7 @@ export function showGraph(element, graph, { saveReceipt, goToCell, hasCells = ()
   let column = null; // the number of the chosen node's column that is followed
   let told = null;
   let drawn = null;
+  let width = WIDE; // at which it was drawn
   let matches = [];
   const shows = { everyStep: false, others: false };
 
@@ -220,7 +221,7 @@ export function showGraph(element, graph, { saveReceipt, goToCell, hasCells = ()
 
   function draw() {
     // There is no width before the page has room for the graph.
-    const width = frame.offsetWidth || WIDE;
+    width = frame.offsetWidth || width;
     frame.classList.toggle("zkp-beside", width >= BESIDE);
     const view = (!shows.everyStep && scope().folded) || scope();
     const source = width < WIDE ? view.narrow : view.svg;
@@ -263,10 +264,8 @@ export function showGraph(element, graph, { saveReceipt, goToCell, hasCells = ()
 
   draw();
   // Only the width counts: drawing changes the height.
-  let width = frame.offsetWidth;
   const sized = new ResizeObserver(() => {
-    if (frame.offsetWidth !== width) requestAnimationFrame(() => frame.isConnected && draw());
-    width = frame.offsetWidth;
+    if (frame.offsetWidth && frame.offsetWidth !== width) requestAnimationFrame(() => frame.isConnected && draw());
   });
   sized.observe(frame);
   const remove = () => {
@@ -351,15 +350,18 @@ function tellColumn(panel, nodes, node, column, way) {
   const hasFormulas = tellFormulas(panel, "By these formulas", inOrder(way.back), way.back);
   if (!hasFormulas && node.parents.length) add(panel, "p", "", "No step changes its values.");
   tellSources(panel, nodes, "Its rows and their order also depend on", way.deciding);
-  const open = [...reached([node.id], (id) => nodes.get(id).known)].map((id) => nodes.get(id)).filter((step) => step.flow.has_open_rows);
-  if (open.length) {
-    add(panel, "h4", "", "No proof says what chose the rows in");
+  const tellOpen = (heading, steps) => {
+    const open = steps.filter((step) => step.flow.has_open_rows);
+    if (!open.length) return;
+    add(panel, "h4", "", heading);
     chips(panel, open, (step) => [step.step, step.id]);
-  }
+  };
+  tellOpen("No proof says what chose its rows in", inOrder(reached([node.id], (id) => nodes.get(id).known)));
   const later = inOrder(way.forward).filter((step) => step !== node);
   tellFormulas(panel, "It goes into", later.filter((step) => !step.is_displayed), way.forward);
   tellFrames(panel, "Frames with its values", later);
   tellFrames(panel, "It also decides rows of", inOrder(way.decided).filter((step) => step !== node));
+  tellOpen("Without a proof, it may decide rows in", inOrder(new Set([node, ...later].flatMap((step) => step.children))));
 }
 
 function tellSources(panel, nodes, heading, columns) {
@@ -383,6 +385,7 @@ function tellFormulas(panel, heading, steps, columns) {
   for (const [step, origins] of computing.slice(0, MAX_LISTED)) {
     const item = add(list, "li");
     link(item, step.step, step.id);
+    item.append(":");
     for (const [, , sentence] of origins.slice(0, 3)) for (const part of [" ", ...sentence]) build(item, part);
     if (origins.length > 3) item.append(` And ${origins.length - 3} more columns.`);
     if (origins.some((origin) => origin[3])) item.append(" Without a proof, this may read any column.");
