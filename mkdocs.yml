@@ -134,6 +134,7 @@ nav:
       - specification/shared-circuits.md
       - specification/strict.md
       - specification/floats.md
+      - specification/shortcuts.md
       - specification/distributions.md
       - specification/trees.md
       - specification/regression.md

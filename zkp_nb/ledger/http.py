@@ -298,6 +298,12 @@ def safe_url(url: str) -> str:
     return str(parsed).rstrip("/")
 
 
+def newest_format_in(document: Mapping[str, Any]) -> int:
+    """The newest format version that a server says it reads. The releases that say nothing read 9."""
+    version = document.get("newest_format")
+    return version if isinstance(version, int) else 9
+
+
 def nonsense() -> LedgerError:
     """The error for a response that no ledger server would give."""
     return LedgerError(

@@ -31,7 +31,7 @@ from zkp_nb.formats.records import (
     canonical_json,
     canonical_object,
 )
-from zkp_nb.ledger.http import AnswerTooLarge, Http, Refused, nonsense, safe_urls
+from zkp_nb.ledger.http import AnswerTooLarge, Http, Refused, newest_format_in, nonsense, safe_urls
 from zkp_nb.ledger.lineage import MAX_DATASETS
 from zkp_nb.ledger.log import MAX_BATCH, AnyEntry, Lineage, LoggedEntry, UnknownDataset, Verifier
 from zkp_nb.ledger.remote_records import RecordCache
@@ -92,6 +92,7 @@ class RemoteLedger:
         try:
             shown = self._http.json("/api/v1/log")
             self._key = VerifierKey.parse(str(shown.get("key")))
+            self._newest_format = newest_format_in(shown)
             _pin(pins or _pins(), self.url, str(self._key))
             self._known.observe(self)
         except BaseException:

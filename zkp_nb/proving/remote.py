@@ -33,7 +33,7 @@ from zkp_nb.errors import (
 )
 from zkp_nb.formats.parsing import check_weight
 from zkp_nb.formats.records import ProofEntry, canonical_json
-from zkp_nb.ledger.http import Http, nonsense, safe_urls
+from zkp_nb.ledger.http import Http, newest_format_in, nonsense, safe_urls
 from zkp_nb.progress import Progress, stage
 from zkp_nb.proving.ceremony import write_installed_bases
 from zkp_nb.proving.protocol import CommittedTable, Task
@@ -129,6 +129,7 @@ class RemoteProver:
         self._tell: Callable[[str], object] | None = tell
         self._agreed = override()
         self._key = known_key(self._agreed.srs_id) if self._agreed else None
+        self._newest_format = newest_format_in({})
 
     def __repr__(self) -> str:
         return f"RemoteProver({self.url!r})"
@@ -148,6 +149,7 @@ class RemoteProver:
         """The encoded verification key of the agreement's trusted setup, or else of the server's."""
         if self._key is None:
             shown = self._http.json("/api/v1/prover")
+            self._newest_format = newest_format_in(shown)
             self._key = _decoded(shown.get("verification_key"))
             if srs_id_of(self._key) != shown.get("srs_id"):
                 raise nonsense()

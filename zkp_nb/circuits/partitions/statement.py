@@ -590,6 +590,8 @@ class Partitioned(Statement):
 
     @property
     def format_version(self) -> FormatVersion:
+        if any(claim.format_version == 10 for claim in self.parts):
+            return 10
         if any(claim.format_version == 6 for claim in self.parts):
             return 6
         has_exchanges = any(proof.exchanges for proof in self.claims)

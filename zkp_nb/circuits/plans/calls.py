@@ -7,7 +7,7 @@ from dataclasses import replace
 from functools import partial, reduce
 from typing import Final
 
-from zkp_nb.circuits.plans import functions, times
+from zkp_nb.circuits.plans import functions, times, totals
 from zkp_nb.circuits.plans.arity import check_arity
 from zkp_nb.circuits.plans.checksums import crc32
 from zkp_nb.circuits.plans.floats.functions import extreme
@@ -29,6 +29,8 @@ _FEW: Final = 4
 
 def evaluate(rows: Rows, name: str, args: Sequence[Value]) -> Value:
     """A function on every live row."""
+    if totals.are_totals(rows, *args) and _keeps_numbers(name):
+        return totals.compute(rows, lambda one_row, *twins: evaluate(one_row, name, twins), *args)
     if rows.circuit.version > 1:
         args = _convert_args(rows, name, args)
     if times.is_arithmetic(name, args):
@@ -40,6 +42,11 @@ def evaluate(rows: Rows, name: str, args: Sequence[Value]) -> Value:
         return apply(rows, name, [*args])
     check_arity(name, function, len(args))
     return function(rows, *args)
+
+
+def _keeps_numbers(name: str) -> bool:
+    """Whether a function of numbers gives a number, and reads nothing but its arguments."""
+    return name in functions.FUNCTIONS or name in ("least", "greatest", "not_distinct")
 
 
 def _convert_args(rows: Rows, name: str, args: Sequence[Value]) -> list[Value]:

@@ -10,6 +10,7 @@ from collections.abc import Callable, Collection, Hashable, Iterable, Iterator, 
 from contextlib import contextmanager
 from enum import Enum, auto
 from functools import partial
+from math import prod
 from typing import TYPE_CHECKING, Any, Final, Literal, TypeAlias, TypeVar, cast
 
 from zkp_nb.circuits.plans import integers
@@ -131,6 +132,8 @@ class Circuit:
         self._is_about_output = False
         self.is_part = False
         """Whether it covers one partition. All share choices, so widths are fixed and windows have no unit or slack."""
+        self.has_totals = False
+        """Whether it takes a shortcut for totals, which gives the results in the space of one row more bits."""
         self.has_gates = False
         """Whether the constraints on single numbers become gates, which makes products cheaper than lookups."""
         self.held: Mapping[int, int] = {}
@@ -234,9 +237,13 @@ class Circuit:
         if not 0 <= chosen < options:
             raise StatementError("The choices of the statement do not fit its plan.")
         self.choices.append(chosen)
+        self.describe_choice(chosen, reveals)
+        return chosen
+
+    def describe_choice(self, chosen: int, reveals: Reveals) -> None:
+        """Lists what a public decision of the prover tells."""
         if not self._is_about_output:
             self.described_choices.append(Choice(chosen, reveals, self._column))
-        return chosen
 
     def withhold_choices(self, output_rows: int, output_columns: int) -> None:
         """Turns on the defaults of `prefer`, for an output of this shape."""
@@ -407,6 +414,22 @@ class Space:
         if values.dtype == object and self.held > MANY_ROWS:
             self._wide = dict([*self._wide.items()][-1:]) | {term: values}
         return values
+
+    def values_at(self, term: Term, places: Places) -> Integers:
+        """A term on a few rows, for the prover."""
+
+        def cells_of_wire(wire: Wire) -> Integers:
+            stored = self.circuit.stored_cells(wire)[places]
+            return stored if stored.dtype == object else integers.of_cells(stored)
+
+        return evaluate(term, len(places), cells_of_wire)
+
+    def estimates(self, term: Term) -> Integers:
+        """A term on every row as floats, each within a few last bits; for the prover. A product is not formed."""
+        if not term.is_product:
+            return integers.to_floats(self.values(term))
+        ((coefficient, factors),) = products_of(term, self.held, self.circuit.cells)
+        return np.asarray(prod(map(integers.to_floats, factors), start=float(coefficient)))
 
     def total(self, term: Term, mask: Integers) -> int:
         """The sum of a term over some rows, for the prover."""

@@ -8,9 +8,12 @@ from fractions import Fraction
 from functools import reduce
 from typing import Final, TypeAlias
 
+from zkp_nb.circuits.plans import totals
 from zkp_nb.circuits.plans.arity import check_arity
 from zkp_nb.circuits.plans.floats import functions as floats
+from zkp_nb.circuits.plans.leaks import bit_leak
 from zkp_nb.circuits.plans.rows import Rows
+from zkp_nb.circuits.plans.shortcuts import take_shortcut
 from zkp_nb.circuits.plans.strings.labels import pack_label_literals, unify_encoding
 from zkp_nb.circuits.plans.strings.order import as_ranks
 from zkp_nb.circuits.plans.terms import ONE, ZERO, Term, all_bits, any_bit, lift, select
@@ -176,14 +179,26 @@ def _sign_and_abs(rows: Rows, term: Term) -> tuple[Term, Term]:
 
 
 def _divide(rows: Rows, a: Value, b: Value) -> Value:
-    b = as_number(b, "Division")
+    inverse = totals.compute(rows, _reciprocal, as_number(b, "Division"))
+    return _multiply(rows, as_number(a, "Division"), inverse)
+
+
+def _reciprocal(rows: Rows, b: Value) -> Value:
+    """`1 / b`, which is null for 0."""
+
+    def is_positive() -> bool:
+        return bool((rows.values(b.number)[rows.values(b.present) != 0] > 0).all())
+
+    signs = bit_leak("a divisor has only positive values", "a divisor has a value that is not positive")
+    if b.number.constant is None and b.number.low <= 0 and take_shortcut(rows, is_positive, signs):
+        divisor = rows.require_positive(b.zero_nulls().number + b.null)
+        return Value("number", b.divisor, b.null, 1 / b.unit, divisor)
     zero = ZERO if b.number.low > 0 else rows.is_zero(b.number)
     sign, size = _sign_and_abs(rows, b.number)
     divisor, unit = (size + zero).within(1, max(size.high, 1)), 1 / b.unit
     if constant := divisor.constant:
         divisor, unit = ONE, unit / constant
-    inverse = Value("number", sign * b.divisor, any_bit([b.null, zero]), unit, divisor)
-    return _multiply(rows, as_number(a, "Division"), inverse)
+    return Value("number", sign * b.divisor, any_bit([b.null, zero]), unit, divisor)
 
 
 def _abs(rows: Rows, value: Value) -> Value:

@@ -26,6 +26,7 @@ _LIMIT: Final = 2**63
 _MANY: Final = 4096
 _ESTIMATED: Final = 2**108
 """Up to here, the rounding errors of a sum of products in floating point are small beside `_LIMIT`."""
+_FLOAT_LIMIT: Final = 2**1000
 
 
 def of_cells(cells: Cells) -> Integers:
@@ -80,7 +81,7 @@ def bit_slice(numbers: Integers, start: int, bits: int) -> Integers:
         return full(len(numbers), numbers[0] >> start & 2**bits - 1)
     if numbers.dtype == object:
         return (numbers >> start) & 2**bits - 1
-    return (numbers >> min(start, 63)) & min(2**bits, _LIMIT) - 1
+    return np.asarray((numbers >> min(start, 63)) & min(2**bits, _LIMIT) - 1)
 
 
 def max_abs(numbers: Integers) -> int:
@@ -177,12 +178,18 @@ def narrow_sum(products: Sequence[Product], rows: int) -> Integers | None:
     bound = 0
     for coefficient, factors in products:
         bound += abs(coefficient) * prod(max(max_abs(factor), 1) for factor in factors)
-    if bound >= _ESTIMATED:
+    if bound >= _FLOAT_LIMIT or (bound >= _ESTIMATED and rows <= _MANY):
         return None
     if bound >= _LIMIT:
         estimate = np.zeros(rows)
+        magnitudes = np.zeros(rows)
         for coefficient, factors in products:
-            estimate += prod(factors, start=float(coefficient))
+            summand = prod(factors, start=float(coefficient))
+            estimate += summand
+            if bound >= _ESTIMATED:
+                magnitudes += np.abs(summand)
+        if bound >= _ESTIMATED:  # The greatest factors need not be in the same row.
+            bound = 2 * max_abs(magnitudes) + 1
         operations = sum(2 * len(factors) + 2 for _, factors in products)
         if max_abs(estimate) + 1 + (bound * operations >> 52) >= _LIMIT:
             return None

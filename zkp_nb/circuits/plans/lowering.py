@@ -5,13 +5,13 @@ from __future__ import annotations
 from collections import Counter
 from collections.abc import Collection, Mapping, Sequence
 from functools import partial, reduce
-from itertools import chain, repeat
 from typing import TYPE_CHECKING, Final
 
 from zkp_nb.circuits.plans.aggregates import Picking, aggregate, check_measure, group_for_measures
 from zkp_nb.circuits.plans.circuit import SMALL, Circuit
 from zkp_nb.circuits.plans.column_types import ColumnTypes
 from zkp_nb.circuits.plans.floats.decisions import as_key
+from zkp_nb.circuits.plans.floats.filling import filled_floats
 from zkp_nb.circuits.plans.floats.leeway import float32_casts, leeway_of
 from zkp_nb.circuits.plans.floats.measures import Measures
 from zkp_nb.circuits.plans.guide import Guide
@@ -130,11 +130,10 @@ class Lowering:
         relation = self._lower(plan)
         Budget.of(self._circuit).limit_for_output()
         order = Order.by_keys(relation, keys)
-        names = chain(self._output.names, repeat(""))
         roundings = dict(find_quantize_calls(exprs))
         values = [
-            None if isinstance(expr, Opaque) or at in roundings else self._value(relation, name, expr)
-            for at, (name, expr) in enumerate(zip(names, exprs, strict=False))
+            None if isinstance(expr, Opaque) or at in roundings else self._output_value(relation, at, expr)
+            for at, expr in enumerate(exprs)
         ]
         if (leeway := leeway_of(self._circuit)).has_probabilities:
             from zkp_nb.circuits.plans.floats.probabilities import probability_columns
@@ -230,6 +229,13 @@ class Lowering:
     def _value(self, relation: Relation, name: str, expr: Expr) -> Value:
         with self._circuit.column_scope(name):
             return relation.value(expr)
+
+    def _output_value(self, relation: Relation, number: int, expr: Expr) -> Value:
+        if number >= len(self._output.columns):  # `require_output` refuses that.
+            return self._value(relation, "", expr)
+        column = self._output.columns[number]
+        with self._circuit.column_scope(column.name):
+            return filled_floats(relation, expr, column) or relation.value(expr)
 
     def _copies(self, values: Sequence[Value | None]) -> dict[int, tuple[SourceColumn, SourceColumn]]:
         """The output columns that are input columns of the same type."""

@@ -9,10 +9,15 @@ from functools import cache
 from typing import Final, NamedTuple
 
 from zkp_nb.circuits.plans import integers
-from zkp_nb.circuits.plans.floats import compact, reals
+from zkp_nb.circuits.plans.floats import compact, reals, scaled
 from zkp_nb.circuits.plans.floats.emulation import emulate
 from zkp_nb.circuits.plans.floats.relative import Deviation, rounding_reach, try_prove_relative_bound
-from zkp_nb.circuits.plans.floats.results import choose_compact_copy, is_approximate, require_near
+from zkp_nb.circuits.plans.floats.results import (
+    choose_compact_copy,
+    choose_scaled,
+    is_approximate,
+    require_near,
+)
 from zkp_nb.circuits.plans.functions import difference
 from zkp_nb.circuits.plans.integers import Integers, Places
 from zkp_nb.circuits.plans.leaks import bit_leak
@@ -37,6 +42,7 @@ class _Tied(NamedTuple):
     Attributes:
         ours, theirs: terms of the result and of the output that must be equal.
         inexact: the value, if it is compared with `shown` on the output's rows.
+        operand: the same value, if the shortcut compares it.
     """
 
     column: SourceColumn
@@ -44,6 +50,7 @@ class _Tied(NamedTuple):
     theirs: list[Term]
     shown: Value
     inexact: Value | None = None
+    operand: scaled.Operand | None = None
 
 
 @contextmanager
@@ -101,6 +108,9 @@ def require_output(placement: Placement, columns: Sequence[Value | None], output
             if rows.circuit.strict and value.kind == "real":
                 rows.circuit.strict.require_cells(target, value, shown, column)
                 continue
+            if operand := tied[at].operand:
+                scaled.require_close(target, operand._replace(real=value), shown, column.name)
+                continue
             if value.kind in ("real", "float64"):
                 addends = reals.addends_of(rows, value) if value.approximation else []
                 require_near(target, value, shown, column, addends)
@@ -131,6 +141,12 @@ def _pair_column(rows: Rows, target: Rows, value: Value, column: SourceColumn, *
         if real := rows.circuit.strict.value_to_compare(rows, value, shown, column):
             return _Tied(column, [real.null], [shown.null], shown, real)
     elif column.number not in rows.circuit.copied and is_approximate(target, value, shown, column):
+        if operand := choose_scaled(rows, target, value, shown):
+            if not in_place:
+                return _Tied(column, [operand.real.null], [shown.null], shown, operand.real, operand)
+            # No term is moved, so a wide product needs no column of its own.
+            scaled.require_close(target, operand, shown, column.name)
+            return _Tied(column, [operand.real.null], [shown.null], shown)
         if not (in_place and choose_compact_copy(target, value, shown, column)):
             value = reals.to_fixed(rows, value)
         return _Tied(column, [value.null], [shown.null], shown, value)

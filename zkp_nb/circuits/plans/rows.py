@@ -77,6 +77,14 @@ class Rows:
             self._known[key] = make()
         return cast("T", self._known[key])
 
+    def remember(self, key: Hashable, fact: object) -> None:
+        """Records what is proven of these rows, unless something is recorded under that key already."""
+        self.once(key, lambda: fact)
+
+    def recall(self, key: Hashable) -> object:
+        """What is recorded for these rows or for a superset of them, or None."""
+        return self._known.get(key)
+
     def note_key(self, terms: Collection[Term]) -> None:
         """Records that constraints prove that no two live rows agree in all these terms."""
         self._known["key", frozenset(terms)] = None
@@ -124,6 +132,13 @@ class Rows:
         if rest.constant is None or not 0 <= rest.constant < 1 << width:
             self.circuit.add(Nonnegative(self.count, self.live, rest, min(width, MAX_WIDTH)))
         return 1 << width + _SLACK
+
+    def require_positive(self, term: Term) -> Term:
+        """Requires the term to be positive, and returns it with that interval."""
+        term = term.flat()
+        bound = self.require_nonnegative(term - 1)
+        self._note_bound(term - 1, bound)
+        return term.within(1, max(min(bound, term.high), 1))
 
     def require_range(self, term: Term, width: int) -> int:
         """Requires the term to lie in [0, 2^w) for whole limbs, and returns w. That covers `width` bits, or fewer if

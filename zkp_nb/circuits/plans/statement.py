@@ -39,6 +39,7 @@ from zkp_nb.circuits.plans.freedoms import (
 )
 from zkp_nb.circuits.plans.lowering import Lowering
 from zkp_nb.circuits.plans.quantizing import find_quantize_calls, settings_of
+from zkp_nb.circuits.plans.shortcuts import SHORTCUTS_FORMAT, shortcuts_of
 from zkp_nb.circuits.plans.split_balances import split_balance
 from zkp_nb.circuits.plans.terms import Wire
 from zkp_nb.circuits.programs.builder import Builder
@@ -127,6 +128,7 @@ class PlanStatement(Lowered):
         scans: the circuits for many rows that it uses; from version 4 on.
         splits_balances: wide balances are split to fit `max_proof`; from version 4 on.
         tight_windows: as in `Circuit`; only if it is strict.
+        shortcuts: the ascending numbers of the sites at which it takes one; from version 3 on.
     """
 
     kind: ClassVar[str] = "plan"
@@ -151,6 +153,7 @@ class PlanStatement(Lowered):
     scans: Scans = Field(default="all", exclude_if=lambda scans: scans == "all")
     splits_balances: bool = Field(default=False, exclude_if=lambda splits: not splits)
     tight_windows: bool = Field(default=False, exclude_if=lambda tight: not tight)
+    shortcuts: tuple[int, ...] = Field(default=(), exclude_if=lambda sites: not sites)
 
     @field_validator("plan", mode="before")
     @classmethod
@@ -181,6 +184,12 @@ class PlanStatement(Lowered):
             )
         if self.splits_balances and (self.version < 4 or self.max_proof == MAX_LARGE_PROOF):
             raise StatementError("Only a plan of version 4 with a `max_proof` splits its balances.")
+        if self.shortcuts and (
+            self.version < 3 or self.strict or self.hides_magnitudes or self.withholds_choices
+        ):
+            raise StatementError(
+                "Shortcuts need version 3 of a plan whose prover is free to fit it to the data."
+            )
         if self.tight_windows and not self.strict:
             raise StatementError("Only a strict plan has tight windows.")
         if self.strict and (
@@ -194,6 +203,8 @@ class PlanStatement(Lowered):
 
     @property
     def format_version(self) -> FormatVersion:
+        if self.shortcuts:
+            return SHORTCUTS_FORMAT
         if self.tight_windows or has_call([self.plan], "read_time"):
             return 9
         if self.splits_balances:
@@ -407,6 +418,7 @@ class PlanStatement(Lowered):
         sources = dict(zip(tables_of(self.plan), inputs, strict=True))
         leeway_of(circuit).floating = bool(self.floats and self.floats.floating)
         leeway_of(circuit).allows_compact = bool(self.floats and self.floats.compact)
+        shortcuts_of(circuit).listed = frozenset(self.shortcuts)
         ordered_by = Lowering(circuit, self.plan, sources, output).run()
         fields = (
             ordered_by,
@@ -420,6 +432,8 @@ class PlanStatement(Lowered):
         stated = self.floats, self.ordered_by, self.rounded, self.renamed, self.choices
         if derived != (*stated, self.ties, self.total_order) or (self.narrow and self.version > 1):
             raise StatementError("The parameters of the statement do not fit its plan.")
+        if tuple(shortcuts_of(circuit).taken) != self.shortcuts:
+            raise StatementError("The shortcuts of the statement do not fit its plan.")
         return circuit
 
 

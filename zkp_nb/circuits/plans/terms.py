@@ -115,7 +115,7 @@ class Term:
         a, b = self, lift(other)
         if a.constant is not None or b.constant is not None:
             return b._scale(a.linear[1]) if a.constant is not None else a._scale(b.linear[1])
-        a, b = (each if each._is_product else each.flat() for each in (a, b))
+        a, b = (each if each.is_product else each.flat() for each in (a, b))
         while a.form_count + b.form_count > MAX_FACTORS:
             a, b = (a.flat(), b) if a.form_count >= b.form_count else (a, b.flat())
         (x, left), (y, right) = (
@@ -136,7 +136,8 @@ class Term:
     __radd__, __rmul__ = __add__, __mul__
 
     @property
-    def _is_product(self) -> bool:
+    def is_product(self) -> bool:
+        """Whether it is one product, without a linear part."""
         return len(self.products) == 1 and self.linear == ((), 0)
 
     def _scale(self, factor: int) -> Term:

@@ -6,6 +6,7 @@ from collections.abc import Sequence
 from dataclasses import replace
 from functools import partial
 
+from zkp_nb.circuits.plans import totals
 from zkp_nb.circuits.plans.aggregates import (
     PICKS,
     RANKS,
@@ -42,7 +43,7 @@ def lower_window(
         if measure.frame == (None, None) and measure.function not in (*RANKS, "lag"):
             groups = group_for_measures(rows, keys)
             value = aggregate(relation, groups, keys, measure, Picking(guide, site, measures))
-            results[measure.name] = value.of_terms(iter(groups.broadcast(value.terms)))
+            results[measure.name] = totals.broadcast(rows, groups, value)
             continue
         numbers = [it.name for it in measures if it.function == "row_number" and it.order == measure.order]
         key, order = key_of(keys, nulls=True) if keys else None, Order.by_all_keys(relation, measure.order)

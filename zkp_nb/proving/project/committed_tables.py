@@ -19,6 +19,7 @@ from zkp_nb.errors import TableError, reporting_memory
 from zkp_nb.formats.cells import vectors
 from zkp_nb.formats.cells.columns import Column
 from zkp_nb.formats.cells.types import TEXT
+from zkp_nb.formats.receipt import VERSION
 from zkp_nb.formats.records import (
     MADE_FOR_A_PROOF,
     AssertedEntry,
@@ -210,7 +211,9 @@ class CommittedTables:
     def _as_committed(self, dataset_id: str) -> BoundTable:
         """A loaded table under its own setup."""
         held = self._held[dataset_id]
-        return BoundTable(dataset_id, held.record, held.table)
+        # Only a server can be older than this program, so only its clients have a format of their own.
+        formats = (getattr(reader, "_newest_format", VERSION) for reader in (self._ledger, self.setups.usual))
+        return BoundTable(dataset_id, held.record, held.table, _newest_format=min(formats))
 
     def bound_tables(self) -> list[BoundTable]:
         """The same for each of the user's own loaded tables, newest first."""

@@ -308,11 +308,8 @@ class Workspace:
 
     def bind_with_parents(self, dataset_id: str, parents: Sequence[str], frame: object) -> BoundTable:
         """A loaded table with its possible parents, ready for claims."""
-        held = self.tables[dataset_id]
-        return BoundTable(
-            dataset_id,
-            held.record,
-            held.table,
+        return replace(
+            self.tables.bound_table(dataset_id),
             parents=tuple(map(self.tables.bound_table, parents)),
             resolve=self.bind_frame,
             commit=lambda table, name: self.tables.bound_table(self.tables.commit_for_a_proof(table, name)),

@@ -19,6 +19,7 @@ from fastapi.responses import Response, StreamingResponse
 from pydantic import BaseModel, TypeAdapter
 
 from zkp_nb.errors import LedgerError, SetupError, StatementError
+from zkp_nb.formats.receipt import VERSION
 from zkp_nb.formats.records import named_datasets
 from zkp_nb.server import tus
 from zkp_nb.server.http import (
@@ -136,6 +137,7 @@ class ProverDocument(BaseModel):
     srs_id: str
     verification_key: str
     origin: Origin
+    newest_format: int = VERSION
 
 
 class CapacityDocument(BaseModel):

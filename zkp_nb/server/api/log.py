@@ -13,6 +13,7 @@ from fastapi import APIRouter, Path, Query, Request
 from fastapi.responses import Response
 from pydantic import BaseModel
 
+from zkp_nb.formats.receipt import VERSION
 from zkp_nb.ledger import tree
 from zkp_nb.server.http import (
     BRIEF,
@@ -51,11 +52,12 @@ _BINARY: Final[Responses] = {
 
 
 class LogDocument(BaseModel):
-    """The log: its name, its public key (vkey), its number of entries."""
+    """The log: its name, its public key (vkey), its number of entries, and the newest format that it takes."""
 
     id: str
     key: str
     size: int
+    newest_format: int
 
 
 class InclusionDocument(BaseModel):
@@ -79,7 +81,9 @@ async def get_log(request: Request, caller: Reader) -> Response:
     """Name, key and size of the log."""
     ledger = caller.namespace.ledger
     size = await node_of(request).work(lambda: ledger.size)
-    return answer_json(request, LogDocument(id=ledger.id, key=ledger.key, size=size), BRIEF)
+    return answer_json(
+        request, LogDocument(id=ledger.id, key=ledger.key, size=size, newest_format=VERSION), BRIEF
+    )
 
 
 @router.get(

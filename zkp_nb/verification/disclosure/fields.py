@@ -69,7 +69,7 @@ _FIELDS: Final = {
     Role.CHOICE: """Filter.near FloatTerms.compact FloatTerms.floating FloatTerms.margins FloatTerms.tie_margin
         FloatTerms.relative FloatTerms.tolerances Part.choices Part.narrow Part.width PlanStatement.choices
         PlanStatement.narrow PlanStatement.ties PlanStatement.total_order PlanStatement.width Quotient.narrow
-        Trained.slack Trained.tolerance Fact.decimals _Summed.floats""",
+        PlanStatement.shortcuts Trained.slack Trained.tolerance Fact.decimals _Summed.floats""",
     Role.LABEL: """Across.value Compare.value Flag.value IsIn.values OneHot.others Parsed.missing Replacement.old
         Row.values Rule.allowed Rule.high Rule.low Within.high Within.low""",
     Role.NUMBER: """AsofJoin.tolerance Between.high Between.low Clipped.high Clipped.low Constant.value Cut.edges

@@ -6,6 +6,7 @@ from dataclasses import replace
 from fractions import Fraction
 from math import floor, isqrt
 
+from zkp_nb.circuits.plans import totals
 from zkp_nb.circuits.plans.floats import reals
 from zkp_nb.circuits.plans.floats.decisions import bound_from_zero, lower_bound, signs, signs_with_infinities
 from zkp_nb.circuits.plans.floats.gadgets import (
@@ -64,6 +65,8 @@ def divide(rows: Rows, a: Value, b: Value) -> Value:
     a, b = as_real(rows, a, "Division"), as_real(rows, b, "Division")
     if factor := constant_of(b):
         return reals.scale_by(a, 1 / factor)
+    if totals.are_totals(rows, b) and a.infinite == b.infinite == ZERO:
+        return _divide_by_total(rows, a, b)
     a, b = to_fixed(rows, a, 176), to_fixed(rows, b, 176)
     a, away = tighten_real(rows, a) if error_of(b) else a, bound_from_zero(rows, b)
     least = away.least
@@ -87,6 +90,19 @@ def divide(rows: Rows, a: Value, b: Value) -> Value:
         unsigned=approx_of(a).unsigned and away.signs.negative == ZERO, addends=addends,
     )  # fmt: skip
     return replace(result, divisor=away.size)
+
+
+def _divide_by_total(rows: Rows, a: Value, b: Value) -> Value:
+    """The product with a reciprocal that is computed once. That takes in a divisor of `a` that is a total too."""
+    one_row = totals.one_row(rows)
+    whole = totals.twin(rows, b)
+    if a.divisor.constant is None and totals.is_total(rows, a.divisor):
+        divisor = new_real(totals.twin_of_term(rows, a.divisor), Fraction(1), reals.EXACT)
+        whole = reals.finite_product(one_row, whole, divisor)
+        # Without its divisor, the value is so many times larger, and so is its error.
+        a = new_real(a.number, a.unit, error_of(a) * a.divisor.high, a.null, unsigned=approx_of(a).unsigned)
+    reciprocal = to_fixed(one_row, divide(one_row, reals.constant(1), whole))
+    return reals.finite_product(rows, a, totals.spread(rows, reciprocal), is_precise=True)
 
 
 def _sqrt_bounds(number: Fraction) -> tuple[Fraction, Fraction]:

@@ -42,9 +42,9 @@ LARGE: Final = 2**14
 
 _TOP_BITS: Final = 16
 """The top bits of a code: sign, exponent and 4 bits of the fraction. The rest are three whole limbs."""
-_LOW_BITS: Final = 64 - _TOP_BITS
-_PER_BINADE: Final = IMPLICIT >> _LOW_BITS
-_TOP_OF_ZERO: Final = CODE_OF_ZERO >> _LOW_BITS
+LOW_BITS: Final = 64 - _TOP_BITS
+_PER_BINADE: Final = IMPLICIT >> LOW_BITS
+_TOP_OF_ZERO: Final = CODE_OF_ZERO >> LOW_BITS
 _WINDOW: Final = 64
 """Binades in the table of `require_within`."""
 
@@ -69,7 +69,7 @@ def choose_compact(rows: Rows, fits: Callable[[], object], reveals: Reveals) -> 
     )
 
 
-def _look_up_row(
+def look_up_row(
     rows: Rows, table: Rows, columns: Sequence[Term], places: Callable[[], Places]
 ) -> tuple[list[Term], Term]:
     """The cells of some row of a public table, for every live row; and how often each row of the table is used."""
@@ -96,6 +96,16 @@ def can_compare(floats: Integers, unit: Fraction, tolerance: Fraction) -> bool:
     return fits and int(used.max() - used.min()) < _WINDOW - 4
 
 
+def pick_window(rows: Rows, float_: Value, floats: Callable[[], Integers]) -> range:
+    """At most 64 biased exponents of normal floats. The prover takes those of its floats that are not 0."""
+    used = cache(lambda: biased_exponents(floats()[floats() != 0]))
+    largest = partial(max_magnitude_leak, float_.number)
+    end = min(pick_int(rows, 4, TOP_EXPONENT, lambda: int(used().max()) + 1, largest, 4), TOP_EXPONENT)
+    smallest = partial(min_magnitude_leak, float_.number, end, _WINDOW)
+    count = pick_int(rows, STEP, _WINDOW, lambda: end - int(used().min()), smallest, STEP)
+    return range(max(end - count, 1), end)
+
+
 def require_within(
     rows: Rows, float_: Value, real: Value, tolerance: Fraction, attained: Fraction | None = None
 ) -> None:
@@ -109,11 +119,8 @@ def require_within(
     """
     code = codes(float_)
     floats = cache(lambda: floats_of(rows, code))
-    used = cache(lambda: biased_exponents(floats()[floats() != 0]))
-    largest = partial(max_magnitude_leak, float_.number)
-    end = min(pick_int(rows, 4, TOP_EXPONENT, lambda: int(used().max()) + 1, largest, 4), TOP_EXPONENT)
-    smallest = partial(min_magnitude_leak, float_.number, end, _WINDOW)
-    start = max(end - pick_int(rows, STEP, _WINDOW, lambda: end - int(used().min()), smallest, STEP), 1)
+    window = pick_window(rows, float_, floats)
+    start, end = window.start, window.stop
     # A negative significand is off by its last bit, and subnormals that share their top bits with 0 count as 0.
     room = tolerance - error_of(real) - TWO ** (end - 1 - BIAS - FRACTION_BITS) - TWO ** (1 - BIAS)
     if room <= 0:
@@ -125,11 +132,11 @@ def require_within(
     table, (*columns, is_large) = public_table(rows.circuit, entries)
 
     def places() -> Places:
-        tops = (rows.space.words(code) >> _LOW_BITS).astype(np.int64)
+        tops = (rows.space.words(code) >> LOW_BITS).astype(np.int64)
         return np.minimum(np.searchsorted([each[0] for each in entries], tops), len(entries) - 1)
 
-    (top, base, multiplier), count = _look_up_row(rows, table, columns, places)
-    range_check(rows, code - top * (1 << _LOW_BITS), _LOW_BITS)
+    (top, base, multiplier), count = look_up_row(rows, table, columns, places)
+    range_check(rows, code - top * (1 << LOW_BITS), LOW_BITS)
     # The interval is false for the top bits of 0, where the multiplier is 0. So it holds only of the product.
     significand = (code - base * IMPLICIT).within(-2 * IMPLICIT, 2 * IMPLICIT)
     residual = multiplier * significand - real.number * scale
@@ -194,7 +201,7 @@ def log2(rows: Rows, value: Value) -> Value:
     exponent = word(-_LOG_EXPONENTS, _LOG_EXPONENTS - 1, lambda: cells() >> FRACTION_BITS)
     range_check(rows, exponent + _LOG_EXPONENTS, 10)
     table, columns = public_table(rows.circuit, _log2_coefficient_table())
-    (piece, c0, c1, c2), _ = _look_up_row(rows, table, columns, lambda: cells() >> 42 & 2**_PIECE_BITS - 1)
+    (piece, c0, c1, c2), _ = look_up_row(rows, table, columns, lambda: cells() >> 42 & 2**_PIECE_BITS - 1)
     # Of the 42 bits within a piece, the linear term takes the top 26, and the quadratic one the top 16.
     fine = word(0, 2**26 - 1, lambda: cells() >> 16 & 2**26 - 1)
     coarse = word(0, 2**16 - 1, lambda: cells() >> 26 & 2**16 - 1)

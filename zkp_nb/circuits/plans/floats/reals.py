@@ -8,9 +8,11 @@ from __future__ import annotations
 from collections.abc import Sequence
 from dataclasses import replace
 from fractions import Fraction
+from functools import partial
 from math import ceil, gcd, lcm
 from typing import Final
 
+from zkp_nb.circuits.plans import totals
 from zkp_nb.circuits.plans.floats.decoding import decode
 from zkp_nb.circuits.plans.floats.gadgets import (
     DEFAULT_PRECISION,
@@ -46,7 +48,8 @@ EXACT: Final = Fraction(0)
 
 def precision(rows: Rows) -> int:
     """The bits of an approximated result."""
-    return 64 if rows.circuit.width == 64 else 96
+    is_total = rows.count == 1 and rows.circuit.has_totals
+    return 64 if rows.circuit.width == 64 and not is_total else 96
 
 
 def exponent_of(number: Fraction) -> int:
@@ -118,7 +121,7 @@ def origin_of(value: Value) -> Origin | None:
 def as_real(rows: Rows, value: Value, use: str = "Arithmetic") -> Value:
     """A float, a number or a flag as a real. It may have a divisor."""
     if value.kind == "float64":
-        return decode(rows, value).value
+        return totals.compute(rows, lambda own_rows, float_: decode(own_rows, float_).value, value)
     if value.kind == "real":
         return value.zero_nulls()
     origin, value = origin_of(value), as_number(value, use).zero_nulls()
@@ -138,6 +141,10 @@ def as_real(rows: Rows, value: Value, use: str = "Arithmetic") -> Value:
 
 def tighten_real(rows: Rows, value: Value) -> Value:
     """The same real, with a proven bound on its magnitude."""
+    if totals.are_totals(rows, value):
+        tight = tighten_real(totals.one_row(rows), totals.twin(rows, value)).number
+        low, high = max(tight.low, value.number.low), min(tight.high, value.number.high)
+        return replace(value, number=value.number.within(low, high))
     default = default_bits(value.unit / max(value.divisor.high, 1))
     return replace(value, number=tighten(rows, value.number, value.unit, default))
 
@@ -152,6 +159,8 @@ def to_fixed(rows: Rows, value: Value, bits: int = ROOM) -> Value:
             return value
     most = DEFAULT_PRECISION if rows.circuit.withholds_choices or rows.circuit.strict else precision(rows)
     bits = bits if bits < 128 and value.divisor == ONE else min(bits, most)
+    if totals.are_totals(rows, value):
+        return totals.compute(rows, partial(to_fixed, bits=bits), value)
     key = ("fixed", rows.count, rows.live, value.number, value.divisor, bits)
     number, shift, is_exact = rows.circuit.once(
         key, lambda: _scaled_quotient(rows, value.number, value.divisor, bits, value.unit)
@@ -277,13 +286,20 @@ def subtract(rows: Rows, a: Value, b: Value) -> Value:
     return add(rows, a, scale_by(as_real(rows, b), Fraction(-1)))
 
 
-def finite_product(rows: Rows, a: Value, b: Value) -> Value:
-    """The product, where an infinity counts as 0."""
+def finite_product(rows: Rows, a: Value, b: Value, *, is_precise: bool = False) -> Value:
+    """The product, where an infinity counts as 0.
+
+    Args:
+        is_precise: `b` has so many bits that even the loose interval of `a` gives a useful error bound.
+    """
     square = a == b
     a, b = to_fixed(rows, a), to_fixed(rows, b)
     if (a.number.size * b.number.size) >> ROOM:
         a, b = to_fixed(rows, a, ROOM // 2), to_fixed(rows, b, ROOM // 2)
-    a, b = tighten_real(rows, a) if error_of(b) else a, tighten_real(rows, b) if error_of(a) else b
+    if error_of(b) and not is_precise:
+        a = tighten_real(rows, a)
+    if error_of(a):
+        b = tighten_real(rows, b)
     error = magnitude(a) * error_of(b) + (magnitude(b) + error_of(b)) * error_of(a)
     unsigned = square or (approx_of(a).unsigned and approx_of(b).unsigned)
     return new_real(a.number * b.number, a.unit * b.unit, error, any_bit([a.null, b.null]), unsigned=unsigned)

@@ -10,7 +10,7 @@ from math import floor
 from typing import Final
 
 from zkp_nb.circuits.plans import integers
-from zkp_nb.circuits.plans.floats import compact, reals
+from zkp_nb.circuits.plans.floats import compact, reals, scaled
 from zkp_nb.circuits.plans.floats.decoding import codes, decode, floats_of
 from zkp_nb.circuits.plans.floats.emulation import emulate
 from zkp_nb.circuits.plans.floats.gadgets import pick_flag, pick_int, prove_nonnegative, quotient
@@ -35,8 +35,10 @@ from zkp_nb.circuits.plans.floats.tolerances import (
     provable_bound,
     require_small,
 )
+from zkp_nb.circuits.plans.integers import Integers
 from zkp_nb.circuits.plans.leaks import LARGEST, Leak, bit_leak
 from zkp_nb.circuits.plans.rows import Rows
+from zkp_nb.circuits.plans.shortcuts import take_shortcut
 from zkp_nb.circuits.plans.terms import ONE, ZERO, lift
 from zkp_nb.circuits.plans.values import Addend, Value, as_number
 from zkp_nb.circuits.programs.sources import SourceColumn
@@ -50,6 +52,7 @@ _FINEST: Final = Fraction(1, 1 << 128)
 
 _ORDINARY: Final = "{subject} has finite values within 60 binary orders of magnitude"
 _NOT_ORDINARY: Final = "{subject} has only zeros, infinities, float32 values or a wide range of magnitudes"
+_NOT_SCALED: Final = "{subject} has an error bound, no rounding in a sample, or values that are not ordinary"
 
 
 def is_approximate(target: Rows, value: Value, committed: Value, column: SourceColumn) -> bool:
@@ -81,6 +84,24 @@ def choose_compact_copy(target: Rows, value: Value, committed: Value, column: So
         ),
         bit_leak(_ORDINARY, _NOT_ORDINARY, value.number),
     )
+
+
+def choose_scaled(rows: Rows, target: Rows, value: Value, committed: Value) -> scaled.Operand | None:
+    """The operand of a calculated value, if its float column is compared with it by the shortcut."""
+    if committed.kind != "float64" or value.kind not in ("number", "real"):
+        return None
+
+    def suits_data() -> bool:
+        # The comparison within an absolute tolerance is no dearer, and more verifiers read it.
+        is_fixed = value.kind == "real" and error_of(value) and value.divisor == ONE
+        may_be_compact = is_fixed and leeway_of(rows.circuit).allows_compact
+        if may_be_compact and _fits_compact(target, value, floats_of(target, codes(committed))):
+            return False
+        return scaled.suits_data(rows, value, target, committed)
+
+    if not take_shortcut(target, suits_data, bit_leak(_ORDINARY, _NOT_SCALED, committed.number)):
+        return None
+    return scaled.operand_of(rows, reals.as_real(rows, value))
 
 
 def require_near(
@@ -171,28 +192,40 @@ def _try_compact_check(target: Rows, value: Value, committed: Value, column: Sou
     """Compares a float column by the gadget for large tables, if the prover chooses that."""
     floats = cache(lambda: floats_of(target, codes(committed)))
 
-    def usual_exponent() -> int:
-        exponent = ilog10(Fraction(float(np.abs(floats()).max()))) - DIGITS
-        # This gadget has only an absolute tolerance, so a larger one would make the step weak.
-        return exponent if target.circuit.version == 1 else min(exponent, TIGHT)
-
-    def fits() -> bool:
-        if not np.isfinite(floats()).all() or 2 * error_of(value) > TEN ** usual_exponent():
-            return False
-        leeway.detect_float32(floats())
-        return not leeway.saw_float32 and compact.can_compare(floats(), value.unit, TEN ** usual_exponent())
-
     def reveals(exponent: int) -> Leak:
         high = None if target.circuit.version > 1 and exponent == TIGHT else TEN ** (exponent + DIGITS + 1)
         return Leak(LARGEST, TEN ** (exponent + DIGITS), high, committed.number)
 
     leeway = leeway_of(target.circuit)
-    if not compact.choose_compact(target, fits, bit_leak(_ORDINARY, _NOT_ORDINARY, committed.number)):
+    if not compact.choose_compact(
+        target,
+        lambda: _fits_compact(target, value, floats()),
+        bit_leak(_ORDINARY, _NOT_ORDINARY, committed.number),
+    ):
         return False
-    exponent = leeway.tolerances[column.name] = pick_int(target, *EXPONENTS, usual_exponent, reveals)
+    exponent = leeway.tolerances[column.name] = pick_int(
+        target, *EXPONENTS, lambda: _compact_exponent(target, floats()), reveals
+    )
     target.require_zero(value.infinite)
     compact.require_within(target, committed, value, TEN**exponent, TEN ** (exponent + LOOSEST))
     return True
+
+
+def _compact_exponent(target: Rows, floats: Integers) -> int:
+    exponent = ilog10(Fraction(float(np.abs(floats).max()))) - DIGITS
+    # That gadget has only an absolute tolerance, so a larger one would make the step weak.
+    return exponent if target.circuit.version == 1 else min(exponent, TIGHT)
+
+
+def _fits_compact(target: Rows, value: Value, floats: Integers) -> bool:
+    if not np.isfinite(floats).all():
+        return False
+    tolerance = TEN ** _compact_exponent(target, floats)
+    if 2 * error_of(value) > tolerance:
+        return False
+    leeway = leeway_of(target.circuit)
+    leeway.detect_float32(floats)
+    return not leeway.saw_float32 and compact.can_compare(floats, value.unit, tolerance)
 
 
 def _is_exact(target: Rows, excess: Value, shown: Value) -> bool:

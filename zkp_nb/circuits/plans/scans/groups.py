@@ -7,13 +7,12 @@ from functools import cache, cached_property, partial
 from math import prod
 from typing import Final
 
-from zkp_nb.circuits.plans import integers
 from zkp_nb.circuits.plans.constraints import IsZero
 from zkp_nb.circuits.plans.integers import Integers, Places
 from zkp_nb.circuits.plans.keys import Groups, Key, key_ranks
 from zkp_nb.circuits.plans.leaks import Leak
 from zkp_nb.circuits.plans.rows import Rows
-from zkp_nb.circuits.plans.terms import ZERO, Term, Wire, evaluate
+from zkp_nb.circuits.plans.terms import ZERO, Term
 from zkp_nb.circuits.plans.values import Value, key_of
 from zkp_nb.errors import StatementFalse
 from zkp_nb.util.arrays import np
@@ -60,13 +59,7 @@ def _choose_bound(rows: Rows, key: Key, count: Callable[[], int]) -> int | None:
 
 def cells_at(rows: Rows, term: Term, places: Places) -> Integers:
     """A term on a few rows, and 0 where a place is negative; for the prover."""
-
-    def cells_of(wire: Wire) -> Integers:
-        stored = rows.circuit.stored_cells(wire)[places]
-        return stored if stored.dtype == object else integers.of_cells(stored)
-
-    cells = evaluate(term, len(places), cells_of)
-    return np.where(places < 0, 0, cells)
+    return np.where(places < 0, 0, rows.space.values_at(term, places))
 
 
 def one_row_of_each(numbers: Places, count: int) -> Places:

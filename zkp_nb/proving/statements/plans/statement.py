@@ -25,6 +25,7 @@ from zkp_nb.circuits.plans.floats.leeway import Arithmetic, leeway_of
 from zkp_nb.circuits.plans.floats.relative import TIGHT
 from zkp_nb.circuits.plans.lowering import Lowering, has_groups
 from zkp_nb.circuits.plans.ordering import OrderNotShown
+from zkp_nb.circuits.plans.shortcuts import SHORTCUTS_FORMAT, shortcuts_of
 from zkp_nb.circuits.plans.split_balances import split_balance
 from zkp_nb.circuits.plans.statement import PlanStatement, rounded_columns, table_fields
 from zkp_nb.circuits.programs.builder import Builder
@@ -89,18 +90,33 @@ def evaluated(
     elif is_scan:
         lowest = LATEST  # Its aggregates are several times cheaper.
 
-    def evaluate(widths: Sequence[int], *, withholds: bool) -> tuple[Circuit, int]:
+    def evaluate(widths: Sequence[int], *, withholds: bool, shortens: bool = False) -> tuple[Circuit, int]:
         try:
             return _evaluated(
-                plan, tables, output, lowest, widths, published_order, scans, withholds=withholds
+                plan,
+                tables,
+                output,
+                lowest,
+                widths,
+                published_order,
+                scans,
+                withholds=withholds,
+                shortens=shortens,
             )
         except TooManyConstraints:
             if version or lowest == LATEST:
                 raise
-        return _evaluated(plan, tables, output, LATEST, widths, 0, scans, withholds=withholds)
+        return _evaluated(
+            plan, tables, output, LATEST, widths, 0, scans, withholds=withholds, shortens=shortens
+        )
 
     if lowest < 3 or not settings.withholds_choices():
-        return evaluate(WIDTHS, withholds=False)
+        fitted = evaluate(WIDTHS, withholds=False, shortens=lowest > 2 and _allows_shortcuts(tables))
+        if shortcuts_of(fitted[0]).taken and _is_loose(fitted[0]):  # They must not cost a step its exactness.
+            with suppress(StatementError):
+                plain = evaluate(WIDTHS, withholds=False)
+                return fitted if _is_loose(plain[0]) else plain
+        return fitted
     # Where the defaults leave too little room or precision they are dropped, and every choice is a deviation.
     try:
         try:
@@ -123,6 +139,16 @@ def needs_tight_windows(plan: Plan, tables: Mapping[str, BoundTable]) -> bool:
     return is_large and not settings.hides_magnitudes() and largest in distinct_nodes([plan])
 
 
+def _allows_shortcuts(tables: Mapping[str, BoundTable]) -> bool:
+    """Whether the project's ledger and prover read them, and nothing restricts the form of the proof.
+
+    They add choices that depend on the data and on the plan's constants, so a method and an answer never take one.
+    """
+    is_free = not (settings.is_strict() or settings.hides_magnitudes() or settings.is_over_partitions())
+    is_readable = any(table._newest_format >= SHORTCUTS_FORMAT for table in tables.values())
+    return is_free and is_readable and settings.max_proof() == MAX_LARGE_PROOF
+
+
 def _is_loose(circuit: Circuit) -> bool:
     """Whether it has a margin or a tolerance that can make its step weak."""
     leeway = leeway_of(circuit)
@@ -131,7 +157,7 @@ def _is_loose(circuit: Circuit) -> bool:
 
 def _evaluated(
     plan: Plan, tables: Mapping[str, BoundTable], output: BoundTable, version: Version, widths: Sequence[int],
-    published_order: int, scans: Scans, *, withholds: bool,
+    published_order: int, scans: Scans, *, withholds: bool, shortens: bool,
 ) -> tuple[Circuit, int]:  # fmt: skip
     builder = Builder(records_of(*tables.values(), output))
     sources = {name: builder.table(each.dataset_id, may_be_empty=True) for name, each in tables.items()}
@@ -141,7 +167,9 @@ def _evaluated(
     assumes_float32 = False
     is_large = not withholds and any(each.n_rows >= compact.LARGE for each in data.values())
 
-    def lowered(width: int, arithmetic: Arithmetic | None, *, allows_compact: bool) -> tuple[Circuit, int]:
+    def lowered(
+        width: int, arithmetic: Arithmetic | None, *, allows_compact: bool, allows_shortcuts: bool
+    ) -> tuple[Circuit, int]:
         nonlocal circuit, published_order
         circuit = Circuit(width, tables=data, version=version)
         circuit.hides_magnitudes = version > 1 and settings.hides_magnitudes()
@@ -150,6 +178,7 @@ def _evaluated(
         circuit.published_order, circuit.scans = published_order, scans if version > 3 else "all"
         if withholds:
             circuit.withhold_choices(output.table.n_rows, len(output.table.columns))
+        shortcuts_of(circuit).are_allowed = allows_shortcuts
         leeway = leeway_of(circuit)
         leeway.follow(arithmetic)
         leeway.allows_compact = allows_compact
@@ -158,17 +187,21 @@ def _evaluated(
             return circuit, Lowering(circuit, plan, sources, output.source).run()
         except OrderNotShown:
             published_order = 0
-            return lowered(width, arithmetic, allows_compact=allows_compact)
         except StatementError:
-            if not leeway.is_compact:
+            # The gadgets for large tables are less precise, and assume that rows keep their positions.
+            if shortcuts_of(circuit).taken:
+                allows_shortcuts = False
+            elif leeway.is_compact:
+                allows_compact = False
+            else:
                 raise
-        # The gadgets for large tables are less precise, and assume that rows keep their positions.
-        return lowered(width, arithmetic, allows_compact=False)
+        return lowered(width, arithmetic, allows_compact=allows_compact, allows_shortcuts=allows_shortcuts)
 
     def following(arithmetic: Arithmetic | None) -> tuple[Circuit, int]:
         for width in widths:
             try:
-                return lowered(width, arithmetic, allows_compact=is_large and width == WIDTHS[0])
+                allows_compact = is_large and width == WIDTHS[0]
+                return lowered(width, arithmetic, allows_compact=allows_compact, allows_shortcuts=shortens)
             except TooNarrow:
                 if width == widths[-1]:
                     raise
@@ -229,6 +262,8 @@ class Evaluation(NamedTuple):
             "withholds_choices": circuit.withholds_choices, "strict": circuit.is_strict,
             "published_order": circuit.published_order, "scans": circuit.scans,
         }  # fmt: skip
+        if taken := shortcuts_of(circuit).taken:
+            fields["shortcuts"] = tuple(taken)
         if circuit.has_tight_windows:
             fields["tight_windows"] = True
         if circuit.version > 3 and max_proof < MAX_LARGE_PROOF:
@@ -256,6 +291,7 @@ def evaluation_of(plan: Plan, tables: Mapping[str, BoundTable], output: BoundTab
         settings.is_over_partitions(),
         settings.shares_proofs(),
         settings.max_proof(),
+        _allows_shortcuts(tables),
     )
     asked = plan, inputs, [*map(ids.index, ids)], options
     known = _EVALUATED.get(output.table)
