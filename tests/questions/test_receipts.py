@@ -32,7 +32,8 @@ ARTICLE = [READ, "print(staff.groupby('sex').pay.mean())"]
 QUERY = """SELECT sex, sum(pay) s, count(*) FILTER (pay >= 102) a, count(*) FILTER (pay >= 103) b
 FROM staff WHERE pay >= 101 GROUP BY sex"""
 TIME = re.compile(r"\d{4}-\d\d-\d\dT[\d:]+Z")
-RANDOM = re.compile(r"[\w+/=-]{16,}")
+RANDOM = re.compile(r"(?=[\d+/=-]*[a-zA-Z])[a-zA-Z\d+/=-]{16,}")
+"""A long word with a letter: hexadecimal, base64, or an id. Names of fields have underscores, or are shorter."""
 
 
 def twin_tables(draw):
@@ -66,10 +67,7 @@ def without_randomness(part):
     if isinstance(part, list):
         return [without_randomness(item) for item in part]
     if isinstance(part, str):
-        is_random = lambda word: re.search(r"\d", word) and re.search("[a-zA-Z]", word)  # noqa: E731
-        return RANDOM.sub(
-            lambda word: str(len(word[0])) if is_random(word[0]) else word[0], TIME.sub("", part)
-        )
+        return RANDOM.sub(lambda word: str(len(word[0])), TIME.sub("", part))
     return part
 
 
