@@ -1,6 +1,7 @@
 """An author with a modified program, or a signer who made the setup, tries to get a trail confirmed."""
 
 import base64
+import json
 from contextlib import closing, contextmanager
 from pathlib import Path
 from unittest.mock import patch
@@ -27,6 +28,8 @@ from zkp_nb.proving import LocalProver, ceremony
 from zkp_nb.proving.remote import RemoteProver
 from zkp_nb.server import create_app
 from zkp_nb.verification.openings import Opening, cast_to_record, opened_table
+from zkp_nb.views.markup import to_html
+from zkp_nb.views.verdicts import audit_view
 
 TRACK = "%zkp_track on"
 
@@ -134,6 +137,44 @@ def test_values_typed_in_an_exact_step(signed, cells, column):
     audit = check("out.html", signed.editor)
     assert first_line(audit).endswith(f"The author's own numbers or text are in `{column}`.")
     assert audit._requiring(["all-signed"]).status == "failed"
+
+
+def test_a_second_derivation_that_types_what_the_first_leaves_unproven(signed):
+    unproven = (
+        "import zlib\nout = staff.assign(pay=[99_000 + zlib.crc32(bytes([age])) * 0 for age in staff.age])"
+    )
+    trails_of(unproven, 'out.zkp.save_trail("first")', "out = staff.assign(pay=99_000)", names=["out"])
+    assert check("first.html", signed.editor).verdict == "unconfirmed"
+    assert len(parts_of("out.html")[1]) == 2
+    assert first_line(check("out.html", signed.editor)).endswith("numbers or text are in `pay`.")
+
+
+def test_facts_about_a_table_outside_the_trail_are_shown_nowhere(signed):
+    with kernel(TRACK, READ, "up = staff.assign(pay=77_777)") as notebook:
+        foreign = notebook.run("[up.zkp.prove(), up.zkp.prove(zkp.mean('pay'))]")
+        manifest, receipts = parts_of("older.html")
+        enclosed = [*receipts, *(receipt.file for receipt in foreign)]
+        audit = check(sealed_trail(manifest.frame, enclosed, manifest.statements), signed.editor)
+        card = notebook.shell.display_formatter.format(audit)[0]["text/html"]
+    assert audit.verdict == "confirmed"
+    assert "77,777" in str(foreign[1])
+    for shown in (str(audit), json.dumps(audit.to_json()), to_html(audit_view(audit)), card):
+        assert "77,777" not in shown
+
+
+def test_a_rounding_error_that_a_later_step_magnifies(signed):
+    root = "rooted = staff.assign(root=staff.age**0.5)"
+    trails_of(root, "out = rooted.assign(pay=rooted.pay.where(rooted.root > 5.5))", names=["out"])
+    audit = check("out.html", signed.editor)
+    assert "rounding errors that change `pay` by any amount" in first_line(audit)
+    assert audit._requiring(["all-signed"]).status == "failed"
+
+
+def test_exchanged_columns_and_repeated_rows_get_a_note(signed):
+    exchanged = 'swapped = staff.rename(columns={"age": "pay", "pay": "age"})'
+    trails_of(exchanged, "twice = pd.concat([staff, staff[staff.age > 50]])", names=["swapped", "twice"])
+    assert "the values of `pay` and `age`." in check("swapped.html", signed.editor).summary
+    assert "the values of `team`, `age` and `pay`." in check("twice.html", signed.editor).summary
 
 
 def test_rows_dropped_by_their_labels_are_called_the_authors_choice(signed):

@@ -91,8 +91,8 @@ def test_the_first_line_names_the_authors_numbers_and_a_reader_can_refuse_them(s
     lines = [*audit.lines()]
     assert any(line.startswith("◐ With the author's numbers: The sum of month") for line in lines)
     assert any(line.startswith("○ Proven after the steps: The sum of age") for line in lines)
-    assert audit._requiring(["all-signed"]).status == "failed"
-    required = ["--signer", signed.editor, "--require", "custodian"]
+    required = ["--signer", signed.editor, "--require", "all-signed"]
+    assert run_check("monthly.html", *required).return_value == 1
     assert run_check("older.html", *required).return_value == 0
     assert run_check("older.html", *required, "--require", "public-setup").return_value == 1
 
@@ -128,6 +128,13 @@ def test_a_domain_confirms_it_until_the_signer_withdraws_by_naming_the_trail(sig
     audit = check("older.html", site.domain, signed.editor)
     assert audit.status == "failed"
     assert "withdrew its signature" in first_line(audit)
+
+
+def test_a_readers_report_has_their_verdict_and_is_still_the_trail(signed):
+    assert run_check("older.html", "--signer", signed.editor, "--report", "checked").return_value == 0
+    assert "Confirmed by the report" in words_of("checked.html")
+    assert check("checked.html", signed.editor).verdict == "confirmed"
+    assert check("checked.html").verdict == "draft"
 
 
 def test_a_damaged_manifest_is_refused(signed):

@@ -239,7 +239,7 @@ def check(
     The trail of a frame, from df.zkp.save_trail, needs no --method. It is confirmed by its --signer.
     """
     from zkp_nb.cli.step_output import check_lines, next_step_after_check
-    from zkp_nb.cli.trails import trail_lines
+    from zkp_nb.cli.trails import print_trail
     from zkp_nb.verification.auditing import PolicyError
     from zkp_nb.verification.auditing.requirements import with_requirements
     from zkp_nb.verification.register.links import is_link
@@ -265,10 +265,9 @@ def check(
         say(f"Error: {error}", err=True)
         return click.UsageError.exit_code
     if isinstance(checked, TrailAudit):
-        trail = checked._requiring(requirements)
         if notebook:
             say(f"{notebook} was not written, since a trail has no notebook.", err=True)
-        return print_audit(trail, report=report, as_json=as_json, lines=trail_lines(trail, details=details))
+        return print_trail(checked._requiring(requirements), report, details=details, as_json=as_json)
     checked = with_requirements(checked, requirements)
     exit_code = print_audit(
         checked, report=report, as_json=as_json, lines=check_lines(checked, details=details)

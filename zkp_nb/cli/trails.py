@@ -3,11 +3,26 @@
 from __future__ import annotations
 
 from collections.abc import Iterator
+from pathlib import Path
 
+from zkp_nb.cli.audit import print_audit
+from zkp_nb.cli.output import say
+from zkp_nb.util.files import save
 from zkp_nb.verification.trails.verdict import TrailAudit
 
 
-def trail_lines(audit: TrailAudit, *, details: bool) -> Iterator[str]:
+def print_trail(audit: TrailAudit, report: Path | None, *, details: bool, as_json: bool) -> int:
+    """Prints the verdict, writes a report if one is asked for, and returns the exit code."""
+    if report is not None:
+        from zkp_nb.views.trail import trail_report
+
+        say(
+            f"Wrote {save(report, '.html', trail_report(audit, is_readers=True), 'The report')}.", err=as_json
+        )
+    return print_audit(audit, as_json=as_json, lines=_trail_lines(audit, details=details))
+
+
+def _trail_lines(audit: TrailAudit, *, details: bool) -> Iterator[str]:
     """Yields all that comes before the verdict. That names the first failure, so only further ones are listed."""
     if details:
         yield from audit.lines()

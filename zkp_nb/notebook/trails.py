@@ -117,7 +117,8 @@ def _lacks_step(project: Project, dataset: Dataset, frame: object) -> bool:
     parents = [parent for parent in project.parentage.parents_in_code(variable) if parent != dataset.id]
     if not (parents or project.parentage.is_derived(variable)):
         return False
-    has_step = bool(project.ledger.find(dataset.id, ("outputs",)))
+    steps = (logged.entry for logged in project.ledger.find(dataset.id, ("outputs",)))
+    has_step = any(project._setups.may_rely_on(step, dataset.record.srs_id) for step in steps)
     return not has_step or project.workspace.is_outdated(dataset.record, parents)
 
 

@@ -50,9 +50,11 @@ def _trace_bundle(trace: Trace) -> Bundle:
 
 
 def _audit_bundle(audit: Audit) -> Bundle:
+    from zkp_nb.verification.trails.verdict import TrailAudit
     from zkp_nb.views.report import audit_bundle
+    from zkp_nb.views.trail import trail_bundle
 
-    return audit_bundle(audit)
+    return trail_bundle(audit) if isinstance(audit, TrailAudit) else audit_bundle(audit)
 
 
 def _party_bundle(function: str, shown: object) -> Bundle:

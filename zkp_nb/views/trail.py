@@ -16,7 +16,7 @@ from zkp_nb.verification.provenance import Table
 from zkp_nb.verification.trails.course import step_title
 from zkp_nb.verification.trails.verdict import TrailAudit
 from zkp_nb.views import report
-from zkp_nb.views.cards import quiet, warnings
+from zkp_nb.views.cards import Bundle, card, quiet, warnings
 from zkp_nb.views.frontpage import next_steps, words_banner
 from zkp_nb.views.markup import Content, bullets, element, folded, prose, table, to_html
 from zkp_nb.views.published import all_values, key_line
@@ -27,17 +27,25 @@ _WHAT_A_READER_DOES: Final = (
     "whoever sent you this. It works offline.",
     "Drop this HTML file on it. If you have the data and their `.opening` file, drop those too.",
 )
+_ALL_CLAIMS: Final = "This is all that the receipts state. A verdict covers only the steps and figures above."
 _ADD_THE_SIGNER: Final = "Enter the signer's key, which you get from the signer."
 
 
-def trail_report(audit: TrailAudit) -> bytes:
-    """Returns the HTML file of a trail, which holds its receipts and its seal."""
+def trail_report(audit: TrailAudit, *, is_readers: bool = False) -> bytes:
+    """Returns the HTML file of a trail, which holds its receipts and its seal.
+
+    Args:
+        is_readers: a reader writes it, with their verdict in place of the author's claim.
+    """
     audit = report.for_others(audit)
     trace = audit.trace
     title = f"The trail of {without_ticks(trace.names.get(audit._manifest.frame, 'a frame'))}"
     written = f"Written on {datetime.now(UTC):%Y-%m-%d at %H:%M} UTC by zkp-nb {package_version()}"
     claim = Words("unconfirmed", "…", f"Not yet checked. The author says: {audit._claim}")
-    header = to_html(element("h1", title), quiet([written]), words_banner("unconfirmed", claim))
+    banner = words_banner("unconfirmed", claim)
+    if is_readers:
+        banner = words_banner(audit.status, audit._words("report"), is_open=True)
+    header = to_html(element("h1", title), quiet([written]), banner)
     manifest = element("span", data_trail=base64.b64encode(audit._manifest.canonical()).decode())
     sections = {
         "Lineage": report._picture(trace, _signers(audit))[0],
@@ -46,7 +54,7 @@ def trail_report(audit: TrailAudit) -> bytes:
         "Signatures": to_html(_statements(audit)),
         "Check it yourself": to_html(_how_to_check(audit)),
         "What is disclosed": to_html(report._disclosed(trace)),
-        "Claims and results": to_html(report.claims_and_results(trace)),
+        "Claims and results": to_html(quiet([_ALL_CLAIMS]), report.claims_and_results(trace)),
         "Who and when": to_html(report._who_and_when(audit)),
         "Receipts": to_html(report._receipts(trace), manifest),
     }
@@ -80,6 +88,11 @@ def _signers(audit: TrailAudit) -> dict[str, list[str]]:
     for statement in (signature.statement for signature in audit._signed.signatures):
         signers.setdefault(statement.dataset, []).append(statement.domain or statement.key_name)
     return signers
+
+
+def trail_bundle(audit: TrailAudit) -> Bundle:
+    """Returns the card of a checked trail."""
+    return {"text/plain": str(audit), "text/html": card(trail_view(audit, "card"))}
 
 
 def _steps(audit: TrailAudit) -> Content:

@@ -19,7 +19,10 @@ _LABEL_FIELDS: Final = {"labelled-concat": "into", "melt": "variable"}
 
 
 def authors_parts(steps: Sequence[ProvenanceEdge], records: Records) -> dict[str, AuthorsPart]:
-    """Returns what the author has put into each table that these steps make, given parents first."""
+    """Returns what the author has put into each table that these steps make, given parents first.
+
+    They are the one derivation of each table by which the frame is judged exact, so no other step matters.
+    """
     parts: dict[str, AuthorsPart] = {}
     for step in steps:
         statement = step.statement

@@ -6,11 +6,11 @@ The author's own numbers or text are in 'pay'.
 
 from __future__ import annotations
 
-from collections.abc import Iterator, Sequence
+from collections.abc import Iterator, Mapping, Sequence
 from dataclasses import dataclass, replace
 from typing import Any, Final
 
-from zkp_nb.circuits.freedom import UNLIMITED
+from zkp_nb.circuits.freedom import UNLIMITED, Bound
 from zkp_nb.circuits.naming import fence
 from zkp_nb.circuits.wording import first_few, listed, rows_text
 from zkp_nb.formats.trails import TrailManifest
@@ -66,7 +66,7 @@ class TrailAudit(Audit):
         course = self._course
         tone: Tone
         if self.status == "confirmed":
-            tone = "vouched" if course.typed_columns or course.picks_rows else "confirmed"
+            tone = "vouched" if _reservations(course) else "confirmed"
             status = "Confirmed by the report's writer." if medium == "report" else "Confirmed."
             basis = [_who_signed([signature for signature in self._signed.signatures if signature.counts])]
         else:
@@ -79,25 +79,18 @@ class TrailAudit(Audit):
             status,
             course.origin,
             *basis,
-            _picked_sentence(course),
-            _typed_sentence(course),
+            *_reservations(course),
             is_frame,
         ]
-        return Words(tone, SHAPES[tone], " ".join(filter(None, sentences)), tuple(self._notes(course)))
+        return Words(
+            tone, SHAPES[tone], " ".join(filter(None, sentences)), tuple(self._notes(course, medium))
+        )
 
-    def _notes(self, course: Course) -> Iterator[Note]:
+    def _notes(self, course: Course, medium: Medium) -> Iterator[Note]:
         signed = self._signed
         if course.changed_columns and not course.gap:
             names = listed(first_few([*map(fence, course.changed_columns)], _MAX_NAMES))
             yield Note(f"The steps calculate, rename or repeat the values of {names}.", "changed columns")
-        if course.loose_bounds and not course.gap:
-            errors = [
-                f"{fence(name)} {'without a limit' if bound == UNLIMITED else f'by {bound}'}"
-                for name, bound in course.loose_bounds.items()
-            ]
-            yield Note(
-                f"Rounding lets values be off: {listed(first_few(errors, _MAX_NAMES))}.", "rounded values"
-            )
         yield from (Note(signature.sentence) for signature in signed.signatures if signature.is_known)
         if any(signature.counts for signature in signed.signatures):
             yield Note(SCOPE)
@@ -109,7 +102,7 @@ class TrailAudit(Audit):
             )
         if any(signature.counts and not signature.domain for signature in signed.signatures):
             yield Note("You gave a signer's key and not their domain, so a withdrawal would not show.")
-        if signed.unknown_signers:
+        if signed.unknown_signers and medium == "terminal":  # Elsewhere it stands below the verdict.
             yield Note(signed.unknown_signers)
         for finding in self.findings:
             if finding.waived or finding.rule == "unchecked":
@@ -128,8 +121,7 @@ class TrailAudit(Audit):
             _who_signed([signature._replace(domain=signature.statement.domain) for signature in signatures]),
             *(finding.detail for finding in self.failures if finding.rule == "lineage"),
             f"Nobody has signed {listed(unsigned)}." if unsigned else "",
-            _picked_sentence(course),
-            _typed_sentence(course),
+            *_reservations(course),
         ]
         return " ".join(filter(None, sentences))
 
@@ -154,12 +146,13 @@ class TrailAudit(Audit):
             return self
         unproven = self._course.gap
         unsigned = "A source has no signer whom you gave." if self._unsigned_sources() else ""
+        unlimited = {name: bound for name, bound in self._course.loose_bounds.items() if bound == UNLIMITED}
         shortfalls = {
             "public-setup": "" if self._is_public else "The trusted setup is not the public one.",
             "custodian": unsigned,
             "no-prepared-data": unproven,
             "all-results": unproven,
-            "all-signed": unsigned or _typed_sentence(self._course),
+            "all-signed": unsigned or _typed_sentence(self._course) or _error_sentence(unlimited),
         }
         failures = [
             Finding("required", False, f"You require {requirement}. {shortfalls[requirement]}")
@@ -195,7 +188,10 @@ class TrailAudit(Audit):
         yield from map(str, self.findings)
 
     def to_json(self) -> dict[str, Any]:
-        """Returns the audit as JSON values, with the field `trail`."""
+        """Returns the audit as JSON values, with the field `trail`.
+
+        Its `results` are empty, since the receipts may state facts that the verdict does not cover.
+        """
         trail: dict[str, object] = {"frame": self._manifest.frame}
         if self._course and self.status != "failed":
             course = self._course
@@ -209,9 +205,17 @@ class TrailAudit(Audit):
                 "typed_rows": bool(course.typed_rows),
                 "typed_columns": list(course.typed_columns),
                 "changed_columns": list(course.changed_columns),
+                "approximate_columns": list(course.loose_bounds),
+                "picks_rows": course.picks_rows,
+                "figures": [
+                    {"sentence": figure.sentence, "mark": self._mark_of(figure)[2:]}
+                    for figure in course.figures
+                ],
                 "file": self._file or None,
             }
-        return super().to_json() | ({"draft": True} if self.is_draft else {}) | {"trail": trail}
+        return (
+            super().to_json() | ({"draft": True} if self.is_draft else {}) | {"results": [], "trail": trail}
+        )
 
 
 def _who_signed(signatures: Sequence[DatasetSignature]) -> str:
@@ -224,8 +228,20 @@ def _who_signed(signatures: Sequence[DatasetSignature]) -> str:
     )
 
 
-def _picked_sentence(course: Course) -> str:
-    return "The author chose some rows by their positions." if course.picks_rows else ""
+def _reservations(course: Course) -> list[str]:
+    """What the author could decide although every step is exact."""
+    picked = "The author chose some rows by their positions." if course.picks_rows else ""
+    loose = "" if course.gap else _error_sentence(course.loose_bounds)
+    return [*filter(None, [picked, loose, _typed_sentence(course)])]
+
+
+def _error_sentence(bounds: Mapping[str, Bound]) -> str:
+    """A later step can magnify what an earlier one lets the prover round, until the author chooses the values."""
+    errors = [
+        f"{fence(name)} {'by any amount' if bound == UNLIMITED else f'by {bound}'}"
+        for name, bound in bounds.items()
+    ]
+    return f"The proofs allow rounding errors that change {listed(errors)}." if errors else ""
 
 
 def _typed_sentence(course: Course) -> str:
