@@ -12,7 +12,7 @@ exclude_docs: |
 theme:
   name: material
   font: false
-  features: [navigation.sections, navigation.top, content.code.copy, toc.follow]
+  features: [navigation.top, content.code.copy, toc.follow]
   palette:
     - media: "(prefers-color-scheme: light)"
       scheme: default
@@ -48,136 +48,128 @@ markdown_extensions:
   - pymdownx.superfences
 validation:
   anchors: warn
+not_in_nav: |
+  tutorials/*.md
+  reference/changes-in-0.2.md
 nav:
   - Home: index.md
   - Check in your browser: check-receipts.html
   - Tutorials:
-      - tutorials/00-a-signed-story.md
-      - tutorials/01-first-proof.md
-      - tutorials/02-tracking.md
-      - tutorials/03-preparing-data.md
-      - tutorials/04-train-and-test.md
-      - tutorials/05-an-auditor.md
-      - tutorials/06-a-shared-server.md
-      - tutorials/07-the-catalogue.md
-      - tutorials/08-a-failover.md
-      - tutorials/09-from-data-to-audit.md
-      - tutorials/10-a-pay-gap.md
-      - tutorials/11-a-confirmed-notebook.md
-      - tutorials/12-prepared-data.md
-      - tutorials/13-answer-a-question.md
-      - tutorials/14-marks.md
-      - tutorials/15-explore-a-table.md
-  - Your own work:
-      - publishing.md
-      - sites.md
-      - signers.md
-      - trails.md
+      - tutorials/00-a-frames-trail.md
+      - tutorials/01-a-signed-story.md
+      - All tutorials: tutorials/index.md
+  - Prove where a frame came from:
       - notebook.md
-      - models.md
+      - trails.md
       - disclosure.md
       - large-tables.md
+      - models.md
       - integrations.md
-  - With other parties:
+  - Publish a story:
+      - publishing.md
+      - sites.md
+  - Sign or check someone's work:
+      - signers.md
+      - audit.md
+  - Agree on a method:
       - four-steps.md
       - methods.md
       - standard-methods.md
       - custodians.md
-      - audit.md
       - register.md
-      - ceremony.md
-  - Operate:
+  - Run a server:
       - server.md
       - deployment.md
       - backups.md
       - regions.md
+      - ceremony.md
   - Reference:
       - supported.md
       - reference/operations.md
       - tables.md
+      - catalogue.md
       - reference/policy.md
+      - reference/commands.md
+      - reference/python.md
       - benchmarks.md
       - compatibility.md
-      - reference/changes-in-0.2.md
-      - reference/commands.md
-      - catalogue.md
-      - reference/python.md
       - security.md
-  - Specification of the proofs:
-      - specification/terms.md
-      - specification/cryptographic-audit.md
-      - specification/argument.md
-      - specification/encodings.md
-      - specification/programs.md
-      - specification/statements.md
-      - specification/plans.md
-      - specification/methods.md
-      - specification/shown-results.md
-      - specification/explored-tables.md
-      - specification/prepared-data.md
-      - specification/row-counts.md
-      - specification/kept-datasets.md
-      - specification/key-backups.md
-      - specification/signed-datasets.md
-      - specification/trails.md
-      - specification/questions.md
-      - specification/privacy-review.md
-      - specification/output-rules.md
-      - specification/custody.md
-      - specification/register.md
-      - specification/bundles.md
-      - specification/padding.md
-      - specification/operations.md
-      - specification/meaning.md
-      - specification/conditions.md
-      - specification/scans.md
-      - specification/shared-circuits.md
-      - specification/strict.md
-      - specification/floats.md
-      - specification/shortcuts.md
-      - specification/distributions.md
-      - specification/trees.md
-      - specification/regression.md
-      - specification/training.md
-      - specification/strings.md
-      - specification/facts.md
-      - specification/row-operations.md
-      - specification/column-operations.md
-      - specification/aggregates.md
-      - specification/joins.md
-      - specification/partitions.md
-      - specification/exactness.md
-      - specification/type-safety.md
-      - specification/openings.md
-      - specification/ceremonies.md
-      - specification/soundness.md
-      - specification/kinds.md
-      - specification/public-values.md
-  - Specification of formats and tools:
-      - specification/versions.md
-      - specification/cells.md
-      - specification/receipts.md
-      - specification/log.md
-      - specification/audits.md
-      - specification/compiler.md
-      - specification/standard-methods.md
-      - specification/views.md
-      - specification/published-files.md
-      - specification/recorded-steps.md
-      - specification/sql.md
-      - specification/file-formats.md
-      - specification/table-formats.md
-      - specification/exports.md
-      - specification/workers.md
-      - specification/http-api.md
-      - specification/stack.md
-      - specification/telemetry.md
-  - Retired specification:
-      - specification/retired/index.md
-      - specification/retired/columns.md
-      - specification/retired/windows.md
-      - specification/retired/tables.md
   - Development:
       - Architecture: architecture.md
       - Contributing: contributing.md
       - Changelog: changes.md
+  - Specification:
+      - Proofs:
+          - specification/terms.md
+          - specification/cryptographic-audit.md
+          - specification/argument.md
+          - specification/encodings.md
+          - specification/programs.md
+          - specification/statements.md
+          - specification/plans.md
+          - specification/methods.md
+          - specification/shown-results.md
+          - specification/explored-tables.md
+          - specification/prepared-data.md
+          - specification/row-counts.md
+          - specification/kept-datasets.md
+          - specification/key-backups.md
+          - specification/signed-datasets.md
+          - specification/trails.md
+          - specification/questions.md
+          - specification/privacy-review.md
+          - specification/output-rules.md
+          - specification/custody.md
+          - specification/register.md
+          - specification/bundles.md
+          - specification/padding.md
+          - specification/operations.md
+          - specification/meaning.md
+          - specification/conditions.md
+          - specification/scans.md
+          - specification/shared-circuits.md
+          - specification/strict.md
+          - specification/floats.md
+          - specification/shortcuts.md
+          - specification/distributions.md
+          - specification/trees.md
+          - specification/regression.md
+          - specification/training.md
+          - specification/strings.md
+          - specification/facts.md
+          - specification/row-operations.md
+          - specification/column-operations.md
+          - specification/aggregates.md
+          - specification/joins.md
+          - specification/partitions.md
+          - specification/exactness.md
+          - specification/type-safety.md
+          - specification/openings.md
+          - specification/ceremonies.md
+          - specification/soundness.md
+          - specification/kinds.md
+          - specification/public-values.md
+      - Formats and tools:
+          - specification/versions.md
+          - specification/cells.md
+          - specification/receipts.md
+          - specification/log.md
+          - specification/audits.md
+          - specification/compiler.md
+          - specification/standard-methods.md
+          - specification/views.md
+          - specification/published-files.md
+          - specification/recorded-steps.md
+          - specification/sql.md
+          - specification/file-formats.md
+          - specification/table-formats.md
+          - specification/exports.md
+          - specification/workers.md
+          - specification/http-api.md
+          - specification/stack.md
+          - specification/telemetry.md
+      - Retired:
+          - specification/retired/index.md
+          - specification/retired/columns.md
+          - specification/retired/windows.md
+          - specification/retired/tables.md

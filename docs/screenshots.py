@@ -190,28 +190,6 @@ def take_confirmed(browser: Browser) -> None:
         save_both_themes(view, IMAGES / "confirmed")
 
 
-def take_story(browser: Browser) -> None:
-    """Opens the page of `zkp demo`, as a reader who has the editor's key."""
-    from zkp_nb import check_result
-    from zkp_nb.cli.demo import run_demo
-
-    assert run_demo(Path("story")) == 0
-    method = check_result("story/punctuality.result").method
-    assert method
-    (statement,) = method.sources["departures"].signatures
-    view = browser.new_page(viewport={"width": 900, "height": 720})
-    view.goto(Path("story/punctuality.result.html").absolute().as_uri())
-    enter = (
-        "(field, key) => { field.value = key; field.dispatchEvent(new Event('input', { bubbles: true })); }"
-    )
-    view.locator("#signer").evaluate(enter, statement.key)
-    view.locator(".zkp-signatures q").wait_for(timeout=240_000)
-    view.emulate_media(color_scheme="light")
-    view.screenshot(path=IMAGES / "story-light.png")
-    view.emulate_media(color_scheme="dark")
-    view.screenshot(path=IMAGES / "story-dark.png")
-
-
 def take_cards(browser: Browser) -> None:
     """Takes the graph, the card and the report."""
     graph, receipt, report = session()
@@ -239,7 +217,6 @@ def take_cards(browser: Browser) -> None:
 
 
 PICTURES = {
-    "story": take_story,
     "notebook": take_notebook,
     "marks": take_marks,
     "panel": take_panel,

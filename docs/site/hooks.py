@@ -43,6 +43,7 @@ def on_page_markdown(markdown: str, *, page: Any, **_: Any) -> str:
     up = "../" * depth
     for source, target in {**PAGES, "README.md": "index.md"}.items():
         markdown = re.sub(rf"\]\((?:\.\./)*{re.escape(source)}", f"]({up}{target}", markdown)
+    markdown = re.sub(r"\]\((?:\.\./)+notebooks/([\w-]+)\.ipynb\)", rf"]({up}tutorials/\1.md)", markdown)
     # Folders of the repository are no pages.
     return re.sub(r"\[([^\]]*)\]\((?:\.\./)*(?:notebooks|config|benchmarks)/?\)", r"\1", markdown)
 

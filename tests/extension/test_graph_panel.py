@@ -19,7 +19,7 @@ if TYPE_CHECKING:
 
 Shot = Callable[[str], None]
 
-TUTORIAL = Path(__file__).parents[2] / "notebooks" / "01-first-proof.ipynb"
+TUTORIAL = Path(__file__).parents[2] / "notebooks" / "16-claims-and-receipts.ipynb"
 """Milliseconds that a tutorial may take on a busy machine."""
 
 WATCH = """() => {

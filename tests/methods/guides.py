@@ -116,6 +116,9 @@ out.zkp.history()[-1].save("out.zkp")
 size = session.project().ledger.size
 """,
     ),
+    "index": Guide(
+        "zkp.check_result('older.html').verdict == 'draft'", "shutil.copy(ROOT / 'notebooks/staff.csv', '.')"
+    ),
     "integrations": Guide("zkp.trace(folder).came_from('adults', 'loans')"),
     "large-tables": Guide(
         """

@@ -8,6 +8,7 @@ import subprocess
 import sys
 from pathlib import Path
 
+import nbformat
 import pytest
 
 import zkp_nb as zkp
@@ -89,6 +90,27 @@ def test_the_first_cell_of_the_readme_gives_a_proof(notebook):
     assert receipt.verify().status == "proven"
     notebook.run('counts.zkp.publish("counts.csv")')
     assert zkp.verify("counts.csv.zkp").tables["df"] == receipt.verify().tables["df"]
+
+
+@pytest.mark.slow("methods")
+def test_the_readme_works_in_its_order(notebook, tmp_path, monkeypatch):
+    monkeypatch.setenv("ZKP_NB_CACHE", str(tmp_path / ".cache"))
+    monkeypatch.setenv("ZKP_NB_DATA", str(tmp_path / ".data"))
+    monkeypatch.delenv("ZKP_NB_SIGNING_KEY", raising=False)
+    shutil.copy(ROOT / "notebooks/staff.csv", ".")
+    _, _, prove, track, ask, sign, check, story, publish = (code for _, code in code_blocks("README.md"))
+    for cell in (prove, track, ask):
+        notebook.run(cell)
+    run_shell(sign, os.environ)
+    for cell in (prove, track):
+        notebook.run(cell)
+    run_shell(check, os.environ)
+    nbformat.write(nbformat.v4.new_notebook(cells=[nbformat.v4.new_code_cell(story)]), "story.ipynb")
+    run_shell(publish, os.environ)
+    story_id = zkp.check_result("story.result").method.agreement_id
+    editor = Path("editor.pub").read_text().strip()
+    assert zkp.check_result("story.result", story_id, signers=editor).verdict == "confirmed"
+    assert zkp.check_result("train.html", signers=editor).verdict == "confirmed"
 
 
 @pytest.mark.quick

@@ -21,7 +21,7 @@ pytestmark = pytest.mark.slow("server")
 NOTEBOOKS = Path(__file__).parents[2] / "notebooks"
 
 
-@pytest.mark.parametrize("notebook", ["01-first-proof", "02-tracking"])
+@pytest.mark.parametrize("notebook", ["16-claims-and-receipts", "02-tracking"])
 def test_a_tutorial_survives_the_death_of_its_server(
     running: Callable[..., RunningNode], tmp_path: Path, notebook: str
 ) -> None:
