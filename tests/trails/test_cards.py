@@ -109,3 +109,9 @@ def test_the_buttons_of_a_signed_trail(signed, tmp_path):
         notebook.run("rates = None")
         with pytest.raises(zkp.ZkpError, match="No variable holds"):
             request_signature_of(dataset_id)
+
+
+def test_a_merge_after_dropped_rows_is_a_step_of_its_own(tracked):
+    tracked.run("teams = pd.DataFrame({'team': ['north', 'south', 'west'], 'floor': [1, 2, 3]})")
+    tracked.run("joined = older.merge(teams, on='team', how='left')")
+    assert card_of(tracked, "joined")[0].endswith("by 3 steps, all exact.")

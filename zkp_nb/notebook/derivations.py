@@ -85,7 +85,7 @@ class FromCode:
             if self.must_be_whole:
                 raise PartlyTranslated from None
             raise
-        if self.must_be_whole and not any(reading.is_whole for reading in readings):
+        if self.must_be_whole and not any(reading.is_whole(inputs.tables) for reading in readings):
             raise PartlyTranslated
         return readings
 

@@ -16,7 +16,7 @@ from zkp_nb.circuits.operations.building import fresh_name
 from zkp_nb.circuits.statement import Statement
 from zkp_nb.circuits.wording import quoted
 from zkp_nb.errors import StatementError, StatementFalse, TableError
-from zkp_nb.formats.plan.expressions import Column, Expr, Literal, Opaque, distinct_nodes
+from zkp_nb.formats.plan.expressions import Column, Expr, Literal, Opaque, columns_of, distinct_nodes
 from zkp_nb.formats.plan.lineage import find_opaque, lineage_of
 from zkp_nb.formats.plan.operators import Named, Plan, Scan, names_of, tables_of, with_renamed_columns
 from zkp_nb.formats.plan.shuffles import free_numbering_plan
@@ -31,6 +31,7 @@ from zkp_nb.proving.planner.fitting import Planned
 from zkp_nb.proving.planner.hints import completed, composed
 from zkp_nb.proving.planner.rewriting import (
     column_names,
+    pruned,
     with_constants_from,
     with_ranked_flags,
     with_sorted_lists,
@@ -74,12 +75,13 @@ class Reading:
     masked: Masked | None = None
     weakness: str = ""
 
-    @property
-    def is_whole(self) -> bool:
-        """Whether it has no opaque expression."""
+    def is_whole(self, tables: Mapping[str, BoundTable]) -> bool:
+        """Whether its result depends on no opaque expression. Unused ones are common, such as unknown row labels."""
         result = self.result
         if isinstance(result, Result):
-            parts = [result.plan, *result.columns, *result.order]
+            needed = columns_of(*(part.expr for part in result.columns), *(key.expr for key in result.order))
+            schemas = {name: table.data_names for name, table in tables.items()}
+            parts = [pruned(result.plan, needed, schemas), *result.columns, *result.order]
         else:
             parts = [result]
         return not any(isinstance(node, Opaque) for node in distinct_nodes(parts))
