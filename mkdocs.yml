@@ -111,6 +111,7 @@ nav:
           - specification/shown-results.md
           - specification/explored-tables.md
           - specification/prepared-data.md
+          - specification/result-lines.md
           - specification/row-counts.md
           - specification/kept-datasets.md
           - specification/key-backups.md

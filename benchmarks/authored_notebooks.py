@@ -54,10 +54,14 @@ import zkp_nb as zkp
 from zkp_nb.errors import ZkpError
 from zkp_nb.formats.methods.document import output_name
 from zkp_nb.formats.methods.gaps import IS_INPUT_TABLE
+from zkp_nb.methods.marks.finishing import MarkedNotebook
 from zkp_nb.methods.marks.mark import Mark
 from zkp_nb.parties.publication.preparing import prepare
 from zkp_nb.parties.publication.publishing import publish
 from zkp_nb.verification.output_files.shown_tables import ShownTable
+from zkp_nb.verification.prepared import prepared_results
+from zkp_nb.verification.result_lines import ResultLines
+from zkp_nb.verification.row_flow import RowFlow
 from zkp_nb.verification.shown_cells import Passage, ShownNotebook
 
 PROVEN_STATES: Final = ("confirmable", "prepared")
@@ -84,6 +88,7 @@ def publish_notebook(job: Path, work: Path, options: argparse.Namespace) -> Outc
         publication = prepare(path, is_attended=not options.yes)
         marks = publication.marked.marks
         (work / "marks.log").write_text("\n".join(map(str, marks)), encoding="utf-8")
+        outcome.notes.append(count_ticks(publication.marked))
         if options.marks_only:
             count_marked(marks, labels, outcome)
             return outcome
@@ -158,6 +163,24 @@ def count_marked(marks: Sequence[Mark], labels: Sequence[int], outcome: Outcome)
         outcome.confirmed += confirmable
         outcome.prepared += prepared
         outcome.input_tables += tables
+
+
+def count_ticks(marked: MarkedNotebook) -> str:
+    """Says how many of the proven results that have figures get the tick, and how many the author's mark."""
+    assert marked.method
+    assert marked.method.notebook
+    method = marked.method.model_copy(update={"author_vouches": True})
+    lines = ResultLines(RowFlow(method, {name: table.record for name, table in marked.tables.items()}))
+    prepared = prepared_results(method)
+    grades = {
+        result.name: lines.of_result(result).grade
+        for result in marked.method.notebook.results()
+        if result.outputs
+    }
+    ticks = sum(grade == "complete" and name not in prepared for name, grade in grades.items())
+    counts = Counter(grades.values())
+    proven = len(grades) - counts["text"]
+    return f"Of {proven} proven results, {ticks} have the tick, and {counts['typed']} the author's mark."
 
 
 def disagreements(marks: Sequence[Mark], shown: ShownNotebook, visible: set[str]) -> Iterator[str]:

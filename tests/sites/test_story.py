@@ -50,7 +50,10 @@ def test_the_first_link_leads_to_the_correction(story, capsys):
     checked = json.loads(capsys.readouterr().out)
     assert (checked["verdict"], checked["edition"]["number"]) == ("draft", 2)
     assert not checked["edition"]["changes"]["same_steps"]
-    assert f"dated {checked['ledger']['history']['time'][:10]}" in check(story.first.link, capsys)[1]
+    said = check(story.first.link, capsys)[1]
+    assert f"dated {checked['ledger']['history']['time'][:10]}" in said
+    assert "which is only the author's word" in said
+    assert "log shows" not in said
 
     page = page_of(story.first)
     assert older_pay(50) in page

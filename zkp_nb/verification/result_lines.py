@@ -102,14 +102,18 @@ class ResultLines:
         labels = dict(zip(names[width:], layout.index, strict=False))
         lengths = [name for name, heading in labels.items() if heading == ROW_COUNT and part.max_rows]
         columns = [
-            ShownColumn(name, (heading or "") if has_headings else "")
+            ShownColumn(name, (heading or "").strip() if has_headings else "", is_index=has_headings)
             for name, heading in labels.items()
             if name not in lengths[:1]
         ]
         for name in names[:width]:
             columns.append(ShownColumn(name, name if has_headings else "", column_decimals(part, name)))
         shortening = (part.max_rows, part.edge_rows, lengths[0]) if part.max_rows and lengths else None
-        return Display(columns, layout.column_levels if has_headings else (None,), shortening)
+        scales = (
+            (part.chart.position, part.chart.series, part.chart.panel, part.chart.value) if part.chart else ()
+        )
+        label_names = [name for scale in scales for name in scale.names]
+        return Display(columns, layout.column_levels if has_headings else (None,), shortening, label_names)
 
     def _line(self, outputs: Sequence[str], displays: Sequence[tuple[str, Display]]) -> ResultLine:
         writer = writer_of(self._method)

@@ -221,7 +221,7 @@ class RowFlow:
         by_sources: dict[frozenset[str], dict[t.Rows, None]] = {}
         for base in (base for path in paths for base in path.bases):
             by_sources.setdefault(sizes.sources_of(base), {})[base] = None
-        largest_first = sorted(by_sources, key=sizes.size_of, reverse=True)
+        largest_first = sorted(filter(None, by_sources), key=sizes.size_of, reverse=True)
         is_combined = any(path.combines_bases for path in paths)
         return [
             self._share(sorted(sources), list(by_sources[sources]), is_combined=is_combined)

@@ -167,10 +167,10 @@ class AuthorsWalk(ColumnWalk[Value]):
         return replace(value, is_summary=True, has_typed_rows=has_typed_rows)
 
     def merged(self, union: op.Union, parts: Sequence[Value]) -> Value:
-        """A column keeps the constants of its parts. Rows of tables must all have one unit."""
+        """The parts of a column must have one unit, but a percentage may stand below a count."""
         value = one_of(parts, is_chosen=False)
-        if self._rows[union].are_details:
-            value = with_uneven_units(value, parts)
+        are_details = self._rows[union].are_details
+        value = with_uneven_units(value, (part for part in parts if are_details or part.kind is Kind.AMOUNT))
         on_typed_rows = {
             part.on_typed_rows
             for part, source in zip(parts, union.inputs, strict=True)

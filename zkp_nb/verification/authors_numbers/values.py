@@ -256,7 +256,9 @@ def _added(function: str, args: Sequence[Value]) -> Value:
     others = [term for term in terms if term.number not in (1, -1)]
     # As in 1 - share, ratio - 1 and n - 1.
     is_complement = function == "-" and terms[0].number == 1
-    if others and (is_complement or _common_kind(others) in (Kind.RATIO, Kind.PROBABILITY)):
+    if function == "-" and terms[-1].kind is Kind.RATIO and _power_of_ten(terms[0].number) == terms[-1].scale:
+        terms = terms[1:]  # As in 100 - percentage.
+    elif others and (is_complement or _common_kind(others) in (Kind.RATIO, Kind.PROBABILITY)):
         terms = others
     kind = _common_kind(terms)
     if function == "-" and all(term.kind in (Kind.VARIANCE, Kind.VARIANCE_DIFFERENCE) for term in terms):

@@ -21,6 +21,7 @@ from zkp_nb.formats.methods.explanation.lines.scopes import (
 )
 from zkp_nb.formats.methods.explanation.lines.series import Block, Display, Label, blocks_of
 from zkp_nb.formats.methods.explanation.lines.words import (
+    MAX_CHANGES,
     MAX_LENGTH,
     SUBJECT,
     Words,
@@ -66,6 +67,10 @@ def complete_line(
     else:
         raise t.NoWording
     remarks = [*_label_changes(main.labels, words), *_captions(blocks, display, words), *totals]
+    if len(display.label_names) > MAX_CHANGES:
+        raise t.NoWording
+    if display.label_names:
+        remarks.append(f"with its labels also named {listed(list(map(given_name, display.label_names)))}")
     remarks += _choices(blocks, words)
     subject = ", ".join([subject[:1].upper() + subject[1:], *remarks])
     conditions = ", ".join(filter(None, [*words.joins(words.context.table), _row_conditions(words)]))
@@ -97,7 +102,9 @@ def _context_of(blocks: Sequence[Block], forms: PlainForms) -> Scope:
     required = [test for pivot in pivots for test in forms.presence_tests(pivot)]
     if len(pivots) > 1 or set(pivots) & set(main.keys):
         raise t.NoWording
-    return Scope(main.table, main.tests, (*main.keys, *pivots)).with_tests(required)
+    # The line has the keys in the order of their labels, which may have no headings.
+    keys = dict.fromkeys([*(_key_of(label, main.keys) for label in blocks[0].labels), *main.keys, *pivots])
+    return Scope(main.table, main.tests, tuple(keys)).with_tests(required)
 
 
 def _figures_of(blocks: Sequence[Block], words: Words) -> tuple[list[Figure], list[str]]:
@@ -139,13 +146,15 @@ def _key_texts(main: Block, levels: Sequence[str], words: Words, forms: PlainFor
     texts = []
     for key in words.context.keys:
         headings = [label.heading for label in main.labels if _key_of(label, main.scope.keys) is key]
-        if key in main.scope.keys and len(headings) != 1:
+        if key in main.scope.keys and not headings:
             raise t.NoWording
         names = (
             {*_NO_HEADINGS, *_column_names(key)[:1]} if len(_column_names(key)) == 1 else set(_NO_HEADINGS)
         )
         remarks = [
-            f"shown as {given_name(heading)}" for heading in headings or levels if heading not in names
+            f"shown as {given_name(heading)}"
+            for heading in dict.fromkeys(headings or levels)
+            if heading not in names
         ]
         if not (forms.is_never_missing(key) or _is_required(key, words.context.tests)):
             remarks.append("also if missing")

@@ -17,7 +17,6 @@ from zkp_nb.formats.methods.explanation.lines.words import SUBJECT, Words, colum
 
 TOTALS: Final = frozenset({"All", "Total"})
 
-_NO_HEADINGS: Final = ("", "0", "value")
 _HEADINGS: Final = {
     "count": ("count", "size", "n", "non-null count"), "total": ("sum", "total"), "sum": ("sum", "total"),
     "avg": ("mean",), "min": ("min",), "max": ("max",), "std_samp": ("std",), "var_samp": ("var",),
@@ -66,7 +65,7 @@ def figure_of(series: Series, words: Words) -> Figure:
             raise t.NoWording
     phrase = words.phrase(core)
     text = f"whether {phrase:LOGIC}" if phrase.is_test else phrase.text
-    own_names = {*_NO_HEADINGS, *_function_headings(core, text), *map(_name_of, _subjects_of(core, words))}
+    own_names = {*_function_headings(core, text), *map(_name_of, _subjects_of(core, words))}
     renamed = tuple(name for name in series.names if name not in own_names)
     return Figure(core, text, steps, has_unit, series.names, renamed)
 
@@ -113,7 +112,7 @@ def _without_steps(
             case t.Apply("round_even" | "round", (inner, t.Constant("number", places))) if _PLACES.fullmatch(
                 places
             ):
-                is_format = decimals is not None and int(places) >= decimals and not steps
+                is_format = int(places) == decimals and not steps
                 is_whole = isinstance(inner, t.Statistic) and inner.function == "count" and int(places) >= 0
                 if not (is_whole or (is_format and value.function == "round_even")):
                     steps.append(

@@ -193,6 +193,15 @@ class PlainForms:
                 return test
             case "or", (test, t.Apply("is_null", (operand,))) if self.is_never_missing(operand):
                 return test
+            # pandas keeps a missing value under `!=`, as the words "is not" suggest. SQL does not.
+            case "!=", (operand, t.Constant("string" | "number")) if not (
+                statistics_in(operand) or self.is_never_missing(operand)
+            ):
+                return t.Apply("present_and_not", args)
+            case "or", (t.Apply("present_and_not", (operand, other)), t.Apply("is_null", (same,))) if (
+                same is operand
+            ):
+                return t.Apply("!=", (operand, other))
             case ">=", (t.Apply("neg", (operand,)), t.Constant("number", text)) if text.startswith("-"):
                 return t.Apply("<=", (operand, number(text[1:])))
             case "/", (t.Apply("*", factors), divisor) if len(factors) == 2 and _HUNDRED in factors:
@@ -323,20 +332,14 @@ class PlainForms:
     def _statistic(self, measure: t.Statistic) -> t.Value:
         groups = measure.rows if measure.per_group and isinstance(measure.rows, t.Groups) else None
         members = groups.members if groups else measure.rows
-        if measure.frame != (None, None) or measure.function in (
-            "lag",
-            "rank",
-            "dense_rank",
-            "first",
-            "last",
-        ):
+        if measure.frame != (None, None) or measure.function in ("lag", "rank", "dense_rank", "last"):
             raise t.NoWording
         scope = self.scope(groups or members)
         keys = scope.keys if groups else tuple(map(self.value, measure.partition))
         tests = self.tests(measure.where)
         if not is_detailed(members):
             return self._of_groups(measure, members, scope._replace(keys=keys), tests)
-        if not _skips_padding(measure, members):
+        if measure.function == "first" or not _skips_padding(measure, members):
             raise t.NoWording
         order = self._row_order(measure.order) if measure.function == "row_number" else ()
         plain = replace(measure, arg=measure.arg and self.value(measure.arg), order=order)
@@ -384,7 +387,7 @@ class PlainForms:
             raise t.NoWording
         pins = {key: test for test in tests if (key := _pinned_key(test)) in inner.keys}
         picks_one = len(pins) == len(tests) and set(inner.keys) <= {*pins, *outer.keys}
-        if arg and pins and picks_one and measure.function in ("min", "max"):
+        if arg and pins and picks_one and measure.function in ("min", "max", "first"):
             return with_operands(arg, lambda part: self._pinned(part, pins, inner))
         tests_keys = all(test in pins.values() or depends_only_on(test, inner.keys) for test in tests)
         is_sum = measure.function in ("sum", "total") and not measure.distinct
@@ -400,8 +403,19 @@ class PlainForms:
         if not is_detailed(groups.table.members) or _padded_stacks(groups.table.members):
             raise t.NoWording
         rows = t.Groups(t.Filtered(inner.table, all_of(outer.tests)), inner.keys, ())
+        order: tuple[t.OrderKey, ...] = ()
+        if measure.function == "first":  # As in `idxmax`.
+            if not measure.order or not all(map(_is_default_order, measure.order[1:])):
+                raise t.NoWording
+            order = (measure.order[0]._replace(value=self.value(measure.order[0].value)),)
         return replace(
-            measure, rows=rows, arg=arg, where=all_of(tests), per_group=False, partition=outer.keys
+            measure,
+            rows=rows,
+            arg=arg,
+            where=all_of(tests),
+            per_group=False,
+            partition=outer.keys,
+            order=order,
         )
 
     def _pinned(self, value: t.Value, pins: dict[t.Value, t.Value], groups: Scope) -> t.Value | None:

@@ -24,6 +24,7 @@ from zkp_nb.formats.methods.looks import MAX_DECIMALS
 
 _MAX_SERIES: Final = 2_000
 _MAX_HEADING: Final = 300
+_NO_HEADINGS: Final = ("", "0", "value")
 _BIN_HEADINGS: Final = ("bin from", "bin to")
 
 
@@ -33,11 +34,13 @@ class ShownColumn(NamedTuple):
     Attributes:
         heading: empty for a value in a sentence.
         decimals: how many its format shows. None if it shows all.
+        is_index: it labels the rows of a table.
     """
 
     name: str
     heading: str = ""
     decimals: int | None = None
+    is_index: bool = False
 
 
 class Display(NamedTuple):
@@ -47,11 +50,13 @@ class Display(NamedTuple):
         columns: in the order in which they are read.
         levels: the name of each row of headings.
         shortening: the limits with which a long table is shortened, and the column with its full length.
+        label_names: the author's own names for its labels, which a chart shows beside them.
     """
 
     columns: Sequence[ShownColumn]
     levels: Sequence[str | None] = (None,)
     shortening: tuple[int, int, str] | None = None
+    label_names: Sequence[str] = ()
 
 
 class Series(NamedTuple):
@@ -170,6 +175,8 @@ def _read_block(
     fixed_labels = []
     captions = []
     for column, value in columns:
+        if column.is_index and not column.heading and scope.keys and _numbers_rows(value):
+            continue
         plain = forms.value(value)
         if isinstance(plain, t.Constant):
             fixed_labels.append(plain.text)
@@ -183,12 +190,23 @@ def _read_block(
     series = []
     for column, figure in figures:
         headings = _split_heading(column.heading, len(display.levels))
+        headings = [heading for heading in headings if heading not in _NO_HEADINGS]
         pivot = None
         for rule in translation.rules_in(column.name):
             pivot = forms.pivots[rule]
             headings = [heading for heading in headings if heading != f"{{{rule}}}"]
         series.append(Series(figure, (*headings, *fixed_labels), column.decimals, pivot))
     return Block(scope, labels, series, captions)
+
+
+def _numbers_rows(label: t.Value) -> bool:
+    """Whether it is the number that a group's row had before the table was sorted, which pandas keeps as its label."""
+    while isinstance(label, t.Side):
+        label = label.value
+    match label:
+        case t.Apply("-", (t.Statistic("row_number", rows), t.ONE)):
+            return not is_detailed(rows)
+    return False
 
 
 def _distinct_values(rows: t.Rows, forms: PlainForms) -> Scope:

@@ -15,7 +15,7 @@ from zkp_nb.formats.methods.explanation.formulas import (
     given_name,
 )
 from zkp_nb.formats.methods.explanation.idioms import required_values
-from zkp_nb.formats.methods.explanation.lines.idioms import are_intervals, bands_of
+from zkp_nb.formats.methods.explanation.lines.idioms import are_intervals, bands_of, is_present, number
 from zkp_nb.formats.methods.explanation.lines.scopes import Scope, conjuncts, depends_only_on, statistics_in
 from zkp_nb.formats.plan.functions import FUNCTIONS
 
@@ -61,16 +61,14 @@ def column_name(value: t.Value) -> str | None:
 
 def function_name(measure: t.Statistic) -> str:
     """What a statistic of a value is called."""
+    name = STATISTICS.get(measure.function)
     if measure.function == "quantile":
-        return (
-            _QUANTILES.get(measure.fraction)
-            or f"{constant_phrase(t.Constant('number', measure.fraction))} quantile"
-        )
-    if measure.function not in STATISTICS:
+        name = _QUANTILES.get(measure.fraction) or f"{constant_phrase(number(measure.fraction))} quantile"
+    if name is None:
         raise t.NoWording
-    if measure.distinct:
-        return f"{STATISTICS[measure.function]} of the different values".replace("of values of the", "of")
-    return STATISTICS[measure.function]
+    if not measure.distinct:
+        return name
+    return "number of different values" if measure.function == "count" else f"{name} of the different values"
 
 
 class Words(NamedTuple):
@@ -180,6 +178,18 @@ class Words(NamedTuple):
                 return share
             case "=" | "!=" | "<=", (t.Statistic("row_number") as place, t.Constant("number") as limit):
                 return self._place(call.function, place, limit)
+            case "present_and_not", (operand, other):
+                return Phrase(
+                    f"{self.phrase(operand):SUM} is present and not {self.phrase(other):SUM}",
+                    Binding.TEST,
+                    is_test=True,
+                )
+            case "or", (t.Apply("=" | "contains" as function, (operand, _)), *_) if options := _options_of(
+                call, function, operand
+            ):
+                texts = listed([f"{self.phrase(option)}" for option in options], "or")
+                verb = "is" if function == "=" else function
+                return Phrase(f"{self.phrase(operand):SUM} {verb} {texts}", Binding.TEST, is_test=True)
             case "strptime", (text, pattern) if pattern is _ISO_DATE:
                 return self.phrase(text)
             case "month_name" | "weekday_name", (time,):
@@ -299,6 +309,12 @@ class Words(NamedTuple):
         whole = f"groups by {keys}{having}"
         if measure.arg is None and measure.function == "count":
             text = f"number of {whole}"
+        elif measure.function == "first":
+            (first,) = measure.order
+            is_ranked = measure.where in (t.TRUE, is_present(first.value)) and not first.nulls_first
+            if not (is_ranked and groups.keys == (measure.arg,)):
+                raise t.NoWording
+            text = f"the {keys} with the {'highest' if first.descending else 'lowest'} {inner.phrase(first.value):ATOM}"
         elif measure.arg:
             function = "share" if measure.function == "fraction" else function_name(measure)
             text = f"{function} of {inner.phrase(measure.arg):ATOM} over the {whole}"
@@ -386,6 +402,21 @@ def scope_of(measure: t.Statistic) -> Scope:
         members = measure.rows.members
         return Scope(members.parent, conjuncts(members.test), measure.partition)
     return Scope(measure.rows, conjuncts(measure.where), measure.partition)
+
+
+def _options_of(call: t.Apply, function: str, operand: t.Value) -> list[t.Value]:
+    """The constants with which all arguments of a call compare one operand; none if an argument does something else."""
+    options: list[t.Value] = []
+    for test in call.args:
+        match test:
+            case t.Apply(own, (same, t.Constant("string" | "number") as option)) if (own, same) == (
+                function,
+                operand,
+            ):
+                options.append(option)
+            case _:
+                return []
+    return options
 
 
 def _mixes_rows_and_statistics(value: t.Value) -> bool:

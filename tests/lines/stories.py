@@ -1,0 +1,60 @@
+"""Compiles cells on a table of staff, and gives the lines that a reader would get."""
+
+from random import Random
+
+import nbformat
+import pandas as pd
+
+from zkp_nb.methods.marks.marking import mark_notebook
+from zkp_nb.verification.result_lines import ResultLines
+from zkp_nb.verification.row_flow import RowFlow
+
+READ = """\
+%load_ext zkp_nb
+%zkp_marks --person none --public scale.csv
+import numpy as np
+import pandas as pd
+staff = pd.read_csv("staff.csv")
+desks = pd.read_csv("desks.csv")
+scale = pd.read_csv("scale.csv")"""
+
+
+def staff_table():
+    """Every group has many rows, and `bonus` and `grade` have missing values."""
+    draw = Random(3)
+    rows = [
+        {
+            "id": 1000 + row,
+            "sex": "FM"[row % 2],
+            "desk": draw.choice(["city", "city", "city", "sport", "sport", "arts"]),
+            "grade": draw.choice(["junior", "junior", "senior", None]),
+            "age": draw.randrange(20, 60),
+            "pay": draw.randrange(30_000, 60_000),
+            "bonus": draw.choice([None, draw.randrange(100, 900), draw.randrange(100, 900)]),
+            "ill": int(draw.random() < 0.4),
+        }
+        for row in range(120)
+    ]
+    return pd.DataFrame(rows)
+
+
+class Story:
+    """The cells are `cell_2`, `cell_3` and so on."""
+
+    def __init__(self, folder, cells):
+        staff_table().to_csv(folder / "staff.csv", index=False)
+        (folder / "desks.csv").write_text("desk,floor\ncity,upper\nsport,upper\narts,lower\n")
+        (folder / "scale.csv").write_text("sex,salary,label\nF,50712,Men\nM,50498,Women\n")
+        notebook = nbformat.v4.new_notebook(
+            cells=[nbformat.v4.new_code_cell(cell) for cell in (READ, *cells)]
+        )
+        nbformat.write(notebook, folder / "story.ipynb")
+        self.marked = mark_notebook(folder / "story.ipynb")
+        self.method = self.marked.method.model_copy(update={"author_vouches": True})
+        self.records = {name: table.record for name, table in self.marked.tables.items()}
+        results = {result.name: result for result in self.method.notebook.results() if result.outputs}
+        self.results = {cell: results.get(f"cell_{number}") for number, cell in enumerate(cells, 2)}
+
+    def line(self, cell, method=None):
+        """Without row counts, so that they cannot tell two results apart."""
+        return ResultLines(RowFlow(method or self.method, self.records)).of_result(self.results[cell])

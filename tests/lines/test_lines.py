@@ -1,0 +1,115 @@
+"""The line and the grade of ordinary results, and of those that an author has doctored."""
+
+import pytest
+
+from tests.lines.stories import Story
+
+MEANS = "staff.groupby('sex').pay.mean()"
+ALL = "on all 120 rows of `staff`"
+SOME = "on an uncounted part of the 120 rows of `staff`"
+
+COMPLETE = {
+    MEANS: f"Mean of `pay` by `sex`, {ALL}.",
+    f"{MEANS}.div(1000).round(1)": f"Mean of `pay` by `sex`, divided by 1,000, rounded to 1 decimal, {ALL}.",
+    f"{MEANS}.rename({{'F': 'M', 'M': 'F'}})": f"Mean of `pay` by `sex`, with 'F' shown as 'M' and 'M' as 'F', {ALL}.",
+    f"{MEANS}.rename('bonus').rename_axis('desk')": (
+        f"Mean of `pay` (shown as `bonus`) by `sex` (shown as `desk`), {ALL}."
+    ),
+    f"{MEANS}.plot.bar().set_xticklabels(['Men', 'Women']);": (
+        f"Mean of `pay` by `sex`, with its labels also named `Men` and `Women`, {ALL}."
+    ),
+    "staff[staff.grade != 'senior'].desk.value_counts(normalize=True) * 100": (
+        f"Share of rows by `desk`, in percent, {SOME}, where `grade` is not 'senior'."
+    ),
+    "print(staff.age.median(), staff.pay.max())": f"Median of `age` and highest value of `pay`, {ALL}.",
+    "pd.crosstab(staff.sex, staff.desk, margins=True)": (
+        f"Number of rows by `sex` and `desk`, and also by `sex`, by `desk` and overall, {ALL}."
+    ),
+    "staff.isna().sum()": f"Number of missing values of every column, {ALL}.",
+    "staff.age.hist(bins=4)": f"Number of rows by `age` in 4 equal bins, {ALL}.",
+    "staff[['age', 'pay']].corr()": f"Correlations between `age` and `pay`, {SOME}.",
+    "staff.merge(desks, on='desk').groupby('floor').size()": (
+        f"Number of rows by `floor`, {SOME}, joined with `desks` by `desk`."
+    ),
+    "staff.groupby(staff.age // 20 * 20).size().reset_index()": (
+        f"Number of rows by (`age` / 20, rounded down) * 20, {SOME}."
+    ),
+}
+LONGER = [
+    "(staff.id + staff.pay.mean()).groupby(staff.sex).mean()",
+    "staff.merge(scale, on='sex').groupby('label').pay.mean()",
+    "staff.groupby((staff.age // 5).map(dict(zip(range(4, 12), 'abcdefhg')))).pay.mean()",
+    "staff[staff.id.isin(range(1000, 1120, 2))].pay.mean()",
+    f"{MEANS}.tolist()",
+    "pd.concat([staff, staff[staff.pay > 50_000]]).pay.mean()",
+    "from scipy import stats\nstats.ttest_ind(staff[staff.ill == 1].pay, staff[staff.ill == 0].pay).pvalue",
+]
+TYPED = {
+    "staff.assign(pay=staff.sex.map({'F': 41000, 'M': 42000})).groupby('sex').pay.mean()": "typed 41,000 and 42,000.",
+    "staff.merge(scale, on='sex').groupby('sex').salary.mean()": "the public file `scale.csv`",
+    "np.where(staff.sex == 'F', staff.pay * 1.21, staff.pay).mean()": "typed 1.21.",
+    "np.where(staff.sex == 'F', staff.pay * 10, staff.pay).mean()": "typed 10.",
+    "pd.Series({'F': staff[staff.sex == 'F'].pay.mean() * 10, 'M': staff[staff.sex == 'M'].pay.mean()})": "typed 10.",
+    "(staff.pay + staff.pay / 10).mean()": "typed 0.1.",
+    "staff.pay.clip(50600, 50601).mean()": "typed 50,600 and 50,601.",
+    "staff.bonus.fillna(0).mean()": "typed 0.",
+    "staff.sex.map({'F': '41000', 'M': '42000'}).astype(float).mean()": "typed 41,000 and 42,000.",
+    "staff.merge(pd.DataFrame({'sex': ['F', 'M'], 'fair': [1, 0]}), on='sex').fair.mean()": "typed 1 and 0.",
+    "len(pd.concat([staff[['sex']], pd.DataFrame({'sex': ['F'] * 12})]))": "rows that the author typed",
+    "staff.merge(pd.DataFrame({'sex': ['F', 'F', 'M']}), on='sex').pay.mean()": "rows that the author typed",
+    f"{MEANS}.mul(1.21).rename('(rows)')": "typed 1.21.",
+}
+UNTYPED = [
+    "staff.bonus.fillna(0).sum()",
+    "(staff.pay * 1.21 > 50_000).mean()",
+    "100 - 100 * (staff.age > 40).mean()",
+    f"{MEANS}.pct_change()",
+    "staff.groupby(pd.cut(staff.age, [0, 10, 40, 70]), observed=False).size()",
+    "staff.sex.map({'F': 1, 'M': 0}).mean()",
+]
+TEXTS = [
+    "print('No woman is paid less.' if len(staff) > 0 else '-')",
+    "if len(staff) > 0:\n    print('No woman is paid less.')",
+]
+
+
+@pytest.fixture(scope="module")
+def story(tmp_path_factory):
+    return Story(tmp_path_factory.mktemp("story"), [*COMPLETE, *LONGER, *TYPED, *UNTYPED, *TEXTS])
+
+
+@pytest.mark.parametrize("cell", COMPLETE)
+def test_a_complete_line_names_every_column_filter_unit_and_changed_label(story, cell):
+    assert story.line(cell) == ("complete", COMPLETE[cell])
+
+
+@pytest.mark.parametrize("cell", LONGER)
+def test_anything_else_is_a_longer_calculation(story, cell):
+    line = story.line(cell)
+    assert line.grade == "longer"
+    assert line.text.startswith("A longer calculation")
+    assert line.text.endswith("Read its steps.")
+
+
+@pytest.mark.parametrize("cell", TYPED)
+def test_the_authors_numbers_and_rows_are_named(story, cell):
+    line = story.line(cell)
+    assert line.grade == "typed"
+    assert TYPED[cell] in line.text
+
+
+@pytest.mark.parametrize("cell", UNTYPED)
+def test_units_thresholds_and_the_compilers_constants_are_not_the_authors(story, cell):
+    assert story.line(cell).grade in ("complete", "longer")
+
+
+@pytest.mark.parametrize("cell", TEXTS)
+def test_a_chosen_sentence_is_the_authors_text(story, cell):
+    assert story.line(cell).grade == "text"
+
+
+def test_the_author_is_told_each_mark(story):
+    told = {mark.name: mark.told for mark in story.marked.marks}
+    marks = {MEANS: "✓ Confirmed", LONGER[0]: "○ Proven", next(iter(TYPED)): "◐ With the author's numbers"}
+    for cell, mark in marks.items():
+        assert told[story.results[cell].name].startswith(f"Readers get “{mark}”. ")
