@@ -128,6 +128,11 @@ class ShownSite(NamedTuple):
     location: Location
     kind: Kind
 
+    @property
+    def is_chart_input(self) -> bool:
+        """A released name. It is False, since an input table has the site of the result that it stands for."""
+        return False
+
 
 class InputTable(NamedTuple):
     """A table of aggregates that a lost result is made from; see `shown.input_tables`.
@@ -159,6 +164,16 @@ class Replacement(NamedTuple):
     tables: tuple[InputTable, ...]
     is_drawn_whole: bool
     is_seen: bool
+
+    @property
+    def function(self) -> str:
+        """A released name: what is not supported."""
+        return self.problems[0].subject
+
+    @property
+    def columns(self) -> tuple[int, ...]:
+        """A released name: the published columns of the first table."""
+        return self.tables[0].columns
 
 
 Origin: TypeAlias = Literal["default", "typed", "table", "data"]
