@@ -188,6 +188,20 @@ totals.zkp.verify().exact and zkp.verify("costly.parquet.zkp").exact
         "'The source was wrong' in ''.join(page.read_text() for page in Path('docs').glob('register/*/*.html'))",
         OWN_CACHE + PAY_NOTEBOOK,
     ),
+    "trails": Guide(
+        """
+from tests.parties.conftest import party
+with party("editor"):
+    editor = zkp.create_key("editor@example.org")
+    zkp.sign_request("staff.request", "Compared with the export")
+assert "Nobody has signed `staff`" in zkp.check_result("train.html").summary
+%zkp_track off
+list(zkp.adopt_signatures("staff.signed", signer=editor).statements) == ["staff"] and zkp.check_result(
+    "train.html", table="train.parquet", opening="train.opening"
+).to_json()["trail"]["file"]
+""",
+        OWN_CACHE + 'shutil.copy(ROOT / "notebooks/staff.csv", ".")',
+    ),
     "signers": Guide(
         """
 assert "The export lacked June" in Path("site/.well-known/zkp-signers.json").read_text()
