@@ -1,7 +1,7 @@
-"""The audit of a trail, and its verdict in words.
+"""The audit of a trail, and its verdict in words. A first line reads:
 
 Confirmed. `raised` (113 rows) came from `staff` (120 rows) by 2 steps, all exact. `example.org` signed `staff`.
-The author's own numbers or text are in 'pay'.
+The author's own numbers or text are in `pay`.
 """
 
 from __future__ import annotations
@@ -75,16 +75,8 @@ class TrailAudit(Audit):
             basis = [finding.detail for finding in self.failures if finding.rule != "setup"]
             basis += [_COULD_FORGE] if any(finding.rule == "setup" for finding in self.failures) else []
         is_frame = f"{fence(self._file)} is that frame." if self._file else ""
-        sentences = [
-            status,
-            course.origin,
-            *basis,
-            *_reservations(course),
-            is_frame,
-        ]
-        return Words(
-            tone, SHAPES[tone], " ".join(filter(None, sentences)), tuple(self._notes(course, medium))
-        )
+        line = " ".join(filter(None, [status, course.origin, *basis, *_reservations(course), is_frame]))
+        return Words(tone, SHAPES[tone], line, tuple(self._notes(course, medium)))
 
     def _notes(self, course: Course, medium: Medium) -> Iterator[Note]:
         signed = self._signed
