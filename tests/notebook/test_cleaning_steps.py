@@ -106,6 +106,7 @@ def test_written_labels_are_stated_as_positions(notebook):
     [
         'out = paid.copy()\nout.loc[6, "age"] = 33',
         "out = paid.loc[10:30]",
+        "out = pd.get_dummies(paid.drop(index=[5, 29]), columns=['team'])",
         "out = paid.loc[[30, 5, 9, 4, 41, 8, 7, 6, 12, 11]]",
         LOOP_IN_PLACE,
         LOOP_THAT_ASSIGNS,

@@ -240,7 +240,7 @@ class Context:
         computed: a constant was taken from the data or the running session, and so is not public by itself.
         codes: the numbers in dictionaries of the running session. They may number labels in the order of the rows.
         places: numbers that tell nothing of the data where they meet a rank: those of one-hot columns, the 1
-            that makes a rank count from 0, the sizes and bounds of a split, and the positions of written labels.
+            that makes a rank count from 0, and the sizes and bounds of a split.
         is_written: whether the code has a value as a literal.
         disclosed: the constants of the published models that the code uses.
         objectives: see `Result`.

@@ -23,7 +23,6 @@ from zkp_nb.frontends.pandas.frame import DataFrame, refuse_first_rows
 from zkp_nb.frontends.pandas.index import levels_from
 from zkp_nb.frontends.pandas.merging import concat
 from zkp_nb.frontends.pandas.overflow import with_type
-from zkp_nb.frontends.pandas.row_labels import NOT_COMMITTED
 from zkp_nb.frontends.pandas.scalars import Row, Scalar, of_cells
 from zkp_nb.frontends.pandas.series import Series
 from zkp_nb.frontends.pandas.table import Level, Table, listed
@@ -54,7 +53,7 @@ def stand_in(source: Source) -> Table:
     if cols[count:]:
         levels = [Level(*each) for each in zip(frame.index.names, cols[count:], strict=True)]
     elif not source.numbered:
-        label = c.present(c.opaque(NOT_COMMITTED.cause, "int"))
+        label = c.present(c.opaque("The row numbers in an unnamed index are not committed.", "int"))
         if source.row_labels is not None:
             label = replace(label, row_labels=(Rows.scan(source), source.row_labels))
         levels = [Level(None, label)]

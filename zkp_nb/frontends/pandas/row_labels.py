@@ -7,8 +7,7 @@ computed labels would publish the condition that found them, and would let any p
 
 from __future__ import annotations
 
-from collections.abc import Sequence
-from typing import Any, Final
+from typing import Any
 
 import numpy as np
 
@@ -17,40 +16,34 @@ from zkp_nb.frontends.pandas import arithmetic as a
 from zkp_nb.frontends.pandas import cols as c
 from zkp_nb.frontends.pandas.cols import Col, constant
 from zkp_nb.frontends.pandas.table import MAX_LISTED, Table
-from zkp_nb.frontends.symbolic import CONTEXT, literal
-from zkp_nb.util.reasons import Reason
-
-NOT_COMMITTED: Final = Reason(
-    "The row numbers in an unnamed index are not committed.",
-    "Select the rows by a condition, or write their labels in the code.",
-)
-
-
-def positions_of(table: Table, key: object) -> list[list[int]] | None:
-    """For each written label of a key, where the committed table has it. None for any other key or index."""
-    labels = _uncommitted_labels(table)
-    wanted = [*key] if isinstance(key, list | np.ndarray) else [key]
-    if labels is None or len(wanted) > MAX_LISTED or not all(map(_is_written, wanted)):
-        return None
-    return [np.flatnonzero(labels == label).tolist() for label in wanted]
+from zkp_nb.frontends.symbolic import CONTEXT
 
 
 def label_test(table: Table, key: object) -> Col | None:
     """Which rows have a written label, or lie in a slice of such labels. None for any other key or index."""
     if isinstance(key, slice):
         return _slice_test(table, key)
-    if (positions := positions_of(table, key)) is None:
+    if (positions := _positions_of(table, key)) is None:
         return None
     selected = sorted({position for of_label in positions for position in of_label})
-    return a.is_in(_position(table, selected), selected) if selected else constant(False)
+    return a.is_in(_position(table), selected) if selected else constant(False)
 
 
 def rank_by_label(table: Table, key: object) -> Col | None:
     """Where a list of written labels names each row. None for any other key or index."""
-    if (positions := positions_of(table, key)) is None:
+    if (positions := _positions_of(table, key)) is None:
         return None
     ranks = {position: rank for rank, of_label in enumerate(positions) for position in of_label}
-    return c.mapped(_position(table, [*ranks]), ranks)
+    return c.mapped(_position(table), ranks)
+
+
+def _positions_of(table: Table, key: object) -> list[list[int]] | None:
+    """For each written label of a key, where the committed table has it. None for any other key or index."""
+    labels = _uncommitted_labels(table)
+    wanted = [*key] if isinstance(key, list | np.ndarray) else [key]
+    if labels is None or len(wanted) > MAX_LISTED or not all(map(_is_written, wanted)):
+        return None
+    return [np.flatnonzero(labels == label).tolist() for label in wanted]
 
 
 def _slice_test(table: Table, key: slice) -> Col | None:
@@ -61,7 +54,7 @@ def _slice_test(table: Table, key: slice) -> Col | None:
     if not labels.is_monotonic_increasing:
         return None
     first, end = map(int, labels.slice_locs(key.start, key.stop))
-    position = _position(table, [first, end])
+    position = _position(table)
     tests = []
     if key.start is not None:
         tests.append(a.compare(">=", position, constant(first)))
@@ -79,9 +72,8 @@ def _uncommitted_labels(table: Table) -> Any:
     return labels if table.rows.is_related(scanned) else None
 
 
-def _position(table: Table, stated: Sequence[int]) -> Col:
-    """The position of each row in the committed table. The stated ones may be public where they meet it."""
-    CONTEXT.get().places.update(map(literal, stated))
+def _position(table: Table) -> Col:
+    """The position of each row in the committed table."""
     return Col(table.rows.key[0], "int", False)
 
 

@@ -186,8 +186,8 @@ class PlanConstants:
         )
 
     def _beside_ranks(self) -> Iterator[Expr]:
-        """Each use of a constant as `rank - 1` or as what `column - 1` is compared with; as a row count or a bound
-        of the places that a split takes; and as the position of a row.
+        """Each use of a constant as `rank - 1` or as what `column - 1` is compared with; and as a row count or a bound
+        of the places that a split takes.
         """
         from zkp_nb.formats.plan.expressions import Call, Column, Literal
         from zkp_nb.formats.plan.operators import Scan, Window, operators_of
@@ -211,12 +211,8 @@ class PlanConstants:
                     function="<" | ">=", args=(Call(function="-", args=(Column(), Literal(value="1"))), bound)
                 ):
                     yield bound
-                case Call(function="<" | ">=" | "=" | "in", args=(Column(name=name), *bounds)) if (
-                    name in positions
-                ):
-                    yield from bounds
-                case Call(function="map", args=(Column(name=name), *pairs, _)) if name in positions:
-                    yield from pairs[::2]
+                case Call(function="<" | ">=", args=(Column(name=name), bound)) if name in positions:
+                    yield bound
 
     def _is_harmless(self, function: str, literal: Literal) -> bool:
         if literal.type != "string":

@@ -35,7 +35,7 @@ if TYPE_CHECKING:
 _NOTE: Final = "new source "
 _TIME_KINDS: Final = frozenset({"text", "date", "timestamp"})
 _ISO_TIME: Final = re.compile(
-    r"\d{4}-\d\d-\d\d(?:(?P<separator>[ T])\d\d:\d\d:\d\d(?:\.(?P<fraction>\d{3}|\d{6}))?)?"
+    r"\d{4}-\d\d-\d\d(?:(?P<separator>[ T])\d\d:\d\d:\d\d(?:\.(?P<fraction>\d{6}|\d{3})(?P<zeros>000)?)?)?"
 )
 
 
@@ -198,7 +198,9 @@ def _forms_of_dates(frame: object, name: str) -> Iterator[tuple[Table, str]]:
     """Yields a column as timestamps, dates and strings, each with the format of the strings that it is or came from."""
     with suppress(pa.ArrowException, TableError, KeyError, TypeError, OverflowError):
         values = pa.table({name: column_of(frame, name)})[name].combine_chunks()
-        timestamps = values.cast(pa.timestamp("us"))
+        # Arrow parses nine digits of a fraction only as nanoseconds.
+        parsed = values.cast(pa.timestamp("ns")) if _format_of(values).endswith("000") else values
+        timestamps = parsed.cast(pa.timestamp("us"))
         days = timestamps.cast(pa.date32())
         forms: list[pa.Array[Any]] = [timestamps]
         if days.cast(timestamps.type).equals(timestamps):
@@ -221,5 +223,5 @@ def _format_of(values: pa.Array[Any]) -> str:
     if match["separator"]:
         time_format += f"{match['separator']}%H:%M:%S"
     if match["fraction"]:
-        time_format += f".%{len(match['fraction'])}f"
+        time_format += f".%{len(match['fraction'])}f{match['zeros'] or ''}"
     return time_format
