@@ -1,6 +1,7 @@
 """Writes publications/0.4.0/marks.tar.xz, with the release 0.4.0: python generate_marks.py ARCHIVE
 
-It has two signed stories and a report of each. That release ticked all their results, and counted them as signed.
+It has two signed stories and a draft, each with a report. That release highlighted a typed sentence as a figure, and
+counted all results as signed.
 """
 
 import json
@@ -41,6 +42,22 @@ def write_notebook(name):
     nbformat.write(nbformat.v4.new_notebook(cells=cells), f"{name}.ipynb")
 
 
+def checks_of(notebook, name, signer, *options):
+    """Publishes a story and writes its report. Yields how each check of the two ends."""
+    printed = zkp("author", "prove", f"{notebook}.ipynb", "--yes", "--out", f"{name}.result", *options)[1]
+    method = ["--method", re.findall(r"agreed-[a-z0-9-]+", printed)[-1]]
+    choices = [method]
+    if signer:
+        choices += [[*method, "--signer", signer], [*method, "--signer", signer, "--require", "custodian"]]
+    zkp("reader", "check", f"{name}.result", *choices[-1], "--report", f"{name}.report.html")
+    for file in (f"{name}.result", f"{name}.report.html"):
+        for words in choices:
+            code, printed = zkp("reader", "check", file, *words, "--json")
+            fields = json.loads(printed)
+            signed = fields.get("signed", {}).get("signed_results")
+            yield {"words": [file, *words], "code": code, "verdict": fields["verdict"], "signed": signed}
+
+
 def anonymous(member):
     member.uid = member.gid = 0
     member.uname = member.gname = ""
@@ -58,23 +75,9 @@ def main(target):
     zkp("author", "prove", "mixed.ipynb", "--ask-signer", "--yes")
     zkp("editor", "sign", "mixed.request", "--statement", "Compared with the payroll", "--yes")
     zkp("author", "adopt", "mixed.signed")
-    checks = []
-    for name in STORIES:
-        method = re.findall(r"agreed-[a-z0-9-]+", zkp("author", "prove", f"{name}.ipynb", "--yes")[1])[-1]
-        signed = ["--method", method, "--signer", editor]
-        zkp("reader", "check", f"{name}.result", *signed, "--report", f"{name}.report.html")
-        for file in (f"{name}.result", f"{name}.report.html"):
-            for options in ([], signed[:2], signed, [*signed, "--require", "custodian"]):
-                code, printed = zkp("reader", "check", file, *options, "--json")
-                fields = json.loads(printed)
-                checks.append(
-                    {
-                        "words": [file, *options],
-                        "code": code,
-                        "verdict": fields["verdict"],
-                        "signed": fields.get("signed", {}).get("signed_results"),
-                    }
-                )
+    checks = [check for name in STORIES for check in checks_of(name, name, editor)]
+    # Under a signer's setup only the result file is confirmed, so a report passes only for an unsigned story.
+    checks += checks_of("mixed", "draft", "", "--fresh-id", "--setup", "draft")
     Path("expected.json").write_text(json.dumps(checks, indent=1))
     with tarfile.open(target, "w:xz") as archive:
         for file in ("expected.json", *dict.fromkeys(check["words"][0] for check in checks)):

@@ -26,6 +26,7 @@ def test_a_check_ends_as_it_did_and_corrects_the_count(files, capsys, released):
 
 
 def test_the_fixtures_have_what_the_release_got_wrong():
-    assert b'class="zkp-figure" dir="ltr">All is well.<' in FILES["mixed.report.html"]
+    assert b'class="zkp-figure" dir="ltr">All is well.<' in FILES["draft.report.html"]
+    assert [check["code"] for check in EXPECTED if check["words"][0] == "draft.report.html"] == [0]
     counted = {check["words"][0]: check["signed"] for check in EXPECTED if check["verdict"] == "confirmed"}
     assert counted["typed.result"] == ["cell_2", "cell_3"]
