@@ -21,7 +21,7 @@ from zkp_nb.views.story_top import split_headline, text_of, with_marks
 from zkp_nb.views.verdicts import story_view
 
 _NOT_YET_CHECKED: Final = "… Not yet checked"
-_HAS_PROOF: Final = "… Proof attached"
+_HAS_PROOF: Final = "Proof attached"
 """A newspaper's reader takes "not checked" for "not fact-checked"."""
 
 _DESCRIPTION: Final = "Figures from private data, with proofs that your browser can check."
