@@ -20,6 +20,8 @@ from zkp_nb.proving.project import Project
 from zkp_nb.receipt import Receipt
 from zkp_nb.verdict import verify
 from zkp_nb.verification.provenance.reading import trace
+from zkp_nb.views.graph import graph_of
+from zkp_nb.views.graphview import graph_json
 
 FILES = fixtures.archived(Path(__file__).with_name("v1") / "stored.tar.xz")
 EXPECTED = json.loads(FILES["expected.json"])
@@ -47,6 +49,13 @@ def assert_proven_about(receipt: Receipt, dataset_id: str, ledger_key: str) -> N
 
 
 @pytest.mark.quick
+def test_the_graph_of_a_project_has_the_labels_of_its_statements(old_project: Project) -> None:
+    steps = [node for node in graph_of(old_project).nodes if node.parents]
+    shown = graph_json(graph_of(old_project))["svg"]
+    assert steps
+    assert all(node._step.labels and node._step.labels[0] in shown for node in steps)
+
+
 def test_a_project_opens_whole(old_project: Project) -> None:
     expected = EXPECTED["project"]
     entries = [each.entry.model_dump(mode="json") for each in old_project.ledger.entries()]

@@ -205,6 +205,18 @@ def test_the_project_remembers_and_draws_a_publication(committed):
     assert (article.name, article.standing_words) == ("pay (publication)", "proven, draft")
 
 
+@pytest.mark.slow("methods")
+def test_a_story_hangs_on_the_frames_source_even_with_a_dataset_of_its_own(tmp_path):
+    notebook = run_notebook(tmp_path, [READ, TOTAL])
+    dataset = commit(pd.read_csv(tmp_path / "staff.csv"), "cell_2")
+    published = publish(prepare(notebook, project=project_folder()))
+    assert dataset.id not in ids_in(published).values()
+    with closing(zkp.Project.open()) as project:
+        source, article = graph_of(project).nodes
+    assert (source.id, article.parents) == (dataset.id, (dataset.id,))
+    assert source._note.origin == "staff.csv"
+
+
 @pytest.mark.parametrize(
     ("name", "options", "reason"),
     [

@@ -115,3 +115,14 @@ def test_a_merge_after_dropped_rows_is_a_step_of_its_own(tracked):
     tracked.run("teams = pd.DataFrame({'team': ['north', 'south', 'west'], 'floor': [1, 2, 3]})")
     tracked.run("joined = older.merge(teams, on='team', how='left')")
     assert card_of(tracked, "joined")[0].endswith("by 3 steps, all exact.")
+
+
+def test_the_graph_names_the_signer_of_a_source(signed, tmp_path):
+    with kernel("%zkp_track on", READ, *STEPS, "%zkp_track wait") as notebook:
+        shown = notebook.run("older.zkp.graph()").to_json()
+        notebook.run(f"older.zkp.save_trail({str(tmp_path / 'older.html')!r})")
+    assert "staff.csv</button> as staff, 48 rows, signed by editor@example.org" in to_html(shown["overview"])
+    assert "2 steps, all exact" in to_html(shown["legend"])
+    picture = (tmp_path / "older.html").read_text("utf-8").partition("<svg")[2]
+    assert "signed by editor@example.org</tspan>" in picture
+    assert "staff.csv" not in picture
