@@ -23,7 +23,7 @@ from tempfile import TemporaryDirectory
 from typing import Final
 
 from IPython.core.interactiveshell import InteractiveShell
-from playwright.sync_api import sync_playwright
+from playwright.sync_api import Browser, sync_playwright
 from traitlets.config import Config
 
 from zkp_nb.notebook import session
@@ -38,25 +38,16 @@ _SOURCE: Final = (
     "f0 = pd.DataFrame({name: np.random.default_rng(ord(name)).permutation(400) for name in 'abcdefgh'})"
 )
 
-_IN_THE_PAGE: Final = """async (text) => {
-    const timed = async (act) => {
-        await new Promise(requestAnimationFrame);
-        const start = performance.now();
-        act();
-        // A task that is queued in an animation frame runs after that frame is painted.
-        await new Promise((done) => requestAnimationFrame(() => setTimeout(done)));
-        return (performance.now() - start) / 1000;
-    };
+_TIMED: Final = """async (action) => {
     const click = (target) => target.dispatchEvent(new MouseEvent("click", { bubbles: true }));
-    const opening = await timed(() => showGraph(document.body, JSON.parse(text)));
-    click(document.querySelector(".zkp-graph-tools button"));
-    const rows = [...document.querySelectorAll(".zkp-node")];
-    const [nodes, columns] = [[], []];
-    for (const row of [rows[0], rows[rows.length >> 1], rows.at(-1)]) {
-        nodes.push(await timed(() => click(row)));
-        columns.push(await timed(() => click(document.querySelector("[data-column]"))));
-    }
-    return [rows.length, opening, Math.max(...nodes), Math.max(...columns)];
+    const rows = () => [...document.querySelectorAll(".zkp-node")];
+    const start = performance.now();
+    if (action === "open") showGraph(document.body, JSON.parse(window.text));
+    else if (typeof action === "number") click(rows().at(action));
+    else click(document.querySelector(action));
+    // A task that is queued in an animation frame runs after that frame is painted. A scroll takes one more.
+    for (const _ of [1, 2]) await new Promise((done) => requestAnimationFrame(() => setTimeout(done)));
+    return (performance.now() - start) / 1000;
 }"""
 
 
@@ -108,19 +99,41 @@ def measure(folder: Path) -> None:
         print(f"kernel, project already open:      {seconds_of(lambda: drawn(project)):.2f} s")
     text = opened_anew()
     script = (files("zkp_nb.views") / "static" / "graph.js").read_text("utf-8")
-    runs = []
     with sync_playwright() as driver:
-        browser = driver.chromium.launch(executable_path=shutil.which("chromium"))
-        for _ in range(REPEATS):
-            with browser.new_page(viewport={"width": 1366, "height": 768}) as page:
-                page.set_content(
-                    f"<style>{GraphWidget._css}</style><body><script type=module>{script}\n"
-                    "window.showGraph = showGraph;</script>"
-                )
-                runs.append(page.evaluate(_IN_THE_PAGE, text))
-    rows, opening, node, column = map(median, zip(*runs, strict=True))
-    print(f"page, {rows} frames of {len(text) / 1e6:.1f} MB: opening {opening:.3f} s")
-    print(f"page, the slowest of three choices: a frame {node:.3f} s, a column {column:.3f} s")
+        browser = driver.chromium.launch(executable_path=shutil.which("chromium"), args=["--disable-gpu"])
+        runs = [page_times(browser, script, text) for _ in range(REPEATS)]
+    print(f"page, {len(json.loads(text)['nodes'])} frames in {len(text) / 1e6:.1f} MB:")
+    for name in runs[0]:
+        wall, processor = (median(run[name][clock] for run in runs) for clock in (0, 1))
+        print(f"  {name}: {wall:.3f} s, {processor:.3f} s of its main thread")
+
+
+def page_times(browser: Browser, script: str, text: str) -> dict[str, tuple[float, float]]:
+    """Returns the wall and processor time of opening the graph, and of the slowest choices once it is unfolded."""
+    with browser.new_page(viewport={"width": 1366, "height": 768}) as page:
+        page.set_content(
+            f"<style>{GraphWidget._css}</style><body><script type=module>{script}\n"
+            "window.showGraph = showGraph;</script>"
+        )
+        page.evaluate("text => { window.text = text; }", text)
+        tools = page.context.new_cdp_session(page)
+        tools.send("Performance.enable", {"timeDomain": "threadTicks"})
+
+        def processor_time() -> float:
+            metrics = tools.send("Performance.getMetrics")["metrics"]
+            return float(next(metric["value"] for metric in metrics if metric["name"] == "TaskDuration"))
+
+        def timed(action: str | int) -> tuple[float, float]:
+            page.wait_for_timeout(300)
+            start = processor_time()
+            wall = page.evaluate(_TIMED, action)
+            return wall, processor_time() - start
+
+        opening = timed("open")
+        timed(".zkp-graph-tools button")
+        middle = page.locator(".zkp-node").count() // 2
+        frames, columns = zip(*((timed(row), timed("[data-column]")) for row in (0, middle, -1)), strict=True)
+    return {"opening": opening, "choosing a frame": max(frames), "choosing a column": max(columns)}
 
 
 def main() -> None:

@@ -171,6 +171,9 @@ def test_a_long_graph_opens_with_its_source_and_its_result_in_view(page: Page, w
     assert page.evaluate(TOO_SMALL_OR_OVERLAPPING) == []
     page.get_by_role("button", name="Every step", exact=True).click()
     expect(page.locator(".zkp-node")).to_have_count(301)
+    page.get_by_label("Find a frame").fill("frame_250")
+    expect(page.locator('.zkp-match[data-id="250"]')).to_be_in_viewport()
+    expect(page.locator('.zkp-dimmed[data-id="251"]')).to_be_in_viewport()
 
 
 def test_search_goes_to_a_frame_even_if_it_is_folded(page: Page) -> None:
@@ -215,7 +218,7 @@ def test_a_column_lights_its_way_with_its_formulas(page: Page) -> None:
     for part in (
         "Computed from pay of raw",
         "year = pay * 12",
-        "also depend on name of raw",
+        "on its way read name of raw",
         "its values later",
     ):
         assert part in told

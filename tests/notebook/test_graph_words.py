@@ -68,6 +68,8 @@ def test_the_owner_sees_their_own_words_and_nobody_else_does(tracked, tmp_path):
     assert "assign in cell 8</button>: weak. " in overview
     (step,) = (node for node in shown["nodes"] if node["step"] == "drop_duplicates in cell 4")
     assert (step["cell_id"], step["code"]) == ("cell-2", Element("pre", {"tabindex": "0"}, (CELLS[1],)))
+    parts = {node["variable"]: len(node["parts"]) for node in shown["nodes"]}
+    assert (parts["train"], parts["test"], parts["odd"]) == (2, 2, 1)
     assert to_html(shown["legend"]).count(">draft<") == 1
     assert "draft<" not in shown["svg"]
 

@@ -10,6 +10,7 @@ from itertools import groupby
 from pathlib import PurePath
 from typing import Any, Final
 
+from zkp_nb.circuits.wording import count_of, listed
 from zkp_nb.util.text import printable
 from zkp_nb.views.graph_nodes import Graph, Node, is_displayed
 from zkp_nb.views.graph_words import (
@@ -48,7 +49,9 @@ def overview(words: GraphWords) -> list[Element]:
     alike: dict[tuple[str, str], list[Node]] = {}
     for node in inexact:
         alike.setdefault((node.state, _advice(node)), []).append(node)
-    return [*parts, *_section("Not exact", [*map(_inexact_item, alike.values())])]
+    states = listed(dict.fromkeys(node.state for node in inexact)) if inexact else ""
+    parts += _section(f"{states.capitalize()} steps", [*map(_inexact_item, alike.values())])
+    return [*parts, *(element("p", remark, class_="zkp-graph-quiet") for remark in _remarks(words.graph))]
 
 
 def node_json(node: Node, words: GraphWords) -> dict[str, Any]:
@@ -66,6 +69,7 @@ def node_json(node: Node, words: GraphWords) -> dict[str, Any]:
         "rows": None if node.rows is None else "at most " * node.is_padded + f"{node.rows:,}",
         "operations": node.kind,
         "parents": list(node.parents),
+        "parts": words.parts_beside(node),
         "is_displayed": is_displayed(node),
         "head": [*_head(node, words)],
         "text": [*_meaning(node, words.graph)],
@@ -98,6 +102,13 @@ def outline_of(node: Node) -> list[Element]:
         lines = [line.removeprefix("- ") for line in group]
         parts.append(bullets(lines) if is_list else element("p", prose(" ".join(lines))))
     return [*parts, folded("Details", element("p", prose(node.sentence)))]
+
+
+def _remarks(graph: Graph) -> Iterator[str]:
+    if displayed := sum(map(is_displayed, graph.nodes)):
+        yield f"The count of steps includes {count_of(displayed, 'displayed result')}, which “Every step” shows."
+    if any(node.forgeable and node.is_draft for node in graph.nodes):
+        yield "A draft's proofs use your own development setup, so they convince nobody else."
 
 
 def _section(title: str, items: Sequence[Content]) -> list[Element]:
@@ -160,7 +171,7 @@ def _head(node: Node, words: GraphWords) -> Iterator[Element]:
     if node.state == "committed":
         origin, signers = source_words(node)
         place = printable(", ".join(note.files) or note.query) if note and origin else ""
-        read = ["Read from ", element("code", place)] if place else "Its file is not known here"
+        read = ["Read from ", element("code", place)] if place else "Nothing here says where it came from"
         changed = ", and changed before it was committed" if place and note and not note.is_as_read else ""
         yield element("p", read, f"{changed}.", f" It is {signers}." if signers else "")
     else:
@@ -182,7 +193,10 @@ def _code(node: Node) -> Element | None:
 def _meaning(node: Node, graph: Graph) -> Iterator[Element]:
     if node.state in ("proven", "weak"):
         yield element("h4", "What is proven")
-    yield from outline_of(node) if node.outline else [element("p", prose(node.sentence))]
+    if node.outline:
+        yield from outline_of(node)
+    elif node.state != "committed" or node.model:
+        yield element("p", prose(node.sentence))
     yield from (element("p", prose(fact)) for fact in node.facts)
     if chain := graph.chains.get(node.id):
         yield element("p", prose(chain_words(node, chain)), class_="zkp-graph-quiet")

@@ -59,6 +59,12 @@ class GraphWords:
             splits |= {part.id: key for part in whole if len(whole) > 1}
         return splits
 
+    def parts_beside(self, node: Node) -> list[str]:
+        """Returns the ids of all parts of a node's split, or else its own."""
+        if node.id not in self.splits:
+            return [node.id]
+        return [part for part, split in self.splits.items() if split == self.splits[node.id]]
+
     def dropped_rows(self, node: Node) -> int:
         """Returns how many rows a step dropped; 0 if it splits or aggregates them, or if that is not known."""
         table = self.input_of(node)

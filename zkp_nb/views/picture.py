@@ -54,7 +54,8 @@ _BOLD: Final = 1.14
 _WEIGHTS: Final = 1.2, 1.0, 1.0
 
 _LEGEND: Final = {
-    "behind": "proven, after an inexact step",
+    "unbroken": "all exact so far",
+    "behind": "after a weak step",
     "weak": "weak",
     "asserted": "asserted",
     "pending": "not proven yet",
@@ -262,8 +263,11 @@ def is_strip(graph: Graph) -> bool:
 def legend(graph: Graph) -> Element:
     """Returns the count of a graph's steps, the caveat of their setup, and what its symbols mean."""
     present: set[str] = {node.state for node in graph.nodes}
-    if any(node.state == "proven" and graph.chains.get(node.id) != "unbroken" for node in graph.nodes):
-        present.add("behind")
+    for node in graph.nodes:
+        if node.state == "proven":
+            chain = graph.chains.get(node.id)
+            present.add("behind" if chain in ("partial", "broken") else chain or "")
+    meanings = {**_LEGEND, "behind": "after a weak or asserted step"} if "asserted" in present else _LEGEND
     keys = [
         element(
             "span",
@@ -275,7 +279,7 @@ def legend(graph: Graph) -> Element:
             ),
             f" {words} ",
         )
-        for style, words in _LEGEND.items()
+        for style, words in meanings.items()
         if style in present
     ]
     setups = {"draft" if node.is_draft else "untrusted setup" for node in graph.nodes if node.forgeable}

@@ -11,6 +11,7 @@
 const WIDE = 640; // as in picture.py
 const BESIDE = 920; // the least width with the details beside the picture
 const MAX_LISTED = 40;
+const MARGIN = 60; // pixels around the view
 const LETTER = 7.4; // pixels of a bold letter in the picture
 
 export function showGraph(element, graph, { saveReceipt, goToCell, hasCells = () => true } = {}) {
@@ -31,6 +32,8 @@ export function showGraph(element, graph, { saveReceipt, goToCell, hasCells = ()
   keepKeys(element);
   let nodes = indexed(graph.nodes);
   let rows = new Map(); // by id, also those of the nodes that are folded into a row
+  let tops = new Map(); // of the rows, in pixels
+  let lightInView = () => {};
   let chosen = null;
   let column = null; // the number of the chosen node's column that is followed
   let told = null;
@@ -67,20 +70,28 @@ export function showGraph(element, graph, { saveReceipt, goToCell, hasCells = ()
   function light(way) {
     const words = searchWords();
     matches = words.length ? matching(scope().ids.map((id) => nodes.get(id)), words) : [];
-    const ids = way ? [...way.back.keys(), ...way.forward.keys()] : words.length ? matches : chosen && lineage(nodes, chosen);
+    const ids = way ? [...way.back.keys(), ...way.forward.keys()] : words.length ? matches : chosen && lineage(nodes, nodes.get(chosen).parts);
     const lit = ids && new Set([...ids].map((id) => rows.get(id)));
-    for (const row of allRows()) {
-      const id = row.dataset.id;
-      row.classList.toggle("zkp-dimmed", Boolean(lit) && !lit.has(row));
-      row.classList.toggle("zkp-match", (Boolean(way) || words.length > 0) && lit.has(row));
-      row.setAttribute("aria-pressed", String(row === rows.get(chosen)));
-      const numbers = way?.back.get(id) ?? way?.forward.get(id);
-      showColumns(row, numbers && [...numbers].map((number) => nodes.get(id).columns[number][0]));
-    }
-    for (const edge of box.querySelectorAll(".zkp-edge")) {
-      const isLit = !lit || (lit.has(rows.get(edge.dataset.from)) && lit.has(rows.get(edge.dataset.to)));
-      edge.classList.toggle("zkp-dimmed", !isLit);
-    }
+    box.querySelector('[aria-pressed="true"]')?.setAttribute("aria-pressed", "false");
+    rows.get(chosen)?.setAttribute("aria-pressed", "true");
+    // Restyling hundreds of rows would be slow, so the others get their turn when they scroll into view.
+    lightInView = () => {
+      const [top, bottom] = [box.scrollTop - MARGIN, box.scrollTop + Math.max(box.clientHeight, innerHeight) + MARGIN];
+      for (const [row, y] of tops) {
+        if (y < top || y > bottom) continue;
+        const id = row.dataset.id;
+        row.classList.toggle("zkp-dimmed", Boolean(lit) && !lit.has(row));
+        row.classList.toggle("zkp-match", (Boolean(way) || words.length > 0) && lit.has(row));
+        const numbers = way?.back.get(id) ?? way?.forward.get(id);
+        showColumns(row, numbers && [...numbers].map((number) => nodes.get(id).columns[number][0]));
+      }
+      for (const edge of box.querySelectorAll(".zkp-edge")) {
+        const [from, to] = [rows.get(edge.dataset.from), rows.get(edge.dataset.to)];
+        if (tops.get(to) < top || tops.get(from) > bottom) continue;
+        edge.classList.toggle("zkp-dimmed", Boolean(lit) && !(lit.has(from) && lit.has(to)));
+      }
+    };
+    lightInView();
     const at = matches.indexOf(chosen) + 1;
     found.textContent = !words.length ? "" : at ? `${at} of ${matches.length}` : `${matches.length} found`;
   }
@@ -124,9 +135,10 @@ export function showGraph(element, graph, { saveReceipt, goToCell, hasCells = ()
     if (node.entry !== null && saveReceipt) {
       add(actions, "button", "", `Save receipt of entry ${node.entry}`).onclick = () => saveReceipt(node.entry);
     }
-    const relatives = [...lineage(nodes, node.id)].filter((id) => id !== node.id).map((id) => nodes.get(id));
-    const later = reached([node.id], (id) => nodes.get(id).children);
-    const dependents = () => tellFrames(panel, "Depends on it", relatives.filter((other) => later.has(other.id)));
+    const relatives = [...lineage(nodes, node.parts)].filter((id) => id !== node.id).map((id) => nodes.get(id));
+    const later = reached(node.parts, (id) => nodes.get(id).children);
+    const heading = node.parts.length > 1 ? "Depends on this split" : "Depends on it";
+    const dependents = () => tellFrames(panel, heading, relatives.filter((other) => later.has(other.id)));
     if (!node.parents.length) dependents();
     for (const part of node.text) build(panel, part);
     if (folded.length) {
@@ -200,6 +212,7 @@ export function showGraph(element, graph, { saveReceipt, goToCell, hasCells = ()
     row?.focus({ preventScroll: true });
     go(row?.dataset.id);
   });
+  box.addEventListener("scroll", () => lightInView());
   box.addEventListener("focusin", (event) => event.target.matches(".zkp-node") && enter(event.target));
   box.addEventListener("keydown", (event) => {
     const row = event.target.closest(".zkp-node");
@@ -242,7 +255,10 @@ export function showGraph(element, graph, { saveReceipt, goToCell, hasCells = ()
     const top = box.scrollTop;
     box.replaceChildren(document.importNode(new DOMParser().parseFromString(source, "image/svg+xml").documentElement, true));
     rows = new Map();
+    tops = new Map();
     for (const row of allRows()) {
+      tops.set(row, Number(/ (\d+)\)/.exec(row.getAttribute("transform"))[1]));
+      row.setAttribute("aria-pressed", "false");
       row.setAttribute("role", "button");
       row.setAttribute("tabindex", "-1");
       for (const id of [row.dataset.id, ...(row.dataset.holds?.split(" ") ?? [])]) rows.set(id, row);
@@ -291,9 +307,9 @@ function reached(starts, onward) {
   return found;
 }
 
-// The ids of a node, its ancestors and its descendants.
-function lineage(nodes, id) {
-  return new Set([...reached([id], (each) => nodes.get(each).known), ...reached([id], (each) => nodes.get(each).children)]);
+// The ids of some nodes, their ancestors and their descendants.
+function lineage(nodes, ids) {
+  return new Set([...reached(ids, (each) => nodes.get(each).known), ...reached(ids, (each) => nodes.get(each).children)]);
 }
 
 // The way of a column, by the data flow that the verifier derived. Each result maps ids to numbers of columns:
@@ -349,7 +365,7 @@ function tellColumn(panel, nodes, node, column, way) {
   const inOrder = (columns) => [...nodes.values()].filter((step) => columns.has(step.id));
   const hasFormulas = tellFormulas(panel, "By these formulas", inOrder(way.back), way.back);
   if (!hasFormulas && node.parents.length) add(panel, "p", "", "No step changes its values.");
-  tellSources(panel, nodes, "Its rows and their order also depend on", way.deciding);
+  tellSources(panel, nodes, "Filters, joins and sorts on its way read", way.deciding);
   const tellOpen = (heading, steps) => {
     const open = steps.filter((step) => step.flow.has_open_rows);
     if (!open.length) return;
@@ -360,7 +376,7 @@ function tellColumn(panel, nodes, node, column, way) {
   const later = inOrder(way.forward).filter((step) => step !== node);
   tellFormulas(panel, "It goes into", later.filter((step) => !step.is_displayed), way.forward);
   tellFrames(panel, "Frames with its values", later);
-  tellFrames(panel, "It also decides rows of", inOrder(way.decided).filter((step) => step !== node));
+  tellFrames(panel, "Its values also reach, through a filter, join or sort", inOrder(way.decided).filter((step) => step !== node));
   tellOpen("Without a proof, it may decide rows in", inOrder(new Set([node, ...later].flatMap((step) => step.children))));
 }
 
@@ -401,7 +417,10 @@ function tellFrames(panel, heading, frames) {
   const displayed = frames.filter((frame) => frame.is_displayed).length;
   if (!frames.length) return;
   add(panel, "h4", "", heading);
-  const line = chips(panel, [...variables.values()], (frame) => [frame.variable, frame.id]);
+  const versions = new Map();
+  for (const frame of frames) append(versions, frame.variable, frame);
+  const label = ({ variable }) => (versions.get(variable).length > 1 ? `${variable} (${versions.get(variable).length} versions)` : variable);
+  const line = chips(panel, [...variables.values()], (frame) => [label(frame), frame.id]);
   if (displayed) line.append(`${variables.size ? "and " : ""}${displayed} displayed ${displayed === 1 ? "result" : "results"}`);
 }
 
