@@ -132,6 +132,7 @@ def confirm_with_one_click(browser, link, site):
         assert verdicts(reader) == ["confirmed"]
         banner = reader.locator("#verdict .zkp-banner")
         expect(banner).to_contain_text(f"{site.domain} signed the data behind both results")
+        expect(banner).to_contain_text("The calculations are proven.")
         expect(reader.locator(".zkp-signatures q")).to_have_text(STATEMENT)
         assert not re.search("Draft|nobody else vouches|Disregard", reader.inner_text("main"))
         shoot(reader, "signer-confirmed")

@@ -61,7 +61,9 @@ def calm_words(audit: Audit, words: Words) -> Words:
     """Returns the verdict on a story that has passed. Unless a known signer vouches, it says what is missing."""
     assert audit.method
     if not is_draft(audit) and any(signature.counts for signature in audit._signed.signatures):
-        return words
+        # A newspaper's reader takes a line about the signer alone for a check of the signature alone.
+        is_whole = audit._signed.is_complete
+        return words._replace(line=f"{words.line} The calculations are proven.") if is_whole else words
     signers = _claimed_signers(audit.method)
     if is_draft(audit) and signers and not any(signature.is_known for signature in audit._signed.signatures):
         line = f"These figures are proven if {signers} signed the data, as the author says."
