@@ -25,9 +25,13 @@ from zkp_nb.circuits.plans.terms import ONE
 from zkp_nb.circuits.programs.builder import Builder
 from zkp_nb.circuits.statement import parse
 from zkp_nb.errors import StatementError
+from zkp_nb.formats.methods.document import Method, MethodSource
+from zkp_nb.formats.methods.template import Template
 from zkp_nb.formats.plan import operators as op
 from zkp_nb.formats.plan.expressions import Column
+from zkp_nb.methods.proving.sources import MethodSources
 from zkp_nb.proving.bound_table import records_of
+from zkp_nb.proving.project.outputs import OutputStep
 from zkp_nb.proving.statements.plans import settings
 from zkp_nb.proving.statements.plans.statement import evaluated, state_plan
 from zkp_nb.table import ColumnType
@@ -249,6 +253,18 @@ def test_methods_answers_and_safe_outputs_take_none(setting):
     with setting():
         circuit, _ = evaluated(STANDARDISED, {"t": source({"x": AMOUNTS})}, result(standardised(AMOUNTS)))
     assert not shortcuts_of(circuit).taken
+
+
+def test_a_method_of_version_1_takes_none(project):
+    table = pd.DataFrame({"x": [1, 2, 4]})
+    outputs = {"thirds": Template(plan=in_order(f("/", X, 3)))}
+    method = Method(
+        version=1, name="thirds", sources={"t": MethodSource(columns={"x": "number"})}, outputs=outputs
+    )
+    sources, thirds = MethodSources(method, {"t": table}), pd.DataFrame({"r": table.x / 3})
+    with project.workspace.tables.step_scope():
+        receipt = OutputStep(project.workspace, thirds, "thirds", sources, method, None).prove()
+    assert receipt.file.version < SHORTCUTS_FORMAT
 
 
 def test_none_is_taken_for_an_older_server():

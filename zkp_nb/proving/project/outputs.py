@@ -413,7 +413,9 @@ class OutputStep:
             record = self._workspace.commit_with_step(
                 content, None if content.known else name, None, self._progress
             )
-            self._committed[name] = self._workspace.tables.bound_table(record.id)
+            table = self._workspace.tables.bound_table(record.id)
+            # A method of version 1 is not strict, and must keep its circuits too.
+            self._committed[name] = replace(table, _newest_format=0) if self._method else table
         return {name: self._committed[name] for name in op.tables_of(plan)}
 
     def _output_content(self, tables: Mapping[str, BoundTable]) -> Content:
