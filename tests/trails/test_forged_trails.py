@@ -29,6 +29,7 @@ from zkp_nb.proving.remote import RemoteProver
 from zkp_nb.server import create_app
 from zkp_nb.verification.openings import Opening, cast_to_record, opened_table
 from zkp_nb.views.markup import to_html
+from zkp_nb.views.trail import trail_report
 from zkp_nb.views.verdicts import audit_view
 
 TRACK = "%zkp_track on"
@@ -93,6 +94,9 @@ def test_a_signed_decoy_beside_an_invented_source(signed):
 
 TYPED_ROWS = {
     "loc": 'out = staff.copy()\nout.loc[48] = ["north", 33, 210_000]',
+    "a row overwritten": 'out = pd.concat([staff, staff.head(1).assign(team="north", age=33, pay=210_000)])',
+    "overwritten earlier, but for a column": "one = staff.head(1).assign(age=33, pay=210_000)\n---\n"
+    "out = pd.concat([staff, one], ignore_index=True)",
     "then filtered": 'more = staff.copy()\nmore.loc[48] = ["north", 33, 210_000]\n---\nout = more[more.age > 25]',
     "then summed": 'more = staff.copy()\nmore.loc[48] = ["north", 33, 210_000]\n---\n'
     'out = more.groupby("team", as_index=False).pay.sum()',
@@ -111,6 +115,7 @@ def test_rows_typed_in_an_exact_step(signed, code):
 TYPED_VALUES = {
     "where": (["out = staff.assign(pay=staff.pay.where(staff.age < 50, 99_000))"], "pay"),
     "labels": (['out = staff.assign(team=staff.team.map({"north": "south", "south": "north"}))'], "team"),
+    "a sign": (['out = staff.assign(team=staff.team.where(staff.age < 50, "+"))'], "team"),
     "renamed and filtered": (
         [
             "up = staff.assign(x=staff.age * 1.21)",
@@ -166,15 +171,36 @@ def test_a_rounding_error_that_a_later_step_magnifies(signed):
     root = "rooted = staff.assign(root=staff.age**0.5)"
     trails_of(root, "out = rooted.assign(pay=rooted.pay.where(rooted.root > 5.5))", names=["out"])
     audit = check("out.html", signed.editor)
-    assert "rounding errors that change `pay` by any amount" in first_line(audit)
-    assert audit._requiring(["all-signed"]).status == "failed"
+    assert audit.verdict == "unconfirmed"
+    assert "let the author choose the values of `pay`." in first_line(audit)
 
 
-def test_exchanged_columns_and_repeated_rows_get_a_note(signed):
+def test_rows_chosen_by_a_rounding_error(signed):
+    cells = ["a = staff.assign(r=staff.age**0.5)", "b = a.assign(n=a.r * a.r - a.age)", "out = b[b.n >= 0]"]
+    trails_of(*cells, "marked = out.assign(one=1)", names=["out", "marked"])
+    for name in ("out.html", "marked.html"):
+        audit = check(name, signed.editor)
+        assert audit.verdict == "unconfirmed"
+        assert "let the author choose the rows of `out`." in first_line(audit)
+
+
+def test_a_readers_report_names_only_signers_who_count(signed):
+    manifest, receipts = parts_of("older.html")
+    terms = signed.statement.model_dump(exclude={"date", "key", "signature"})
+    with party("accomplice"):
+        zkp.create_key("accomplice@example.org")
+        planted = SignerStatement.sign(required_signer(), **terms | {"domain": "ministry.example"})
+    audit = check(sealed_trail(manifest.frame, receipts, [*manifest.statements, planted]), signed.editor)
+    assert audit.verdict == "confirmed"
+    assert b"ministry.example" in trail_report(audit)
+    assert b"ministry.example" not in trail_report(audit, is_readers=True)
+
+
+def test_exchanged_columns_and_repeated_rows_are_in_the_first_line(signed):
     exchanged = 'swapped = staff.rename(columns={"age": "pay", "pay": "age"})'
     trails_of(exchanged, "twice = pd.concat([staff, staff[staff.age > 50]])", names=["swapped", "twice"])
-    assert "the values of `pay` and `age`." in check("swapped.html", signed.editor).summary
-    assert "the values of `team`, `age` and `pay`." in check("twice.html", signed.editor).summary
+    assert "the values of `pay` and `age`." in first_line(check("swapped.html", signed.editor))
+    assert "the values of `team`, `age` and `pay`." in first_line(check("twice.html", signed.editor))
 
 
 def test_rows_dropped_by_their_labels_are_called_the_authors_choice(signed):

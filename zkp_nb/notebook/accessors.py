@@ -222,7 +222,9 @@ class ZkpAccessor:
         """Writes every step from its sources to this frame, with the receipts, as one HTML report for a reader.
 
         The file discloses the steps with their constants, the names and sizes of the tables, and the facts that you
-        have proven about this frame. If a source is signed, your key seals it. `zkp check PATH` gives the verdict.
+        have proven about this frame. For an unproven step it also holds the reason and the shape of the code, or all
+        of the code if the project publishes code. If a source is signed, your key seals it.
+        `zkp check PATH` gives the verdict.
 
         Args:
             path: `.html` is added if the name has no suffix.

@@ -3,6 +3,7 @@
 from __future__ import annotations
 
 import base64
+from collections.abc import Sequence
 from datetime import UTC, datetime
 from typing import Final
 
@@ -11,6 +12,7 @@ from zkp_nb.circuits.wording import rows_text
 from zkp_nb.formats.embedded import with_checksum
 from zkp_nb.formats.methods.explanation.shown_results import without_ticks
 from zkp_nb.util.version import package_version
+from zkp_nb.verification.auditing.signed_data import DatasetSignature
 from zkp_nb.verification.auditing.verdicts import Medium, Words
 from zkp_nb.verification.provenance import Table
 from zkp_nb.verification.trails.course import step_title
@@ -43,15 +45,19 @@ def trail_report(audit: TrailAudit, *, is_readers: bool = False) -> bytes:
     written = f"Written on {datetime.now(UTC):%Y-%m-%d at %H:%M} UTC by zkp-nb {package_version()}"
     claim = Words("unconfirmed", "…", f"Not yet checked. The author says: {audit._claim}")
     banner = words_banner("unconfirmed", claim)
-    if is_readers:
+    signatures = [
+        signature._replace(domain=signature.statement.domain) for signature in audit._signed.signatures
+    ]
+    if is_readers:  # Under their verdict, a name that the author has put in would pass for checked.
+        signatures = [signature for signature in audit._signed.signatures if signature.counts]
         banner = words_banner(audit.status, audit._words("report"), is_open=True)
     header = to_html(element("h1", title), quiet([written]), banner)
     manifest = element("span", data_trail=base64.b64encode(audit._manifest.canonical()).decode())
     sections = {
-        "Lineage": report._picture(trace, _signers(audit))[0],
+        "Lineage": report._picture(trace, _signers(signatures))[0],
         "Steps": to_html(_steps(audit)),
         "Figures": to_html(_figures(audit, has_marks=False)),
-        "Signatures": to_html(_statements(audit)),
+        "Signatures": to_html(_statements(audit, signatures)),
         "Check it yourself": to_html(_how_to_check(audit)),
         "What is disclosed": to_html(report._disclosed(trace)),
         "Claims and results": to_html(quiet([_ALL_CLAIMS]), report.claims_and_results(trace)),
@@ -82,11 +88,11 @@ def trail_view(audit: TrailAudit, medium: Medium = "page", *, can_ask: bool = Fa
     ]
 
 
-def _signers(audit: TrailAudit) -> dict[str, list[str]]:
+def _signers(signatures: Sequence[DatasetSignature]) -> dict[str, list[str]]:
     """The domain or the name of each signer, by the id of the source."""
     signers: dict[str, list[str]] = {}
-    for statement in (signature.statement for signature in audit._signed.signatures):
-        signers.setdefault(statement.dataset, []).append(statement.domain or statement.key_name)
+    for signature in signatures:
+        signers.setdefault(signature.statement.dataset, []).append(signature.signer)
     return signers
 
 
@@ -122,8 +128,7 @@ def _figures(audit: TrailAudit, *, has_marks: bool) -> list[Content]:
     return figures
 
 
-def _statements(audit: TrailAudit) -> Content:
-    signatures = audit._signed.signatures
+def _statements(audit: TrailAudit, signatures: Sequence[DatasetSignature]) -> Content:
     if not signatures:
         return None
     return [

@@ -7,7 +7,7 @@ from collections.abc import Collection, Iterator, Mapping, Sequence
 from dataclasses import dataclass, field
 from typing import NamedTuple
 
-from zkp_nb.circuits.freedom import Bound
+from zkp_nb.circuits.freedom import UNLIMITED, Bound
 from zkp_nb.circuits.naming import fence
 from zkp_nb.circuits.wording import count_of, listed, rows_text, steps_text
 from zkp_nb.verification.actions.labels import NOT_PROVEN, step_labels
@@ -16,6 +16,7 @@ from zkp_nb.verification.auditing.precision import strings_in_fact
 from zkp_nb.verification.auditing.tables import steps_of
 from zkp_nb.verification.edges import ProvenanceEdge
 from zkp_nb.verification.provenance import Answer, Table, Trace
+from zkp_nb.verification.provenance.accumulation import Accumulation
 from zkp_nb.verification.published import PublishedTable
 
 
@@ -67,6 +68,12 @@ class Course:
         return [table for table in self.tables if not table.steps]
 
     @property
+    def replaced_columns(self) -> list[str]:
+        """The changed columns that have the name of a source's, and so could pass for signed."""
+        names = {column.name for source in self.sources for column in source.record.data_columns}
+        return [name for name in self.changed_columns if name in names]
+
+    @property
     def derived(self) -> list[Table]:
         """The result of each step."""
         return [table for table in self.tables if table.steps]
@@ -93,7 +100,7 @@ def course_of(trace: Trace, frame: str, sources: Sequence[str]) -> Course:
     on_trail = {table.id for table in answer.tables}
     return Course(
         answer.tables,
-        gap="" if answer.exact else _first_gap(answer),
+        gap=_rounding_gap(trace, answer, steps) if answer.exact else _first_gap(answer),
         typed_rows=typed_rows,
         picks_rows=any(map(_picks_rows, steps)),
         typed_columns=typed,
@@ -167,6 +174,19 @@ def _first_gap(answer: Answer) -> str:
         fence(column.name) for column in frame.record.data_columns if column.name not in answer.unbroken
     ]
     return f"No proof covers where {listed(unproven)} came from." if unproven else answer.sentence
+
+
+def _rounding_gap(trace: Trace, answer: Answer, steps: Sequence[ProvenanceEdge]) -> str:
+    """A test of a value that the prover may round leaves its outcome to the author, although each step is exact."""
+    facts = [fact for table in answer.tables for fact in table.facts]
+    accumulation = Accumulation(steps, facts, trace.records)
+    for table in answer.tables:
+        bounds = accumulation.bounds_of(table.id)
+        # This is how open rows show. A later step could hide it, by counting them.
+        if bounds and all(bounds.get(column.name) == UNLIMITED for column in table.record.data_columns):
+            return f"Rounding errors may let the author choose the rows of {fence(table.name)}."
+    chosen = [fence(name) for name, bound in answer.bounds.items() if bound == UNLIMITED]
+    return f"Rounding errors may let the author choose the values of {listed(chosen)}." if chosen else ""
 
 
 def _figures(

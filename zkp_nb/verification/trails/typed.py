@@ -7,8 +7,8 @@ from typing import Final
 
 from zkp_nb.circuits.plans.statement import PlanStatement
 from zkp_nb.circuits.statement import Records, Statement
-from zkp_nb.formats.plan.operators import Scan, tables_of
-from zkp_nb.verification.authors_numbers.plans import AuthorsPart, authors_part
+from zkp_nb.formats.plan.operators import Scan, Union, operators_of, tables_of
+from zkp_nb.verification.authors_numbers.plans import AuthorsPart, AuthorsWalk, authors_part
 from zkp_nb.verification.authors_numbers.values import Kind, Value, combined, one_of, with_uneven_units
 from zkp_nb.verification.edges import ProvenanceEdge
 from zkp_nb.verification.provenance.copies import Flow, flow_of
@@ -40,7 +40,22 @@ def authors_parts(steps: Sequence[ProvenanceEdge], records: Records) -> dict[str
 def typed_columns(part: AuthorsPart) -> list[str]:
     """Returns the columns that may hold the author's numbers or text, in their order."""
     typed = {*part.columns, *part.text_columns}
-    return [name for name in part.values if name in typed]
+    # Unlike a story's figure, a frame is also changed by a typed truth value, sign or empty text.
+    return [
+        name for name, value in part.values.items() if name in typed or (value.options and not value.is_flag)
+    ]
+
+
+def _stacks_typed_rows(parts: Sequence[AuthorsPart]) -> bool:
+    """Whether one of these stacked tables has rows of the data in which constants replace most values."""
+    rows = [[*part.values.values()] for part in parts]
+    is_data = [any(not value.is_typed for value in column) for column in zip(*rows, strict=True)]
+    for part, values in zip(parts, rows, strict=True):
+        beside_data = [value for value, counts in zip(values, is_data, strict=True) if counts]
+        typed = sum(value.is_typed and bool(value.all_numbers or value.may_be_words) for value in beside_data)
+        if part.rows.are_details and typed > sum(value.kind is Kind.AMOUNT for value in beside_data):
+            return True
+    return False
 
 
 def _column_names(table: str, records: Records) -> list[str]:
@@ -53,9 +68,13 @@ def _part_of_plan(
     plan = statement.traced_plan
     ids = dict(zip(tables_of(plan), statement.inputs, strict=True))
     schemas = {name: _column_names(table, records) for name, table in ids.items()}
-    part = authors_part(plan, schemas, {name: parts[table] for name, table in ids.items() if table in parts})
+    walk = AuthorsWalk(schemas, {name: parts[table] for name, table in ids.items() if table in parts})
+    part = walk.part_of(plan)
+    unions = (operator for operator in operators_of(plan) if isinstance(operator, Union))
+    stacks_typed = any(_stacks_typed_rows([*map(walk.part_of, union.inputs)]) for union in unions)
+    rows = part.rows._replace(has_typed=part.rows.has_typed or stacks_typed)
     names = _column_names(statement.outputs[0], records)
-    return AuthorsPart(dict(zip(names, part.values.values(), strict=True)), part.rows)
+    return AuthorsPart(dict(zip(names, part.values.values(), strict=True)), rows)
 
 
 def _part_of_circuit(
@@ -78,6 +97,9 @@ def _part_of_circuit(
     # Rows that a plan lists become typed rows once they are stacked on, or joined to, other rows.
     meets_listed_rows = bool(others) and any(part.rows.are_listed for part in inputs.values())
     has_typed = meets_listed_rows or any(part.has_typed_rows for part in inputs.values())
+    if all(part.values.keys() == first.values.keys() for part in others):
+        aligned = [AuthorsPart(dict(sorted(part.values.items())), part.rows) for part in inputs.values()]
+        has_typed = has_typed or _stacks_typed_rows(aligned)
     return AuthorsPart(values, first.rows._replace(has_typed=has_typed))
 
 

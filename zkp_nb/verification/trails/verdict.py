@@ -6,11 +6,11 @@ The author's own numbers or text are in `pay`.
 
 from __future__ import annotations
 
-from collections.abc import Iterator, Mapping, Sequence
+from collections.abc import Iterable, Iterator, Mapping, Sequence
 from dataclasses import dataclass, replace
 from typing import Any, Final
 
-from zkp_nb.circuits.freedom import UNLIMITED, Bound
+from zkp_nb.circuits.freedom import Bound
 from zkp_nb.circuits.naming import fence
 from zkp_nb.circuits.wording import first_few, listed, rows_text
 from zkp_nb.formats.trails import TrailManifest
@@ -75,14 +75,16 @@ class TrailAudit(Audit):
             basis = [finding.detail for finding in self.failures if finding.rule != "setup"]
             basis += [_COULD_FORGE] if any(finding.rule == "setup" for finding in self.failures) else []
         is_frame = f"{fence(self._file)} is that frame." if self._file else ""
-        line = " ".join(filter(None, [status, course.origin, *basis, *_reservations(course), is_frame]))
+        sentences = [status, course.origin, *basis, _replacements(course), *_reservations(course), is_frame]
+        line = " ".join(filter(None, sentences))
         return Words(tone, SHAPES[tone], line, tuple(self._notes(course, medium)))
 
     def _notes(self, course: Course, medium: Medium) -> Iterator[Note]:
         signed = self._signed
-        if course.changed_columns and not course.gap:
-            names = listed(first_few([*map(fence, course.changed_columns)], _MAX_NAMES))
-            yield Note(f"The steps calculate, rename or repeat the values of {names}.", "changed columns")
+        replaced = course.replaced_columns
+        added = [fence(name) for name in course.changed_columns if name not in replaced]
+        if added and not course.gap:
+            yield Note(_changed_sentence(first_few(added, _MAX_NAMES)), "changed columns")
         yield from (Note(signature.sentence) for signature in signed.signatures if signature.is_known)
         if any(signature.counts for signature in signed.signatures):
             yield Note(SCOPE)
@@ -113,6 +115,7 @@ class TrailAudit(Audit):
             _who_signed([signature._replace(domain=signature.statement.domain) for signature in signatures]),
             *(finding.detail for finding in self.failures if finding.rule == "lineage"),
             f"Nobody has signed {listed(unsigned)}." if unsigned else "",
+            _replacements(course),
             *_reservations(course),
         ]
         return " ".join(filter(None, sentences))
@@ -138,13 +141,13 @@ class TrailAudit(Audit):
             return self
         unproven = self._course.gap
         unsigned = "A source has no signer whom you gave." if self._unsigned_sources() else ""
-        unlimited = {name: bound for name, bound in self._course.loose_bounds.items() if bound == UNLIMITED}
+        authors_part = _typed_sentence(self._course) or _error_sentence(self._course.loose_bounds)
         shortfalls = {
             "public-setup": "" if self._is_public else "The trusted setup is not the public one.",
             "custodian": unsigned,
             "no-prepared-data": unproven,
             "all-results": unproven,
-            "all-signed": unsigned or _typed_sentence(self._course) or _error_sentence(unlimited),
+            "all-signed": unsigned or unproven or authors_part,
         }
         failures = [
             Finding("required", False, f"You require {requirement}. {shortfalls[requirement]}")
@@ -161,22 +164,22 @@ class TrailAudit(Audit):
         if self.status == "unconfirmed":
             yield from (printable(f"Next: {missing}") for missing in self.unconfirmed)
 
-    def _course_lines(self, *, details: bool = False) -> Iterator[str]:
-        """Yields the sources, the steps and the figures. With `details`, each step has its actions."""
+    def _course_lines(self) -> Iterator[str]:
+        """Yields the sources, the steps and the figures. Only a step's actions show whether it was fair."""
         if self._course is None or self.status == "failed":
             return
         for table in self._course.tables:
             title = step_title(table) if table.steps else "Source"
             yield printable(f"• {title}: {fence(table.name)}, {rows_text(table.record)}")
             actions = [action for step in table.steps for action in step.actions]
-            yield from _bullet_lines(actions if details else [], "action")
+            yield from _bullet_lines(actions, "action")
         for figure in self._course.figures:
             yield printable(f"{self._mark_of(figure)}: {figure.sentence}")
             yield from (f"    {line}" for line in (figure.values.lines() if figure.values else ()))
 
     def lines(self) -> Iterator[str]:
         """Yields the steps with their actions, the figures, and each finding."""
-        yield from self._course_lines(details=True)
+        yield from self._course_lines()
         yield from map(str, self.findings)
 
     def to_json(self) -> dict[str, Any]:
@@ -220,6 +223,15 @@ def _who_signed(signatures: Sequence[DatasetSignature]) -> str:
     )
 
 
+def _changed_sentence(names: Iterable[str]) -> str:
+    return f"The steps calculate, rename or repeat the values of {listed(names)}."
+
+
+def _replacements(course: Course) -> str:
+    replaced = course.replaced_columns
+    return _changed_sentence(map(fence, replaced)) if replaced and not course.gap else ""
+
+
 def _reservations(course: Course) -> list[str]:
     """What the author could decide although every step is exact."""
     picked = "The author chose some rows by their positions." if course.picks_rows else ""
@@ -228,11 +240,8 @@ def _reservations(course: Course) -> list[str]:
 
 
 def _error_sentence(bounds: Mapping[str, Bound]) -> str:
-    """A later step can magnify what an earlier one lets the prover round, until the author chooses the values."""
-    errors = [
-        f"{fence(name)} {'by any amount' if bound == UNLIMITED else f'by {bound}'}"
-        for name, bound in bounds.items()
-    ]
+    """A later step can magnify what an earlier one lets the prover round."""
+    errors = [f"{fence(name)} by {bound}" for name, bound in bounds.items()]
     return f"The proofs allow rounding errors that change {listed(errors)}." if errors else ""
 
 
