@@ -117,6 +117,8 @@ SHOWN = {
     "divided": "hidden(pay) / pay.sum()",
     "head": "hidden(pay).head(2)",
     "suppressed": "hidden(pay).mask(pay < pay.max())",
+    "styled": "hidden(pay).to_frame().style.map(lambda total: 'color: white')",
+    "styled text": "print(hidden(pay).to_frame().style.map(lambda total: 'color: white').to_html())",
     "renamed": "hidden(pay).set_axis(['a', 'b', 'c'])",
     "noise": "np.random.seed(0)\npay + np.random.laplace(size=3)",
     "one figure": "hidden(pay).max()",
@@ -151,7 +153,7 @@ def published(marked):
 
 def test_the_proof_ends_at_the_last_provable_aggregate(story, worker):
     marked = mark_notebook(story, editing=Editing(worker))
-    lost = {"by hand", "rows", "noise", "one figure", "cleared", "kept"}
+    lost = {"by hand", "rows", "noise", "one figure", "cleared", "kept", "styled", "styled text"}
     assert published(marked) == CELLS.keys() - lost
     results = {result.name: result for result in marked.method.notebook.results()}
 

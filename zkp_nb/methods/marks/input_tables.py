@@ -14,6 +14,7 @@ from zkp_nb.methods.evaluation.outputs import Evaluation
 from zkp_nb.methods.marks.own_content import is_kept
 from zkp_nb.methods.marks.saved_outputs import SavedOutputs
 from zkp_nb.methods.running.shown_records import RealShowing
+from zkp_nb.methods.running.shown_values import IS_STYLED
 
 _STANDS_FOR_CHART: Final = "Its chart cannot be proven, so readers get the table that it is drawn from."
 _STANDS_FOR_TABLE: Final = "Its last steps cannot be proven, so readers get the table that they start from."
@@ -44,6 +45,8 @@ def is_in_story(compiled: CompiledResult, document: Document, showings: Sequence
     cell = document.code_cells[compiled.site.statement.cell]
     if is_kept(cell) or (document.has_outputs and not cell.outputs):
         return False
+    if any(map(_is_styled, showings)):
+        return False  # A style can hide cells that the run still records.
     if not compiled.replacement.is_seen:
         return True  # Its cell has a picture.
     return any(showing.drawing or showing.tables or re.search(r"[\[{]", showing.text) for showing in showings)
@@ -87,6 +90,10 @@ def _lines_of(showings: Sequence[RealShowing]) -> Iterator[str]:
         for point in showing.drawing.points if showing.drawing else ():
             labels = (point.panel, point.series_name or point.series, point.name or point.label)
             yield " ".join([*map(text_of, labels), *(f"{value:.6f}" for value in point.values)])
+
+
+def _is_styled(showing: RealShowing) -> bool:
+    return "<style" in showing.text or any(IS_STYLED in table.attrs for table in showing.tables)
 
 
 def _is_picture(data: DisplayData) -> bool:

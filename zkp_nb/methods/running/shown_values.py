@@ -16,6 +16,9 @@ from zkp_nb.compiler.conventions.variables import model_table
 
 Data: TypeAlias = "pd.DataFrame | pd.Series[float]"
 
+IS_STYLED: Final = "zkp_nb.is_styled"
+"""In the `attrs` of a table that was shown through a Styler."""
+
 _TEXT_METHODS: Final = ("__repr__", "to_string", "to_markdown", "to_html", "to_latex")
 _SEQUENCES: Final = (np.ndarray, pd.Index, pd.api.extensions.ExtensionArray)
 _MIN_TABLE_TEXT: Final = 4
@@ -95,7 +98,10 @@ class TableTexts:
     def pieces_of(self, value: object, *, is_quoted: bool = False) -> list[str | pd.DataFrame]:
         """The pieces of `str(value)`, or with `is_quoted` of `repr(value)`."""
         if (table := as_pandas(value)) is not None:
-            return [pd.DataFrame(table).copy()]
+            shown = pd.DataFrame(table).copy()
+            if type(value).__name__ == "Styler":
+                shown.attrs = {IS_STYLED: True}
+            return [shown]
         if type(value).__name__ in ("Markdown", "HTML"):
             return self._split(str(vars(value)["data"]))
         if isinstance(value, (*_SEQUENCES, np.number, np.bool_, np.str_)):
