@@ -85,7 +85,8 @@ class FromCode:
             if self.must_be_whole:
                 raise PartlyTranslated from None
             raise
-        if self.must_be_whole and not any(reading.is_whole(inputs.tables) for reading in readings):
+        width = len(self.labels)
+        if self.must_be_whole and not any(reading.is_whole(inputs.tables, width) for reading in readings):
             raise PartlyTranslated
         return readings
 

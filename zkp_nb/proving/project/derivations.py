@@ -75,13 +75,16 @@ class Reading:
     masked: Masked | None = None
     weakness: str = ""
 
-    def is_whole(self, tables: Mapping[str, BoundTable]) -> bool:
-        """Whether its result depends on no opaque expression. Unused ones are common, such as unknown row labels."""
+    def is_whole(self, tables: Mapping[str, BoundTable], width: int) -> bool:
+        """Whether a frame of so many columns depends on no opaque expression. Unknown row labels are often unused."""
         result = self.result
         if isinstance(result, Result):
-            needed = columns_of(*(part.expr for part in result.columns), *(key.expr for key in result.order))
+            # An unnamed index of row numbers is not committed.
+            levels = (level for level in result.columns[width:] if level.name != "index")
+            columns = [*result.columns[:width], *levels]
+            needed = columns_of(*(column.expr for column in columns), *(key.expr for key in result.order))
             schemas = {name: table.data_names for name, table in tables.items()}
-            parts = [pruned(result.plan, needed, schemas), *result.columns, *result.order]
+            parts = [pruned(result.plan, needed, schemas), *columns, *result.order]
         else:
             parts = [result]
         return not any(isinstance(node, Opaque) for node in distinct_nodes(parts))
