@@ -137,6 +137,7 @@ def test_only_the_outermost_cell_lets_the_thread_import(notebook):
 
 
 def test_threads_switch_sooner_only_between_cells(notebook):
+    sys.setswitchinterval(0.005)  # An earlier test may have left its tracking on.
     original = sys.getswitchinterval()
     notebook.run("%zkp_track on")
     try:

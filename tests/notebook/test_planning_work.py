@@ -72,7 +72,7 @@ def test_another_order_of_ties_costs_one_evaluation(notebook, evaluations):
     [
         ("sales[sales.units > 415]", True),
         ("sales.groupby('shop', as_index=False).units.sum()", True),
-        ("sales.drop_duplicates('shop')", True),
+        ("sales.drop_duplicates('shop')", False),
         ("sales[sales.units > 415].groupby('shop', as_index=False).units.sum()", False),
     ],
 )

@@ -297,7 +297,7 @@ class Tracker:
         return Counter("weak" if version.is_weak else version.state for version in self.versions())
 
     def status(self) -> TrackingStatus:
-        """The number of versions in each state, and one line for each problem. It asks no server."""
+        """The number of versions in each state, and one line for each problem."""
         versions = self.versions()
         lines = [
             *worker_lines(self._worker),

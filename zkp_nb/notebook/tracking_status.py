@@ -3,13 +3,16 @@
 from __future__ import annotations
 
 from collections.abc import Iterator, Mapping, Sequence
+from contextlib import suppress
 from dataclasses import dataclass
 from typing import TYPE_CHECKING, Final
 
 from zkp_nb.circuits.wording import count_of
+from zkp_nb.errors import LedgerError
 from zkp_nb.notebook.noting import renumbered
 from zkp_nb.proving.project.read_back import why_new_source
 from zkp_nb.proving.project.weakness import why_weak
+from zkp_nb.util.interruption import impatiently
 from zkp_nb.util.text import printable
 from zkp_nb.views.graph import HOW_TO_REQUEST
 from zkp_nb.views.trail_summary import TrailLink, counts_text
@@ -62,12 +65,20 @@ def version_lines(versions: Sequence[Version], project: Project | None) -> Itera
         elif version.is_weak or version.state == "asserted":
             yield str(_link(version, project))
         elif version.state == "committed" and version.dataset and project:
-            yield from filter(None, [why_new_source(project.workspace, version.dataset.id)])
+            yield from _new_source_lines(project, version.dataset.id)
     deferred = [version for version in versions if version.state == "deferred"]
     for version in deferred[:_MAX_LISTED]:
         yield f"{version.name}: deferred. {version.trouble}"
     if deferred:
         yield HOW_TO_REQUEST
+
+
+def _new_source_lines(project: Project, dataset_id: str) -> list[str]:
+    """The note on a source that resembles a saved frame. Only such a source makes it ask the ledger, and briefly."""
+    with suppress(LedgerError), impatiently():
+        if note := why_new_source(project.workspace, dataset_id):
+            return [note]
+    return []
 
 
 def _link(version: Version, project: Project | None) -> TrailLink:
