@@ -54,7 +54,7 @@ _BOLD: Final = 1.14
 _WEIGHTS: Final = 1.2, 1.0, 1.0
 
 _LEGEND: Final = {
-    "unbroken": "all exact so far",
+    "unbroken": "exact trail",
     "behind": "after a weak step",
     "weak": "weak",
     "asserted": "asserted",
