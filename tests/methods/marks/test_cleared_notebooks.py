@@ -1,6 +1,7 @@
 """Without saved outputs, a result must equal the run from the top, and a chart keeps its labels."""
 
 import pandas as pd
+import pytest
 
 from tests.methods.marks.authoring import READ, cleared_notebook, staff_table
 from zkp_nb.methods.marks.marking import Editing, mark_notebook
@@ -50,3 +51,12 @@ def test_a_chart_has_its_labels_or_is_left_out(tmp_path, worker):
     for mark in marked.marks:
         assert (mark.state == "confirmable") == (mark.cell not in (5, 7)), mark
         assert mark.is_published or "are not known" in mark.detail
+
+
+@pytest.mark.skipif(pd.__version__ < "3", reason="pandas 2 turns the column into floats")
+def test_a_result_that_differs_after_an_error_names_it(tmp_path, worker):
+    cells = [READ, "staff.loc[staff.sex == 'F', 'age'] = staff.age * 1.01", "print(staff.age.sum())"]
+    marks = mark_notebook(cleared_notebook(tmp_path, cells), editing=Editing(worker)).marks
+    assert marks[-1].state == "different"
+    assert "TypeError" in marks[-1].detail
+    assert "cell 2, line 1" in marks[-1].detail

@@ -133,7 +133,8 @@ def compare_results(
         cell = compiled.site.statement.cell
         comparison = comparisons[name]
         if comparison.difference:
-            return Outcome("different", f"{comparison.difference} It is not published.")
+            causes = filter(None, [comparison.difference, _error_before(compiled, run)])
+            return Outcome("different", " ".join([*causes, "It is not published."]))
         if cell >= first_edited:
             return Outcome(
                 "pending", "Run this cell." if cell == first_edited else "Run the cells up to here."
@@ -227,6 +228,15 @@ def _compare_files(
                 difference = f"{fence(file.path)} holds another table than a run from the top writes."
                 differences[compiled.result.name] = "" if is_same else difference
     return differences
+
+
+def _error_before(compiled: CompiledResult, run: Run) -> str:
+    """Names the last error before a result, after which the run went on. Empty if it had none."""
+    site = compiled.site.statement
+    for statement, failure in reversed(run.shown.statements.items()):
+        if failure and (statement.cell, statement.line) < (site.cell, site.line):
+            return f"Before it, {failure}."
+    return ""
 
 
 def _overwritten_sources(run: Run) -> list[str]:
