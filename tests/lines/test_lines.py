@@ -3,6 +3,11 @@
 import pytest
 
 from tests.lines.stories import Story
+from zkp_nb.formats.methods.notebook import ShownResult
+from zkp_nb.verification.output_files.shown import Figure, Showing
+from zkp_nb.verification.result_lines import ResultLines
+from zkp_nb.verification.row_flow import RowFlow
+from zkp_nb.verification.shown_cells import _passages_of
 
 MEANS = "staff.groupby('sex').pay.mean()"
 ALL = "on all 120 rows of `staff`"
@@ -67,6 +72,13 @@ UNTYPED = [
     "staff.groupby(pd.cut(staff.age, [0, 10, 40, 70]), observed=False).size()",
     "staff.sex.map({'F': 1, 'M': 0}).mean()",
 ]
+JOINED = {
+    "print(f'The gap is -0.{staff.pay.max()}.')": True,
+    "print(f'The gap is -{staff.pay.max()}.')": True,
+    "print(f'They earn {staff.age.max()},000.')": True,
+    "print(f'They earn 5\\u200b{len(staff)}.')": True,
+    "print(f'In 2024, {len(staff)} were aged {staff.age.min()}-{staff.age.max()}.')": False,
+}
 TEXTS = [
     "print('No woman is paid less.' if len(staff) > 0 else '-')",
     "if len(staff) > 0:\n    print('No woman is paid less.')",
@@ -75,7 +87,7 @@ TEXTS = [
 
 @pytest.fixture(scope="module")
 def story(tmp_path_factory):
-    return Story(tmp_path_factory.mktemp("story"), [*COMPLETE, *LONGER, *TYPED, *UNTYPED, *TEXTS])
+    return Story(tmp_path_factory.mktemp("story"), [*COMPLETE, *LONGER, *TYPED, *UNTYPED, *JOINED, *TEXTS])
 
 
 @pytest.mark.parametrize("cell", COMPLETE)
@@ -101,6 +113,24 @@ def test_the_authors_numbers_and_rows_are_named(story, cell):
 @pytest.mark.parametrize("cell", UNTYPED)
 def test_units_thresholds_and_the_compilers_constants_are_not_the_authors(story, cell):
     assert story.line(cell).grade in ("complete", "longer")
+
+
+@pytest.mark.parametrize("cell", JOINED)
+def test_digits_or_a_sign_that_touch_a_figure_cost_the_tick(story, cell):
+    assert story.line(cell).grade == ("longer" if JOINED[cell] else "complete")
+
+
+@pytest.mark.parametrize(
+    ("before", "grade"), [("-0.", "longer"), (Figure("5"), "longer"), ("-0.\n", "complete")]
+)
+def test_an_earlier_result_cannot_put_digits_before_a_figure(story, before, grade):
+    """The compiler refuses such a notebook, but an author can write the method by hand."""
+    result = story.results["print(staff.age.median(), staff.pay.max())"]
+    earlier = ShownResult(name="cell_99", kind="text", status="constant", parts=("",))
+    blocks = tuple(part if isinstance(part, str) else Figure("40") for part in result.parts)
+    lines = ResultLines(RowFlow(story.method, story.records))
+    (passage,) = _passages_of([Showing(earlier, (before,)), Showing(result, blocks)], (), lines)
+    assert passage.grade == grade
 
 
 @pytest.mark.parametrize("cell", TEXTS)

@@ -46,6 +46,19 @@ _MAX_NAMED: Final = 4
 _MAX_NUMBER_LENGTH: Final = 24
 _NUMBER: Final = re.compile(r"[0-9][0-9.]*")
 
+_FIGURE: Final = "\0"
+_UNSEEN: Final = re.compile(
+    r"\x1b\[[0-9;]*m|<[^<>]{0,200}>|"
+    r"[*_`\0-\x08\xad\u200b-\u200f\u202a-\u202e\u2060-\u206f\ufe00-\ufe0f\ufeff]"
+)
+"""Colours, markup and invisible characters, which do not keep a digit and a figure apart."""
+
+_JOINED: Final = re.compile(
+    r"[\d\0][.,']?\0"  # Digits or another figure before it
+    r"|\0[.,']?\d"  # Digits after it
+    r"|(?<![\w\0)%])[-.\u2010-\u2013\u2212][$€£]?\0"  # A minus sign or a point, but not the dash of a range
+)
+
 
 class ResultLine(NamedTuple):
     """What a reader is told of a result, in whole sentences."""
@@ -57,6 +70,19 @@ class ResultLine(NamedTuple):
 def common_grade(lines: Iterable[ResultLine]) -> Grade | None:
     """The grade of some results that share a mark; None without lines."""
     return max((line.grade for line in lines), key=_GRADES.index, default=None)
+
+
+def joins_figures(pieces: Iterable[str | None]) -> bool:
+    """Whether a text makes a figure read as another number, as in "-0.«85»". None stands for a figure."""
+    text = "".join(_FIGURE if piece is None else _UNSEEN.sub("", piece) for piece in pieces)
+    return bool(_JOINED.search(text))
+
+
+def with_joined_figures(line: ResultLine) -> ResultLine:
+    """The line of a result for which `joins_figures` holds. It is no longer complete."""
+    if line.grade != "complete":
+        return line
+    return ResultLine("longer", f"{line.text} The digits or signs that touch a figure are not part of it.")
 
 
 class ResultLines:
@@ -72,7 +98,13 @@ class ResultLines:
     def of_result(self, result: ShownResult) -> ResultLine:
         """Returns the line of a shown result that has outputs."""
         if result.name not in self._lines:  # A loop can show a result thousands of times.
-            self._lines[result.name] = self._line(result.outputs, self._displays(result))
+            line = self._line(result.outputs, self._displays(result))
+            pieces = (
+                part if isinstance(part, str) else None
+                for part in result.parts
+                if not isinstance(part, TablePart)
+            )
+            self._lines[result.name] = with_joined_figures(line) if joins_figures(pieces) else line
         return self._lines[result.name]
 
     def of_output(self, output: str) -> ResultLine:

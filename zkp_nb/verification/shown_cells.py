@@ -32,7 +32,14 @@ from zkp_nb.verification.output_files.shown import Block, Figure, Showing, showi
 from zkp_nb.verification.output_files.shown_tables import ShownTable
 from zkp_nb.verification.prepared import PreparedSource, prepared_results, prepared_sources
 from zkp_nb.verification.published import PublishedTable
-from zkp_nb.verification.result_lines import Grade, ResultLine, ResultLines, common_grade
+from zkp_nb.verification.result_lines import (
+    Grade,
+    ResultLine,
+    ResultLines,
+    common_grade,
+    joins_figures,
+    with_joined_figures,
+)
 from zkp_nb.verification.row_flow import RowFlow
 from zkp_nb.verification.shown_values import shown_outputs
 
@@ -311,6 +318,11 @@ def _passages_of(
             blocks = tuple(_without_false_highlights(result, blocks, lines))
         passage.blocks += blocks
         passages.append(passage)
+    for passage in passages:  # Results that are printed with `end=""` share a line of text.
+        printed = (block for block in passage.blocks if not isinstance(block, ShownTable))
+        pieces = (block if isinstance(block, str) else None for block in printed)
+        if passage.grade == "complete" and joins_figures(pieces):
+            passage.lines = list(map(with_joined_figures, passage.lines))
     return [passage for passage in passages if not _is_blank(passage)]
 
 

@@ -207,7 +207,8 @@ def _correlations(figures: Sequence[Figure], words: Words) -> str | None:
             case _:
                 return None
     values = list(dict.fromkeys(value for figure in figures for value in _pair_of(figure.core)))
-    if set(pairs) != set(map(frozenset, product(values, values))):
+    is_whole = set(pairs) == set(map(frozenset, product(values, values)))
+    if not is_whole or not len(figures) == len({figure.names for figure in figures}) == len(values) ** 2:
         return None
     return f"correlations between {words.for_rows().column_list(values)}"
 

@@ -316,10 +316,9 @@ class PlainForms:
             raise t.NoWording
         if right.choices or right.shortenings or right.joined:
             raise t.NoWording
-        if any(
-            depends_only_on(test, right.keys) and test not in left.tests and not required_values(test)
-            for test in right.tests
-        ):
+        # A test of the right side's keys would blank some figures, whose own scopes do not have it.
+        stated = {*left.tests, *map(is_present, right.keys)}
+        if any(depends_only_on(test, right.keys) for test in right.tests if test not in stated):
             raise t.NoWording
         if join.how == "left":
             return left
