@@ -75,6 +75,7 @@ DESCRIPTIONS: Final[Mapping[str, Callable[[Any], Iterable[str]] | None]] = {
     "Part.width": _describe_width_leak,
     "PlanStatement.choices": None,
     "PlanStatement.narrow": None,
+    "PlanStatement.shortcuts": None,
     "PlanStatement.ties": None,  # follows from `choices`
     "PlanStatement.total_order": None,  # follows from `choices`
     "PlanStatement.width": _describe_width_leak,
@@ -85,7 +86,7 @@ DESCRIPTIONS: Final[Mapping[str, Callable[[Any], Iterable[str]] | None]] = {
     "Trained.tolerance": lambda bound: [f"the gradient is within {bound} nominal standard errors of zero"],
     "_Summed.floats": _describe_float_sum_leaks,
 }
-"""The clauses for each field with the role `CHOICE`. Those for `choices` and `narrow` come from the circuit."""
+"""The clauses for each `CHOICE` field. Those for `choices`, `narrow` and `shortcuts` come from the circuit."""
 
 
 class Properties(Sequence[str]):
