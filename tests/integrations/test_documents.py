@@ -201,7 +201,7 @@ def test_a_metric_key_means_one_column_whatever_else_is_exported(project) -> Non
     assert all(key.isascii() for key in singly)
 
 
-def test_a_missing_library_names_its_extra(pipeline: Path, monkeypatch: pytest.MonkeyPatch) -> None:
+def test_a_missing_library_names_its_install_command(pipeline: Path, monkeypatch: pytest.MonkeyPatch) -> None:
     monkeypatch.setitem(sys.modules, "mlcroissant", None)
-    with pytest.raises(zkp.ZkpError, match=r'pip install "zkp-nb\[croissant\]"'):
+    with pytest.raises(zkp.ZkpError, match='pip install "mlcroissant'):
         integrations.write_croissant(pipeline / "receipts")

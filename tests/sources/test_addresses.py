@@ -209,7 +209,7 @@ def test_a_missing_extra_is_named(tmp_path, monkeypatch):
     write_deltalake(tmp_path, rows(0, 1))
     monkeypatch.delitem(sys.modules, "zkp_nb.table.sources.delta", raising=False)
     monkeypatch.setitem(sys.modules, "deltalake", None)
-    with pytest.raises(TableError, match=r'pip install "zkp-nb\[delta\]"'):
+    with pytest.raises(TableError, match='pip install "deltalake'):
         read_file(tmp_path)
     with pytest.raises(TableError, match="unknown scheme"):
         read_file("nowhere://lake/sales.csv")

@@ -80,7 +80,7 @@ def bit_slice(numbers: Integers, start: int, bits: int) -> Integers:
     if _is_uniform(numbers):
         return full(len(numbers), numbers[0] >> start & 2**bits - 1)
     if numbers.dtype == object:
-        return (numbers >> start) & 2**bits - 1
+        return np.asarray((numbers >> start) & 2**bits - 1)
     return np.asarray((numbers >> min(start, 63)) & min(2**bits, _LIMIT) - 1)
 
 
