@@ -7,10 +7,13 @@ import shutil
 import tempfile
 from typing import Any
 
+import pytest
+
 collect_ignore = ["08-a-failover.ipynb", "zkp-tutorial"]
 """The first starts a whole cluster, so the slow job `cluster` runs it, by name. The second holds a tutorial's files."""
 
-_made: list[str] = []
+_made: dict[str, str] = {}
+"""The temporary folders, by the variable that names each."""
 
 
 def pytest_configure() -> None:
@@ -18,13 +21,19 @@ def pytest_configure() -> None:
     os.environ.setdefault("ZKP_NB_QUIET", "1")
     for name in ("ZKP_NB_PROJECT", "ZKP_NB_DATA"):
         if name not in os.environ:
-            _made.append(tempfile.mkdtemp(prefix="zkp-notebooks-"))
-            os.environ[name] = _made[-1]
+            os.environ[name] = _made[name] = tempfile.mkdtemp(prefix="zkp-notebooks-")
+
+
+@pytest.hookimpl(tryfirst=True)
+def pytest_runtest_setup(item: pytest.Item) -> None:
+    """Gives each notebook its own project before its kernel starts, so that their order does not matter."""
+    if projects := _made.get("ZKP_NB_PROJECT"):
+        os.environ["ZKP_NB_PROJECT"] = os.path.join(projects, item.path.stem)
 
 
 def pytest_unconfigure() -> None:
     """Removes them again."""
-    for folder in _made:
+    for folder in _made.values():
         shutil.rmtree(folder, ignore_errors=True)
 
 
@@ -38,5 +47,6 @@ def pytest_collectstart(collector: Any) -> None:
             "application/vnd.zkp.graph+json",
             "application/vnd.zkp.notes+json",  # It has the address of the server.
         )
+        collector.sanitize_patterns[r", in cell \d+,"] = ""  # nbval's kernel does not number its cells.
         if os.environ.get("ZKP_NB_PROVER") == "remote":
             collector.skip_compare += ("stdout",)  # says once that the server will see the rows

@@ -41,6 +41,7 @@ OTHER_VALUES = {
     "PlanStatement.renamed": lambda _: ("pay", "sex"),
     "PlanStatement.rounded": lambda _: (("pay", 0),),
     "PlanStatement.scans": lambda _: "none",
+    "PlanStatement.shortcuts": lambda _: (0,),
     "PlanStatement.ties": lambda _: (0,),
     "ProofEntry.parts": lambda entry: (
         PartProof(statement=entry.statement, proofs=entry.proofs, type_proofs=(), records=()),

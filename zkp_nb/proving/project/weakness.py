@@ -31,7 +31,7 @@ _REMEDIES: Final = {
         "Select the rows by a condition on columns, as in df[condition]. "
         "Get the statistics of groups from groupby(...).transform or a merge."
     ),
-    Cause.SPLIT: "Draw the rows with an integer `random_state`.",
+    Cause.SPLIT: "Draw the rows with `train_test_split` or `sample`, and an integer `random_state`.",
     Cause.TIES: "Sort by a further column without repeated values.",
     Cause.MARGIN: _ROUND,
     Cause.TOLERANCE: _ROUND,
