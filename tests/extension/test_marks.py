@@ -102,7 +102,7 @@ def test_two_publications_show_one_dataset_and_the_prepared_steps(page, jupyter,
     page.set_viewport_size({"width": 1100, "height": 1500})
     first = readers_text(page, jupyter, at_work / with_model.name, shot)
     second = readers_text(page, jupyter, at_work / TUTORIAL.name, shot)
-    assert first.count("◐ From prepared data, draft") == 2
+    assert first.count("◐ From prepared data; proof on the author's word") == 2
     assert "winsorize(" in first
     assert "model.predict(" in first
     (dataset_id,) = set(re.findall(r"dataset id is ([0-9a-f]{64})", second))
