@@ -111,9 +111,7 @@ RENAMED: Final = {
         "order_read": "order_sensitive_inputs",
         "reaches": "value_bounds",
     },
-    "compiler.compilation": {"ChartInput": "Replacement"},
-    "compiler.compilation:CompiledResult": {"chart_input": "replacement", "is_new_chart": "is_new"},
-    "compiler.compilation:Replacement": {"is_certain": "is_drawn_whole"},
+    "compiler.compilation:CompiledResult": {"is_new_chart": "is_new"},
     "formats.cells.columns:Column": {
         "known_texts": "row_texts_if_known",
         "never_null": "as_non_nullable",

@@ -122,16 +122,30 @@ class CompiledOutput:
 
 
 class ShownSite(NamedTuple):
-    """Where something is shown: the top-level statement that is running, and the line of the call."""
+    """Where something is shown: the top-level statement that is running, and the line of the call.
+
+    Attributes:
+        is_chart_input: a released field. It stays False, since an input table has the site of its chart.
+    """
 
     statement: Location
     location: Location
     kind: Kind
+    is_chart_input: bool = False
 
-    @property
-    def is_chart_input(self) -> bool:
-        """A released name. It is False, since an input table has the site of the result that it stands for."""
-        return False
+
+class ChartInput(NamedTuple):
+    """The one table that an unsupported chart starts from. Programs read this, and our own code a `Replacement`.
+
+    Attributes:
+        function: the name of the function that gets it, if that is not compiled.
+        columns: those that readers get, beginning with the named levels of the index.
+        is_certain: the chart is known to use all these rows and columns.
+    """
+
+    function: str
+    columns: tuple[object, ...]
+    is_certain: bool
 
 
 class InputTable(NamedTuple):
@@ -164,16 +178,6 @@ class Replacement(NamedTuple):
     tables: tuple[InputTable, ...]
     is_drawn_whole: bool
     is_seen: bool
-
-    @property
-    def function(self) -> str:
-        """A released name: what is not supported."""
-        return self.problems[0].subject
-
-    @property
-    def columns(self) -> tuple[int, ...]:
-        """A released name: the published columns of the first table."""
-        return self.tables[0].columns
 
 
 Origin: TypeAlias = Literal["default", "typed", "table", "data"]
@@ -236,8 +240,9 @@ class CompiledResult:
         styling: that of an author's chart.
         line: set if it is the reference line of an author's chart.
         dropped_parts: what its tables have in the notebook, and readers do not get, such as "`style.bar`".
-        replacement: set if it has input tables in the place of a lost result.
+        chart_input: set if it is a table that stands for an unsupported chart.
         shows_only_time: it has no figure of the data, and only the clock keeps it from being fixed text.
+        replacement: set if it has input tables in the place of a lost result.
     """
 
     result: ShownResult
@@ -256,8 +261,9 @@ class CompiledResult:
     styling: Styling | None = None
     line: LineCall | None = None
     dropped_parts: tuple[str, ...] = ()
-    replacement: Replacement | None = None
+    chart_input: ChartInput | None = None
     shows_only_time: bool = False
+    replacement: Replacement | None = None
 
     @property
     def statements(self) -> tuple[Location, ...]:

@@ -1,10 +1,14 @@
 """A chart or a table that cannot be proven leaves readers the last provable table that it is made from."""
 
+from unittest.mock import patch
+
 import nbformat
 import pytest
 
 from tests.methods.marks.authoring import READ, edit_cells, run_notebook, staff_table
+from zkp_nb.compiler.compilation import ShownSite
 from zkp_nb.formats.methods.gaps import IS_INPUT_TABLE
+from zkp_nb.methods.marks import checks
 from zkp_nb.methods.marks.marking import Editing, mark_notebook
 from zkp_nb.methods.marks.purposes import PUBLICATION, unattended
 from zkp_nb.parties.publication.preparing import prepare
@@ -57,6 +61,18 @@ def test_only_the_used_columns_of_a_shown_chart_are_published(path, worker):
     assert results["cell_7"].parts[0].chart.mark == "bar"
     assert any("readers get the table" in caution for caution in marked.cautions)
     assert "cell_5" in {finding.result for finding in marked.review.findings}
+
+
+def test_a_program_still_reads_a_charts_input(path, worker):
+    with patch.object(checks, "is_in_story", wraps=checks.is_in_story) as judged:
+        mark_notebook(path, editing=Editing(worker))
+    results = {call.args[0].result.name: call.args[0] for call in judged.call_args_list}
+    whole, partial = results["cell_3"], results["cell_4"]
+    function, columns, is_certain = whole.chart_input
+    assert ("treemap" in function, columns, is_certain) == (True, ("desk", "sex", "sum"), True)
+    assert not partial.chart_input.is_certain
+    statement, location, kind, is_chart_input = whole.site
+    assert ShownSite(statement, location, kind, is_chart_input=is_chart_input) == whole.site
 
 
 def test_without_the_author_a_table_needs_known_columns_and_no_finding(path, worker):

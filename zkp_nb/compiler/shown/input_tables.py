@@ -19,7 +19,14 @@ from typing import Final, NamedTuple, cast
 
 from zkp_nb.compiler.allowance import TooSlow
 from zkp_nb.compiler.charts.canvas import Plot
-from zkp_nb.compiler.compilation import CompiledResult, InputTable, Problem, Replacement, ShownSite
+from zkp_nb.compiler.compilation import (
+    ChartInput,
+    CompiledResult,
+    InputTable,
+    Problem,
+    Replacement,
+    ShownSite,
+)
 from zkp_nb.compiler.libraries.library_calls import LibraryError
 from zkp_nb.compiler.outputs import draft_table
 from zkp_nb.compiler.prepared.derivations import Derivations, Operand, Step
@@ -166,7 +173,17 @@ def _replaced(
         return None
     is_whole = len(inputs) == 1 and certainties[0]
     replacement = Replacement(problems, tables, is_whole, is_seen)
-    return replace(result, replacement=replacement), tuple(map(_identity_of, frames))
+    chart_input = _chart_input(inputs[0], tables[0], is_whole) if is_chart and len(inputs) == 1 else None
+    result = replace(result, replacement=replacement, chart_input=chart_input)
+    return result, tuple(map(_identity_of, frames))
+
+
+def _chart_input(source: _Input, table: InputTable, is_whole: bool) -> ChartInput:
+    functions = (step.function.name for step in source.consumers if step.function is not None)
+    levels = [level.name for level in source.frame.levels if level.name is not None]
+    labels = list(source.frame.columns)
+    columns = (*levels, *(labels[place] for place in table.columns))
+    return ChartInput(next(functions, ""), columns, is_whole)
 
 
 def _problems_in(compiled: CompiledResult, shown: Shown | None) -> tuple[Problem, ...]:

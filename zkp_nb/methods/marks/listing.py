@@ -173,7 +173,7 @@ def _mark_other_pictures(draft: NotebookDraft, marks: Sequence[Mark]) -> Iterato
 
 def _mark_result(draft: NotebookDraft, compiled: CompiledResult) -> Mark:
     result = compiled.result
-    statement, location, kind = compiled.site
+    statement, location, kind, _ = compiled.site
     line = location.line if location.cell == statement.cell else statement.line
     mark = Mark(result.name, statement.cell or len(draft.document.code_cells), line, kind, "unconfirmed")
     prepared = [draft.prepared[name] for name in draft.prepared_behind(compiled)]
