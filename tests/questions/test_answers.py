@@ -395,6 +395,15 @@ def test_a_hostile_formula_is_not_computed_without_consent(story, capsys):
 
 
 @pytest.mark.slow("methods")
+def test_an_extreme_constant_stops_no_dry_run(story, capsys):
+    question = asked(story.article, "tiny.sql", f"SELECT count(*) n FROM staff WHERE pay >= 0.{'0' * 26}1")
+    code, shown = run(capsys, "prove", question.path, "--dry-run")
+    assert (code, "could tell single values" in shown, "is not covered" in shown) == (0, True, True), shown
+    code, shown = run(capsys, "prove", question.path)
+    assert (code, "The answer:" in shown) == (1, False)
+
+
+@pytest.mark.slow("methods")
 @pytest.mark.parametrize(
     ("code", "error"),
     [

@@ -66,7 +66,7 @@ def answer_question(path: Path, moved: Sequence[Path], options: Mapping[str, Any
 
     method = read_question(path)  # A refusal needs none of the slow imports.
 
-    from zkp_nb.parties.questions.allowed import WARNING
+    from zkp_nb.parties.questions.allowed import WARNING, concerns_only_the_proof
     from zkp_nb.parties.questions.answering import publish_answer, review_answer
     from zkp_nb.parties.questions.receiving import receive
     from zkp_nb.parties.questions.wording import question_lines
@@ -82,7 +82,9 @@ def answer_question(path: Path, moved: Sequence[Path], options: Mapping[str, Any
             if has_terminal() and not click.confirm("Allow this?"):
                 say("You declined, so nothing was computed or published.")
                 return
-        _require_terminal()
+        # A dry run proves nothing, and released programs run it without a terminal.
+        if not (options["dry_run"] and all(map(concerns_only_the_proof, question.consents))):
+            _require_terminal()
     with progress_bar(quiet) as progress:
         answer = review_answer(question, question.consents, moved, progress)
     for line in answer.lines():

@@ -33,6 +33,7 @@ ReasonCode: TypeAlias = Literal[
     "several-values",
     "skipped-content",
     "tolerance",
+    "unfit-test",
     "unlabelled-bins",
     "unsupported-argument",
     "unsupported-call",

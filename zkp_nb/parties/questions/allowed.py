@@ -41,6 +41,7 @@ from zkp_nb.parties.questions.terms import (
     table_and_column,
     term_text,
 )
+from zkp_nb.util.reasons import Reason, as_reason
 
 WARNING: Final = (
     "Each of these can hide one person's value in a figure, and the privacy review may not notice. "
@@ -79,6 +80,11 @@ def needed_consents(question: Method, article: Method, records: Mapping[str, Dat
     except RecursionError:
         raise _long_formula() from None
     return list(dict.fromkeys(items))
+
+
+def concerns_only_the_proof(item: str) -> bool:
+    """Whether an item of `needed_consents` is harmless as long as nothing is proven or sent to the asker."""
+    return as_reason(item).code == "unfit-test"
 
 
 class _Rules:
@@ -246,7 +252,10 @@ class _Rules:
         if len(tested) > 1:
             yield f"It tests several columns in one condition: {_shown(term)}."
         elif all(map(self._is_value, tested)) and not self._any_row.can_prove(term):
-            yield f"Its proof could tell single values, since only some would fit this test: {_shown(term)}."
+            cause = (
+                f"Its proof could tell single values, since only some would fit this test: {_shown(term)}."
+            )
+            yield Reason(cause, code="unfit-test")
 
     def _tested_values(self, term: Expr) -> list[Expr]:
         """What is left of a term without its comparisons, logic and constants."""
