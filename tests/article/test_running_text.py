@@ -38,6 +38,8 @@ def test_a_sentence_has_its_figure_then_its_mark_and_an_anchor(tmp_path):
     )
     assert "That is <em>not</em> much." in html
     assert "</mark>** people" in html
+    assert "In the order of the text, cell_2 shows {" in html
+    assert "earn **" not in html
 
 
 def test_a_figure_is_never_read_as_markup():

@@ -198,7 +198,14 @@ class NotebookView:
     def _placement(self, name: str) -> Content:
         """Says once which value stands where in a sentence, since its author could put them in any order."""
         result = self._sentences.pop(name, None)
-        return element("p", sentence_view(result_line(result))) if result else None
+        if result is None:
+            return None
+        if not result.is_markdown:
+            return element("p", sentence_view(result_line(result)))
+        # Its fixed text is full of markup, and is drawn just above.
+        figures = tuple(part for part in result.parts if not isinstance(part, str))
+        line = result_line(result.model_copy(update={"parts": figures}))
+        return element("p", sentence_view(f"In the order of the text, {line}"))
 
     def _definition(self, passage: Passage) -> Element:
         """The line of a result. It opens the steps, and these open the exact text."""
