@@ -36,8 +36,9 @@ from zkp_nb import _core
 from zkp_nb.circuits.plans.constraints import Balance, Nonnegative, Zero
 from zkp_nb.circuits.plans.floats import scaled
 from zkp_nb.circuits.plans.floats.leeway import leeway_of
+from zkp_nb.circuits.plans.statement import PlanStatement
 from zkp_nb.errors import ProofRejected, StatementError, StatementFalse
-from zkp_nb.formats.cells.encoding import float_codes
+from zkp_nb.formats.cells.encoding import float_codes, ints_to_field_bytes
 from zkp_nb.proving.statements.witness_tables import witness_tables_of
 from zkp_nb.table import ColumnType
 from zkp_nb.verification.verifiers import verify_all
@@ -240,6 +241,29 @@ def test_no_limb_or_count_of_a_lookup_can_leave_its_range():
                 cells = model._ints(np.asarray(aux[at]))
                 changed = [*aux[:at], [cells[0] + step, *cells[1:]], *aux[at + 1 :]]
                 assert model.check(program, tables, changed), column.label
+
+
+@pytest.mark.slow("circuits")
+@pytest.mark.parametrize("case", ["ratio", "filled floats"])
+def test_both_verifiers_reject_each_limb_and_count_out_of_range(case, monkeypatch):
+    plan, columns, values, _ = CASES[case]
+    forger = liar(plan, columns, values, honest(plan, columns, values))
+    (claim,) = proven(plan, forger, monkeypatch)[-1]
+    monkeypatch.setattr(_core, "prove", partial(prove_regardless, _core.prove))
+    witness = PlanStatement.witness
+    assert claim.program.aux
+    for at in range(len(claim.program.aux)):
+
+        def with_wrong_cell(*arguments, at=at):
+            for aux in witness(*arguments):
+                first, *others = model._ints(np.asarray(aux[at]))
+                yield [*aux[:at], ints_to_field_bytes([first + 2**11, *others]), *aux[at + 1 :]]
+
+        monkeypatch.setattr(PlanStatement, "witness", with_wrong_cell)
+        proofs = proven(plan, forger, monkeypatch)
+        for verifier in "native", "reference":
+            with pytest.raises(ProofRejected):
+                verify_all(*proofs, verifier=verifier)
 
 
 @pytest.mark.parametrize(
