@@ -5,7 +5,8 @@
     staff.pay.clip(50600).mean()        # 50600 is
     pd.concat([staff, extra]).size      # and so are typed rows
 
-`values` says what a constant does in an expression, and `plans` follows it through the operators. A plan can also build
-any number from the data alone, which no such analysis sees. So only a result's line decides on its tick.
+`values` says what a constant does in an expression, `formulas` recognises those of libraries, and `plans` follows the
+others through the operators. A plan can also build any number from the data alone, which no such analysis sees.
+So only a result's line decides on its tick.
 docs/specification/result-lines.md has the rules.
 """

@@ -9,6 +9,7 @@ from typing import Final, NamedTuple
 from zkp_nb.formats.plan import operators as op
 from zkp_nb.formats.plan.column_walk import ColumnWalk
 from zkp_nb.formats.plan.expressions import NULL, Call, Expr, Literal
+from zkp_nb.verification.authors_numbers.formulas import Terms
 from zkp_nb.verification.authors_numbers.values import (
     FALSE,
     ZERO,
@@ -106,6 +107,8 @@ class AuthorsWalk(ColumnWalk[Value]):
         self._schemas = schemas
         self._earlier = earlier or {}
         self._rows: dict[op.Plan, _Rows] = {}
+        self._terms = Terms()
+        self._groups: dict[op.Plan, int] = {}
 
     def part_of(self, plan: op.Plan) -> AuthorsPart:
         """Returns what the author has put into the result of a plan."""
@@ -117,16 +120,38 @@ class AuthorsWalk(ColumnWalk[Value]):
         columns = {name: known.get(name, Value(Kind.AMOUNT)) for name in self._schemas[scan.table]}
         if scan.position is not None:
             columns[scan.position] = Value(Kind.RATIO)
-        return columns
+        return {name: self._terms.unique(value) for name, value in columns.items()}
 
     def computed(self, expr: Expr, args: Sequence[Value]) -> Value:
         """An opaque value counts as data, since it is reported as unproven anyway."""
         if isinstance(expr, Literal):
-            return constant(expr)
-        return called(expr, args) if isinstance(expr, Call) else Value(Kind.AMOUNT)
+            return self._terms.applied(expr, (), constant(expr))
+        if isinstance(expr, Call):
+            return self._terms.applied(expr.function, [arg.term for arg in args], called(expr, args))
+        return self._terms.unique(Value(Kind.AMOUNT))
 
     def measured(self, operator: op.Aggregate | op.Window, measure: op.Measure, arg: Value | None) -> Value:
         """The numbers in a measure's argument enter it, and so do the typed rows that it does not skip."""
+        operands = self._input_values(operator, [key.expr for key in measure.order])
+        if arg is not None:
+            operands.insert(0, arg)
+        value = self._value_of(operator, measure, arg)
+        return self._terms.measured(measure, self._groups_of(operator), operands, value)
+
+    def _input_values(self, operator: op.Aggregate | op.Window, exprs: Sequence[Expr]) -> list[Value]:
+        values = self.evaluate(exprs, self.columns_of(operator.input))
+        return [values[expr] for expr in exprs]
+
+    def _groups_of(self, operator: op.Aggregate | op.Window) -> int:
+        if operator not in self._groups:
+            keys = (
+                operator.partition if isinstance(operator, op.Window) else [key.expr for key in operator.keys]
+            )
+            rows = _maker_of_rows(operator.input)
+            self._groups[operator] = self._terms.groups(rows, self._input_values(operator, keys))
+        return self._groups[operator]
+
+    def _value_of(self, operator: op.Aggregate | op.Window, measure: op.Measure, arg: Value | None) -> Value:
         rows = self._rows[operator.input]
         function = measure.function
         if function in _RANKS:
@@ -179,13 +204,17 @@ class AuthorsWalk(ColumnWalk[Value]):
         return replace(value, on_typed_rows=on_typed_rows.pop() if len(on_typed_rows) == 1 else None)
 
     def visit(self, operator: op.Plan, inputs: Sequence[Mapping[str, Value]]) -> Mapping[str, Value]:
-        """Also notes where the operator's rows come from."""
+        """Also notes where the operator's rows come from, and gives new terms to columns that mix or change tables."""
         if isinstance(operator, op.Join):
-            return self._visit_join(operator, inputs)
-        if isinstance(operator, op.Aggregate):
-            return self._visit_aggregate(operator, inputs)
-        self._rows[operator] = self._rows_of(operator, inputs)
-        return super().visit(operator, inputs)
+            columns = self._visit_join(operator, inputs)
+        elif isinstance(operator, op.Aggregate):
+            columns = self._visit_aggregate(operator, inputs)
+        else:
+            self._rows[operator] = self._rows_of(operator, inputs)
+            columns = super().visit(operator, inputs)
+        if isinstance(operator, op.Union | op.Join | op.Regress | op.Predict):
+            return {name: self._terms.unique(value) for name, value in columns.items()}
+        return columns
 
     def _rows_of(self, operator: op.Plan, inputs: Sequence[Mapping[str, Value]]) -> _Rows:
         if isinstance(operator, op.Scan):
@@ -255,6 +284,15 @@ class AuthorsWalk(ColumnWalk[Value]):
         are_chosen = bool(read) or any(side.are_chosen for side in sides)
         self._rows[join] = _Rows(are_listed, are_chosen, are_details, has_typed)
         return super().visit(join, columns)
+
+
+def _maker_of_rows(plan: op.Plan) -> op.Plan:
+    """The last operator of a plan that may add, drop or merge rows."""
+    while isinstance(plan, op.Project | op.Window) or (
+        isinstance(plan, op.Sort) and plan.limit is None and not plan.offset
+    ):
+        plan = plan.input
+    return plan
 
 
 def _summary_of(function: str, arg: Value) -> Value:

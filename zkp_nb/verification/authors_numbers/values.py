@@ -8,7 +8,7 @@ from __future__ import annotations
 
 import re
 from collections.abc import Iterable, Sequence
-from dataclasses import dataclass, replace
+from dataclasses import dataclass, field, replace
 from decimal import Decimal, InvalidOperation
 from enum import Enum, auto
 from typing import Final
@@ -74,6 +74,7 @@ class Value:
         is_gap_test: it tests only for a missing value.
         has_repeats: it is a column of a typed table, in which some value occurs twice.
         on_typed_rows: the constant that it is on all typed rows, if that is known.
+        term: the number of its structure among the `formulas.Terms` of one walk, or 0 if it has none yet.
     """
 
     kind: Kind
@@ -87,6 +88,7 @@ class Value:
     is_gap_test: bool = False
     has_repeats: bool = False
     on_typed_rows: Literal | None = None
+    term: int = field(default=0, compare=False)
 
     @property
     def is_typed(self) -> bool:
