@@ -133,8 +133,28 @@ def tabulate(value: object, choices: Mapping[str, object] | None = None) -> Tabu
             "is_explored": is_explored,
         }
     )
+    if "precision" not in (choices or {}):
+        part = _with_finer_columns(part, frame)
     decimals = [column_decimals(part, name_text(label)) for label in frame.columns]
     return Tabulated(frame.but(cols=[*map(round_col, frame.cols, decimals)]), part, has_index)
+
+
+def _with_finer_columns(part: TablePart, frame: DataFrame) -> TablePart:
+    """Gives more decimals to the columns that the library shows in scientific notation."""
+    if part.decimals is None or part.float_format or part.style not in ("frame", "series"):
+        return part
+    statement = LOG.get().statement
+    finer = [column for column in current().script.shown.finer_columns if column.statement == statement]
+    if not finer:
+        return part
+    decimals = max([part.decimals, *(column.decimals for column in finer if column.name is None)])
+    formats = dict(part.formats)
+    for label, col in zip(frame.columns, frame.cols, strict=True):
+        name = name_text(label)
+        needed = max((column.decimals for column in finer if column.name == name), default=0)
+        if needed > decimals and c.may_be_float(col):
+            formats.setdefault(name, NumberFormat(spec=f".{needed}f"))
+    return part.model_copy(update={"decimals": decimals, "formats": formats})
 
 
 def _container_of(value: object) -> type | None:

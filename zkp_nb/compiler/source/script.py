@@ -28,6 +28,19 @@ _HARMLESS: Final = re.compile(
 _TEXT_CELLS: Final = re.compile(r"%%(html|markdown|latex|javascript|js|svg)\b", re.IGNORECASE)
 
 
+class _FinerColumn(NamedTuple):
+    """A column that gets more decimals than the display precision, in the tables of one top-level statement.
+
+    Attributes:
+        name: None stands for all columns.
+    """
+
+    statement: Location
+    name: str | None
+    decimals: int
+    precision: int
+
+
 class ShownOptions(NamedTuple):
     """What becomes of the results that a script displays, prints and plots.
 
@@ -40,6 +53,7 @@ class ShownOptions(NamedTuple):
         is_reviewed: a handover will review them on the real data, so only rows by construction are withheld.
         is_version_3: they are compiled as for a method of that version; see `making.stable_sources`.
         drawn_cells: in these, a table of aggregates may stand for an unsupported chart; see `shown.input_tables`.
+        finer_columns: those with values too small for the display precision; see `marks.small_values`.
     """
 
     is_on: bool = False
@@ -50,6 +64,7 @@ class ShownOptions(NamedTuple):
     is_reviewed: bool = False
     is_version_3: bool = False
     drawn_cells: tuple[int, ...] = ()
+    finer_columns: tuple[_FinerColumn, ...] = ()
 
     @staticmethod
     def of(shown: bool, with_code: bool, with_rows: Sequence[str], without: Sequence[str]) -> ShownOptions:

@@ -33,6 +33,7 @@ from zkp_nb.methods.marks.own_content import KEEP_COMMENT
 from zkp_nb.methods.marks.prepared import repeat_request, unrepeated_sources
 from zkp_nb.methods.marks.reference_lines import doubtful_lines, drop_stray_lines
 from zkp_nb.methods.marks.refused_steps import blame_refusal, doubted_results
+from zkp_nb.methods.marks.small_values import finer_columns
 from zkp_nb.methods.marks.untyped_text import fixed_texts
 from zkp_nb.methods.running.shown_records import ShownRun
 from zkp_nb.progress import Progress, report_stage
@@ -113,6 +114,8 @@ def check_against_notebook(draft: NotebookDraft, progress: Progress | None) -> N
     draft.compiled.seen.update(run.seen)
     draft.unrepeated = unrepeated_sources(draft.preparation, draft.compilation, run.shown.saved)
     draft.drawn_lines = run.shown.lines
+    if draft.script.mode.may_guess:  # Other data may have no small value, or smaller ones.
+        draft.finer_columns = finer_columns(selection.all_results, evaluation.method, run.shown)
     outcomes |= _unrepeated_outcomes(draft)
     outcomes |= blame_refusal(draft, doubted, outcomes)
     outcomes |= _input_table_outcomes(draft, outcomes, run.shown)

@@ -10,7 +10,7 @@ from zkp_nb.compiler.compilation import CompiledResult, ShownSite
 from zkp_nb.compiler.conventions.cut_points import CutPoint
 from zkp_nb.compiler.prepared.tables import HIDDEN_LABEL
 from zkp_nb.compiler.source.document import Document
-from zkp_nb.compiler.source.script import Script
+from zkp_nb.compiler.source.script import Script, _FinerColumn
 from zkp_nb.formats.methods.document import Method
 from zkp_nb.formats.methods.gaps import ABOUT_PEOPLE, LISTS_ROWS, NAMES_VALUES
 from zkp_nb.formats.methods.notebook import Status
@@ -60,6 +60,7 @@ class NotebookDraft(ShownDraft):
         outcomes: what the checks have found so far, by the name of a result.
         sightings, drawn_lines: the charts of the plain run by the name of their result, and its reference lines.
         remarks: what the comparison says about a result that passes it, by its name.
+        finer_columns: those that need more decimals than they were compiled with, by the name of their result.
         unrepeated: the prepared sources for which a second run gave other values.
         whole_inputs: the results whose input tables have no value that the notebook does not show.
         circuits: the sizes of the circuits that prove the results.
@@ -97,6 +98,7 @@ class NotebookDraft(ShownDraft):
         self.sightings: Mapping[str, Sequence[Sighting]] = {}
         self.drawn_lines: Mapping[ShownSite, Sequence[Drawing]] = {}
         self.remarks: dict[str, str] = {}
+        self.finer_columns: Mapping[str, Sequence[_FinerColumn]] = {}
         self.removed_cells = removed_cells(script)
         for name, problem in self.selection.problems.items():
             # A reason is public, and here the cause may quote a real category or a path.
@@ -179,6 +181,11 @@ class NotebookDraft(ShownDraft):
             for variable, change in self.preparation.last_changes.items()
             if change.is_missing or change.origins & unrepeated
         }
+
+    def wanted_decimals(self) -> tuple[_FinerColumn, ...]:
+        """The columns that need more decimals, in the results that are left."""
+        names = [compiled.result.name for compiled in self.selection.all_results if compiled.outputs]
+        return tuple(dict.fromkeys(column for name in names for column in self.finer_columns.get(name, ())))
 
     def record(self, outcomes: Mapping[str, Outcome]) -> None:
         """Keeps the outcomes of some results, and leaves out those that cannot be published."""

@@ -97,5 +97,10 @@ def mark_notebook(
         if kernel_values and wanted and (values := kernel_values(list(wanted))):
             given = {wanted[variable]: path for variable, path in values.items()}
             draft.rehearsed.witness.clear()
-            draft = make(replace(source, given={**source.given, **given}), purpose, progress)
+            source = replace(source, given={**source.given, **given})
+            draft = make(source, purpose, progress)
+        if finer_columns := draft.wanted_decimals():
+            script = replace(script, shown=script.shown._replace(finer_columns=finer_columns))
+            draft.rehearsed.witness.clear()
+            draft = make(replace(source, script=script), purpose, progress)
         return finish(draft, purpose, public_files)

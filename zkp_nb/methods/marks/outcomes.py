@@ -106,10 +106,14 @@ def compare_results(
     }
     saved: dict[str, str] = {}
     further: dict[int, str] = {}
-    decimals = display_decimals(document)
+    setting = display_decimals(document)
     for number, cell in document.code_cells.items():
         if cell.outputs:
             own = [_as_shown(compiled) for compiled in results if compiled.site.statement.cell == number]
+            # The other tables of a statement get the decimals of its finest one, which the cell does not show.
+            finer = [column for column in script.shown.finer_columns if column.statement.cell == number]
+            precisions = [setting, *(column.precision for column in finer)]
+            decimals = min((digits for digits in precisions if digits is not None), default=None)
             differences, further[number] = _compare_cell(
                 own, cell.outputs, method, evaluation, comparisons, decimals
             )
