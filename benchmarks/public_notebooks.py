@@ -34,6 +34,7 @@ from collections.abc import Sequence
 from dataclasses import dataclass, field
 from functools import cached_property
 from pathlib import Path
+from statistics import median
 from tempfile import TemporaryDirectory
 from typing import Final
 
@@ -237,6 +238,8 @@ def print_totals(outcomes: Sequence[Outcome], agree_only: bool) -> None:
             print(f"{prepared} more came from prepared data.")
         if tables := sum(outcome.input_tables for outcome in outcomes):
             print(f"{tables} more came as input tables.")
+        shares = [(outcome.confirmed + outcome.prepared) / max(outcome.labelled, 1) for outcome in outcomes]
+        print(f"The median notebook has proofs for {median(shares):.0%}, from files or from prepared data.")
         print(f"{sum(bool(outcome.wrong) for outcome in outcomes)} had a wrong number or mark.")
     if ratios := [outcome.agree_ratio for outcome in outcomes if outcome.agree_ratio is not None]:
         print(
