@@ -3,7 +3,7 @@
     python benchmarks/graph.py [--frames 500] [--project FOLDER]
 
 The frames come from one source by filters and computed columns, with real proofs. Making them takes minutes, so name
-a folder to use the project again. Each time is a median.
+a folder to use the project again; each run adds two frames to it. Each time is a median.
 """
 
 from __future__ import annotations
@@ -14,25 +14,34 @@ import os
 import random
 import shutil
 import time
-from collections.abc import Callable
-from contextlib import closing
+from collections.abc import Iterable
+from contextlib import closing, redirect_stdout
 from importlib.resources import files
+from io import StringIO
+from multiprocessing import get_context
 from pathlib import Path
 from statistics import median
 from tempfile import TemporaryDirectory
-from typing import Final
+from typing import Final, TypeAlias
 
+import pandas as pd
 from IPython.core.interactiveshell import InteractiveShell
 from playwright.sync_api import Browser, sync_playwright
 from traitlets.config import Config
 
 from zkp_nb.notebook import session
+from zkp_nb.proving import claims
 from zkp_nb.proving.project import Project, is_project
 from zkp_nb.views.graph import graph_of
 from zkp_nb.views.graphview import graph_json
 from zkp_nb.views.graphwidget import GraphWidget
 
 REPEATS: Final = 5
+
+Seconds: TypeAlias = tuple[float, float]
+"""Wall time and processor time. The latter of Chromium is that of its main thread."""
+
+_KEPT: Final = ".graph.tmp"
 
 _SOURCE: Final = (
     "f0 = pd.DataFrame({name: np.random.default_rng(ord(name)).permutation(400) for name in 'abcdefgh'})"
@@ -68,47 +77,69 @@ def make_project(frames: int) -> None:
     config.HistoryManager.enabled = False
     shell = InteractiveShell.instance(config=config)
     for cell in [*cells, "%zkp_track wait", "%zkp_track off"]:
-        shell.run_cell(cell, store_history=True).raise_error()
+        with redirect_stdout(StringIO()):
+            shell.run_cell(cell, store_history=True).raise_error()
     session.close()
 
 
-def seconds_of(work: Callable[[], object], repeats: int = REPEATS) -> float:
-    """Returns the median processor time of some work."""
-    times = []
-    for _ in range(repeats):
-        start = time.process_time()
-        work()
-        times.append(time.process_time() - start)
-    return median(times)
+def drawn(project: Project) -> str:
+    """Returns what the kernel sends to the page."""
+    return json.dumps(graph_json(graph_of(project)))
+
+
+def look(folder: Path, kept: bytes | None) -> Seconds:
+    """Times opening a project and drawing its graph, given what an earlier look has kept in its folder."""
+    (folder / _KEPT).unlink(missing_ok=True)
+    if kept is not None:
+        (folder / _KEPT).write_bytes(kept)
+    wall, processor = time.perf_counter(), time.process_time()
+    with closing(Project(folder)) as project:
+        drawn(project)
+        return time.perf_counter() - wall, time.process_time() - processor
+
+
+def look_in_new_process(folder: Path, kept: bytes | None) -> Seconds:
+    """Times a look that must also import what reads and words statements."""
+    with get_context("spawn").Pool(1) as pool:
+        return pool.apply(look, (folder, kept))
+
+
+def add_step(folder: Path) -> None:
+    """Logs one more source and step."""
+    with closing(Project(folder)) as project:
+        source = pd.DataFrame({"a": range(400), "run": project.ledger.size})
+        parent = project.commit(source, "extra")
+        project.prove(source[source.a > 9], [claims.filter("a > 9")], name="later", parents=parent)
+
+
+def report(name: str, runs: Iterable[Seconds]) -> None:
+    """Prints a row of the table."""
+    wall, processor = map(median, zip(*runs, strict=True))
+    print(f"| {name} | {wall:.3f} | {processor:.3f} |", flush=True)
 
 
 def measure(folder: Path) -> None:
-    """Prints the times of the kernel and of the page."""
-
-    def drawn(project: Project) -> str:
-        return json.dumps(graph_json(graph_of(project)))
-
-    def opened_anew() -> str:
-        with closing(Project(folder)) as project:
-            return drawn(project)
-
-    (folder / ".graph.tmp").unlink(missing_ok=True)
-    print(f"kernel, first look at the project: {seconds_of(opened_anew, 1):.2f} s")
-    print(f"kernel, project opened again:      {seconds_of(opened_anew):.2f} s")
+    """Prints the times of the kernel and of the page. It adds a step to the project."""
     with closing(Project(folder)) as project:
-        print(f"kernel, project already open:      {seconds_of(lambda: drawn(project)):.2f} s")
-    text = opened_anew()
+        text = drawn(project)
+    kept = (folder / _KEPT).read_bytes()
+    print(f"{len(json.loads(text)['nodes'])} frames, {len(text) / 1e6:.1f} MB\n")
+    print("| | Wall (s) | CPU (s) |\n|---|---:|---:|")
+    repeats = range(REPEATS)
+    report("Nobody has looked yet", [look(folder, None) for _ in repeats])
+    report("The same in a new kernel", [look_in_new_process(folder, None) for _ in repeats])
+    report("A new kernel, after an earlier look", [look_in_new_process(folder, kept) for _ in repeats])
+    add_step(folder)
+    report("The same if the ledger has grown since", [look_in_new_process(folder, kept) for _ in repeats])
     script = (files("zkp_nb.views") / "static" / "graph.js").read_text("utf-8")
     with sync_playwright() as driver:
         browser = driver.chromium.launch(executable_path=shutil.which("chromium"), args=["--disable-gpu"])
         runs = [page_times(browser, script, text) for _ in range(REPEATS)]
-    print(f"page, {len(json.loads(text)['nodes'])} frames in {len(text) / 1e6:.1f} MB:")
     for name in runs[0]:
-        wall, processor = (median(run[name][clock] for run in runs) for clock in (0, 1))
-        print(f"  {name}: {wall:.3f} s, {processor:.3f} s of its main thread")
+        report(name, [run[name] for run in runs])
 
 
-def page_times(browser: Browser, script: str, text: str) -> dict[str, tuple[float, float]]:
+def page_times(browser: Browser, script: str, text: str) -> dict[str, Seconds]:
     """Returns the wall and processor time of opening the graph, and of the slowest choices once it is unfolded."""
     with browser.new_page(viewport={"width": 1366, "height": 768}) as page:
         page.set_content(
@@ -123,7 +154,7 @@ def page_times(browser: Browser, script: str, text: str) -> dict[str, tuple[floa
             metrics = tools.send("Performance.getMetrics")["metrics"]
             return float(next(metric["value"] for metric in metrics if metric["name"] == "TaskDuration"))
 
-        def timed(action: str | int) -> tuple[float, float]:
+        def timed(action: str | int) -> Seconds:
             page.wait_for_timeout(300)
             start = processor_time()
             wall = page.evaluate(_TIMED, action)
@@ -133,7 +164,11 @@ def page_times(browser: Browser, script: str, text: str) -> dict[str, tuple[floa
         timed(".zkp-graph-tools button")
         middle = page.locator(".zkp-node").count() // 2
         frames, columns = zip(*((timed(row), timed("[data-column]")) for row in (0, middle, -1)), strict=True)
-    return {"opening": opening, "choosing a frame": max(frames), "choosing a column": max(columns)}
+    return {
+        "Chromium opens it": opening,
+        "Chromium shows a chosen frame": max(frames),
+        "Chromium follows a column": max(columns),
+    }
 
 
 def main() -> None:

@@ -113,12 +113,19 @@ def test_a_graph_reads_only_what_is_new_and_the_next_kernel_reads_nothing(tracke
     assert graph_of(session.project(), notebook="loans.ipynb").nodes == before.nodes
     assert len(read) == 1
 
+    session.close()
+    run(tracked, "older = old[old.age > 30]", "older.zkp.prove()")
+    session.close()
+    grown = graph_of(session.project(), notebook="loans.ipynb")
+    assert len(grown.nodes) == len(before.nodes) + 1
+    assert len(read) == 2
+
     kept = session.project().folder / ".graph.tmp"
     assert FILE.encode() not in kept.read_bytes()
     kept.write_bytes(kept.read_bytes().replace(b'"weak"', b'"proven"'))
     session.close()
-    assert graph_of(session.project(), notebook="loans.ipynb").nodes == before.nodes
-    assert len(read) > 1
+    assert graph_of(session.project(), notebook="loans.ipynb").nodes == grown.nodes
+    assert len(read) > 2
 
 
 @pytest.mark.parametrize("names", [("first.ipynb", "second.ipynb"), ("", "")])

@@ -95,6 +95,15 @@ def test_cells_see_their_own_collector_settings(tracked):
         tracked.run("assert thresholds() == before")
 
 
+def test_a_graph_leaves_the_collector_as_it_was(tracked):
+    before = gc.get_threshold()
+    tracked.run("%zkp_track wait")
+    tracked.run(
+        "import gc\nfrom zkp_nb.notebook import session\nsession.graph().to_json()\nafter = gc.get_threshold()"
+    )
+    assert tracked.run("after") == before
+
+
 def test_a_string_function_costs_by_the_distinct_bytes(tracked):
     frame = "notes = pd.DataFrame({'few': ['a', 'b'] * 500, 'many': [f'note {n:040}' for n in range(1000)]})"
     steps = (f"{name} = notes.assign(loud=notes.{name}.str.upper())" for name in ("few", "many"))

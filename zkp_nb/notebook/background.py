@@ -240,7 +240,8 @@ class Worker:
             return
         self._needs_redraw = False
         started = time.monotonic()
-        self.isolation.run(self._redraw)
+        with self.isolation.collecting_rarely():
+            self.isolation.run(self._redraw)
         self._next_redraw = started + _PROVING_PER_REDRAW * (time.monotonic() - started)
 
     def _run(self, job: Job) -> None:

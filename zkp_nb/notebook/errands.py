@@ -59,5 +59,5 @@ class Errands:
                     return
                 work = self._queue.pop(0)
             # A traceback from this thread would appear under an unrelated cell.
-            with suppress(Exception):
+            with suppress(Exception), self._isolation.collecting_rarely():
                 self._isolation.run(work)

@@ -13,7 +13,6 @@ options, the working directory and signal handlers are not touched.
 
 from __future__ import annotations
 
-import gc
 import math
 import sys
 import threading
@@ -27,13 +26,11 @@ from types import ModuleType
 from typing import Any, Final
 
 from zkp_nb.notebook.preloading import load, next_module
+from zkp_nb.util.collector import leave_collector_alone, relax_collector, restore_collector
 from zkp_nb.util.interruption import is_importing
 
 _LEAST_PAUSE: Final = 0.02
 """Seconds without user code after which loading begins. A shorter pause is that between two queued cells."""
-
-_ALLOCATIONS: Final = 100_000
-"""Between two runs of the garbage collector, while it is relaxed."""
 
 _SWITCH_INTERVAL: Final = 0.0002
 """Seconds for which a thread waits for the GIL between cells. A kernel's threads take it dozens of times to receive a
@@ -58,7 +55,6 @@ class Isolation:
         self._wanted: list[str] = []
         self._is_searching = False
         self._paused_at = math.inf
-        self._thresholds: tuple[int, int, int] | None = None
         self._user_interval: float | None = None
 
     def prepare(self) -> None:
@@ -77,10 +73,10 @@ class Isolation:
         deadline = time.monotonic() + seconds
         try:
             while time.monotonic() < deadline and (name := next_module()):
-                self._relax_collector()
+                relax_collector()
                 load(name)
         finally:
-            self._restore_collector()
+            restore_collector()
 
     def preload_next(self) -> bool:
         """Loads a known module in the background thread, if the user's code has paused. False if none is left."""
@@ -99,23 +95,11 @@ class Isolation:
         """Relaxes the garbage collector until the user's code runs. Circuits consist of very many small objects."""
         with self._changed:
             if not self._user_runs:
-                self._relax_collector()
+                relax_collector()
         try:
             yield
         finally:
-            self._restore_collector()
-
-    def _relax_collector(self) -> None:
-        with self._changed:
-            if self._thresholds is None and 0 < gc.get_threshold()[0] < _ALLOCATIONS:
-                self._thresholds = gc.get_threshold()
-                gc.set_threshold(_ALLOCATIONS)
-
-    def _restore_collector(self) -> None:
-        with self._changed:
-            if self._thresholds:
-                gc.set_threshold(*self._thresholds)
-            self._thresholds = None
+            restore_collector()
 
     def _shorten_switch_interval(self) -> None:
         if self._user_interval is None and sys.getswitchinterval() > _SWITCH_INTERVAL:
@@ -137,6 +121,7 @@ class Isolation:
     def run(self, work: Callable[[], None]) -> None:
         """Does repeatable work in the calling thread, which is the background thread from now on."""
         self._thread, _local.isolation = threading.get_ident(), self
+        leave_collector_alone()
         while True:
             _local.was_aborted = False
             try:
@@ -161,7 +146,7 @@ class Isolation:
             with self._changed:
                 if self._user_runs or not is_importing(self._thread or 0):
                     self._user_runs = True
-                    self._restore_collector()
+                    restore_collector()
                     self._restore_switch_interval()
                     return
             time.sleep(0.005)

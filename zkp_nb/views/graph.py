@@ -13,6 +13,7 @@ from typing import TYPE_CHECKING
 
 from zkp_nb.circuits.naming import fence
 from zkp_nb.circuits.wording import listed
+from zkp_nb.util.collector import collecting_rarely
 from zkp_nb.util.graphs import reachable
 from zkp_nb.util.text import printable
 from zkp_nb.verification.actions.labels import NOT_PROVEN
@@ -36,6 +37,7 @@ if TYPE_CHECKING:
     from zkp_nb.proving.vault.step_notes import StepNote
 
 
+@collecting_rarely()
 def graph_of(
     project: Project,
     versions: Sequence[Version] = (),

@@ -35,8 +35,8 @@ from zkp_nb.util.text import printable
 from zkp_nb.verification.actions import outline_lines
 from zkp_nb.verification.outcome import why_no_proof
 from zkp_nb.verification.verdict import asserted_reason, output_ids, sentence_of
-from zkp_nb.views.graph_cache import load_graph, save_graph
-from zkp_nb.views.graph_nodes import Graph, Node, State, StepFacts, columns_of, origin_words
+from zkp_nb.views.graph_cache import KeptGraph, StepWords, load_graph, save_graph
+from zkp_nb.views.graph_nodes import Graph, Node, State, columns_of, origin_words
 from zkp_nb.views.graph_steps import operations_of, step_facts, with_freedoms
 
 if TYPE_CHECKING:
@@ -58,8 +58,6 @@ class _Entry:
 
     Attributes:
         records: of the tables that it names.
-        made: what it says of each table that it derives.
-        reason: the sentences on why an asserted step has no proof.
     """
 
     index: int
@@ -69,15 +67,11 @@ class _Entry:
     statement: Statement | None = None
     unordered: tuple[str, ...] = ()
     inputs: tuple[str, ...] = ()
-    made: Mapping[str, StepFacts] = field(default_factory=dict)
-    sentence: str = ""
-    outline: tuple[str, ...] = ()
-    kind: str = ""
-    reason: tuple[str, ...] = ()
+    words: StepWords = field(default_factory=StepWords)
 
     @property
     def is_commitment(self) -> bool:
-        return not self.sentence
+        return not self.words.sentence
 
 
 class _Graded(NamedTuple):
@@ -103,12 +97,12 @@ class _Graded(NamedTuple):
 
     @property
     def sentence(self) -> str:
-        return " ".join([self.entry.sentence, *self.weaknesses, *self.entry.reason])
+        return " ".join([self.entry.words.sentence, *self.weaknesses, *self.entry.words.reason])
 
     def links(self) -> list[Step]:
         """Its steps, for `tainted_columns`."""
         if self.entry.statement is None:
-            return [Step(None, tuple(self.entry.made))]
+            return [Step(None, tuple(self.entry.words.made))]
         return [
             Step(None if has_unasserted_freedom(freedoms) else part, part.derived_ids)
             for part, freedoms in zip(self.entry.statement.parts, self.freedoms, strict=True)
@@ -164,19 +158,29 @@ class _Reader:
         self._read_up_to = 0
         self.reasons: dict[int, Reason] = {}
         self._graph: tuple[int, Graph] | None = None
+        self._kept: KeptGraph | None = None
+        self._words: dict[int, StepWords] = {}
 
     def whole(self, project: Project) -> Graph:
         """Returns the graph of the newest entries and of the project's own tables."""
         size = project.ledger.size
         if self._graph is not None and self._graph[0] == size:
             return self._graph[1]
-        graph = load_graph(project, size) if self._graph is None else None
-        if graph is None:
-            self._catch_up(project, size)
-            entries = [self._entries[index] for index in sorted(self._shown)]
-            graph = _graph(entries, self._grader, complete=len(entries) >= size)
-            save_graph(project, size, graph)
+        if self._graph is None:
+            self._kept = load_graph(project, size)
+        graph = self._kept.graph() if self._kept and self._kept.size == size else self._rebuild(project, size)
         self._graph = size, graph
+        return graph
+
+    def _rebuild(self, project: Project, size: int) -> Graph:
+        if self._kept:
+            self._words |= self._kept.words()
+            self._kept = None
+        self._catch_up(project, size)
+        entries = [self._entries[index] for index in sorted(self._shown)]
+        graph = _graph(entries, self._grader, complete=len(entries) >= size)
+        words = {index: self._words[index] for index in self._shown & self._words.keys()}
+        save_graph(project, size, graph, words)
         return graph
 
     def around(self, project: Project, dataset: str) -> Graph:
@@ -200,7 +204,7 @@ class _Reader:
         while waiting:
             self._shown.update(self._read_lineage(project, waiting[:MAX_DATASETS])[0])
             entries = [self._entries[index] for index in self._shown]
-            made = {table for entry in entries if isinstance(entry, _Entry) for table in entry.made}
+            made = {table for entry in entries if isinstance(entry, _Entry) for table in entry.words.made}
             made |= {table for table, record in self._records.items() if record.made_for_a_proof}
             waiting = [table for table in waiting[MAX_DATASETS:] if table not in made]
 
@@ -228,20 +232,23 @@ class _Reader:
         named = entry.named()
         mentioned = (table for tables in named.values() for table in tables)
         records = {table: self._records.get(table) or project.ledger.dataset(table) for table in mentioned}
-        made = output_ids(entry)
-        inputs = tuple(dict.fromkeys(table for table in named["inputs"] if table not in made))
         statement = parse(entry.statement) if isinstance(entry, ProofEntry) else None
+        made = statement.derived_ids if statement else output_ids(entry)
+        inputs = tuple(dict.fromkeys(table for table in named["inputs"] if table not in made))
+        if logged.index not in self._words:
+            self._words[logged.index] = StepWords(
+                made={table: step_facts(statement, inputs, table, records) for table in made},
+                sentence=sentence_of(entry, records),
+                outline=tuple(outline_lines(statement.parts, records, names_of(records)))
+                if statement
+                else (),
+                kind=operations_of([statement]) if statement else "",
+                reason=tuple(why_no_proof(asserted_reason(entry))),
+            )
+        unordered = entry.unordered if isinstance(entry, ProofEntry) else ()
+        words = self._words[logged.index]
         return replace(
-            bare,
-            records=records,
-            statement=statement,
-            unordered=entry.unordered if isinstance(entry, ProofEntry) else (),
-            inputs=inputs,
-            made={table: step_facts(statement, inputs, table, records) for table in made},
-            sentence=sentence_of(entry, records),
-            outline=tuple(outline_lines(statement.parts, records, names_of(records))) if statement else (),
-            kind=operations_of([statement]) if statement else "",
-            reason=tuple(why_no_proof(asserted_reason(entry))),
+            bare, records=records, statement=statement, unordered=unordered, inputs=inputs, words=words
         )
 
 
@@ -319,8 +326,8 @@ def _steps_and_facts(graded: Sequence[_Graded]) -> tuple[dict[str, _Graded], dic
     steps: dict[str, _Graded] = {}
     facts: dict[str, list[str]] = {}
     for step in graded:
-        for table in step.entry.made or step.entry.inputs:
-            if step.entry.made and (table not in steps or step.rank < steps[table].rank):
+        for table in step.entry.words.made or step.entry.inputs:
+            if step.entry.words.made and (table not in steps or step.rank < steps[table].rank):
                 steps[table] = step
             else:
                 facts.setdefault(table, []).append(step.sentence)
@@ -329,16 +336,16 @@ def _steps_and_facts(graded: Sequence[_Graded]) -> tuple[dict[str, _Graded], dic
 
 def _with_step(node: Node, step: _Graded) -> Node:
     entry = step.entry
-    weakness = " ".join([*step.weaknesses, *entry.reason])
+    weakness = " ".join([*step.weaknesses, *entry.words.reason])
     return replace(
         node,
         state=step.state,
         sentence=step.sentence,
         parents=entry.inputs,
         entry=entry.index,
-        outline=(*entry.outline, *step.weaknesses) if entry.outline else (),
-        kind=entry.kind,
-        _step=with_freedoms(entry.made[node.id], chain(*step.freedoms), weakness),
+        outline=(*entry.words.outline, *step.weaknesses) if entry.words.outline else (),
+        kind=entry.words.kind,
+        _step=with_freedoms(entry.words.made[node.id], chain(*step.freedoms), weakness),
     )
 
 

@@ -11,6 +11,7 @@ from collections.abc import Callable
 from dataclasses import dataclass
 from typing import Any, Final
 
+from zkp_nb.util.collector import collecting_rarely
 from zkp_nb.util.modules import imported
 from zkp_nb.views.cards import Bundle, card
 from zkp_nb.views.folding import notebook_graph, opening_graph
@@ -66,6 +67,7 @@ def graph_bundle(view: GraphView) -> Bundle:
     return _static_bundle(view.read()) | _widget_bundle(view)
 
 
+@collecting_rarely()
 def _static_bundle(graph: Graph) -> Bundle:
     picture = graph_svg(opening_graph(notebook_graph(graph) or graph))
     return {
@@ -132,6 +134,7 @@ def graph_parts(graph: Graph, picture: str = "") -> Content:
     )
 
 
+@collecting_rarely()
 def graph_json(graph: Graph) -> dict[str, Any]:
     """Returns the input of static/graph.js: the details of each node, and the pictures of all of them.
 

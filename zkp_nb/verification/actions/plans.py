@@ -2,7 +2,7 @@
 
 from __future__ import annotations
 
-from collections.abc import Iterator, Mapping, Sequence
+from collections.abc import Hashable, Iterator, Mapping, Sequence
 from dataclasses import replace
 from typing import Final
 
@@ -19,6 +19,7 @@ from zkp_nb.formats.plan.positions import top_sort
 from zkp_nb.formats.plan.shuffles import is_free_numbering
 from zkp_nb.formats.records import DatasetRecord
 from zkp_nb.util.reasons import as_reason
+from zkp_nb.util.shared_work import Identity, shared_by
 from zkp_nb.verification.actions.columns import ColumnActions
 from zkp_nb.verification.actions.formulas import GAP, as_sentence, code_span, short_list
 from zkp_nb.verification.actions.rows import Reader, Relation
@@ -61,16 +62,15 @@ def plan_actions(
     """
     if is_free_numbering(plan):
         return ["Numbered the rows in an order that the prover chose."]
-    reader = Reader(records, names)
-    if (read := _read_plan(plan, reader, outputs)) is None:
+    if (read := _read_plan(plan, records, names, outputs)) is None:
         return ["Ran a query that is too long to summarize."]
-    rows, result = read
+    reader, rows, columns = read
     sort = top_sort(plan)
     clauses = _row_actions(rows, reader)
     keys = reader.inline_keys(sort.keys, rows) if sort else ()
     if not rows.is_single and not (sort and sort.limit == 1):
         clauses += _sort_actions(reader, keys, rows, is_limited=bool(sort and (sort.limit or sort.offset)))
-    clauses += _cap_actions([*ColumnActions(reader, result, _model_columns(plan, records, outputs))])
+    clauses += _cap_actions([*columns])
     if has_checks(plan):
         clauses.append("checked that the data meet the conditions in the query")
     return [*map(as_sentence, clauses)]
@@ -82,10 +82,9 @@ def plan_summary(
     """Returns the labels of a plan's actions, and a sentence for each new or changed column. See `plan_actions`."""
     if is_free_numbering(plan):
         return ["Shuffled rows"], {}
-    reader = Reader(records, names)
-    if (read := _read_plan(plan, reader, outputs)) is None:
+    if (read := _read_plan(plan, records, names, outputs)) is None:
         return ["Ran a long query"], {}
-    rows, result = read
+    reader, rows, columns = read
     labels = [*rows.labels]
     sort = top_sort(plan)
     keys = reader.trim_input_order_keys(reader.inline_keys(sort.keys, rows), rows) if sort else ()
@@ -93,21 +92,32 @@ def plan_summary(
         labels += [] if "Sampled rows" in labels else ["Shuffled rows"]
     elif keys and not rows.is_grouped and "Joined tables" not in labels and "Stacked rows" not in labels:
         labels.append("Sorted rows")
-    columns = ColumnActions(reader, result, _model_columns(plan, records, outputs))
     if not rows.is_grouped:
         labels += columns.labels()
     return labels, {name: as_sentence(clause) for name, clause in columns.by_column().items()}
 
 
-def _read_plan(plan: Plan, reader: Reader, outputs: Sequence[str]) -> tuple[Relation, Relation] | None:
-    """Returns the rows that a plan sorts, and its result with these names; None if the plan is too long to read."""
+def _reading_key(
+    plan: Plan, records: Mapping[str, DatasetRecord], names: Mapping[str, str], outputs: Sequence[str]
+) -> Hashable:
+    tables = tuple((table, Identity(record), names[table]) for table, record in records.items())
+    return Identity(plan), tables, tuple(outputs)
+
+
+@shared_by(_reading_key, limit=1)  # A graph asks for a step's summary, and then for its actions.
+def _read_plan(
+    plan: Plan, records: Mapping[str, DatasetRecord], names: Mapping[str, str], outputs: Sequence[str]
+) -> tuple[Reader, Relation, ColumnActions] | None:
+    """Returns a plan's reader, the rows that it sorts, and what it does to columns; None if it is too long to read."""
     if fold(plan, lambda _, sizes: 1 + sum(sizes))[plan] > _MAX_OPERATORS:
         return None
+    reader = Reader(records, names)
     sort = top_sort(plan)
     rows = result = reader.read(sort or plan)
     if sort and isinstance(plan, Project):
         result = reader.project(plan, rows)
-    return rows, replace(result, columns=dict(zip(outputs, result.columns.values(), strict=True)))
+    result = replace(result, columns=dict(zip(outputs, result.columns.values(), strict=True)))
+    return reader, rows, ColumnActions(reader, result, _model_columns(plan, records, outputs))
 
 
 def _model_columns(
