@@ -19,6 +19,7 @@ from zkp_nb.frontends.python.files import moved_line, one_per_line, statements_o
 from zkp_nb.notebook.code.marimo import cells_of
 from zkp_nb.proving.project.folders import project_folder
 from zkp_nb.proving.project.places import stored_path
+from zkp_nb.util.interruption import running_frames
 from zkp_nb.util.modules import imported
 
 _STRING: Final = r"""('(?:[^'\\\n]|\\.)*'|"(?:[^"\\\n]|\\.)*")"""
@@ -158,7 +159,7 @@ def is_in_cell(variables: Mapping[str, Any]) -> bool:
     One can go on after IPython's event for the end of code: %%capture runs a nested cell, and a kernel's subshell
     answers a page meanwhile.
     """
-    stacks = map(walk_stack, sys._current_frames().values())
+    stacks = map(walk_stack, running_frames().values())
     return any(is_cell(frame, variables) for stack in stacks for frame, _ in stack)
 
 

@@ -7,6 +7,8 @@ does so only inside `interruptible` functions, whose results can be dropped. A c
 from __future__ import annotations
 
 import ctypes
+import gc
+import operator
 import sys
 import threading
 import time
@@ -14,7 +16,8 @@ from collections.abc import Callable, Iterator
 from contextlib import contextmanager
 from functools import partial, wraps
 from traceback import walk_stack
-from typing import Final, ParamSpec, TypeVar
+from types import FrameType
+from typing import Any, Final, ParamSpec, TypeVar, cast
 
 _Parameters = ParamSpec("_Parameters")
 _Result = TypeVar("_Result")
@@ -135,9 +138,23 @@ def is_impatient() -> bool:
     return getattr(_local, "is_impatient", False)
 
 
+def running_frames() -> dict[int, FrameType]:
+    """Returns the frame that each thread runs, by the thread's id.
+
+    Python 3.11 can deadlock if it collects garbage inside `sys._current_frames`, which holds the lock on the list of
+    threads: https://github.com/python/cpython/issues/106883.
+    """
+    if sys.version_info >= (3, 12) or not gc.isenabled():
+        return sys._current_frames()
+    # No bytecode runs between these calls, so no other thread finds the collector off.
+    calls: list[Callable[[], Any]] = [gc.disable, sys._current_frames, gc.enable]
+    _, frames, _ = map(operator.call, calls)
+    return cast("dict[int, FrameType]", frames)
+
+
 def is_importing(thread: int) -> bool:
     """Whether a thread is in the middle of an import."""
-    top = sys._current_frames().get(thread)
+    top = running_frames().get(thread)
     stack = () if top is None else walk_stack(top)
     return any(frame.f_code.co_filename == "<frozen importlib._bootstrap>" for frame, _ in stack)
 
