@@ -7,6 +7,7 @@ import type { IDisposable } from '@lumino/disposable';
 import { Signal, type ISignal } from '@lumino/signaling';
 import type { IGraph } from '../../zkp_nb/views/static/graph.js';
 
+import type { Counts } from './counts';
 import { save } from './dom';
 import type { IAnswer } from './trail';
 
@@ -18,9 +19,6 @@ const SAVED_GRAPH = '__import__("importlib").import_module("zkp_nb.notebook.grap
 interface IExpression {
   readonly data?: { readonly 'application/json'?: IGraph };
 }
-
-/** Frames by state. */
-export type Counts = Readonly<Record<string, number>>;
 
 /** Follows the kernel of a session, through restarts and changes of kernel. */
 export class KernelGraph implements IDisposable {

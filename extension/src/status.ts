@@ -1,19 +1,10 @@
-// The status item: how many frames of the notebook in front are proven.
+// The status item: how many steps the notebook in front has, and whether they are exact.
 
 import { Widget } from '@lumino/widgets';
 
 import { add } from '../../zkp_nb/views/static/receipt.js';
+import { countWords } from './counts';
 import type { Graphs } from './graphs';
-import type { Counts } from './kernelgraph';
-
-const TOLD = ['proven', 'weak', 'asserted', 'pending', 'deferred', 'failed'];
-
-/** The counts in words: "zkp: 12 proven, 1 asserted, 2 pending". */
-export function countWords(counts: Counts): string {
-  const told = TOLD.filter(state => (counts[state] ?? 0) > 0);
-  const words = told.map(state => `${counts[state]} ${state}`);
-  return `zkp: ${words.join(', ') || 'nothing proven yet'}`;
-}
 
 /** A button in the status bar. */
 export class StatusItem extends Widget {
@@ -42,6 +33,6 @@ export class StatusItem extends Widget {
     const server = this._graphs.current?.server ?? '';
     const away = this._graphs.current?.isServerAway ? 'waiting for ' : '';
     const ledger = server === '' ? '' : ` · ${away}${server}`;
-    this._button.textContent = counts === null ? '' : countWords(counts) + ledger;
+    this._button.textContent = counts === null ? '' : `zkp: ${countWords(counts)}${ledger}`;
   }
 }

@@ -124,12 +124,13 @@ def test_a_reader_confirms_the_trail_of_a_training_set(
 
     status = page.locator(".zkp-status button")
     run(page, 1, 2, 3, 4)
-    expect(status).to_have_text(re.compile("^zkp: 3 proven ·"), timeout=PATIENCE)
+    expect(status).to_have_text(re.compile("^zkp: 3 steps, all exact ·"), timeout=PATIENCE)
     with suspended(cluster):
         run(page, *range(5, 12))
-        expect(status).to_have_text(re.compile(r"^zkp: 3 proven, \d pending · waiting for"), timeout=PATIENCE)
+        waiting = re.compile(r"^zkp: 3 steps, all exact; \d pending · waiting for")
+        expect(status).to_have_text(waiting, timeout=PATIENCE)
         shot(f"trail-{library}-server-away")
-    expect(status).to_have_text(re.compile("^zkp: 9 proven ·"), timeout=PATIENCE)
+    expect(status).to_have_text(re.compile("^zkp: 9 steps, all exact ·"), timeout=PATIENCE)
 
     page.evaluate("jupyterapp.shell.currentWidget.sessionContext.restartKernel()")
     ready(page)

@@ -20,7 +20,6 @@ if TYPE_CHECKING:
 Shot = Callable[[str], None]
 
 TUTORIAL = Path(__file__).parents[2] / "notebooks" / "16-claims-and-receipts.ipynb"
-"""Milliseconds that a tutorial may take on a busy machine."""
 
 WATCH = """() => {
     window.seen = [];
@@ -83,7 +82,7 @@ def test_the_first_tutorial_live_then_reloaded_then_restarted(
     run_all(page)
     done(page, 15)
     made = ["january", "late", "levels", "test", "train"]
-    page.get_by_role("button", name="zkp: 1 proven, 2 weak, 1 asserted").wait_for()
+    page.get_by_role("button", name="zkp: 4 steps, of which 2 are weak and 1 is asserted").wait_for()
     assert names(page) == made
     # It grew while the cells ran, frame by frame.
     seen = page.evaluate("window.seen")
@@ -99,7 +98,7 @@ def test_the_first_tutorial_live_then_reloaded_then_restarted(
 
     page.evaluate("jupyterapp.commands.execute('docmanager:save')")
     page.reload()
-    page.get_by_role("button", name="zkp: 1 proven, 2 weak, 1 asserted").wait_for()
+    page.get_by_role("button", name="zkp: 4 steps, of which 2 are weak and 1 is asserted").wait_for()
     show_panel(page)
     page.locator(".zkp-side .zkp-node").first.wait_for()
     assert names(page) == made
@@ -107,13 +106,13 @@ def test_the_first_tutorial_live_then_reloaded_then_restarted(
     page.evaluate("void jupyterapp.commands.execute('kernelmenu:restart')")
     page.get_by_role("button", name="Confirm Kernel Restart").click()
     # The log remembers: the graph is back before any cell has run, and the session has no project yet.
-    page.get_by_role("button", name="zkp: 1 proven").wait_for(state="hidden")
+    page.get_by_role("button", name="zkp: 4 steps").wait_for(state="hidden")
     page.locator(".zkp-side .zkp-node").first.wait_for()
     assert names(page) == made
     page.get_by_text("| Idle").wait_for()
     page.locator(".jp-Cell.jp-CodeCell").first.click()
     page.evaluate("jupyterapp.commands.execute('notebook:run-cell')")
-    page.get_by_role("button", name="zkp: 1 proven, 2 weak, 1 asserted").wait_for()
+    page.get_by_role("button", name="zkp: 4 steps, of which 2 are weak and 1 is asserted").wait_for()
     assert names(page) == made
 
 
@@ -142,7 +141,7 @@ def test_keyboard_alone(page: Page, jupyter: Jupyter, at_work: Path, shot: Shot)
     opened(page, jupyter, tracked(at_work))
     run_all(page)
     done(page, 6)
-    page.get_by_role("button", name="zkp: 3 proven").wait_for()
+    page.get_by_role("button", name="zkp: 3 steps, all exact").wait_for()
     chosen_in_palette(page, "Show Provenance Graph")
     page.wait_for_function("document.activeElement.dataset.id !== undefined")
     page.keyboard.press("Home")
@@ -173,7 +172,7 @@ def test_the_status_item_opens_the_panel_and_follows_the_notebook_in_front(
     opened(page, jupyter, tracked(at_work))
     run_all(page)
     done(page, 6)
-    item = page.get_by_role("button", name="zkp: 3 proven")
+    item = page.get_by_role("button", name="zkp: 3 steps, all exact")
     item.click()
     page.locator(".zkp-side .zkp-node").nth(3).wait_for()
     assert names(page) == ["a", "b", "c", "d"]
@@ -187,6 +186,27 @@ def test_the_status_item_opens_the_panel_and_follows_the_notebook_in_front(
     page.get_by_role("tab", name="tracked.ipynb").click()
     item.wait_for()
     page.locator(".zkp-side .zkp-node").nth(3).wait_for()
+
+
+def test_the_card_the_status_bar_the_graph_and_the_reports_count_alike(
+    page: Page, jupyter: Jupyter, at_work: Path
+) -> None:
+    cells = (
+        *TRACKED[:3],
+        "c = b.assign(code=b.x.map(lambda x: hash(str(x)) % 97))",
+        "d = c[c.code > 10]",
+        "d.zkp.prove()",
+        "d.zkp.save_trail('trail.html')\n%zkp_report d --out report.html",
+    )
+    count = "3 steps, of which 1 is weak"
+    opened(page, jupyter, written(at_work / "weak.ipynb", cells))
+    run_all(page)
+    done(page, 7)
+    page.locator(".zkp-card-trail", has_text=count).first.wait_for(state="attached")
+    page.get_by_role("button", name=f"zkp: {count}", exact=True).click()
+    page.locator(".zkp-side .zkp-legend", has_text=count).wait_for()
+    for report in ("trail.html", "report.html"):
+        assert f"<strong>{count} </strong>" in (at_work / report).read_text("utf-8")
 
 
 def test_notebook_has_the_panel_too(page: Page, jupyter: Jupyter, at_work: Path, shot: Shot) -> None:

@@ -4,6 +4,7 @@ from __future__ import annotations
 
 import json
 import xml.etree.ElementTree as ET
+from collections import Counter
 from contextlib import closing
 from pathlib import Path
 
@@ -17,6 +18,7 @@ from zkp_nb.notebook import session
 from zkp_nb.notebook.graphcomm import saved_graph
 from zkp_nb.views import graph_log
 from zkp_nb.views.graph import graph_of
+from zkp_nb.views.graph_words import count_words
 from zkp_nb.views.graphview import graph_json
 from zkp_nb.views.markup import Element, to_html
 
@@ -94,6 +96,11 @@ def test_the_owner_sees_their_own_words_and_nobody_else_does(tracked, tmp_path):
     for content in (json.dumps(theirs).encode(), *logged, *(path.read_bytes() for path in written)):
         for private in (FILE.removesuffix(".csv"), LITERAL, "loans.ipynb"):
             assert private.encode() not in content
+
+
+def test_the_graph_words_its_count_as_the_status_bar_does():
+    cases = json.loads((Path(__file__).parents[2] / "extension/tests/counts.json").read_bytes())
+    assert [count_words(Counter(counts)) for counts in cases.values()] == [*cases]
 
 
 def test_a_graph_reads_only_what_is_new_and_the_next_kernel_reads_nothing(tracked, monkeypatch):

@@ -155,13 +155,15 @@ class GraphWords:
         return str(last) if first in (None, last) else f"{first}\N{EN DASH}{last}"
 
     def counts(self) -> str:
-        """Returns the count of steps as a card words it: "11 steps, of which 2 are weak"."""
-        states = count_states(self._nodes.values())
-        logged = {state: states[state] for state in ("proven", "weak", "asserted") if states[state]}
-        waiting = [
-            f"{states[state]:,} {state}" for state in ("pending", "deferred", "failed") if states[state]
-        ]
-        return "; ".join([steps_text(logged) if logged else "No steps yet", *waiting])
+        """Returns the count of the steps, also of those that are folded."""
+        return count_words(count_states(self._nodes.values()))
+
+
+def count_words(states: Counter[str]) -> str:
+    """Returns a count of steps as cards and the status bar word it: "11 steps, of which 2 are weak; 1 pending"."""
+    logged = {state: states[state] for state in ("proven", "weak", "asserted") if states[state]}
+    waiting = [f"{states[state]:,} {state}" for state in ("pending", "deferred", "failed") if states[state]]
+    return "; ".join([steps_text(logged) if logged else "No steps yet", *waiting])
 
 
 def count_states(nodes: Iterable[Node]) -> Counter[str]:

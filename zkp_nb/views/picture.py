@@ -58,7 +58,7 @@ _LEGEND: Final = {
     "behind": "after a weak step",
     "weak": "weak",
     "asserted": "asserted",
-    "pending": "not proven yet",
+    "pending": "pending or deferred",
     "failed": "failed",
 }
 

@@ -269,10 +269,11 @@ def _steps(finding: Finding, edges: Mapping[str, ProvenanceEdge]) -> Content:
 
 def _picture(trace: Trace, signers: Mapping[str, Sequence[str]] | None = None) -> tuple[str, bool]:
     """The lineage graph, and whether it is readable in a strip of the first page."""
-    graph = opening_graph(trace_graph(trace, signers), rows=20)  # The verdict stands above it.
+    whole = trace_graph(trace, signers)
+    graph = opening_graph(whole, rows=20)  # The verdict stands above it.
     if not graph.nodes:
         return "", False
-    return f"<figure>{to_html(legend(graph))}{graph_svg(graph, PAGE)}</figure>", is_strip(graph)
+    return f"<figure>{to_html(legend(whole))}{graph_svg(graph, PAGE)}</figure>", is_strip(graph)
 
 
 def claims_and_results(trace: Trace) -> Content:

@@ -205,5 +205,5 @@ def _lead(receipt: Receipt) -> str:
 
 
 def counts_text(counts: Mapping[str, int]) -> str:
-    """Frames by state, as the status bar words them too: "1 committed, 4 proven, 1 weak"."""
+    """Frames by state, for `%zkp_track status`: "1 committed, 4 proven, 1 weak"."""
     return ", ".join(f"{counts[state]} {state}" for state in _STATES if counts.get(state))
