@@ -320,3 +320,16 @@ def test_every_output_gets_a_mark(mark):
         "import logging, sys\nlogging.StreamHandler(sys.stdout).stream.write('figure');", "len(staff)"
     )
     assert states(marked) == {2: "unconfirmed", 3: "confirmable"}
+
+
+def test_a_reused_name_for_an_open_file_does_not_make_another_file_an_input(mark, tmp_path):
+    (tmp_path / "pay.txt").write_text("\n".join(str(30_000 + row * 37) for row in range(60)))
+    marked = mark(
+        "with open('staff.csv') as file:\n    people = pd.read_csv(file)",
+        "people.pay.mean()",
+        "with open('pay.txt') as file:\n    values = [checksum(line) for line in file]",
+        "others = pd.DataFrame({'pay': values})",
+        "others.pay.mean()",
+    )
+    (name,) = sources(marked, 6)
+    assert marked.method.sources[name].prepared.inputs == ()

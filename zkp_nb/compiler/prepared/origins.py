@@ -61,8 +61,24 @@ def names_in(statements: Sequence[ast.stmt], module: ast.Module) -> Names:
         # Python in a string, and SQL on frames, name variables too.
         if runs_text or _QUERY.search(text):
             read.update(dict.fromkeys(re.findall(r"\w+", text)))
+    for name in _bound_before_read(statements[0], definitions) if statements else ():
+        read.pop(name, None)
     changed = {name for node in nodes for name in _changed_by(node)}
     return Names(tuple(read), frozenset(assigned), frozenset(changed & read.keys()))
+
+
+def _bound_before_read(
+    statement: ast.stmt, definitions: Sequence[ast.FunctionDef | ast.ClassDef]
+) -> set[str]:
+    """The targets of a `with` whose earlier values it cannot read, such as the `f` of each `with open(...) as f`."""
+    if not isinstance(statement, ast.With):
+        return set()
+    managers = (node for item in statement.items for node in ast.walk(item.context_expr))
+    read_first = {node.id for node in managers if isinstance(node, ast.Name)}
+    if any(definition.name in read_first for definition in definitions):  # It may read any variable.
+        return set()
+    targets = (item.optional_vars for item in statement.items)
+    return {target.id for target in targets if isinstance(target, ast.Name)} - read_first
 
 
 def _only_defines(statement: ast.stmt) -> bool:
