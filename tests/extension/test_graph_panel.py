@@ -205,8 +205,10 @@ def test_the_card_the_status_bar_the_graph_and_the_reports_count_alike(
     page.locator(".zkp-card-trail", has_text=count).first.wait_for(state="attached")
     page.get_by_role("button", name=f"zkp: {count}", exact=True).click()
     page.locator(".zkp-side .zkp-legend", has_text=count).wait_for()
-    for report in ("trail.html", "report.html"):
-        assert f"<strong>{count} </strong>" in (at_work / report).read_text("utf-8")
+    assert f"by {count}." in (at_work / "trail.html").read_text("utf-8")
+    report = (at_work / "report.html").read_text("utf-8")
+    assert f"· {count} ·" in report
+    assert f"<strong>{count} </strong>" in report
 
 
 def test_notebook_has_the_panel_too(page: Page, jupyter: Jupyter, at_work: Path, shot: Shot) -> None:

@@ -218,7 +218,7 @@ marked.zkp.prove()
 marked.zkp.prove(zkp.mean("mark"))
 """)
     written = notebook.run("zkp.report(marked)")
-    assert "1 step (1 with unproven columns)" in written.path.read_text("utf-8")
+    assert "· 1 weak step ·" in written.path.read_text("utf-8")
     assert "The origin of mark is not proven" in _section(written.path, "results")
     assert "The origin of mark is not proven.\n             - The mean of mark in `marked`" in str(
         written.audit

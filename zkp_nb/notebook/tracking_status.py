@@ -33,7 +33,7 @@ class TrackingStatus:
     counts: Mapping[State, int]
     troubles: tuple[str, ...]
     weak: int = 0
-    """How many of the proven steps are not exact. The text counts them apart, as the status bar does."""
+    """How many of the proven steps are not exact. The text counts them apart."""
     logs_steps: bool = True
 
     def __repr__(self) -> str:

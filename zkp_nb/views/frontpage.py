@@ -8,7 +8,7 @@ from textwrap import shorten
 from typing import Final
 
 from zkp_nb.circuits.naming import fence
-from zkp_nb.circuits.wording import count_of, first_few, listed, name_of
+from zkp_nb.circuits.wording import count_of, first_few, listed, name_of, steps_text
 from zkp_nb.formats.methods.explanation.shown_results import without_ticks
 from zkp_nb.util.reasons import as_reason
 from zkp_nb.util.text import printable
@@ -29,7 +29,6 @@ from zkp_nb.verification.auditing.datasets import dataset_sentence
 from zkp_nb.verification.auditing.findings import Status, Unconfirmed
 from zkp_nb.verification.auditing.verdicts import SHAPES, Medium, Words, verdict_words
 from zkp_nb.verification.auditing.versions import split_version
-from zkp_nb.verification.edges import ProvenanceEdge
 from zkp_nb.verification.provenance import Table, Trace
 from zkp_nb.verification.signed_terms import term_differences
 from zkp_nb.views.cards import quiet, warnings
@@ -216,27 +215,18 @@ def subject_line(audit: Audit) -> Content:
 
 
 def overview(trace: Trace) -> str:
-    """The numbers of tables, steps and facts. A step counts as exact only if all of it is."""
+    """The numbers of tables, steps and facts. Each derived table is one step, as in the graph."""
     if trace.published:  # A count of steps would not match those of the method.
         return f"{count_of(len(trace.published), 'published table')} · {count_of(len(trace.receipts), 'receipt')}"
-    grades = Counter(map(_grade, trace.order.changes))
-    steps = count_of(grades.total(), "step")
-    if grades:
-        steps += f" ({', '.join(f'{number:,} {grade}' for grade, number in grades.most_common())})"
+    grades = Counter[str](table.grade for table in trace.tables if table.steps)
     counts = [
         count_of(len(trace.tables) - len(trace.models), "table"),
         *([count_of(len(trace.models), "model")] if trace.models else []),
-        steps,
+        steps_text(grades) if grades else "0 steps",
         count_of(sum(fact.proven for fact in trace.order.facts), "proven fact"),
         count_of(len(trace.receipts), "receipt"),
     ]
     return " · ".join(counts)
-
-
-def _grade(step: ProvenanceEdge) -> str:
-    if not step.proven:
-        return "unproven"
-    return "with unproven columns" if step.unproven else "exact" if step.exact else "weak"
 
 
 def published_tables(audit: Audit) -> list[Table]:

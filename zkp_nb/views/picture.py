@@ -260,7 +260,7 @@ def is_strip(graph: Graph) -> bool:
     return Picture(GraphWords(graph)).height <= _STRIP_HEIGHT
 
 
-def legend(graph: Graph) -> Element:
+def legend(graph: Graph, *, has_count: bool = True) -> Element:
     """Returns the count of a graph's steps, the caveat of their setup, and what its symbols mean."""
     present: set[str] = {node.state for node in graph.nodes}
     for node in graph.nodes:
@@ -286,9 +286,8 @@ def legend(graph: Graph) -> Element:
     caveats = [
         element("span", word, class_=f"zkp-setup zkp-setup-{word.split()[0]}") for word in sorted(setups)
     ]
-    return element(
-        "p", element("strong", f"{GraphWords(graph).counts()} "), caveats, " ", keys, class_="zkp-legend"
-    )
+    count = element("strong", f"{GraphWords(graph).counts()} ") if has_count else None
+    return element("p", count, caveats, " ", keys, class_="zkp-legend")
 
 
 def svg_document(width: int, height: int, content: str, style: str = "") -> str:

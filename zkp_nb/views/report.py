@@ -273,7 +273,9 @@ def _picture(trace: Trace, signers: Mapping[str, Sequence[str]] | None = None) -
     graph = opening_graph(whole, rows=20)  # The verdict stands above it.
     if not graph.nodes:
         return "", False
-    return f"<figure>{to_html(legend(whole))}{graph_svg(graph, PAGE)}</figure>", is_strip(graph)
+    # A trail's verdict has the count, which leaves out the other parts of a split that the picture shows.
+    key = legend(whole, has_count=signers is None)
+    return f"<figure>{to_html(key)}{graph_svg(graph, PAGE)}</figure>", is_strip(graph)
 
 
 def claims_and_results(trace: Trace) -> Content:
