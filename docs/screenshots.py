@@ -108,7 +108,7 @@ def take_notebook(browser: Browser) -> None:
     readme = (IMAGES.parents[1] / "README.md").read_text("utf-8")
     code = re.findall(r"```python\n(.*?)\n```", readme, re.DOTALL)[0]
     shutil.copy(TUTORIAL.with_name("staff.csv"), ".")
-    with run_in_lab(browser, [code], height=760, name="staff.ipynb") as view:
+    with run_in_lab(browser, [code], height=940, name="staff.ipynb") as view:
         view.get_by_text("Checked just now").nth(1).wait_for()
         run_command(view, "zkp-nb:show-graph")
         view.locator("#zkp-nb-graph .zkp-node", has_text="counts").first.wait_for()
@@ -233,6 +233,8 @@ def main(names: list[str]) -> None:
         path = shutil.which("chromium")
         browser = driver.chromium.launch(executable_path=path, args=["--no-sandbox", "--disable-gpu"])
         for name in names:
+            # A graph would otherwise show the frames of earlier pictures.
+            os.environ["ZKP_NB_PROJECT"] = str(Path(f"{name}.project").absolute())
             PICTURES[name](browser)
         browser.close()
 
@@ -240,7 +242,6 @@ def main(names: list[str]) -> None:
 if __name__ == "__main__":
     with tempfile.TemporaryDirectory() as folder:
         os.environ |= {
-            "ZKP_NB_PROJECT": f"{folder}/project",
             "ZKP_NB_DATA": f"{folder}/data",
             "ZKP_NB_QUIET": "1",
         }
