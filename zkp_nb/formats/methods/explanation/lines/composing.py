@@ -10,9 +10,9 @@ from zkp_nb.formats.methods.explanation.formulas import given_name
 from zkp_nb.formats.methods.explanation.idioms import Presence
 from zkp_nb.formats.methods.explanation.lines.figures import TOTALS, Figure, figure_list, figure_of
 from zkp_nb.formats.methods.explanation.lines.idioms import is_present, spells_month
+from zkp_nb.formats.methods.explanation.lines.plain_forms import PlainForms
 from zkp_nb.formats.methods.explanation.lines.scopes import (
     Listing,
-    PlainForms,
     Ranking,
     Scope,
     operands_in,

@@ -11,12 +11,8 @@ from typing import Final, NamedTuple
 from zkp_nb.formats.methods.explanation import terms as t
 from zkp_nb.formats.methods.explanation.idioms import first_row_numbering, shortening_of
 from zkp_nb.formats.methods.explanation.lines.idioms import bins_of
-from zkp_nb.formats.methods.explanation.lines.scopes import (
-    PlainForms,
-    Scope,
-    depends_only_on,
-    statistics_in,
-)
+from zkp_nb.formats.methods.explanation.lines.plain_forms import PlainForms
+from zkp_nb.formats.methods.explanation.lines.scopes import Scope, depends_only_on, statistics_in
 from zkp_nb.formats.methods.explanation.paths import is_detailed
 from zkp_nb.formats.methods.explanation.rewrites import filter_rows, substitute
 from zkp_nb.formats.methods.explanation.translation import Translation
