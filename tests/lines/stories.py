@@ -15,6 +15,7 @@ READ = """\
 import numpy as np
 import pandas as pd
 staff = pd.read_csv("staff.csv")
+former = pd.read_csv("former.csv")
 desks = pd.read_csv("desks.csv")
 scale = pd.read_csv("scale.csv")"""
 
@@ -38,11 +39,18 @@ def staff_table():
     return pd.DataFrame(rows)
 
 
+def former_table():
+    """A third of the staff. Half of these rows are the same as there, and the others have a lower pay."""
+    former = staff_table().iloc[::-3]
+    return former.assign(pay=former.pay - 5_000 * (former.id % 4 < 2))
+
+
 class Story:
     """The cells are `cell_2`, `cell_3` and so on."""
 
     def __init__(self, folder, cells):
         staff_table().to_csv(folder / "staff.csv", index=False)
+        former_table().to_csv(folder / "former.csv", index=False)
         (folder / "desks.csv").write_text("desk,floor\ncity,upper\nsport,upper\narts,lower\n")
         (folder / "scale.csv").write_text("sex,salary,label\nF,50712,Men\nM,50498,Women\n")
         notebook = nbformat.v4.new_notebook(

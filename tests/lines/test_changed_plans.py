@@ -45,6 +45,10 @@ GRAMMAR = {
         "rows = {rows}\nprint(f'{{(rows.{number} > 40).mean():.1%}} and {{rows.{number}.{statistic}():.1f}}')",
         "rows = {rows}\n1 - rows[rows.sex == 'F'].{number}.mean() / rows[rows.sex == 'M'].{number}.mean()",
         "{rows}.groupby('desk').{number}.mean().cumsum()",
+        "rows = {rows}\n(rows.bonus.astype('Float64') > 300).groupby(rows.sex).sum()",
+        "rows = {rows}\n{any_column}.any(axis=1).{tally}()",
+        "rows = {rows}\nrows[~{any_column}.any(axis=1)].{number}.{statistic}()",
+        "staff.merge(former, on='age', how='{how}').drop_duplicates('age', keep='{end}').pay_{side}.mean()",
     ],
     "rows": [
         "staff",
@@ -57,7 +61,19 @@ GRAMMAR = {
         "staff.drop_duplicates(['age', 'sex'])",
         "staff.nlargest(90, 'pay')",
         "staff.fillna({{'bonus': staff.bonus.median()}})",
+        "pd.concat({files}).drop_duplicates()",
+        "pd.concat({files}).drop_duplicates('id', keep='{end}')",
     ],
+    "any_column": [
+        "rows.isna()",
+        "rows.drop(columns='bonus').isna()",
+        "(rows == 'senior')",
+        "(rows[['age', 'pay', 'bonus']] < 25)",
+    ],
+    "files": ["[staff, former]", "[former, staff]"],
+    "end": ["first", "last"],
+    "side": ["x", "y"],
+    "tally": ["sum", "mean"],
     "keys": ["'sex'", "'desk'", "'grade'", "['sex', 'grade']"],
     "label": ["desk", "grade"],
     "number": ["pay", "age", "bonus"],
@@ -148,6 +164,8 @@ def changed_operator(operator, names_of, draw):
                 return operator.input
             case op.Join():
                 return operator.model_copy(update={"how": another(operator.how, draw)})
+            case op.Union():
+                return operator.model_copy(update={"inputs": operator.inputs[::-1]})
             case op.Sort(keys=(first, *others)):
                 turned = (first.model_copy(update={"descending": not first.descending}), *others)
                 return operator.model_copy(
@@ -157,6 +175,7 @@ def changed_operator(operator, names_of, draw):
                 measure = draw.choice(operator.measures)
                 options = [{"function": another(measure.function, draw)}, {"distinct": not measure.distinct}]
                 options += [{"fraction": "0.6"}] * bool(measure.fraction)
+                options += [{"order": measure.order[::-1]}] * (len(measure.order) > 1)
                 changed = measure.model_copy(update=draw.choice(options))
                 measures = tuple(changed if own is measure else own for own in operator.measures)
                 return operator.model_copy(update={"measures": measures})

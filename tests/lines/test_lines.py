@@ -4,6 +4,8 @@ import pytest
 
 from tests.lines.stories import Story
 from zkp_nb.formats.methods.notebook import ShownResult
+from zkp_nb.formats.plan import operators as op
+from zkp_nb.formats.plan.expressions import rewrite
 from zkp_nb.verification.output_files.shown import Figure, Showing
 from zkp_nb.verification.result_lines import ResultLines
 from zkp_nb.verification.row_flow import RowFlow
@@ -12,6 +14,7 @@ from zkp_nb.verification.shown_cells import _passages_of
 MEANS = "staff.groupby('sex').pay.mean()"
 ALL = "on all 120 rows of `staff`"
 SOME = "on an uncounted part of the 120 rows of `staff`"
+BOTH = "on an uncounted part of the 160 rows of `former` and `staff`"
 
 COMPLETE = {
     MEANS: f"Mean of `pay` by `sex`, {ALL}.",
@@ -39,7 +42,39 @@ COMPLETE = {
     "staff.groupby(staff.age // 20 * 20).size().reset_index()": (
         f"Number of rows by (`age` / 20, rounded down) * 20, {SOME}."
     ),
+    "staff.isna().any(axis=1).mean()": f"Share of rows where any column is missing, {ALL}.",
+    "staff[staff.drop(columns='id').notna().any(axis=1)].pay.mean()": (
+        f"Mean of `pay`, {SOME}, where any column but `id` is present."
+    ),
+    "staff[(staff == 'city').any(axis=1)].pay.mean()": (
+        f"Mean of `pay`, {SOME}, where `sex`, `desk` or `grade` is 'city'."
+    ),
+    "staff[~(staff[['ill', 'age', 'bonus']] > 500).any(axis=1)].pay.mean()": (
+        f"Mean of `pay`, {SOME}, "
+        "where ((`ill`, `age` or `bonus` is more than 500), taken as false if unknown) is false."
+    ),
+    "staff[(staff.ill > 0) | (staff.age > 50) | (staff.bonus > 50)].pay.mean()": (
+        f"Mean of `pay`, {SOME}, where `ill` is more than 0 or `age` is more than 50 or `bonus` is more than 50."
+    ),
+    "(staff.bonus.astype('Float64') > 300).sum()": f"Number of rows where `bonus` is more than 300, {SOME}.",
+    "pd.concat([staff, former]).isna().sum()": f"Number of missing values of every column, {BOTH}.",
+    "pd.concat([staff, former]).drop_duplicates().pay.mean()": (
+        f"Mean of `pay`, {BOTH}, where it is the first row (of `staff`, then `former`) "
+        "with the same values in every column."
+    ),
+    "pd.concat([former, staff]).drop_duplicates('id', keep='last').pay.mean()": (
+        f"Mean of `pay`, {BOTH}, where it is the last row (of `former`, then `staff`) with the same `id`."
+    ),
+    "staff.merge(desks, on='desk').drop_duplicates('floor', keep='last').pay.mean()": (
+        f"Mean of `pay`, {SOME}, joined with `desks` by `desk`, where it is the last row with the same `floor`."
+    ),
+    "staff.merge(former, on='id').pay_x.mean()": f"Mean of `pay`, {SOME}, joined with `former` by `id`.",
+    "staff.merge(former, on='id').pay_y.mean()": (
+        f"Mean of `pay` of `former`, {SOME}, joined with `former` by `id`."
+    ),
 }
+FIRST_PARTNERS = "staff.merge(former, on='desk').drop_duplicates('desk').pay_x.mean()"
+FIRST_STACKED = "pd.concat([staff, former]).drop_duplicates('id').pay.mean()"
 LONGER = [
     "(staff.id + staff.pay.mean()).groupby(staff.sex).mean()",
     "staff.merge(scale, on='sex').groupby('label').pay.mean()",
@@ -87,7 +122,8 @@ TEXTS = [
 
 @pytest.fixture(scope="module")
 def story(tmp_path_factory):
-    return Story(tmp_path_factory.mktemp("story"), [*COMPLETE, *LONGER, *TYPED, *UNTYPED, *JOINED, *TEXTS])
+    cells = [*COMPLETE, *LONGER, *TYPED, *UNTYPED, *JOINED, *TEXTS, FIRST_PARTNERS, FIRST_STACKED]
+    return Story(tmp_path_factory.mktemp("story"), cells)
 
 
 @pytest.mark.parametrize("cell", COMPLETE)
@@ -101,6 +137,27 @@ def test_anything_else_is_a_longer_calculation(story, cell):
     assert line.grade == "longer"
     assert line.text.startswith("A longer calculation")
     assert line.text.endswith("Read its steps.")
+
+
+@pytest.mark.parametrize("cell", [FIRST_PARTNERS, FIRST_STACKED])
+@pytest.mark.parametrize(
+    "reorder",
+    [
+        lambda first, second: (second, first),
+        lambda first, second: (second,),
+        lambda first, second: (first.model_copy(update={"descending": True}), second),
+    ],
+    ids=["exchanged", "shortened", "half reversed"],
+)
+def test_a_first_row_must_be_first_in_the_order_of_the_files(story, cell, reorder):
+    def reordered(node):
+        is_in_file_order = isinstance(node, op.Measure) and len(node.order) == 2
+        return node.model_copy(update={"order": reorder(*node.order)}) if is_in_file_order else node
+
+    (output,) = story.results[cell].outputs
+    outputs = {**story.method.outputs, output: rewrite(story.method.outputs[output], reordered)}
+    assert story.line(cell).grade == "complete"
+    assert story.line(cell, story.method.model_copy(update={"outputs": outputs})).grade == "longer"
 
 
 @pytest.mark.parametrize("cell", TYPED)

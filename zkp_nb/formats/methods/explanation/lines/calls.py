@@ -30,6 +30,12 @@ def plain_call(
             is_never_missing(test)
         ):
             return test
+        # pandas finds that a column of numbers equals no text.
+        case "case", (_, t.FALSE, t.FALSE):
+            return t.FALSE
+        case "or", (_, _, *_) if t.FALSE in args:
+            others = [test for test in args if test is not t.FALSE] or [t.FALSE]
+            return plain_call("or", tuple(others), is_never_missing) if len(others) > 1 else others[0]
         case "or", (test, t.Apply("is_null", (operand,))) if is_never_missing(operand):
             return test
         # pandas keeps a missing value under `!=`, as the words "is not" suggest. SQL does not.
@@ -41,6 +47,10 @@ def plain_call(
             same is operand
         ):
             return t.Apply("!=", (operand, other))
+        case "or", (_, _, *_) if (tests := tuple(map(_without_default, args))) != args and all(
+            map(is_never_missing, args)
+        ):
+            return t.Apply("coalesce", (t.Apply("or", tests), t.FALSE))
         case ">=", (t.Apply("neg", (operand,)), t.Constant("number", text)) if text.startswith("-"):
             return t.Apply("<=", (operand, number(text[1:])))
         case "/", (t.Apply("*", factors), divisor) if len(factors) == 2 and _HUNDRED in factors:
@@ -54,6 +64,14 @@ def plain_call(
             ]
             return t.Apply("map", (operand, *chain(*changed), default)) if changed else operand
     return t.Apply(function, args)
+
+
+def _without_default(test: t.Value) -> t.Value:
+    """A test that is taken as false if unknown, without that default."""
+    match test:
+        case t.Apply("coalesce", (inner, t.FALSE)):
+            return inner
+    return test
 
 
 def _tests_for_null_keys(test: t.Value, figure: t.Statistic) -> bool:

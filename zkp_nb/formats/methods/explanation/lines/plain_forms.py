@@ -236,7 +236,7 @@ class PlainForms:
             return self._of_groups(measure, members, scope._replace(keys=keys), tests)
         if measure.function == "first" or not skips_padding(measure, members):
             raise t.NoWording
-        order = self._row_order(measure.order) if measure.function == "row_number" else ()
+        order = self._row_order(measure.order, scope.table) if measure.function == "row_number" else ()
         plain = replace(measure, arg=measure.arg and self.value(measure.arg), order=order)
         return self._within(plain, scope.with_tests(tests)._replace(keys=keys))
 
@@ -260,16 +260,16 @@ class PlainForms:
         """The test that a plain value is present, unless it always is."""
         return [] if self.is_never_missing(value) else [is_present(value)]
 
-    def _row_order(self, order: Sequence[t.OrderKey]) -> tuple[t.OrderKey, ...]:
+    def _row_order(self, order: Sequence[t.OrderKey], table: t.Rows | None) -> tuple[t.OrderKey, ...]:
         """An order that ends with that of the files, which becomes a constant key with its direction."""
-        keys = list(order)
-        positions = []
-        while keys and _is_position(keys[-1].value):
-            positions.append(keys.pop())
-        if not positions or (len(positions) > 1 and any(key.descending for key in positions)):
+        positions = _file_order(table)
+        keys, last_keys = order[: -len(positions)], order[-len(positions) :]
+        if [_without_sides(key.value) for key in last_keys] != positions:
+            raise t.NoWording
+        if len({key.descending for key in last_keys}) > 1:
             raise t.NoWording
         plain = [key._replace(value=self.value(key.value)) for key in keys]
-        return (*plain, t.OrderKey(t.ONE, positions[0].descending))
+        return (*plain, t.OrderKey(t.ONE, last_keys[0].descending))
 
     def _of_groups(
         self, measure: t.Statistic, groups: t.Rows, outer: Scope, tests: Sequence[t.Value]
@@ -373,9 +373,32 @@ def _keeps_null(value: t.Value) -> bool:
     return isinstance(value, t.Field)
 
 
-def _is_position(value: t.Value) -> bool:
+def _file_order(table: t.Rows | None) -> list[t.Value]:
+    """The keys that put the rows of a plain table in the order of its files. A join goes by its left side first."""
+    match table:
+        case t.Source():
+            return [t.Position(table)]
+        case t.Stack(parts):
+            numbers = tuple(map(number, range(len(parts))))
+            return [t.Stacked(table, numbers), t.Stacked(table, tuple(map(_place_in, parts)))]
+        case t.Joined():
+            return [key for side in table.parent.sides for key in _file_order(side)]
+    raise t.NoWording
+
+
+def _place_in(source: t.Rows) -> t.Value:
+    numbering = t.Statistic("row_number", source, None, t.TRUE, order=(t.OrderKey(t.Position(source)),))
+    return t.Apply("-", (numbering, t.ONE))
+
+
+def _without_sides(value: t.Value) -> t.Value:
     while isinstance(value, t.Side):
         value = value.value
+    return value
+
+
+def _is_position(value: t.Value) -> bool:
+    value = _without_sides(value)
     return isinstance(value, t.Position) and isinstance(value.owner, t.Source)
 
 

@@ -3,6 +3,7 @@
 from __future__ import annotations
 
 from collections.abc import Collection, Mapping, Sequence
+from dataclasses import replace
 from functools import cache
 from typing import Final, NamedTuple
 
@@ -16,7 +17,14 @@ from zkp_nb.formats.methods.explanation.formulas import (
 )
 from zkp_nb.formats.methods.explanation.idioms import required_values
 from zkp_nb.formats.methods.explanation.lines.idioms import are_intervals, bands_of, is_present, number
-from zkp_nb.formats.methods.explanation.lines.scopes import Scope, conjuncts, depends_only_on, statistics_in
+from zkp_nb.formats.methods.explanation.lines.scopes import (
+    Scope,
+    conjuncts,
+    depends_only_on,
+    operands_in,
+    statistics_in,
+)
+from zkp_nb.formats.methods.explanation.rewrites import all_of
 from zkp_nb.formats.plan.functions import FUNCTIONS
 
 MAX_LENGTH: Final = 300
@@ -37,6 +45,7 @@ STATISTICS: Final = {
 _QUANTILES: Final = {"0.25": "lower quartile", "0.5": "median", "0.75": "upper quartile"}
 _ISO_DATE: Final = t.Constant("string", "%Y-%m-%d")
 _MAX_EXCEPTIONS: Final = 3
+_COLUMN_TESTS: Final = ("=", "<", "<=", ">", ">=", "contains")
 
 
 def listed(texts: Sequence[str], word: str = "and") -> str:
@@ -100,18 +109,24 @@ class Words(NamedTuple):
     def column_list(self, values: Sequence[t.Value], word: str = "and") -> str:
         """Some values, or "every column" if they are those of the table."""
         texts = listed([f"{self.phrase(value):NOUN}" for value in values], word) if len(values) < 30 else ""
-        table = self.context.table
-        if isinstance(table, t.Source) and all(
-            isinstance(value, t.Field) and value.owner is table for value in values
-        ):
-            named = {column_name(value) for value in values}
-            others = [given_name(name) for name in self.columns.get(table.name, ()) if name not in named]
-            if table.name in self.columns and len(others) <= min(_MAX_EXCEPTIONS, len(values) - 3):
-                whole = "every column" if word == "and" else "any column"
-                return f"{whole} but {listed(others)}" if others else whole
+        others = self._other_columns(values)
+        if others is not None and len(others) <= min(_MAX_EXCEPTIONS, len(values) - 3):
+            whole = "every column" if word == "and" else "any column"
+            return f"{whole} but {listed(list(map(given_name, others)))}" if others else whole
         if not texts:
             raise t.NoWording
         return texts
+
+    def _other_columns(self, values: Sequence[t.Value]) -> list[str] | None:
+        """The remaining columns of a source or a stack; None unless all values are columns of it."""
+        table = self.context.table
+        sources = sources_of(table) if isinstance(table, t.Source | t.Stack) else []
+        are_own = all(isinstance(value, t.Attribute) and value.owner is table for value in values)
+        named = set(map(column_name, values))
+        if not (sources and are_own) or None in named or any(own.name not in self.columns for own in sources):
+            return None
+        names = dict.fromkeys(name for source in sources for name in self.columns[source.name])
+        return [name for name in names if name not in named]
 
     def conditions(self, tests: Sequence[t.Value], earlier: Sequence[t.Value] = ()) -> str:
         """Tests of rows, in their order. A statistic in one refers to the rows that passed those before it."""
@@ -159,7 +174,11 @@ class Words(NamedTuple):
             case t.Constant():
                 return constant_phrase(value)
             case t.Field(t.Source() as source, name):
-                others = [other for other in sources_of(self.context.table) if other is not source]
+                # In a join, a name alone is a column of the source whose rows the line counts.
+                is_main = source is _main_table(self.context.table)
+                others = (
+                    [] if is_main else [own for own in sources_of(self.context.table) if own is not source]
+                )
                 is_ambiguous = any(name in self.columns.get(other.name, other.columns) for other in others)
                 return Phrase(
                     f"{given_name(name)} of {given_name(source.name)}" if is_ambiguous else given_name(name)
@@ -190,6 +209,8 @@ class Words(NamedTuple):
                 texts = listed([f"{self.phrase(option)}" for option in options], "or")
                 verb = "is" if function == "=" else function
                 return Phrase(f"{self.phrase(operand):SUM} {verb} {texts}", Binding.TEST, is_test=True)
+            case "or", (first, _, _, *_) if columns := _tested_columns(call):
+                return self._any_column(first, columns)
             case "strptime", (text, pattern) if pattern is _ISO_DATE:
                 return self.phrase(text)
             case "month_name" | "weekday_name", (time,):
@@ -215,6 +236,14 @@ class Words(NamedTuple):
         if call.function not in FUNCTIONS and call.function != "signed_text":
             raise t.NoWording
         return call_phrase(call, cache(self.phrase))
+
+    def _any_column(self, first: t.Value, columns: Sequence[t.Value]) -> Phrase:
+        """A test that one of several columns must pass. `first` is that of the first column."""
+        template = self._replace(subject=columns[0]).phrase(first).text
+        if not template.startswith(f"{SUBJECT} ") or template.count(SUBJECT) > 1:
+            raise t.NoWording
+        text = self.column_list(columns, "or") + template.removeprefix(SUBJECT)
+        return Phrase(text, Binding.LOGIC, is_test=True)
 
     def changes(self, call: t.Apply, verb: str) -> str:
         """What a `map` makes of its operand, as in "'F' shown as 'Women' and 'M' as 'Men'"."""
@@ -255,6 +284,8 @@ class Words(NamedTuple):
             raise t.NoWording
         texts = {"=": f"it is the {end} row", "!=": f"it is not the {end} row"}
         text = texts.get(comparison, f"it is among the {end} {self.phrase(limit)} rows")
+        if isinstance(stack := _main_table(place.rows), t.Stack):
+            text += f" (of {', then '.join(given_name(source.name) for source in sources_of(stack))})"
         if keys and in_file.descending:
             raise t.NoWording
         order = f", by {', then '.join(map(self.order, keys))}" if keys else ""
@@ -277,6 +308,9 @@ class Words(NamedTuple):
                 return Phrase(
                     f"number of missing values of {operand.phrase(value):ATOM}{scope}", Binding.NOUN
                 )
+            case "total", t.Value() as flag, _ if (test := _test_behind(flag)) and not measure.distinct:
+                where = all_of([measure.where, test])
+                return self._statistic(replace(measure, function="count", arg=None, where=where))
             case "fraction", t.Apply("is_null", (value,)), _:
                 text = f"share of missing values of {operand.phrase(value):ATOM}"
             case "count", None, _ if not measure.distinct:
@@ -402,6 +436,39 @@ def scope_of(measure: t.Statistic) -> Scope:
         members = measure.rows.members
         return Scope(members.parent, conjuncts(members.test), measure.partition)
     return Scope(measure.rows, conjuncts(measure.where), measure.partition)
+
+
+def _main_table(table: t.Rows | None) -> t.Rows | None:
+    """The source or the stack to which any other sources are joined."""
+    return _main_table(table.parent.sides[0]) if isinstance(table, t.Joined) else table
+
+
+def _test_behind(flag: t.Value) -> t.Value | None:
+    """The test for which a value is 1, if it is otherwise 0 or missing, and depends on nothing else."""
+    match flag:
+        case t.Apply("case", (test, t.ONE, opposite, t.ZERO, t.NULL)):
+            return test if depends_only_on(opposite, operands_in(test)) else None
+    return None
+
+
+def _tested_columns(call: t.Apply) -> list[t.Value]:
+    """The columns to which the arguments of a call apply one test; none if an argument does something else."""
+    columns = []
+    forms = set()
+    for test in call.args:
+        match test:
+            case t.Apply("not", (t.Apply("is_null", (column,)),)):
+                forms.add(("is_present", t.NULL))
+            case t.Apply("is_null", (column,)):
+                forms.add(("is_null", t.NULL))
+            case t.Apply(function, (column, t.Constant("string" | "number") as other)) if (
+                function in _COLUMN_TESTS
+            ):
+                forms.add((function, other))
+            case _:
+                return []
+        columns.append(column)
+    return columns if len(forms) == 1 and all(map(column_name, columns)) else []
 
 
 def _options_of(call: t.Apply, function: str, operand: t.Value) -> list[t.Value]:
