@@ -43,7 +43,9 @@ read_servers() { # a function that runs `read-server` for a server, then the ser
             warn "$server cannot be read, so the backups are not compared with it. Any data that it has is set aside, and not deleted."
         elif [[ $answer =~ Published:\ ([0-9]+)([[:alnum:]\ +/=]*) ]]; then
             echo "$server has published ${BASH_REMATCH[1]} entries."
-            if [[ -z $longest_server ]] || ((BASH_REMATCH[1] > longest_entries)); then
+            # Empty servers copy the last one, and so have as much. Patroni undoes a promotion of any but the lock's holder.
+            if [[ -z $longest_server || ${BASH_REMATCH[1]} -gt $longest_entries
+                || (${BASH_REMATCH[1]} -eq $longest_entries && $answer == *'It holds the leader lock'*) ]]; then
                 longest_server=$server longest_entries=${BASH_REMATCH[1]}
             fi
             for note in ${BASH_REMATCH[2]}; do restore_options+=("--survivor=$server:$note"); done

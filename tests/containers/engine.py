@@ -179,7 +179,8 @@ class Engine(socketserver.TCPServer):
                 return states[layout.POSTGRES.members.index(name)]
             case [name, "read-server"]:
                 entries = variables.get("SURVIVORS", "- - -").split()[layout.POSTGRES.members.index(name)]
-                return "" if entries == "-" else f"Published: {entries} aG9tZQ== dGVhbQ==\n"
+                lock = "It holds the leader lock.\n" if variables.get("LEADER") == name else ""
+                return "" if entries == "-" else f"Published: {entries} aG9tZQ== dGVhbQ==\n{lock}"
             case [name, "needs-restore"]:
                 return "yes" if re.search(variables.get("EMPTY", "^$"), f"{name} ") else "no"
             case [_, "check-backup", *_, source]:

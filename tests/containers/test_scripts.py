@@ -324,6 +324,15 @@ def test_a_promotion_is_offered_only_if_no_backup_passes(server):
     assert server.called("primary restore") == []
 
 
+@pytest.mark.parametrize(
+    ("survivors", "promoted"), [("10 10 10", "postgres-standby"), ("9 9 10", "postgres-standby-2")]
+)
+def test_of_equal_servers_the_holder_of_the_lock_is_promoted(server, survivors, promoted):
+    server.engine.trials = {"/opt/zkp-ledger/backups": None}
+    assert server.deploy("restore", SURVIVORS=survivors, LEADER="postgres-standby") == 1
+    assert f"compose exec {promoted} pg_ctl promote" in server.output
+
+
 def test_a_stopped_pod_is_read_from_its_volume(server):
     servers = {"PUBLISHED": "Published: 9 YQ==", "STOPPED": "postgres-2", "ON_VOLUME": "Published: 10 Yg=="}
     assert server.recover("--kubernetes", FAILS="check-backup", **servers) == 1

@@ -121,8 +121,19 @@ def check_backup(container: Container, options: Sequence[str]) -> None:
 
 def read_server(container: Container, *, may_connect: bool) -> None:
     """Prints what this server has published, unless etcd's marks say that for all servers."""
-    if not _signed_checkpoints(container):
-        click.echo(describe_survivor(container, may_connect=may_connect))
+    if _signed_checkpoints(container):
+        return
+    click.echo(describe_survivor(container, may_connect=may_connect))
+    if may_connect and _holds_leader_lock(container):
+        click.echo("It holds the leader lock.")  # deploy.sh looks for this line.
+
+
+def _holds_leader_lock(container: Container) -> bool:
+    configuration = configure(container)
+    patroni = yaml.safe_load(configuration.render("patroni.yml"))
+    answer = _ask_etcd(container, configuration, "range", key=f"/service/{patroni['scope']}/leader") or {}
+    holders = [base64.b64decode(pair["value"]).decode() for pair in answer.get("kvs", ())]
+    return patroni["name"] in holders
 
 
 def archive_wal(container: Container) -> None:
