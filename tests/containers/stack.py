@@ -127,9 +127,10 @@ class Stack:
     def start(self, *names):
         self.launch(*(name for name in names if name not in self.processes))
         for name in names:
-            until(lambda name=name: self._is_healthy(name), f"{name} is not healthy; see {self.folder}")
+            until(lambda name=name: self.is_healthy(name), f"{name} is not healthy; see {self.folder}")
 
-    def _is_healthy(self, name):
+    def is_healthy(self, name):
+        assert name in self.processes, f"{name} was killed"
         assert self.processes[name].poll() is None, (self.folder / f"{name}.log").read_text()[-4000:]
         _, *check = self.services[name]["healthcheck"]["test"]
         return subprocess.run(self.command(name, *check), capture_output=True).returncode == 0
