@@ -160,7 +160,13 @@ apply_stopped_cluster() { # no database server and no node starts
     apply_settings
     [ "$dask_workers" = 0 ] || files+=(k8s/dask/30-*.yaml)
     for file in "${files[@]}"; do
-        if [[ $file =~ (postgres|primary|secondary)\.yaml$ ]]; then render "$file" 0; else render "$file"; fi
+        # The nodes keep their number, because a listing or a refused restore must stop nothing.
+        case $file in
+            *postgres.yaml) render "$file" 0 ;;
+            *primary.yaml) render "$file" "${counts[1]}" ;;
+            *secondary.yaml) render "$file" "${counts[2]}" ;;
+            *) render "$file" ;;
+        esac
     done | kubectl apply -f -
 }
 

@@ -26,10 +26,10 @@ KUBECTL = r"""#!/usr/bin/env bash
 call=$*
 echo "${call#--namespace zkp-ledger }" >>"$HOME/calls"
 case "$*" in
-    *"-f -"*) cat >/dev/null ;;
+    *"-f -"*) cat >>"$HOME/applied" ;;
     "get --raw /version") echo '"minor": "34"' ;;
     *zkp-ledger-options*go-template*) echo "S3_ENDPOINT eA==" && printf '%s eA==\n' S3_{BUCKET,ACCESS_KEY,SECRET_KEY} ;;
-    *"get statefulset/postgres"*replicas*) echo 3 ;;
+    *"get statefulset/postgres"*replicas*) echo "${SERVERS:-3}" ;;
     *"get statefulset/postgres"*"{.kind}") echo "${DATABASE-present}" ;;
     *database-state) states=(${STATES:-primary}) && echo "${states[${4#postgres-}]}" ;;
     *"zkp-container read-server") [ "$4" != "${STOPPED:-}" ] && echo "${PUBLISHED:-}" ;;
@@ -344,6 +344,15 @@ def test_a_stopped_pod_is_read_from_its_volume(server):
     assert server.called("^scale") == []
     assert server.recover("--kubernetes", FAILS="read-server", **servers) == 0, server.output
     assert "postgres-2 cannot be read" in server.output
+
+
+def test_a_refused_restore_keeps_the_nodes_of_a_stopped_database(server):
+    assert server.recover("--kubernetes", SERVERS="0", FAILS="check-backup") == 1
+    assert "Nothing was stopped" in server.output
+    applied = (server.folder / "applied").read_text()
+    for name, number in {"postgres": 0, "zkp-ledger-primary": 1, "zkp-ledger-secondary": 5}.items():
+        workload = rf"kind: (?:StatefulSet|Deployment)\nmetadata:\n  name: {name}\n.*?\n  replicas: (\d+)"
+        assert re.findall(workload, applied, re.DOTALL) == [str(number)]
 
 
 def test_listing_the_backups_stops_nothing(server):
