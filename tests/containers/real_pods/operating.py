@@ -168,6 +168,10 @@ class Client:
         with closing(RemoteLedger(self.url, self.token, tls=self.tls)) as ledger:
             return ledger.size
 
+    def checkpoint(self):
+        with closing(RemoteLedger(self.url, self.token, tls=self.tls)) as ledger:
+            return ledger.checkpoint()
+
     @contextmanager
     def writing(self, patience=60):
         """Writes an entry a second meanwhile. No write may fail, and each must be in the log at the end, once."""

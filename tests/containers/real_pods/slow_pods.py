@@ -13,6 +13,7 @@ from tests.containers.real_pods.operating import (
     PUBLIC_ADDRESS,
     Checkout,
     Client,
+    database_servers,
     deployed_state,
     image_tags,
     items,
@@ -24,6 +25,7 @@ from tests.containers.real_pods.operating import (
     settled_primary,
     wait_until_ready,
 )
+from tests.containers.stack import until
 from tests.parties.conftest import DUMMY, PAYROLL, SCRIPT
 
 ROOT = Path(__file__).parents[3]
@@ -251,3 +253,60 @@ def test_a_new_cluster_starts_no_database_before_it_is_restored(checkout):
     assert "ACCEPTS NO ENTRY yet" in checkout.shell(restore)
     wait_until_ready()
     assert Client().size() == size
+
+
+def test_without_etcds_marks_a_restore_reads_running_and_stopped_servers(checkout):
+    """The restored log has not been resumed, so etcd still has no high-water mark."""
+    size = Client().size()
+    until(lambda: len(database_servers()) == 3, "a standby is missing")
+    listing = f"ZKP_SIZE=small {RESTORE} --list"
+    published = [(f"postgres-{number}", str(size)) for number in range(3)]
+    pattern = r"(postgres-\d) has published (\d+) entries"
+
+    kubectl("delete", "job/read-server", "--ignore-not-found")
+    printed = checkout.shell(listing)
+    assert re.findall(pattern, printed) == published
+    assert not items("jobs", "--field-selector=metadata.name=read-server")
+
+    kubectl("scale", "statefulset/postgres", "--replicas=0")
+    kubectl("wait", "pods", "--for=delete", "--timeout=300s", "--selector=app.kubernetes.io/name=postgres")
+    printed = checkout.shell(listing)
+    assert re.findall(pattern, printed) == published
+    assert f"Published: {size} " in kubectl("logs", "job/read-server")
+    assert re.search(f"{size} entries .*; no server has more", printed)
+
+
+def test_without_a_usable_backup_the_advice_promotes_the_last_server(checkout):
+    def follow(printed, code=0):
+        commands = re.findall(r"^  ((?:\./deploy\.sh|kubectl) .*)", printed, re.MULTILINE)
+        assert commands
+        return checkout.shell("\n".join(commands), code)
+
+    kubectl("scale", "statefulset/postgres", "--replicas=3")
+    wait_until_ready()
+    client = Client()
+    (checkout.folder / "RECEIPT").write_bytes(client.checkpoint())
+    resume = ("zkp-container", "zkp", "backups", "resume", "/dev/stdin")
+    kubectl("exec", "-i", "deploy/zkp-ledger-primary", "--", *resume, input=client.checkpoint().decode())
+    with client.writing():
+        pass
+    newest = client.checkpoint()
+
+    # The primary has every entry.
+    survivor = until(lambda: database_servers().get("Leader"), "there is no primary")
+    kubectl("scale", "statefulset/postgres", "statefulset/etcd", "--replicas=0")
+    kubectl("delete", "jobs", "--all", "--cascade=foreground")  # Their pods would keep the volumes.
+    claims = {claim["metadata"]["name"] for claim in items("pvc")} - {f"data-{survivor}"}
+    kubectl("delete", "pvc", *(claim for claim in claims if re.search("-(etcd|postgres)-", claim)))
+    kubectl("wait", "pods", "--for=delete", "--timeout=300s", "--selector=app.kubernetes.io/name=postgres")
+    kubectl("scale", "statefulset/postgres", "statefulset/etcd", "--replicas=3")
+    kubectl("delete", "pods", "--selector=app.kubernetes.io/component=node")
+
+    printed = checkout.shell("./deploy.sh kubernetes", code=1)
+    printed = follow(printed, code=1)
+    printed = follow(printed)
+    assert "ACCEPTS NO ENTRY yet" in printed
+    follow(printed)
+    assert client.checkpoint() == newest
+    with client.writing():
+        pass
