@@ -11,7 +11,7 @@ from tests.parties.conftest import party
 from tests.register.conftest import running_node
 from zkp_nb.verification.register import fetching
 
-AFTER_WRITING = datetime(2027, 1, 4, 12, tzinfo=UTC)
+AFTER_WRITING = datetime(2027, 1, 4, 23, tzinfo=UTC)
 
 
 @pytest.fixture(autouse=True)
