@@ -147,6 +147,14 @@ def test_a_change_names_its_row_and_an_invisible_letter():
     assert "CYRILLIC SMALL LETTER O in place of LATIN SMALL LETTER O" in said
 
 
+def test_times_in_a_local_format_keep_their_fractions_of_a_second():
+    times = pd.to_datetime(["2024-01-31 00:00:00.000", "2024-02-01 09:30:05.250"])
+    table = requested_frame(pd.DataFrame({"seen": times}))
+    for fraction, matches in ("250", True), ("251", False):
+        Path("own.csv").write_text(f"seen\n31/01/2024 00:00:00.000\n01/02/2024 09:30:05.{fraction}\n")
+        assert table.compare("own.csv").matches == matches
+
+
 def test_the_options_of_the_author_do_not_apply():
     Path("staff.csv").write_text("id,pay\n1,10\n2,-9\n3,30\n4,40\n")
     table = requested("staff.csv", "pandas.read_csv", nrows=3, na_values=[-9])

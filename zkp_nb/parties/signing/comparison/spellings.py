@@ -21,7 +21,9 @@ from zkp_nb.table.readers import numbers
 from zkp_nb.table.readers.fields import DATE_FORMATS, Fields, typed_columns
 from zkp_nb.table.readers.options import DataFile, Reading
 
-_CLOCKS: Final = ("", " %H:%M", " %H:%M:%S", " %I:%M %p", " %I:%M:%S %p", ", %H:%M", ", %H:%M:%S")
+_CLOCKS: Final = (
+    "", " %H:%M", " %H:%M:%S", " %H:%M:%S.%f", " %I:%M %p", " %I:%M:%S %p", ", %H:%M", ", %H:%M:%S",
+)  # fmt: skip
 _SAMPLE: Final = 50
 _DECIMAL_LENGTH: Final = 19
 """Numbers of at most this many characters always fit one decimal type."""
@@ -107,6 +109,7 @@ def _parse_times(texts: Sequence[str], formats: Sequence[str]) -> dict[str, str]
                 moment = datetime.strptime(text.strip(), format_)
             except ValueError:
                 continue
-            keys[text] = str(moment).removesuffix(" 00:00:00")
+            if key := time_key(moment.isoformat()):
+                keys[text] = key
             break
     return keys
