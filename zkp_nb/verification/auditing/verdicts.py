@@ -254,7 +254,8 @@ def with_senders_id(words: Words, medium: Medium, *, is_publication: bool = Fals
     else:
         return words
     # The line of a draft already says that its figures rest on somebody's word.
-    label = f"if this {medium.removeprefix('sent-')} is genuine" if is_publication else "on the sender's word"
+    checker = "you trust this page's own check" if medium == "sent-page" else "you trust the link's sender"
+    label = f"if {checker}" if is_publication else "on the sender's word"
     note = Note(sentence, "" if words.tone == "draft" else label)
     tone = "vouched" if words.tone == "confirmed" else words.tone
     return words._replace(tone=tone, notes=(*words.notes, note))
