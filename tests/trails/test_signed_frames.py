@@ -76,6 +76,21 @@ def test_earlier_steps_get_the_signature_when_their_cells_run_again(signed, rest
     )
 
 
+@pytest.mark.parametrize("tracks", [False, True])
+def test_a_cell_that_runs_again_and_asks_for_its_own_proofs_gets_the_signature(signed, tracks):
+    shutil.rmtree("author project")
+    counts = 'counts = older.groupby("team", as_index=False).size()'
+    prove = f"{READ}\n%zkp_commit staff\nolder = staff[staff.age >= 50]\n{counts}\ncounts.zkp.prove()"
+    save = f'{TRACK * tracks}\npaid = staff.dropna()\ntrain = paid[["pay"]]\ntrain.zkp.save_trail("train")'
+    further = 'rich = staff[staff.pay > 50_000]\ntop = rich[["age"]]\ntop.zkp.save_trail("top")'
+    with kernel(prove, save, "%zkp_track wait" * tracks) as notebook:
+        have_signed(staff(), "staff")
+        assert notebook.run(prove).exact
+        notebook.run(save)
+        notebook.run(further)
+    assert [check(name, signed.editor).verdict for name in ("train.html", "top.html")] == ["confirmed"] * 2
+
+
 @pytest.mark.slow("workflows")
 def test_other_tables_keep_their_setup_and_a_join_keeps_both_trails(signed, teams):
     low = "low = teams[teams.floor < 4].reset_index(drop=True)"

@@ -648,6 +648,11 @@ def at_this_moment(name: str) -> VariableAt:
     return VariableAt(name, len(cells()), sys.maxsize if frame is None else running_line(frame))
 
 
+def is_cell_running_here() -> bool:
+    """Whether this thread is inside a cell, and not answering a button or a page."""
+    return at_this_moment("").line != sys.maxsize
+
+
 def variable_of(frame: object) -> str | None:
     """The variable that holds this frame object, or its place in a container, such as `folds[0]`; otherwise None.
 

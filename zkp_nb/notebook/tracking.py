@@ -235,16 +235,17 @@ class Tracker:
 
     def wait_for(self, frames: Collection[object], progress: Progress | None = None) -> None:
         """Waits for the steps that lead to some frames, even deferred ones. A new frame may come from any variable."""
+        if not self._worker.has_budget:
+            return
+        tables = list(filter(_can_have_version, frames))
+        if self._predate_a_signature(tables) and session.is_cell_running_here():
+            self.scan_running_cell()  # It may have run their steps again, to start them at the signed table.
         unfinished = [version for version in self.versions() if version.state in ("pending", "deferred")]
-        if not unfinished or not self._worker.has_budget:
+        if not unfinished:
             return
         wanted: list[Version] = []
         needed: list[Version] = []
-        for frame in frames:
-            if not (
-                is_followed(frame) or is_labelled_series(frame) or is_plain_column(frame) or is_matrix(frame)
-            ):
-                continue
+        for frame in tables:
             if isinstance(own := self.version_of(frame), Version):
                 wanted.append(own)
                 needed.append(own)
@@ -252,6 +253,14 @@ class Tracker:
                 wanted += (other for other in unfinished if not other.optional)
                 needed += self._used_by_running_cell()
         self._worker.wait_for(wanted, needed, progress)
+
+    def _predate_a_signature(self, frames: Collection[object]) -> bool:
+        """Whether one of these frames, or a new one's parent, may have been proven before a reply was adopted."""
+        revision = signatures_revision(project_folder())
+        earlier = [version for version in self.versions() if version.signatures != revision]
+        if not (revision and earlier):
+            return False
+        return any(isinstance(own, str) or own in earlier for own in map(self.version_of, frames))
 
     @property
     def logs_steps(self) -> bool:
@@ -661,9 +670,15 @@ def _says_more(made: Made | None, sources: Collection[Version], version: Version
     )
 
 
+def _can_have_version(value: object) -> bool:
+    return is_followed(value) or is_labelled_series(value) or is_plain_column(value) or is_matrix(value)
+
+
 def _may_be_signed_now(made: Made | None, sources: Collection[Version], version: Version) -> bool:
     """Whether a version's step has run again since a signer's reply was adopted."""
-    if made is None or version.dataset is None or bool(sources) != bool(version.parents):
+    # A frame that was proven before tracking began is derived, although its version has no parents.
+    is_derived = bool(version.parents) or version.state != "committed"
+    if made is None or version.dataset is None or bool(sources) != is_derived:
         return False
     if version.signatures == signatures_revision(project_folder()):
         return False
