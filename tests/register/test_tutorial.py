@@ -60,5 +60,5 @@ def test_each_command_says_what_the_tutorial_quotes(server, tmp_path, monkeypatc
                     link = re.search(r"http\S+&id=(\S+)", said)
                     monkeypatch.setenv("LINK", link[0])
                     monkeypatch.setenv("ID", link[1])
-    # The replaced answer and the withdrawn link are not confirmed.
-    assert [exit_code for exit_code in exit_codes if exit_code] == [1, 1]
+    # Only the last command fails: the withdrawn link is not confirmed.
+    assert exit_codes == [0] * (len(exit_codes) - 1) + [1]
