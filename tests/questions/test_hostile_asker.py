@@ -181,7 +181,7 @@ def test_covered_answers_determine_nobodys_value(secret, seed, rounds):
 
 
 @pytest.mark.parametrize(
-    ("secret", "seed", "rounds"), [("ill", 0, 20), pytest.param("grade", 1, 60, marks=SLOW)]
+    ("secret", "seed", "rounds"), [("ill", 0, 20), pytest.param("grade", 2, 60, marks=SLOW)]
 )
 def test_without_the_rule_they_do(secret, seed, rounds, monkeypatch):
     monkeypatch.setattr("zkp_nb.parties.questions.reviewing.cell_risks", lambda *_: Risks())
