@@ -44,6 +44,15 @@ def nearest(name: str, among: str, *cells: str) -> str:
     return " ".join(each.name for each in found)
 
 
+def test_the_same_cell_is_read_again_when_a_function_behind_it_changes() -> None:
+    cells = ["a = load()", "b = load()", "f = outer()"]
+    tables = [VariableAt("a", 1, 1), VariableAt("b", 2, 1)]
+    for table in tables:
+        reads = {"outer": ["inner"], "inner": [table.name]}
+        ancestry = Ancestry(cells, lambda function, reads=reads: reads.get(function, ()))
+        assert ancestry.nearest(VariableAt("f", 3, 1), tables) == [table]
+
+
 def test_the_nearest_of_some_variables_is_found_through_others() -> None:
     cells = ["t = a[a.x > 0]", "u = t.merge(b)", "f = u.assign(z=1)"]
     assert nearest("f", "a b", *cells) == "a b"

@@ -143,6 +143,8 @@ class Schedule:
 
     def update_states(self, running: Job | None) -> None:
         """Marks each waiting version as pending, or as deferred with the reason."""
+        if not any(job.is_look or job.version.trouble or self._is_over_budget(job) for job in self.jobs):
+            return  # None is deferred, and none will be.
         causes: dict[object, str] = {}
         withheld = self.withheld()
         for job in self.jobs:

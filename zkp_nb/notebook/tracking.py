@@ -101,6 +101,8 @@ class Tracker:
         self._seen: dict[str, weakref.ref[Any]] = {}
         self._values: dict[str, frozenset[Version]] = {}
         self._versions: dict[bytes, Version] = {}
+        # Finding a step's parents asks for the version of every loaded table.
+        self._version_by_dataset: dict[str, Version] = {}
         self._held: dict[int, Held] = {}
         # Tables read in the current scan. A job keeps its table, so that the worker finds the columns in the cache.
         self._tables: dict[bytes, Table] = {}
@@ -296,10 +298,19 @@ class Tracker:
 
     def seen(self, dataset_id: str) -> Tracked:
         """The variables that held a dataset, and its parents."""
-        for each in self.versions():
-            if each.dataset is not None and each.dataset.id == dataset_id:
-                return Tracked(each.variables, [parent.id for parent in committed(each.parents)])
-        return Tracked()
+        known = self._version_by_dataset.get(dataset_id)
+        if not (known and self._is_version_of(known, dataset_id)):
+            known = next(
+                (version for version in self.versions() if self._is_version_of(version, dataset_id)), None
+            )
+        if known is None:
+            return Tracked()
+        self._version_by_dataset[dataset_id] = known
+        return Tracked(known.variables, [parent.id for parent in committed(known.parents)])
+
+    def _is_version_of(self, version: Version, dataset_id: str) -> bool:
+        is_of_dataset = version.dataset is not None and version.dataset.id == dataset_id
+        return is_of_dataset and self._versions.get(version.digest) is version
 
     def counts(self) -> Counter[str]:
         """The number of versions in each state. Weak steps are counted apart from the proven ones."""
@@ -526,6 +537,8 @@ class Tracker:
         self, look: _Look, name: str, digest: bytes, sources: frozenset[Version]
     ) -> frozenset[Version]:
         """The sources, with file placeholders replaced by versions. A frame that equals a file as read has none."""
+        if not look.read_as:
+            return sources
         files = {
             each: look.read_as[each] for each in sorted(sources & look.placeholders, key=lambda it: it.name)
         }

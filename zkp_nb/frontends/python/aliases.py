@@ -13,12 +13,21 @@ from zkp_nb.frontends.python.slicing import Moment, Statement, analyze, analyzed
 @lru_cache(maxsize=4)
 def history_of(cells: tuple[str, ...]) -> Sequence[tuple[Moment, Statement]]:
     """The statements of some cells, with aliases resolved."""
-    statements = (
-        (Moment(number, statement.node.lineno), statement)
-        for number, cell in enumerate(cells, 1)
-        for statement in analyzed_statements(cell)
-    )
-    return [*_resolve_aliases(statements)]
+    statements = [
+        placed for number, cell in enumerate(cells, 1) for placed in _placed_statements(number, cell)
+    ]
+    # This runs for each new cell, and most notebooks have no such loop.
+    return [*_resolve_aliases(statements)] if any(map(_may_edit_items, cells)) else statements
+
+
+@lru_cache(maxsize=4096)
+def _placed_statements(number: int, cell: str) -> list[tuple[Moment, Statement]]:
+    return [(Moment(number, statement.node.lineno), statement) for statement in analyzed_statements(cell)]
+
+
+@lru_cache(maxsize=4096)
+def _may_edit_items(cell: str) -> bool:
+    return any(statement.aliased or _edited_sources(statement) for statement in analyzed_statements(cell))
 
 
 def _resolve_aliases(history: Iterable[tuple[Moment, Statement]]) -> Iterator[tuple[Moment, Statement]]:

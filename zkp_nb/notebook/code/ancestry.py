@@ -6,16 +6,23 @@ and which frames are its descendants. The data decide the actual derivation.
 
 from __future__ import annotations
 
+import ast
 import re
 from bisect import bisect_right
 from collections import Counter
-from collections.abc import Callable, Collection, Iterable
+from collections.abc import Callable, Collection, Iterable, Sequence
 from dataclasses import dataclass
-from typing import Final
+from functools import lru_cache
+from typing import Final, NamedTuple, TypeAlias
 
+from zkp_nb.frontends.python.files import statements_of
 from zkp_nb.notebook.code.choosing import chosen_from
 from zkp_nb.notebook.code.lineage import read_statements
 from zkp_nb.proving.project.committed_tables import VariableAt
+from zkp_nb.util.graphs import reachable
+
+_Functions: TypeAlias = tuple[tuple[str, tuple[str, ...]], ...]
+"""Names of functions, each with the globals that it reads."""
 
 
 @dataclass(frozen=True, eq=False)
@@ -46,15 +53,12 @@ class Ancestry:
         self._kinds: dict[tuple[str | int, ...], int] = {}
         self._elements: dict[tuple[_Value, str], _Value] = {}
         for number, cell in enumerate(cells, 1):
-            for statement, made in read_statements(cell, globals_of):
+            for assignments in _assignments_in(cell, _functions_behind(cell, globals_of)):
                 now = []
-                for name, each in made.items():
-                    read = _elements({name for name, _ in each.sources}, each.code)
-                    names = sorted(read, key=lambda it: (each.code.find(it), it))
-                    at = VariableAt(name, number, statement.lineno)
+                for name, line, code, names, chosen in assignments:
+                    at = VariableAt(name, number, line)
                     sources = {it: self._value(at._replace(name=it)) for it in names}
-                    kind = self._kind(name, each.code, *(source.kind for source in sources.values()))
-                    chosen = chosen_from(statement, name)
+                    kind = self._kind(name, code, *(source.kind for source in sources.values()))
                     kept = tuple(source for it, source in sources.items() if _whole(it) in chosen)
                     now.append(_Value(at, kind, tuple(sources.values()), kept))
                 for value in now:
@@ -100,6 +104,57 @@ class Ancestry:
                 waiting += reversed(value.chosen if chosen else value.sources)
             seen.add(value)
         return list(found)
+
+
+class _Assignment(NamedTuple):
+    """How one statement makes one variable.
+
+    Attributes:
+        sources: the variables that it reads, in the order in which its code names them.
+        chosen: those from which it only selects rows and columns.
+    """
+
+    name: str
+    line: int
+    code: str
+    sources: Sequence[str]
+    chosen: Collection[str]
+
+
+@lru_cache(maxsize=4096)
+def _names_in(cell: str) -> tuple[str, ...]:
+    names = (
+        node.id
+        for statement in statements_of(cell)
+        for node in ast.walk(statement)
+        if isinstance(node, ast.Name)
+    )
+    return tuple(dict.fromkeys(names))
+
+
+def _functions_behind(cell: str, globals_of: Callable[[str], Collection[str]]) -> _Functions:
+    """The user's functions that a cell names, or that those use in turn."""
+    named = list(filter(globals_of, _names_in(cell)))
+    if not named:
+        return ()
+    return tuple((name, tuple(globals_of(name))) for name in sorted(reachable(named, globals_of)))
+
+
+@lru_cache(maxsize=4096)  # Each new cell needs the ancestry of all earlier ones.
+def _assignments_in(cell: str, functions: _Functions) -> list[list[_Assignment]]:
+    """Those of each statement of a cell."""
+    globals_by_function = dict(functions)
+    statements = []
+    for statement, made in read_statements(cell, lambda name: globals_by_function.get(name, ())):
+        assignments = []
+        for name, making in made.items():
+            read = _elements({source for source, _ in making.sources}, making.code)
+            places = sorted((making.code.find(source), source) for source in read)
+            sources = [source for _, source in places]
+            chosen = chosen_from(statement, name)
+            assignments.append(_Assignment(name, statement.lineno, making.code, sources, chosen))
+        statements.append(assignments)
+    return statements
 
 
 _ELEMENT: Final = re.compile(r"\b(\w+)\[(?:\d+|'[^']*')\]")

@@ -278,7 +278,10 @@ class CommittedTables:
     def evict_oldest(self) -> None:
         """Evicts the oldest tables. Call it only between user operations: during one, any table may be needed."""
         sizes = {name: held.table._nbytes for name, held in self._held.items()}
-        total, pinned = sum(sizes.values()), self.pinned()
+        total = sum(sizes.values())
+        if total <= HELD_BYTES:
+            return
+        pinned = self.pinned()
         for name in [*sizes][:-1]:
             if total > HELD_BYTES and name not in pinned:
                 total -= sizes[name]
