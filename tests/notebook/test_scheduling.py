@@ -96,7 +96,7 @@ def test_cells_see_their_own_collector_settings(tracked):
 
 
 def test_a_graph_leaves_the_collector_as_it_was(tracked):
-    before = gc.get_threshold()
+    before = tracked.run("import gc\ngc.get_threshold()")  # Between cells, tracking may have relaxed it.
     tracked.run("%zkp_track wait")
     tracked.run(
         "import gc\nfrom zkp_nb.notebook import session\nsession.graph().to_json()\nafter = gc.get_threshold()"
