@@ -10,16 +10,15 @@ from typing import Final
 
 from zkp_nb.circuits.naming import fence
 from zkp_nb.circuits.wording import listed
-from zkp_nb.errors import ProofRejected, ReceiptError, ZkpError
+from zkp_nb.errors import ReceiptError, ZkpError
 from zkp_nb.formats.signed_datasets import SignerList, is_key
 from zkp_nb.formats.trails import TrailManifest, receipt_digests
 from zkp_nb.srs import srs_id_of
-from zkp_nb.util.reasons import as_reason
 from zkp_nb.verification.agreed_setup import describe_setup
 from zkp_nb.verification.auditing.findings import Audit, Finding, Unconfirmed
 from zkp_nb.verification.auditing.rules import SIGNERS_NOT_CHECKED
 from zkp_nb.verification.auditing.signed_data import SignedData
-from zkp_nb.verification.openings import AnyOpening, Opening
+from zkp_nb.verification.openings import AnyOpening
 from zkp_nb.verification.provenance import Trace
 from zkp_nb.verification.signed_datasets import (
     FetchList,
@@ -28,8 +27,8 @@ from zkp_nb.verification.signed_datasets import (
     missing_lists,
     statement_fault,
 )
-from zkp_nb.verification.table_files import check_file
 from zkp_nb.verification.trails.course import Course, course_of
+from zkp_nb.verification.trails.files import compare_file
 from zkp_nb.verification.trails.verdict import TrailAudit
 from zkp_nb.verification.trust import setup_trust
 from zkp_nb.verification.verdict import Verifier
@@ -196,30 +195,24 @@ def with_file(trail: TrailAudit, file: Path, opening: AnyOpening, verifier: Veri
     if trail.status == "failed" or trail._course is None:
         return trail
     frame = trail._course.frame
-    try:
-        parsed = Opening.read(opening)
-        if parsed.dataset != frame.id:
-            raise ProofRejected("The opening is that of another table.")
-        is_signers_setup = any(statement.contribution for statement in trail._manifest.statements)
-        if is_signers_setup and (parsed.seal is None or parsed.seal.author != trail._manifest.author):
-            raise ProofRejected(
-                "The author has not signed the opening, so the maker of the setup could have forged it."
-            )
-        note = check_file(
-            file, frame.record, parsed, _verification_key(trail.trace, frame.record.srs_id), verifier
-        )
-        if as_reason(note).code == "skipped-content":
-            raise ProofRejected(f"It holds more than that table. {note}")
-    except ImportError:
+    is_signers_setup = any(statement.contribution for statement in trail._manifest.statements)
+    comparison = compare_file(
+        file,
+        opening,
+        frame.record,
+        _verification_key(trail.trace, frame.record.srs_id),
+        sealed_by=(trail._manifest.author or "") if is_signers_setup else None,
+        verifier=verifier,
+    )
+    if comparison.outcome == "unchecked":
         missing = Unconfirmed(
             f"the file {file.name}", "Check it with `zkp check` of the full zkp-nb package."
         )
-        detail = f"{fence(file.name)} was not checked: only small CSV files can be read here."
+        detail = f"{fence(file.name)} was not checked. {comparison.cause}"
         return _with_findings(trail, Finding("file", False, detail, unconfirmed=missing))
-    except ZkpError as error:
-        why = error.why if isinstance(error, ProofRejected) and error.why else str(error)
-        detail = f"{fence(file.name)} is not shown to be {fence(frame.name)}. {why}"
+    if comparison.outcome == "differs":
+        detail = f"{fence(file.name)} is not shown to be {fence(frame.name)}. {comparison.cause}"
         return _with_findings(trail, Finding("file", False, detail))
     findings = [Finding("file", True, f"{fence(file.name)} holds {fence(frame.name)}.")]
-    findings += [Finding("unchecked", True, note)] if note else []
+    findings += [Finding("unchecked", True, note) for note in comparison.notes]
     return _with_findings(replace(trail, _file=file.name), *findings)
