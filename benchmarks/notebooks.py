@@ -36,8 +36,8 @@ from zkp_nb.circuits.freedom import Freedom
 from zkp_nb.circuits.statement import parse
 from zkp_nb.formats.records import ProofEntry
 from zkp_nb.notebook import session
-from zkp_nb.notebook.tracking import tracker
-from zkp_nb.notebook.versions import Version
+from zkp_nb.notebook.tracking.tracker import tracker
+from zkp_nb.notebook.tracking.versions import Version
 from zkp_nb.receipt import Receipt
 from zkp_nb.views.graph import graph_of
 

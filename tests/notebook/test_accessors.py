@@ -104,7 +104,8 @@ def test_the_accessor_is_there_whichever_is_imported_first(library: str) -> None
 WHILE_IMPORTING = """
 import sys, zkp_nb
 from concurrent.futures import ThreadPoolExecutor
-from zkp_nb.notebook import change_detection, register_accessors
+from zkp_nb.notebook import register_accessors
+from zkp_nb.notebook.tracking import change_detection
 from zkp_nb.table.exports import is_of
 import numpy
 

@@ -9,9 +9,9 @@ import pandas as pd
 import polars as pl
 import pytest
 
-from zkp_nb.notebook import tracking
-from zkp_nb.notebook.change_detection import Held, exposed_arrays, writes_past
-from zkp_nb.notebook.tracking import current
+from zkp_nb.notebook.tracking import tracker as tracking
+from zkp_nb.notebook.tracking.change_detection import Held, exposed_arrays, writes_past
+from zkp_nb.notebook.tracking.tracker import current
 
 if TYPE_CHECKING:
     from tests.notebook.conftest import Notebook

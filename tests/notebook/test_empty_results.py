@@ -6,7 +6,7 @@ import pytest
 
 import zkp_nb as zkp
 from zkp_nb.errors import StatementFalse
-from zkp_nb.notebook import tracking
+from zkp_nb.notebook.tracking import tracker as tracking
 from zkp_nb.verification.auditing import PolicyError
 
 SHOP = """

@@ -12,7 +12,7 @@ import pytest
 
 from zkp_nb.errors import StatementError
 from zkp_nb.notebook import session
-from zkp_nb.notebook.tracking import current
+from zkp_nb.notebook.tracking.tracker import current
 from zkp_nb.verification.verdict import verify
 from zkp_nb.views.folding import MAX_ROWS, opening_graph
 from zkp_nb.views.graph import Graph, Node, State, graph_of

@@ -9,15 +9,15 @@ from pathlib import Path
 
 import pytest
 
-from zkp_nb.notebook.isolation import Isolation
-from zkp_nb.notebook.tracking import current
+from zkp_nb.notebook.tracking.isolation import Isolation
+from zkp_nb.notebook.tracking.tracker import current
 
 pytestmark = pytest.mark.slow("workflows")
 
 
 @pytest.mark.parametrize(("library", "proven"), [("pandas", 11), ("polars", 3)])
 def test_the_thread_imports_and_changes_nothing(library, proven, tmp_path, monkeypatch):
-    """If this names an import, add the module to those of `zkp_nb.notebook.preloading`."""
+    """If this names an import, add the module to those of `zkp_nb.notebook.tracking.preloading`."""
     monkeypatch.setenv("ZKP_NB_PROJECT", str(tmp_path / "project"))
     monkeypatch.setenv("IPYTHONDIR", str(tmp_path / "ipython"))
     script = Path(__file__).with_name("background_audit.py")
@@ -80,7 +80,7 @@ def test_the_users_code_waits_for_an_import(isolation, library, monkeypatch):
     monkeypatch.setattr(sys, "test_events", (began, may_end), raising=False)
     library.write_text("import sys\nsys.test_events[0].set()\nsys.test_events[1].wait()\ncomplete = True\n")
     # The import can end only once `resume` has found it in progress.
-    monkeypatch.setattr("zkp_nb.notebook.isolation.time.sleep", lambda seconds: may_end.set())
+    monkeypatch.setattr("zkp_nb.notebook.tracking.isolation.time.sleep", lambda seconds: may_end.set())
     isolation.pause()
     thread = started(isolation, lambda: __import__("late_library"))
     began.wait()

@@ -3,7 +3,7 @@
 import pytest
 
 from zkp_nb.notebook.shell import untimed
-from zkp_nb.notebook.tracking import current
+from zkp_nb.notebook.tracking.tracker import current
 
 READ = "import pandas as pd\nvisits = pd.DataFrame({'age': range(20, 80), 'wait': range(60)})"
 

@@ -4,7 +4,7 @@ import pandas as pd
 import pytest
 
 from zkp_nb.notebook import session
-from zkp_nb.notebook.tracking import current
+from zkp_nb.notebook.tracking.tracker import current
 
 STAFF = pd.DataFrame(
     {

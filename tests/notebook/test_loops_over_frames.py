@@ -4,7 +4,7 @@ import pytest
 
 from zkp_nb.frontends.python.aliases import history_of
 from zkp_nb.frontends.python.slicing import needed
-from zkp_nb.notebook.tracking import current
+from zkp_nb.notebook.tracking.tracker import current
 
 FRAMES = """
 import pandas as pd

@@ -4,7 +4,7 @@ import pandas as pd
 import pytest
 
 import zkp_nb as zkp
-from zkp_nb.notebook.tracking import current
+from zkp_nb.notebook.tracking.tracker import current
 from zkp_nb.proving.disclosure.gate import Gate
 from zkp_nb.proving.planner import selection
 from zkp_nb.proving.statements.plans import statement

@@ -7,7 +7,7 @@ import pytest
 import zkp_nb as zkp
 from zkp_nb.errors import StatementFalse
 from zkp_nb.notebook import session
-from zkp_nb.notebook.tracking import tracker
+from zkp_nb.notebook.tracking.tracker import tracker
 
 SHOP = """
 import duckdb, pandas as pd, zkp_nb as zkp

@@ -7,7 +7,7 @@ import pytest
 import zkp_nb as zkp
 from zkp_nb.notebook import session
 from zkp_nb.notebook.scripts.outputs import saved
-from zkp_nb.notebook.tracking import current
+from zkp_nb.notebook.tracking.tracker import current
 from zkp_nb.views.graph import graph_of
 
 pytestmark = pytest.mark.slow("workflows")

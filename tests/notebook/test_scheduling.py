@@ -5,7 +5,7 @@ import gc
 import pytest
 
 from zkp_nb.notebook import session
-from zkp_nb.notebook.tracking import current
+from zkp_nb.notebook.tracking.tracker import current
 
 pytestmark = pytest.mark.slow("workflows")
 
@@ -61,7 +61,7 @@ def test_a_request_proves_what_it_needs(tracked, request_, other):
 
 
 def test_cheap_steps_go_first_and_versions_keep_their_order(tracked, monkeypatch):
-    monkeypatch.setattr("zkp_nb.notebook.scheduling._CHEAP", 0.2)
+    monkeypatch.setattr("zkp_nb.notebook.tracking.scheduling._CHEAP", 0.2)
     tracked.run("%zkp_track on")
     states_after(tracked, "first = sales.head(12)", COSTLY, "costly = sales.head(14)", CHEAP)
     ledger = session.project().ledger

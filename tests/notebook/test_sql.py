@@ -14,7 +14,7 @@ import zkp_nb as zkp
 from zkp_nb.errors import StatementError
 from zkp_nb.notebook.session import reveal
 from zkp_nb.notebook.sql.calls import with_tables
-from zkp_nb.notebook.tracking import tracker
+from zkp_nb.notebook.tracking.tracker import tracker
 
 if TYPE_CHECKING:
     from tests.notebook.conftest import Notebook

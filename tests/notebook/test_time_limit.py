@@ -5,8 +5,9 @@ import threading
 
 import pytest
 
-from zkp_nb.notebook import scheduling, session
-from zkp_nb.notebook.tracking import current
+from zkp_nb.notebook import session
+from zkp_nb.notebook.tracking import scheduling
+from zkp_nb.notebook.tracking.tracker import current
 from zkp_nb.util.interruption import Cancelled, OutOfTime, Watchdog, interruptible, uninterruptible
 
 pytestmark = pytest.mark.slow("workflows")

@@ -8,8 +8,8 @@ import pytest
 
 from zkp_nb.notebook import session
 from zkp_nb.notebook.code.lineage import read_cell
-from zkp_nb.notebook.tracking import Tracker, current
-from zkp_nb.notebook.versions import Version
+from zkp_nb.notebook.tracking.tracker import Tracker, current
+from zkp_nb.notebook.tracking.versions import Version
 
 if TYPE_CHECKING:
     from tests.notebook.conftest import Notebook

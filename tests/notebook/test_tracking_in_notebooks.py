@@ -8,7 +8,7 @@ import pytest
 
 from tests.notebook.steps import CODE, FLIGHTS, PANDAS, POLARS, Step
 from zkp_nb.notebook import session
-from zkp_nb.notebook.tracking import Tracker, current
+from zkp_nb.notebook.tracking.tracker import Tracker, current
 
 if TYPE_CHECKING:
     from tests.notebook.conftest import Notebook

@@ -7,7 +7,7 @@ import zkp_nb as zkp
 from zkp_nb.errors import EntryTooLarge, ProvingInterrupted, ReceiptError
 from zkp_nb.ledger import sizes
 from zkp_nb.notebook import session
-from zkp_nb.notebook.tracking import current
+from zkp_nb.notebook.tracking.tracker import current
 from zkp_nb.proving import LocalProver
 from zkp_nb.proving.disclosure.policy import Policy
 

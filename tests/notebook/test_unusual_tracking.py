@@ -4,7 +4,7 @@ from __future__ import annotations
 
 import pytest
 
-from zkp_nb.notebook import tracking
+from zkp_nb.notebook.tracking import tracker as tracking
 
 pytestmark = pytest.mark.slow("workflows")
 

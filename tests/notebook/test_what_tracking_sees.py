@@ -6,7 +6,7 @@ import pytest
 
 from zkp_nb.errors import ZkpError
 from zkp_nb.notebook import session
-from zkp_nb.notebook.tracking import current
+from zkp_nb.notebook.tracking.tracker import current
 from zkp_nb.proving.project import Project
 
 FILES = """

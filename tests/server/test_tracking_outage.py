@@ -12,7 +12,7 @@ from tests.server.conftest import serving, token
 from zkp_nb.errors import LedgerError
 from zkp_nb.notebook import session
 from zkp_nb.notebook.graphcomm import TARGET
-from zkp_nb.notebook.tracking import current
+from zkp_nb.notebook.tracking.tracker import current
 from zkp_nb.server import create_app
 from zkp_nb.views.cards import receipt_bundle
 

@@ -10,7 +10,7 @@ from tests.notebook.conftest import notebook as notebook
 from tests.trails.conftest import READ, STEPS, check, first_line, kernel, staff
 from zkp_nb.ledger import lineage
 from zkp_nb.notebook.card_actions import prepare_trail, request_signature_of
-from zkp_nb.notebook.tracking import current
+from zkp_nb.notebook.tracking.tracker import current
 from zkp_nb.views.cards import NOTES_TYPE, dataset_bundle, receipt_bundle
 from zkp_nb.views.markup import to_html
 

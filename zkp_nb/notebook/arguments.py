@@ -18,7 +18,7 @@ from zkp_nb.frontends.python.slicing import analyzed_statements
 from zkp_nb.notebook import session
 from zkp_nb.notebook.derivations import FromCode, remember_layout
 from zkp_nb.notebook.shell import cells, current_shell, variables
-from zkp_nb.notebook.versions import is_followed
+from zkp_nb.notebook.tracking.versions import is_followed
 from zkp_nb.progress import Progress
 from zkp_nb.proving.disclosure.written import Written
 from zkp_nb.proving.project.committed_tables import VariableAt

@@ -10,8 +10,8 @@ from zkp_nb.errors import StatementError, TableError
 from zkp_nb.formats.methods.document import file_stem
 from zkp_nb.notebook import session
 from zkp_nb.notebook.shell import variables
+from zkp_nb.notebook.tracking.versions import is_followed
 from zkp_nb.notebook.trails import collect_trail
-from zkp_nb.notebook.versions import is_followed
 from zkp_nb.table import from_frame
 from zkp_nb.verification.auditing.versions import split_version
 from zkp_nb.verification.disclosure.plain_list import disclosure_of

@@ -7,8 +7,8 @@ from collections.abc import Callable
 from contextlib import suppress
 from typing import Any
 
-from zkp_nb.notebook.isolation import Isolation
 from zkp_nb.notebook.shell import is_in_cell
+from zkp_nb.notebook.tracking.isolation import Isolation
 
 
 class Errands:

@@ -29,7 +29,7 @@ from zkp_nb.errors import ZkpError
 from zkp_nb.notebook import session
 from zkp_nb.notebook.errands import Errands
 from zkp_nb.notebook.shell import notebook_path
-from zkp_nb.notebook.tracking import Tracker, current
+from zkp_nb.notebook.tracking.tracker import Tracker, current
 from zkp_nb.proving.project import Project, project_folder
 from zkp_nb.proving.project.folders import LEDGER_FILE
 from zkp_nb.views.folding import notebook_graph

@@ -44,8 +44,8 @@ from zkp_nb.notebook.shell import (
 )
 from zkp_nb.notebook.sql.calls import with_tables
 from zkp_nb.notebook.sql.running import Queried, queried
+from zkp_nb.notebook.tracking.versions import is_followed
 from zkp_nb.notebook.untracked_steps import UnsupportedStatements
-from zkp_nb.notebook.versions import is_followed
 from zkp_nb.progress import Progress, progress_bar
 from zkp_nb.proving import claims
 from zkp_nb.proving.claim import Claim
@@ -69,7 +69,7 @@ from zkp_nb.views.graph import Graph, graph_of
 from zkp_nb.views.graphview import GraphView
 
 if TYPE_CHECKING:
-    from zkp_nb.notebook.tracking import Tracker
+    from zkp_nb.notebook.tracking.tracker import Tracker
     from zkp_nb.proving import Prover
     from zkp_nb.proving.project.derivations import Derivation
     from zkp_nb.views.trail_summary import TrailSummary

@@ -31,7 +31,7 @@ from zkp_nb.views.superseded import superseded_ids
 from zkp_nb.views.words import OWN_SETUP, shown_origin
 
 if TYPE_CHECKING:
-    from zkp_nb.notebook.versions import Version
+    from zkp_nb.notebook.tracking.versions import Version
     from zkp_nb.proving.project import Project
     from zkp_nb.proving.project.publications import PublicationRecord
     from zkp_nb.proving.vault.step_notes import StepNote

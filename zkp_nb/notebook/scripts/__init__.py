@@ -12,8 +12,8 @@ from zkp_nb.notebook.scripts.outputs import Input, published_receipt, saved
 from zkp_nb.notebook.scripts.recording import Followed as Followed
 from zkp_nb.notebook.scripts.recording import follow, receipt_place
 from zkp_nb.notebook.scripts.running import INTERRUPTED
-from zkp_nb.notebook.tracking import Tracker
-from zkp_nb.notebook.versions import Version
+from zkp_nb.notebook.tracking.tracker import Tracker
+from zkp_nb.notebook.tracking.versions import Version
 from zkp_nb.progress import progress_bar
 from zkp_nb.proving.disclosure.merging import merged_disclosure
 

@@ -15,7 +15,7 @@ from zkp_nb.errors import ZkpError
 from zkp_nb.formats.receipt import SUFFIX
 from zkp_nb.formats.records import AssertedEntry, ProofEntry
 from zkp_nb.notebook import session
-from zkp_nb.notebook.versions import State, Version
+from zkp_nb.notebook.tracking.versions import State, Version
 from zkp_nb.receipt import Dataset, Receipt
 from zkp_nb.util.reasons import as_reason
 from zkp_nb.verification.openings import SUFFIX as OPENING

@@ -27,7 +27,7 @@ from zkp_nb.notebook.publishing.tables import WrittenTable
 from zkp_nb.notebook.scripts.outputs import Input, Output, published_receipt, saved_steps
 from zkp_nb.notebook.scripts.recording import Followed, Note, Ran, follow, receipt_place
 from zkp_nb.notebook.scripts.running import INTERRUPTED, run_script
-from zkp_nb.notebook.versions import copy_of
+from zkp_nb.notebook.tracking.versions import copy_of
 from zkp_nb.progress import Progress, progress_bar
 from zkp_nb.proving.disclosure.merging import merged_disclosure
 from zkp_nb.receipt import Receipt

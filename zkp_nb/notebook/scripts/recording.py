@@ -16,7 +16,7 @@ from zkp_nb.notebook.scripts.running import run_script
 from zkp_nb.notebook.scripts.shell import ScriptShell
 from zkp_nb.notebook.scripts.tracer import Follower
 from zkp_nb.notebook.shell import follow_script
-from zkp_nb.notebook.tracking import Tracker, TrackingStatus, tracker
+from zkp_nb.notebook.tracking.tracker import Tracker, TrackingStatus, tracker
 from zkp_nb.verification.disclosure.report import Disclosure
 
 Note = TypeVar("Note")

@@ -6,7 +6,7 @@ from collections.abc import Callable
 from types import SimpleNamespace
 from typing import Any
 
-from zkp_nb.notebook.versions import is_followed
+from zkp_nb.notebook.tracking.versions import is_followed
 
 
 class ScriptShell:

@@ -29,7 +29,7 @@ from zkp_nb.notebook.scripts.runs import Run, own_names, shared_names
 from zkp_nb.notebook.scripts.shell import ScriptShell
 from zkp_nb.notebook.scripts.source import Source, Sources, given, within
 from zkp_nb.notebook.shell import position_of
-from zkp_nb.notebook.versions import is_followed
+from zkp_nb.notebook.tracking.versions import is_followed
 from zkp_nb.table.exports import is_of
 
 MAX_TURNS: Final = 64

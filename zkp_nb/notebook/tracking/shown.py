@@ -12,7 +12,7 @@ import numpy as np
 import pyarrow as pa
 
 from zkp_nb.frontends.python.files import statements_of
-from zkp_nb.notebook.versions import is_followed
+from zkp_nb.notebook.tracking.versions import is_followed
 from zkp_nb.table.frames import is_matrix, is_series
 
 SHOWN: Final = "_shown"

@@ -18,8 +18,8 @@ from zkp_nb.views.graph import HOW_TO_REQUEST
 from zkp_nb.views.trail_summary import TrailLink, counts_text
 
 if TYPE_CHECKING:
-    from zkp_nb.notebook.background import Worker
-    from zkp_nb.notebook.versions import State, Version
+    from zkp_nb.notebook.tracking.background import Worker
+    from zkp_nb.notebook.tracking.versions import State, Version
     from zkp_nb.proving.project import Project
 
 _MAX_LISTED: Final = 10

@@ -12,7 +12,7 @@ from itertools import count
 from typing import Any, Final
 
 from zkp_nb.notebook.derivations import FromCode
-from zkp_nb.notebook.versions import Version
+from zkp_nb.notebook.tracking.versions import Version
 from zkp_nb.proving.disclosure.written import Written
 from zkp_nb.proving.planner.sources import Layout
 from zkp_nb.proving.project.committed_tables import VariableAt

@@ -21,7 +21,7 @@ from typing import Any, Final
 import numpy as np
 from numpy.lib.array_utils import byte_bounds
 
-from zkp_nb.notebook._snapshots import snapshot_of
+from zkp_nb.notebook.tracking._snapshots import snapshot_of
 from zkp_nb.table.exports import is_of
 from zkp_nb.util.modules import imported
 

@@ -5,8 +5,8 @@ from __future__ import annotations
 from dataclasses import dataclass, field
 
 from zkp_nb.notebook import session
-from zkp_nb.notebook.reads import Read
-from zkp_nb.notebook.versions import Version, copy_of
+from zkp_nb.notebook.tracking.reads import Read
+from zkp_nb.notebook.tracking.versions import Version, copy_of
 from zkp_nb.proving.disclosure.written import Written
 from zkp_nb.proving.planner.sources import Layout
 from zkp_nb.proving.project.committed_tables import VariableAt

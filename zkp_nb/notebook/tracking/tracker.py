@@ -25,18 +25,20 @@ from typing import Any, Final
 
 from zkp_nb.errors import ZkpError
 from zkp_nb.frontends.python.files import one_per_line
-from zkp_nb.notebook import reads, session
-from zkp_nb.notebook.background import Worker, committed
-from zkp_nb.notebook.change_detection import Held, Span, exposed_arrays, writes_past
+from zkp_nb.notebook import session
 from zkp_nb.notebook.code.lineage import Made, globals_read, read_cell
 from zkp_nb.notebook.derivations import from_code, layout_of, remember_layout
-from zkp_nb.notebook.earlier_steps import earlier_steps
 from zkp_nb.notebook.noting import describe_step
-from zkp_nb.notebook.origins import Origin, Origins
-from zkp_nb.notebook.reads import Read
-from zkp_nb.notebook.scheduling import Job
 from zkp_nb.notebook.shell import cells, is_cell, is_in_cell, is_timed, running_line, shell_of, untimed
-from zkp_nb.notebook.shown import (
+from zkp_nb.notebook.sql.calls import with_tables
+from zkp_nb.notebook.tracking import reads
+from zkp_nb.notebook.tracking.background import Worker, committed
+from zkp_nb.notebook.tracking.change_detection import Held, Span, exposed_arrays, writes_past
+from zkp_nb.notebook.tracking.earlier_steps import earlier_steps
+from zkp_nb.notebook.tracking.origins import Origin, Origins
+from zkp_nb.notebook.tracking.reads import Read
+from zkp_nb.notebook.tracking.scheduling import Job
+from zkp_nb.notebook.tracking.shown import (
     MAX_MATRIX_COLUMNS,
     SHOWN,
     LastExpression,
@@ -45,10 +47,9 @@ from zkp_nb.notebook.shown import (
     is_prepared_matrix,
     last_expression,
 )
-from zkp_nb.notebook.sql.calls import with_tables
-from zkp_nb.notebook.tracking_status import TrackingStatus as TrackingStatus
-from zkp_nb.notebook.tracking_status import version_lines, worker_lines
-from zkp_nb.notebook.versions import Version, copy_of, is_followed
+from zkp_nb.notebook.tracking.status import TrackingStatus as TrackingStatus
+from zkp_nb.notebook.tracking.status import version_lines, worker_lines
+from zkp_nb.notebook.tracking.versions import Version, copy_of, is_followed
 from zkp_nb.progress import Progress
 from zkp_nb.proving.planner.sources import Layout
 from zkp_nb.proving.project import project_folder

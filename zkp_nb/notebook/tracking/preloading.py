@@ -32,7 +32,11 @@ _PACKAGES: Final = (
     "verification.disclosure",
     "legacy",  # for the entries of a project that an earlier release wrote
 )
-_MODULES: Final = ("zkp_nb.verification.verifiers.native", "zkp_nb.notebook.looks", "encodings.utf_8_sig")
+_MODULES: Final = (
+    "zkp_nb.verification.verifiers.native",
+    "zkp_nb.notebook.tracking.looks",
+    "encodings.utf_8_sig",
+)
 
 _ONLY_WITH: Final = {
     "frontends.datasets": {"datasets"},
@@ -69,7 +73,7 @@ def load(name: str) -> None:
 
 @cache
 def _modules() -> list[str]:
-    root = Path(__file__).parents[1]
+    root = Path(__file__).parents[2]
     files = (file for name in _PACKAGES for file in sorted(root.joinpath(*name.split(".")).rglob("*.py")))
     names = (".".join(file.relative_to(root.parent).with_suffix("").parts) for file in files)
     return [*(name.removesuffix(".__init__") for name in names), *_MODULES]

@@ -15,14 +15,14 @@ from zkp_nb.formats.records import ProofEntry
 from zkp_nb.notebook.code.literals import read_written
 from zkp_nb.notebook.derivations import FromCode
 from zkp_nb.notebook.shell import script_arguments
-from zkp_nb.notebook.versions import Version
+from zkp_nb.notebook.tracking.versions import Version
 from zkp_nb.proving.project.committed_tables import VariableAt
 from zkp_nb.proving.project.row_order import tables_with_unproven_order
 from zkp_nb.proving.project.step import Step
 from zkp_nb.util.graphs import reachable
 
 if TYPE_CHECKING:
-    from zkp_nb.notebook.scheduling import Job
+    from zkp_nb.notebook.tracking.scheduling import Job
     from zkp_nb.progress import Progress
     from zkp_nb.proving.project import Project
     from zkp_nb.receipt import Dataset, Receipt

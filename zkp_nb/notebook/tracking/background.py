@@ -17,12 +17,13 @@ from zkp_nb.circuits.naming import fence
 from zkp_nb.circuits.wording import first_few, listed
 from zkp_nb.errors import LedgerError, ProvingInterrupted, VaultError, ZkpError
 from zkp_nb.formats.records import ProofEntry
-from zkp_nb.notebook import session, tracked_steps
+from zkp_nb.notebook import session
 from zkp_nb.notebook.derivations import FromCode, PartlyTranslated, TooCostly
-from zkp_nb.notebook.isolation import Isolation
 from zkp_nb.notebook.noting import save_note
-from zkp_nb.notebook.scheduling import Job, Schedule
-from zkp_nb.notebook.versions import Version
+from zkp_nb.notebook.tracking import tracked_steps
+from zkp_nb.notebook.tracking.isolation import Isolation
+from zkp_nb.notebook.tracking.scheduling import Job, Schedule
+from zkp_nb.notebook.tracking.versions import Version
 from zkp_nb.progress import Progress
 from zkp_nb.proving import claims
 from zkp_nb.proving.project import Project
@@ -393,7 +394,7 @@ class Worker:
         if self.logs_all or not (job.is_displayed or self.has_budget) or not job.version.parents:
             return False
         if job.is_look is None:
-            from zkp_nb.notebook.looks import is_look  # The planner is slow to import.
+            from zkp_nb.notebook.tracking.looks import is_look  # The planner is slow to import.
 
             derivation = _derivation(job)
             job.is_look = interruptible(is_look)(

@@ -14,7 +14,7 @@ from typing import Any, Final, TypeVar
 
 from zkp_nb.frontends.python.files import reads_a_file
 from zkp_nb.notebook.shell import is_cell, running_line, variables
-from zkp_nb.notebook.versions import copy_of, is_followed
+from zkp_nb.notebook.tracking.versions import copy_of, is_followed
 
 MAX_READS: Final = 64
 """Of one cell. Each is held in memory until the cell ends."""

@@ -25,7 +25,7 @@ from importlib.machinery import ModuleSpec
 from types import ModuleType
 from typing import Any, Final
 
-from zkp_nb.notebook.preloading import load, next_module
+from zkp_nb.notebook.tracking.preloading import load, next_module
 from zkp_nb.util.collector import leave_collector_alone, relax_collector, restore_collector
 from zkp_nb.util.interruption import is_importing
 

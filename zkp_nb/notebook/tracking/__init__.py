@@ -1,0 +1,1 @@
+"""Tracking: finds the frames that each cell made, and proves their steps in a thread."""
