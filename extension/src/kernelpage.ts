@@ -1,4 +1,4 @@
-// A file as a page whose actions run in a kernel of its own. See `zkp_nb/parties/file_pages.py`.
+// A file as a page whose actions run in a kernel of its own. See `zkp_nb/signing/file_pages.py`.
 
 import { PathExt } from '@jupyterlab/coreutils';
 import { ABCWidgetFactory, DocumentWidget, type DocumentRegistry } from '@jupyterlab/docregistry';

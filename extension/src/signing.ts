@@ -1,4 +1,4 @@
-// A request for a signature and its reply as pages. See `zkp_nb/parties/publication/signing_pages.py`.
+// A request for a signature and its reply as pages. See `zkp_nb/signing/signing_pages.py`.
 
 import type { DocumentRegistry } from '@jupyterlab/docregistry';
 import type { ServiceManager } from '@jupyterlab/services';
@@ -7,7 +7,7 @@ import { add, build, type Markup } from '../../zkp_nb/views/static/receipt.js';
 import { button } from './dom';
 import { KernelPage } from './kernelpage';
 
-const MODULE = 'zkp_nb.parties.publication.signing_pages';
+const MODULE = 'zkp_nb.signing.signing_pages';
 const MAX_STATEMENT = 300;
 /** The bytes of a file that go to the kernel at once. Jupyter's server refuses a message of over 10 MiB. */
 const PART_BYTES = 3 * 2 ** 20;

@@ -15,10 +15,10 @@ from tests.parties.conftest import party
 from tests.signing.conftest import STATEMENT
 from zkp_nb.cli.endorse import sign
 from zkp_nb.formats.methods.reading import SourceReading
-from zkp_nb.parties.signing import saving
-from zkp_nb.parties.signing.inspecting import _read
-from zkp_nb.parties.signing.messages import RequestedTable
 from zkp_nb.proving.project.source_files import ReadTable
+from zkp_nb.signing import saving
+from zkp_nb.signing.inspecting import _read
+from zkp_nb.signing.messages import RequestedTable
 from zkp_nb.table import DataFile
 from zkp_nb.table.readers.flags import file_with_flags
 from zkp_nb.table.recorded.stored import StoredReading

@@ -14,10 +14,10 @@ from tests.parties.conftest import members_of, party, repack
 from tests.parties.test_bases import GRID, MONOMIALS, negated, with_point
 from tests.signing.conftest import STATEMENT
 from zkp_nb.formats.bundles import BASES, REPLY, REQUEST
-from zkp_nb.parties.encryption import open_encrypted
-from zkp_nb.parties.signing import signing
-from zkp_nb.parties.signing.plain_records import record_fault
 from zkp_nb.proving.project.source_files import ReadTable
+from zkp_nb.signing import signing
+from zkp_nb.signing.encryption import open_encrypted
+from zkp_nb.signing.plain_records import record_fault
 from zkp_nb.srs import MAX_ROWS, table_depth
 
 

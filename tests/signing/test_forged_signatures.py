@@ -23,8 +23,8 @@ from zkp_nb.parties import result
 from zkp_nb.parties.publication import requesting, reviewed
 from zkp_nb.parties.publication.preparing import prepare
 from zkp_nb.parties.publication.signed_datasets import SignedDatasets
-from zkp_nb.parties.signing.inspecting import inspect_request
-from zkp_nb.parties.signing.messages import CONTRIBUTOR
+from zkp_nb.signing.inspecting import inspect_request
+from zkp_nb.signing.messages import CONTRIBUTOR
 from zkp_nb.verification.auditing.signed_data import SignedData
 from zkp_nb.verification.signed_datasets import statement_fault
 
@@ -77,7 +77,7 @@ def test_a_signature_moved_to_another_author(story):
 
 
 def test_a_signature_moved_to_the_authors_own_setup_under_the_signers_name(story):
-    with patch("zkp_nb.parties.publication.setups._CONTRIBUTOR", CONTRIBUTOR):
+    with patch("zkp_nb.signing.setups._CONTRIBUTOR", CONTRIBUTOR):
         forged = publish_with(story.statement, story.publication, setup="draft", fresh_id=True)
     assert forged.method.setup.contributors == story.published.method.setup.contributors
     assert check(forged, story.editor).status == "failed"
@@ -146,7 +146,7 @@ def test_a_signer_refuses_a_dataset_of_other_values_than_the_file(story):
     plan = story.publication.dataset_plan("draft")
     with (
         patch.object(type(publication), "dataset_plan", return_value=plan),
-        patch.object(requesting, "_offer", return_value={"staff": offered}),
+        patch("zkp_nb.signing.requesting._offer", return_value={"staff": offered}),
     ):
         request = requesting.write_request(publication, setup="draft", out=Path("new"))
     with party("editor"), pytest.raises(zkp.ZkpError, match="not a commitment to the values"):

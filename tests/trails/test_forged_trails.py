@@ -23,10 +23,10 @@ from zkp_nb.formats.trails import TrailManifest, ValuesSeal
 from zkp_nb.ledger.keys import required_signer
 from zkp_nb.ledger.remote import RemoteLedger
 from zkp_nb.notebook import session
-from zkp_nb.parties.signing.messages import CONTRIBUTOR
 from zkp_nb.proving import LocalProver, ceremony
 from zkp_nb.proving.remote import RemoteProver
 from zkp_nb.server import create_app
+from zkp_nb.signing.messages import CONTRIBUTOR
 from zkp_nb.verification.openings import Opening, cast_to_record, opened_table
 from zkp_nb.views.markup import to_html
 from zkp_nb.views.trail import trail_report

@@ -132,9 +132,9 @@ def handover(
     from zkp_nb.formats.bundles import bundle_kind
     from zkp_nb.formats.methods.document import Method
     from zkp_nb.parties.custody.driver import HandoverOptions
-    from zkp_nb.parties.custody.files.findings import DataRefused
     from zkp_nb.parties.handover import HandoverFile, write_handover
     from zkp_nb.progress import progress_bar
+    from zkp_nb.signing.files.findings import DataRefused
 
     if ask is None:
         ask = all(stream and stream.isatty() for stream in (sys.stdin, sys.stdout))

@@ -34,7 +34,7 @@ def create(name: str) -> None:
     NAME, such as your email address, appears in every receipt that you sign.
     """
     from zkp_nb.ledger.keys import key_path
-    from zkp_nb.parties.publication.author import create_key_for
+    from zkp_nb.signing.author import create_key_for
 
     say(create_key_for(name))
     say(f"That is your public key: give it to your auditors. Keep {key_path()} secret.", err=True)
@@ -54,7 +54,7 @@ def encryption() -> None:
 
     The first call creates it.
     """
-    from zkp_nb.parties.encryption import encryption_key, identity_path
+    from zkp_nb.signing.encryption import encryption_key, identity_path
 
     say(encryption_key())
     say(
@@ -136,7 +136,7 @@ def site(folder: Path, withdraw: str | None, reason: str) -> None:
     FOLDER is the root of the site. The file that this writes keeps the keys and withdrawals that it has.
     """
     from zkp_nb.formats.signed_datasets import LIST_PATH
-    from zkp_nb.parties.signing.site import write_signer_list
+    from zkp_nb.signing.site import write_signer_list
 
     say(f"Wrote {write_signer_list(folder, withdraw=withdraw, reason=reason)}.")
     say(f"Serve it at https://YOUR-DOMAIN/{LIST_PATH}, without a redirect.")

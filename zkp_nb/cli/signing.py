@@ -13,7 +13,7 @@ from zkp_nb.cli.output import data_file, say
 from zkp_nb.cli.reading import FileOptions
 
 if TYPE_CHECKING:
-    from zkp_nb.parties.signing.inspecting import InspectedTable
+    from zkp_nb.signing.inspecting import InspectedTable
 
 
 class RequestOptions(TypedDict):
@@ -68,9 +68,9 @@ OPTIONS: Final[Sequence[click.Parameter]] = (
 def sign_after_asking(path: Path, options: RequestOptions, reading: FileOptions) -> int:
     """Shows the tables of a request, signs them unless the signer declines, and returns the exit code."""
     from zkp_nb.ledger.keys import own_signer, required_signer
-    from zkp_nb.parties.signing.inspecting import inspect_request
-    from zkp_nb.parties.signing.signing import parse_statement, sign_request
     from zkp_nb.progress import progress_bar
+    from zkp_nb.signing.inspecting import inspect_request
+    from zkp_nb.signing.signing import parse_statement, sign_request
 
     can_ask = sys.stdin.isatty() and sys.stdout.isatty()
     statement = options["statement"]
@@ -130,7 +130,7 @@ def sign_after_asking(path: Path, options: RequestOptions, reading: FileOptions)
 
 def _offer_key() -> None:
     from zkp_nb.ledger.keys import key_path
-    from zkp_nb.parties.publication.author import default_author, ensure_key
+    from zkp_nb.signing.author import default_author, ensure_key
 
     if click.confirm("You have no signing key. Make one now?", default=True):
         name = click.prompt("Your public name, such as your e-mail address", default=default_author())
@@ -171,7 +171,7 @@ def _compare(tables: Sequence[InspectedTable], files: Mapping[str, Path], readin
 
 def adopt_reply(path: Path, signer: str | None, project: Path | None) -> None:
     """`zkp adopt REPLY.signed`."""
-    from zkp_nb.parties.publication.adopting import adopt_signatures
+    from zkp_nb.signing.adopting import adopt_signatures
 
     for line in adopt_signatures(path, signer=signer, project=project).lines():
         say(line)

@@ -54,7 +54,7 @@ class ViewHandler(APIHandler):
 
 
 class SessionHandler(APIHandler):
-    """Starts the kernel for the page of a file that someone sent; see `parties/file_pages.py`."""
+    """Starts the kernel for the page of a file that someone sent; see `signing/file_pages.py`."""
 
     auth_resource = "sessions"
 

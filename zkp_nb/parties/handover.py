@@ -35,8 +35,6 @@ from zkp_nb.parties.custody.recipients import (
     plain_correction_warnings,
     remember_recipients,
 )
-from zkp_nb.parties.data_files import enclosed_files, file_of, relative_path, restored_on_failure
-from zkp_nb.parties.encryption import check_stays_encrypted, parse_recipients, write_encrypted
 from zkp_nb.parties.filing import filed_state
 from zkp_nb.parties.register import offer_to_unpublish
 from zkp_nb.parties.setups import under_setup
@@ -44,6 +42,8 @@ from zkp_nb.progress import Progress, clear_bar, with_progress_bar
 from zkp_nb.proving.project import Project
 from zkp_nb.proving.project.handover_terms import terms_for
 from zkp_nb.proving.project.signed_files import default_name
+from zkp_nb.signing.data_files import enclosed_files, file_of, relative_path, restored_on_failure
+from zkp_nb.signing.encryption import check_stays_encrypted, parse_recipients, write_encrypted
 from zkp_nb.table.files import data_file
 from zkp_nb.util.connection import current_connection
 from zkp_nb.util.git import keep_from_git

@@ -12,9 +12,9 @@ from zkp_nb.formats.bundles import open_bundle, with_history
 from zkp_nb.formats.methods.document import AnyMethod, Method
 from zkp_nb.formats.register import RegisterError, UnpublishRequest, WithdrawalEvent
 from zkp_nb.ledger.keys import own_signer, required_signer
-from zkp_nb.parties.custody.corrections import parse_reason
 from zkp_nb.parties.custody.questions import may_ask, wants_to_unpublish
 from zkp_nb.parties.filing import register_client
+from zkp_nb.signing.reasons import parse_reason
 from zkp_nb.util.files import save
 from zkp_nb.util.reasons import Reason
 from zkp_nb.verification.register.rules import edition_event

@@ -34,16 +34,16 @@ from zkp_nb.methods.proving.outputs import ProvingOptions, prove_outputs
 from zkp_nb.methods.proving.resuming import FinishedReceipts
 from zkp_nb.methods.proving.sources import adopted_frames, handed_over_part, save_unread_sources
 from zkp_nb.parties.custody.handover import adopt_file
-from zkp_nb.parties.encryption import open_encrypted
 from zkp_nb.parties.filing import filed_state
 from zkp_nb.parties.register import file_result
 from zkp_nb.parties.result_files import page_beside
 from zkp_nb.parties.setups import under_setup
-from zkp_nb.parties.sizes import check_unpacked_size
 from zkp_nb.progress import Progress, with_progress_bar
 from zkp_nb.proving.local import LocalProver
 from zkp_nb.proving.project import Project
 from zkp_nb.proving.setup_headers import holds_bases
+from zkp_nb.signing.encryption import open_encrypted
+from zkp_nb.signing.sizes import check_unpacked_size
 from zkp_nb.util.connection import current_connection, using_connection
 from zkp_nb.util.scratch import confidential_folder
 from zkp_nb.util.shared_work import sharing_work

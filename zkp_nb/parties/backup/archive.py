@@ -21,7 +21,7 @@ from zkp_nb.formats.bundles import is_encrypted
 from zkp_nb.formats.documents import Frozen
 from zkp_nb.parties.backup import passphrases
 from zkp_nb.parties.backup.members import in_safe_order, is_database, is_known
-from zkp_nb.parties.encryption import decrypt_file, write_encrypted
+from zkp_nb.signing.encryption import decrypt_file, write_encrypted
 from zkp_nb.storage.sqlite import BUSY_TIMEOUT
 from zkp_nb.util.files import beginning, write_atomically
 

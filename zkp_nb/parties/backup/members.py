@@ -10,8 +10,8 @@ from typing import Final
 
 from zkp_nb import srs
 from zkp_nb.ledger.keys import key_path
-from zkp_nb.parties.encryption import identity_path
 from zkp_nb.proving.vault.vault import FILE_NAME
+from zkp_nb.signing.encryption import identity_path
 from zkp_nb.util.files import data_folder
 
 SIGNING_KEY: Final = "keys/signing.key"

@@ -15,9 +15,9 @@ from zkp_nb.parties.backup.archive import BackupError, given_passphrase, read_ar
 from zkp_nb.parties.backup.conflicts import check_project, check_signing_key, is_present, warnings_after
 from zkp_nb.parties.backup.members import ENCRYPTION_KEY, SIGNING_KEY, VAULT, place_of
 from zkp_nb.parties.backup.reminders import data_files, file_lines, note_backup
-from zkp_nb.parties.encryption import identity_path, read_identities
 from zkp_nb.proving.project import is_project, project_folder
 from zkp_nb.proving.project.places import is_found
+from zkp_nb.signing.encryption import identity_path, read_identities
 from zkp_nb.storage.sqlite import make_private_folder
 from zkp_nb.util.encoding import decode_text
 from zkp_nb.util.files import write_private

@@ -14,8 +14,8 @@ from zkp_nb.ledger.keys import own_signer
 from zkp_nb.parties.backup.archive import PASSPHRASE_VARIABLE, BackupError, given_passphrase, write_archive
 from zkp_nb.parties.backup.members import ENCRYPTION_KEY, SIGNING_KEY, own_files
 from zkp_nb.parties.backup.reminders import data_files, file_lines, note_backup
-from zkp_nb.parties.encryption import identity_path, parse_recipients, read_identities
 from zkp_nb.proving.project import is_project, project_folder
+from zkp_nb.signing.encryption import identity_path, parse_recipients, read_identities
 from zkp_nb.util.commands import shell_command
 from zkp_nb.util.scratch import confidential_folder
 from zkp_nb.util.text import printable

@@ -16,13 +16,14 @@ from zkp_nb.circuits.naming import fence
 from zkp_nb.errors import LedgerError, MethodError
 from zkp_nb.formats.canonical import canonical_json
 from zkp_nb.formats.documents import Document, sha256_hex
-from zkp_nb.formats.handovers import AcceptedFinding, HandoverStatement, LeftOut, check_reason
+from zkp_nb.formats.handovers import AcceptedFinding, HandoverStatement, LeftOut
 from zkp_nb.formats.methods.document import Method
 from zkp_nb.formats.records import DatasetRecord
 from zkp_nb.formats.register import CustodyEvent, HandoverEvent, WithdrawalEvent
 from zkp_nb.ledger.endorser import Endorser
 from zkp_nb.ledger.keys import required_signer
 from zkp_nb.proving.project.handover_terms import HandoverTerms
+from zkp_nb.signing.reasons import parse_reason
 from zkp_nb.table import Table
 from zkp_nb.util.files import data_folder, write_private
 from zkp_nb.verification.auditing.versions import split_version
@@ -50,13 +51,6 @@ class _Signed(Document):
 
     statement: HandoverStatement
     digest: str
-
-
-def parse_reason(text: str) -> str:
-    """The reason that a user gave for a correction or a withdrawal. Raises `ZkpError` if it cannot be used."""
-    if not text.strip():
-        raise MethodError("The reason is empty.", todo="Say what was wrong. Every reader will see it.")
-    return check_reason(" ".join(text.split()))
 
 
 class StatementSigner:

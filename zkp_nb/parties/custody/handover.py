@@ -3,26 +3,23 @@
 from __future__ import annotations
 
 import os
-from contextlib import nullcontext
-from dataclasses import dataclass, replace
+from dataclasses import dataclass
 from pathlib import Path
 from typing import TYPE_CHECKING, NamedTuple
 
 from zkp_nb.errors import ReceiptError, TableError
 from zkp_nb.formats.endorsements import Signature
 from zkp_nb.formats.handovers import HandoverStatement
-from zkp_nb.formats.methods.document import type_family
 from zkp_nb.formats.receipt import ReceiptFile
-from zkp_nb.formats.records import DatasetRecord
 from zkp_nb.ledger.keys import required_signer
 from zkp_nb.parties.custody.corrections import ResultLists, StatementSigner
 from zkp_nb.parties.custody.inspection import InspectedSource
 from zkp_nb.progress import Progress
-from zkp_nb.proving.disclosure.written import Written
 from zkp_nb.proving.project.handover_terms import HandoverTerms
 from zkp_nb.proving.project.signed_files import SignedTable, place_for, signed_tables
 from zkp_nb.proving.project.source_files import ReadTable
 from zkp_nb.receipt import Dataset
+from zkp_nb.signing.committing import commit_read_table
 from zkp_nb.table import DataFile
 from zkp_nb.table.files import data_file
 from zkp_nb.table.recorded.stored import read_as_signed
@@ -153,22 +150,3 @@ def sign_dataset(
 def _commit(project: Project, name: str, table: ReadTable, progress: Progress | None) -> Dataset:
     committed = commit_read_table(project, name, table, progress)
     return project._attach_prover(project.workspace.recorder.dataset(*committed))
-
-
-def commit_read_table(
-    project: Project, name: str, table: ReadTable, progress: Progress | None, *, with_step: bool = False
-) -> tuple[DatasetRecord, float | None]:
-    """Commits a table with the label of its reading. The result and `with_step` are those of `tables.commit`."""
-    workspace, label = project.workspace, table.reading.library.label if table.reading.library else ""
-    content = workspace.tables.read(table.frame, converted=table.cells)
-    # An earlier commitment of the same values may have given an empty column another type.
-    kinds = {column.name: type_family(column.type.kind) for column in content.table.columns}
-    retyped = {it: table.cells.column(it).type for it, _ in table.reading.families.items() - kinds.items()}
-    known = [dataset for dataset in content.known if dataset.record.reading == label]
-    content = replace(
-        content, table=content.table.aligned(retyped), known=known, reading=label, lookalike=None
-    )
-    content = workspace.hide_private_names(content, [], Written(header=True))
-    with workspace.gate.releasing() if project.policy.outputs_only else nullcontext():
-        padded = workspace.tables.apply_padding_policy(content)
-        return workspace.tables.commit(padded, name, None, progress, with_step=with_step)

@@ -9,7 +9,7 @@ from typing import Final, TypeAlias
 from zkp_nb.formats.methods.document import Method
 from zkp_nb.formats.plan import operators as op
 from zkp_nb.formats.plan.expressions import Call, Column, Expr, Literal, walk
-from zkp_nb.parties.custody.files.values import LabelUse
+from zkp_nb.signing.files.values import LabelUse
 
 _Origins: TypeAlias = Mapping[str, frozenset[str]]
 """For each column of an operator, the columns of the source whose text it may hold."""

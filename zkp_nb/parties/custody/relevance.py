@@ -20,8 +20,8 @@ from zkp_nb.formats.plan import operators as op
 from zkp_nb.formats.plan.conditions import conditions_of
 from zkp_nb.formats.plan.expressions import columns_of
 from zkp_nb.formats.plan.lineage import lineage_of
-from zkp_nb.parties.custody.files.findings import Finding
 from zkp_nb.proving.evaluation.plans import Tables, bind_frames, evaluate_plan, instantiate
+from zkp_nb.signing.files.findings import Finding
 from zkp_nb.table import Table, from_frame
 from zkp_nb.table.cell_texts import cell_texts
 

@@ -10,13 +10,13 @@ import pandas as pd
 
 from zkp_nb.errors import MethodError, TableError, ZkpError
 from zkp_nb.formats.methods.document import Method, type_family
-from zkp_nb.parties.custody.files.findings import DataRefused, Finding
-from zkp_nb.parties.custody.files.located import LocatedFile
-from zkp_nb.parties.custody.files.structure import row_findings
-from zkp_nb.parties.custody.files.unfit import NEEDED_VALUES, fraction_findings, layout_causes, unfit_cells
 from zkp_nb.parties.custody.inspection import InspectedSource
 from zkp_nb.proving.project.source_files import ReadTable, reading_of
 from zkp_nb.proving.project.source_fit import schema_difference
+from zkp_nb.signing.files.findings import DataRefused, Finding
+from zkp_nb.signing.files.located import LocatedFile
+from zkp_nb.signing.files.structure import row_findings
+from zkp_nb.signing.files.unfit import NEEDED_VALUES, fraction_findings, layout_causes, unfit_cells
 from zkp_nb.table import DataFile
 from zkp_nb.table.recorded.columns import typed_table
 from zkp_nb.table.recorded.dtypes import dtype_name, series_in

@@ -9,12 +9,12 @@ from typing import Literal, TypeAlias
 
 from zkp_nb.errors import MethodError
 from zkp_nb.notebook import session
-from zkp_nb.parties.publication.frame_requests import write_frame_request
 from zkp_nb.parties.publication.published import Published
 from zkp_nb.parties.publication.request import read_request
-from zkp_nb.parties.publication.requesting import SignatureRequest
-from zkp_nb.parties.publication.setups import SetupChoice
 from zkp_nb.progress import Progress, with_progress_bar
+from zkp_nb.signing.frame_requests import write_frame_request
+from zkp_nb.signing.requesting import SignatureRequest
+from zkp_nb.signing.setups import SetupChoice
 from zkp_nb.util.connection import using_connection
 from zkp_nb.util.shared_work import sharing_work
 
@@ -166,7 +166,21 @@ def request_signature(
     request = read_request(options)
     with session.lock:
         if not isinstance(path, str | os.PathLike):
-            return write_frame_request(path, request, progress)
+            if request.public:
+                raise MethodError("A frame has no public files.", todo="Leave out public=.")
+            return write_frame_request(
+                path,
+                session.variable_of(path),
+                to=request.to,
+                names=request.table,
+                by=request.by,
+                organisation=request.organisation,
+                period=request.period,
+                setup=request.setup,
+                out=request.out,
+                project=request.project,
+                progress=progress,
+            )
         return request.write_for_signer(request.prepare(Path(path), progress, can_ask=False), progress)
 
 

@@ -18,8 +18,8 @@ from zkp_nb.parties.publication.proposing import propose
 from zkp_nb.parties.publication.published import Published
 from zkp_nb.parties.publication.registers import Registers
 from zkp_nb.parties.publication.request import PublishRequest
-from zkp_nb.parties.publication.setups import SetupChoice
 from zkp_nb.progress import Progress
+from zkp_nb.signing.setups import SetupChoice
 from zkp_nb.util.connection import using_connection
 from zkp_nb.verification.signed_terms import term_difference
 

@@ -15,13 +15,14 @@ from zkp_nb.methods.evaluation.outputs import Evaluation
 from zkp_nb.methods.making.draft import Draft
 from zkp_nb.methods.making.pipeline import Purpose
 from zkp_nb.methods.marks.finishing import MarkedNotebook
-from zkp_nb.parties.custody.files.findings import Finding
 from zkp_nb.parties.publication.disclosure import naming_warnings
 from zkp_nb.parties.publication.earlier import uncompared_editions, with_earlier_findings
 from zkp_nb.parties.publication.editions import EditionRequest
 from zkp_nb.parties.publication.registers import Registers
-from zkp_nb.parties.publication.sources import SourceValues, digest_of, inspect_sources, refuse_written_since
+from zkp_nb.parties.publication.sources import digest_of, inspect_sources, refuse_written_since
 from zkp_nb.progress import Progress
+from zkp_nb.signing.files.findings import Finding
+from zkp_nb.signing.source_values import SourceValues
 
 
 class ArticleSource(NamedTuple):

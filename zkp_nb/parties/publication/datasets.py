@@ -18,19 +18,19 @@ from zkp_nb.formats.methods.document import Method, MethodSource
 from zkp_nb.formats.plan.operators import with_renamed_tables
 from zkp_nb.formats.records import DatasetRecord
 from zkp_nb.formats.signed_datasets import SignerStatement
-from zkp_nb.parties.publication.setups import (
+from zkp_nb.parties.publication.signed_datasets import SignedDatasets
+from zkp_nb.proving.disclosure.policy import Policy
+from zkp_nb.proving.project.kept_datasets import KeptDataset, find_datasets
+from zkp_nb.proving.project.places import plain_path
+from zkp_nb.proving.project.publications import PublicationRecord, read_publications
+from zkp_nb.signing.setups import (
     SetupChoice,
     UsableSetup,
     default_setups,
     own_setups,
     signers_setups,
 )
-from zkp_nb.parties.publication.signed_datasets import SignedDatasets
-from zkp_nb.parties.publication.sources import SourceValues, has_usual_type
-from zkp_nb.proving.disclosure.policy import Policy
-from zkp_nb.proving.project.kept_datasets import KeptDataset, find_datasets
-from zkp_nb.proving.project.places import plain_path
-from zkp_nb.proving.project.publications import PublicationRecord, read_publications
+from zkp_nb.signing.source_values import SourceValues, has_usual_type
 from zkp_nb.srs import table_depth
 from zkp_nb.table import ColumnType
 from zkp_nb.verification.auditing.signed_data import whole_statement

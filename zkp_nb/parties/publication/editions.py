@@ -12,9 +12,9 @@ from zkp_nb.formats.bundles import bundle_kind, open_bundle
 from zkp_nb.formats.methods.document import Method
 from zkp_nb.formats.methods.editions import MAX_EDITIONS, EarlierEdition
 from zkp_nb.ledger.keys import own_signer
-from zkp_nb.parties.custody.corrections import parse_reason
 from zkp_nb.parties.publication.registers import Registers
 from zkp_nb.proving.project.publications import read_publications
+from zkp_nb.signing.reasons import parse_reason
 from zkp_nb.util.connection import current_connection
 from zkp_nb.verification.register.links import is_link, parse_link
 from zkp_nb.verification.register.rules import check_later_edition

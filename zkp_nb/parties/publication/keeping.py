@@ -10,8 +10,6 @@ from pathlib import Path
 from zkp_nb.errors import LedgerError, VaultError
 from zkp_nb.formats.methods.document import Method
 from zkp_nb.methods.checks.cumulative.footprint import Footprint
-from zkp_nb.parties.publication.setups import UsableSetup
-from zkp_nb.parties.publication.sources import SourceValues
 from zkp_nb.proving.project.kept_datasets import KeptDataset, keep_dataset
 from zkp_nb.proving.project.publications import (
     PublicationRecord,
@@ -19,6 +17,8 @@ from zkp_nb.proving.project.publications import (
     draft_setups_folder,
     prepared_rows_file,
 )
+from zkp_nb.signing.setups import UsableSetup
+from zkp_nb.signing.source_values import SourceValues
 from zkp_nb.util.files import write_private
 from zkp_nb.verification.auditing.conclusions import is_authors_draft
 from zkp_nb.verification.openings import Opening

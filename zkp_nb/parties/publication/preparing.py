@@ -25,16 +25,12 @@ from zkp_nb.methods.marks.finishing import MarkedNotebook
 from zkp_nb.methods.marks.mark import tally
 from zkp_nb.methods.marks.marking import Editing, KernelValues, mark_notebook
 from zkp_nb.methods.marks.purposes import PUBLICATION, unattended, without_row_counts
-from zkp_nb.parties.custody.files.findings import Finding
-from zkp_nb.parties.publication.author import default_author
 from zkp_nb.parties.publication.checks import ARTICLE, ArticleSource
 from zkp_nb.parties.publication.datasets import DatasetPlan, plan_datasets
 from zkp_nb.parties.publication.disclosure import disclosed_sentences
 from zkp_nb.parties.publication.earlier import lost_answer_warnings, uncompared_editions
 from zkp_nb.parties.publication.editions import EditionRequest
 from zkp_nb.parties.publication.registers import Registers
-from zkp_nb.parties.publication.setups import SetupChoice
-from zkp_nb.parties.publication.sources import SourceValues
 from zkp_nb.parties.sites.choice import Site, SiteRequest, chosen_site
 from zkp_nb.progress import Progress
 from zkp_nb.proving.disclosure.policy import Policy
@@ -42,6 +38,10 @@ from zkp_nb.proving.project import is_project, project_folder
 from zkp_nb.proving.project.publications import read_publications
 from zkp_nb.proving.project.signatures import read_signatures
 from zkp_nb.proving.public_setup import bytes_to_download
+from zkp_nb.signing.author import default_author
+from zkp_nb.signing.files.findings import Finding
+from zkp_nb.signing.setups import SetupChoice
+from zkp_nb.signing.source_values import SourceValues
 from zkp_nb.srs import MAX_SMALL_ROWS
 from zkp_nb.util.connection import Connection, current_connection, using_connection
 from zkp_nb.util.git import would_commit

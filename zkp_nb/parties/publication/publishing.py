@@ -12,7 +12,6 @@ from typing import TypeVar
 from zkp_nb.errors import ZkpError
 from zkp_nb.formats.bundles import bundle_path
 from zkp_nb.ledger.keys import key_path
-from zkp_nb.parties.publication.author import ensure_key
 from zkp_nb.parties.publication.datasets import DatasetPlan, with_datasets
 from zkp_nb.parties.publication.earlier import reviewing_again
 from zkp_nb.parties.publication.editions import EditionRequest, plan_edition
@@ -20,9 +19,10 @@ from zkp_nb.parties.publication.preparing import Publication
 from zkp_nb.parties.publication.published import Published as Published
 from zkp_nb.parties.publication.registers import Registers
 from zkp_nb.parties.publication.reviewed import Reviewed, Terms, publish_reviewed
-from zkp_nb.parties.publication.setups import SetupChoice, check_choice
 from zkp_nb.parties.sites.choice import forget_site
 from zkp_nb.progress import Progress
+from zkp_nb.signing.author import ensure_key
+from zkp_nb.signing.setups import SetupChoice, check_choice
 from zkp_nb.util.connection import using_connection
 from zkp_nb.util.shared_work import sharing_work
 

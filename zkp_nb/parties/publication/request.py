@@ -12,16 +12,17 @@ from zkp_nb.circuits.wording import listed
 from zkp_nb.compiler.source.script import ShownOptions
 from zkp_nb.errors import MethodError
 from zkp_nb.methods.marks.marking import Editing, KernelValues
-from zkp_nb.parties.encryption import parse_recipients
 from zkp_nb.parties.publication.editions import EditionRequest, edition_request
 from zkp_nb.parties.publication.preparing import Publication, prepare, project_of
 from zkp_nb.parties.publication.published import Published
 from zkp_nb.parties.publication.publishing import publish
-from zkp_nb.parties.publication.requesting import SignatureRequest, write_request
-from zkp_nb.parties.publication.setups import SetupChoice, check_choice
+from zkp_nb.parties.publication.requesting import write_request
 from zkp_nb.parties.publication.withdrawing import withdraw_publication
 from zkp_nb.parties.sites.choice import SiteRequest, site_request
 from zkp_nb.progress import Progress
+from zkp_nb.signing.encryption import parse_recipients
+from zkp_nb.signing.requesting import SignatureRequest
+from zkp_nb.signing.setups import SetupChoice, check_choice
 from zkp_nb.util.connection import Connection
 
 Job: TypeAlias = Literal["withdraw", "dry_run", "ask_signer", "propose", "publish"]

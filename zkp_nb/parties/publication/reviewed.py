@@ -19,15 +19,12 @@ from zkp_nb.methods.checks.review import Review
 from zkp_nb.methods.proving.circuits import RehearsedWork
 from zkp_nb.methods.proving.outputs import ProvingOptions
 from zkp_nb.parties.backup.reminders import backup_advice
-from zkp_nb.parties.custody.committing import commit_tables
-from zkp_nb.parties.custody.files.findings import Finding
 from zkp_nb.parties.custody.inspection import InspectedSource
 from zkp_nb.parties.publication.datasets import with_dataset_ids
 from zkp_nb.parties.publication.destinations import Destination, ProvenResult
 from zkp_nb.parties.publication.keeping import Keeper
 from zkp_nb.parties.publication.published import Published
-from zkp_nb.parties.publication.setups import SetupChoice, UsableSetup, new_setup, using_setup
-from zkp_nb.parties.publication.sources import SourceValues, copy_source
+from zkp_nb.parties.publication.sources import copy_source
 from zkp_nb.parties.publication.vouching import accept_findings, vouch_for
 from zkp_nb.parties.result import open_proving_project, prove_own_result
 from zkp_nb.progress import Progress
@@ -36,6 +33,10 @@ from zkp_nb.proving.project import Project
 from zkp_nb.proving.project.kept_datasets import KeptDataset
 from zkp_nb.proving.project.publications import read_publications
 from zkp_nb.proving.project.source_files import read_checked_source
+from zkp_nb.signing.committing import commit_tables
+from zkp_nb.signing.files.findings import Finding
+from zkp_nb.signing.setups import SetupChoice, UsableSetup, new_setup, using_setup
+from zkp_nb.signing.source_values import SourceValues
 from zkp_nb.srs import srs_id_of
 from zkp_nb.table.files import data_file
 from zkp_nb.util.connection import Connection, using_connection

@@ -8,9 +8,9 @@ from pathlib import Path
 from zkp_nb.circuits.naming import fence
 from zkp_nb.formats.signed_datasets import MAX_SIGNERS, SignerStatement
 from zkp_nb.ledger.keys import own_signer
-from zkp_nb.parties.publication.setups import SetupChoice, default_setups, signers_setups
 from zkp_nb.proving.project.kept_datasets import KeptDataset
 from zkp_nb.proving.project.signatures import KeptSignature, read_signatures, signers_setups_folder
+from zkp_nb.signing.setups import SetupChoice, default_setups, signers_setups
 
 
 class SignedDatasets:

@@ -6,45 +6,17 @@ import hashlib
 import shutil
 import time
 from collections.abc import Mapping, Sequence
-from dataclasses import dataclass, field
 from pathlib import Path
 
 from zkp_nb.errors import TableError
 from zkp_nb.formats.methods.document import Method
-from zkp_nb.parties.custody.files.findings import DataRefused, Finding
 from zkp_nb.parties.custody.inspection import Inspection
-from zkp_nb.parties.data_files import enclosed_files, relative_path
 from zkp_nb.proving.checked_setups import file_digest
 from zkp_nb.proving.project.source_files import read_checked_source
-from zkp_nb.table import ColumnType, Table
+from zkp_nb.signing.data_files import enclosed_files, relative_path
+from zkp_nb.signing.files.findings import DataRefused, Finding
+from zkp_nb.signing.source_values import SourceValues
 from zkp_nb.table.files import data_file
-from zkp_nb.table.padding import coarsen_scales
-
-
-@dataclass(frozen=True)
-class SourceValues:
-    """What recognises a source among a project's datasets.
-
-    Attributes:
-        file: the absolute path that it was read from.
-        digest: the content digest of its table.
-        types, padded_types: the type that each column gets in a new dataset, without and with padding.
-    """
-
-    file: str
-    digest: bytes = field(repr=False)
-    types: Mapping[str, ColumnType]
-    padded_types: Mapping[str, ColumnType]
-
-    @classmethod
-    def of(cls, file: Path, table: Table) -> SourceValues:
-        """Describes the table that a handover would sign for a file."""
-        return cls(str(file.absolute()), table.digest, table.types(), coarsen_scales(table, ()).types())
-
-
-def has_usual_type(recorded: ColumnType, own: ColumnType) -> bool:
-    """Whether a dataset has a column as a new one would. A declared scale could change a figure, or disclose more."""
-    return recorded == own or recorded.kind == own.kind == "text"
 
 
 def inspect_sources(

@@ -9,10 +9,10 @@ from zkp_nb.circuits.wording import count_of, listed
 from zkp_nb.errors import MethodError, ZkpError
 from zkp_nb.formats.methods.document import Method
 from zkp_nb.formats.methods.headline import headline_of
-from zkp_nb.parties.custody.corrections import parse_reason
 from zkp_nb.parties.publication.editions import newest_edition, own_publication, own_publications
 from zkp_nb.parties.publication.registers import Registers
 from zkp_nb.parties.sites.choice import existing_site
+from zkp_nb.signing.reasons import parse_reason
 from zkp_nb.verification.register.fetching import is_own_server
 from zkp_nb.verification.register.links import is_link
 

@@ -12,7 +12,6 @@ from zkp_nb.methods.checks.cumulative.footprint import Footprint
 from zkp_nb.methods.checks.review import Review
 from zkp_nb.methods.evaluation.published import published_tables, published_values
 from zkp_nb.methods.making.pipeline import make
-from zkp_nb.parties.custody.files.findings import Finding
 from zkp_nb.parties.publication.destinations import FileOnly
 from zkp_nb.parties.publication.disclosure import named_people_warnings
 from zkp_nb.parties.publication.earlier import (
@@ -21,14 +20,15 @@ from zkp_nb.parties.publication.earlier import (
 from zkp_nb.parties.publication.published import Published
 from zkp_nb.parties.publication.registers import Registers
 from zkp_nb.parties.publication.reviewed import Reviewed, Terms, publish_reviewed
-from zkp_nb.parties.publication.setups import UsableSetup
-from zkp_nb.parties.publication.sources import SourceValues
 from zkp_nb.parties.questions.checks import ANSWER, QuestionSource, compare_with_earlier
 from zkp_nb.parties.questions.coverage import GUARANTEE
 from zkp_nb.parties.questions.free_text import unseen_text_sentences
 from zkp_nb.parties.questions.receiving import ReceivedQuestion
 from zkp_nb.parties.questions.reviewing import ReviewedQuestion
 from zkp_nb.progress import Progress
+from zkp_nb.signing.files.findings import Finding
+from zkp_nb.signing.setups import UsableSetup
+from zkp_nb.signing.source_values import SourceValues
 from zkp_nb.util.connection import current_connection
 from zkp_nb.util.shared_work import sharing_work
 from zkp_nb.verification.register.wording import ending_clause

@@ -27,14 +27,15 @@ from zkp_nb.parties.publication.earlier import (
     uncompared_warnings,
 )
 from zkp_nb.parties.publication.registers import Registers
-from zkp_nb.parties.publication.setups import UsableSetup, setup_of_datasets
-from zkp_nb.parties.publication.sources import SourceValues, inspect_sources
+from zkp_nb.parties.publication.sources import inspect_sources
 from zkp_nb.parties.questions.coverage import deviation_findings
 from zkp_nb.parties.questions.receiving import ReceivedQuestion
 from zkp_nb.parties.questions.released import released_footprints
 from zkp_nb.parties.questions.reviewing import Comparison, ReviewedQuestion, review_question
 from zkp_nb.progress import Progress
 from zkp_nb.proving.evaluation.plans import Tables, bind_frames
+from zkp_nb.signing.setups import UsableSetup, setup_of_datasets
+from zkp_nb.signing.source_values import SourceValues
 from zkp_nb.srs import MAX_SMALL_ROWS
 
 

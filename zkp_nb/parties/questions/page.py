@@ -10,12 +10,12 @@ from zkp_nb.circuits.naming import fence
 from zkp_nb.errors import ZkpError
 from zkp_nb.formats.datasets import DatasetRecord
 from zkp_nb.formats.methods.document import Method
-from zkp_nb.parties.file_pages import Reporter, card, paragraphs, run_action, send
 from zkp_nb.parties.questions.allowed import WARNING
 from zkp_nb.parties.questions.answering import Answer, publish_answer, review_answer
 from zkp_nb.parties.questions.limits import read_question
 from zkp_nb.parties.questions.receiving import receive
 from zkp_nb.parties.questions.wording import chart_sentences, step_sections
+from zkp_nb.signing.file_pages import Reporter, card, paragraphs, run_action, send
 from zkp_nb.views.cards import quiet, warnings
 from zkp_nb.views.markup import Content, element, prose
 from zkp_nb.views.method import section_view

@@ -16,9 +16,9 @@ import numpy as np
 from zkp_nb.errors import StatementError, ZkpError
 from zkp_nb.formats.methods.template import Template
 from zkp_nb.formats.plan.conditions import without_checks
-from zkp_nb.parties.custody.files.raw import Positions
 from zkp_nb.parties.custody.inspection import SourceCells, Violation
 from zkp_nb.proving.evaluation.plans import bind_frames, evaluate_plan, instantiate
+from zkp_nb.signing.files.raw import Positions
 from zkp_nb.table import Table
 
 _MAX_ROWS: Final = 5

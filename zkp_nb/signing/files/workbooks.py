@@ -12,7 +12,7 @@ from python_calamine import CalamineError, CalamineSheet, CalamineWorkbook, Shee
 from zkp_nb.circuits.naming import fence
 from zkp_nb.circuits.wording import listed
 from zkp_nb.errors import TableError
-from zkp_nb.parties.custody.files.raw import RawTable, ReaderOptions, Sheet, locate_header
+from zkp_nb.signing.files.raw import RawTable, ReaderOptions, Sheet, locate_header
 from zkp_nb.table.readers.layout import HEAD_ROWS, Grid, Row
 from zkp_nb.table.readers.merged_cells import load_sheet, merged_ranges
 from zkp_nb.table.readers.sheets import _MAX_CELLS, _spelled

@@ -19,23 +19,21 @@ from zkp_nb.formats.datasets import MAX_NAME
 from zkp_nb.formats.documents import is_printable
 from zkp_nb.formats.methods.document import file_stem
 from zkp_nb.formats.methods.reading import SourceReading
-from zkp_nb.notebook import session
-from zkp_nb.parties.publication.author import default_author
-from zkp_nb.parties.publication.request import PublishRequest
-from zkp_nb.parties.publication.requesting import RequestTerms, SignatureRequest, TableToSign, send_request
-from zkp_nb.parties.publication.setups import (
+from zkp_nb.progress import Progress
+from zkp_nb.proving.disclosure.policy import Policy
+from zkp_nb.proving.project import project_folder
+from zkp_nb.proving.project.kept_datasets import KeptDataset, find_datasets
+from zkp_nb.proving.project.source_files import ReadTable
+from zkp_nb.signing.author import default_author
+from zkp_nb.signing.plain_records import record_fault
+from zkp_nb.signing.requesting import RequestTerms, SignatureRequest, TableToSign, send_request
+from zkp_nb.signing.setups import (
     SetupChoice,
     UsableSetup,
     default_setups,
     new_setup,
     signers_setups,
 )
-from zkp_nb.parties.signing.plain_records import record_fault
-from zkp_nb.progress import Progress
-from zkp_nb.proving.disclosure.policy import Policy
-from zkp_nb.proving.project import project_folder
-from zkp_nb.proving.project.kept_datasets import KeptDataset, find_datasets
-from zkp_nb.proving.project.source_files import ReadTable
 from zkp_nb.table import Table, from_frame
 from zkp_nb.table.exports import is_of
 from zkp_nb.table.files import data_file
@@ -47,37 +45,45 @@ from zkp_nb.verification.auditing.versions import split_version
 
 
 def write_frame_request(
-    frame: object, options: PublishRequest, progress: Progress | None
+    frame: object,
+    variable: str | None,
+    *,
+    to: str | Sequence[str],
+    names: Sequence[str],
+    by: str | None,
+    organisation: str,
+    period: str,
+    setup: SetupChoice | None,
+    out: Path | None,
+    project: Path | None,
+    progress: Progress | None,
 ) -> SignatureRequest:
-    """Writes the request for a frame, given the options of `request_signature`."""
-    if options.public:
-        raise MethodError("A frame has no public files.", todo="Leave out public=.")
+    """Writes the request for a frame that a variable may hold. The options are those of `request_signature`."""
     rows = at_hand(frame)
     table = from_frame(rows)
     if not table.n_rows:
         raise TableError("The frame has no rows, so there is nothing to sign.")
     srs.table_depth(table.n_rows)  # It refuses a table that no setup holds.
-    folder = project_folder(options.project)
+    folder = project_folder(project)
     datasets = find_datasets(folder, table.digest)
-    name = _public_name(frame, options.table, datasets)
-    target = bundle_path(options.out or Path(f"{file_stem(name)}.request"), "request")
-    author = (options.by or "").strip() or default_author()
-    terms = RequestTerms.read(target, options.to, author, options.organisation, options.period)
+    name = _public_name(variable, names, datasets)
+    target = bundle_path(out or Path(f"{file_stem(name)}.request"), "request")
+    author = (by or "").strip() or default_author()
+    terms = RequestTerms.read(target, to, author, organisation, period)
     with confidential_folder() as scratch:
         file, read = _write_values(rows, table, name, scratch)
-        shared, kept = _shared_setup(table, datasets, folder, options.setup)
-        if shared is None and options.setup == "public":
+        shared, kept = _shared_setup(table, datasets, folder, setup)
+        if shared is None and setup == "public":
             shared = new_setup("public", table.n_rows, scratch, progress)
         to_sign = TableToSign(file, read, origin=None, kept=kept)
         send_request(terms, name, {name: to_sign}, folder, shared, table.n_rows, table.n_rows, progress)
     return SignatureRequest(target, (name,), (), bool(terms.recipients), _is_of_frame=True)
 
 
-def _public_name(frame: object, names: Sequence[str], datasets: Sequence[KeptDataset]) -> str:
+def _public_name(variable: str | None, names: Sequence[str], datasets: Sequence[KeptDataset]) -> str:
     """The name that is given, or else that of the frame's dataset or of its variable."""
     if len(names) > 1:
         raise MethodError("A frame is one table.", todo='Give it one name, as in tables="staff".')
-    variable = session.variable_of(frame)
     committed = [split_version(dataset.record.name)[0] for dataset in reversed(datasets)]
     name = next(iter([*names, *committed]), variable or "data")
     if not (0 < len(name) <= MAX_NAME and is_printable(name)):

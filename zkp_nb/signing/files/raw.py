@@ -167,7 +167,7 @@ def read_raw(path: Path, options: ReaderOptions, names: Collection[str], sheet: 
         TableError: our reader cannot read the file.
     """
     if options.is_workbook:
-        from zkp_nb.parties.custody.files.workbooks import read_sheet  # It imports calamine.
+        from zkp_nb.signing.files.workbooks import read_sheet  # It imports calamine.
 
         return read_sheet(path, options, names, sheet)
     return _read_text(path, options, names) if options.is_text else None

@@ -9,12 +9,12 @@ from typing import Final
 
 from zkp_nb.errors import ZkpError
 from zkp_nb.ledger.keys import own_signer
-from zkp_nb.parties.file_pages import Reporter, card, paragraphs, run_action, send
-from zkp_nb.parties.publication.adopting import adopt_signatures
-from zkp_nb.parties.publication.author import default_author, ensure_key
-from zkp_nb.parties.signing.inspecting import LASTING, InspectedRequest, InspectedTable, inspect_request
-from zkp_nb.parties.signing.records import usual_domain
-from zkp_nb.parties.signing.signing import parse_statement, sign_request
+from zkp_nb.signing.adopting import adopt_signatures
+from zkp_nb.signing.author import default_author, ensure_key
+from zkp_nb.signing.file_pages import Reporter, card, paragraphs, run_action, send
+from zkp_nb.signing.inspecting import LASTING, InspectedRequest, InspectedTable, inspect_request
+from zkp_nb.signing.records import usual_domain
+from zkp_nb.signing.signing import parse_statement, sign_request
 from zkp_nb.table.readers.flags import file_with_flags
 from zkp_nb.util.scratch import confidential_folder
 from zkp_nb.views import markup

@@ -18,7 +18,7 @@ from zkp_nb.formats.datasets import MAX_NAME, DatasetRecord
 from zkp_nb.formats.documents import Frozen, first_error_text, is_printable
 from zkp_nb.formats.handovers import Label
 from zkp_nb.formats.signed_datasets import Key, SignerStatement
-from zkp_nb.parties.encryption import open_encrypted, write_encrypted
+from zkp_nb.signing.encryption import open_encrypted, write_encrypted
 from zkp_nb.srs import MAX_ROWS
 from zkp_nb.table.recorded.stored import StoredReading
 from zkp_nb.util.git import keep_from_git

@@ -16,10 +16,10 @@ import pyarrow.compute as pc
 from zkp_nb.circuits.naming import fence
 from zkp_nb.circuits.wording import first_few, listed
 from zkp_nb.formats.methods.heading_rules import READER
-from zkp_nb.parties.custody.files.findings import Finding
-from zkp_nb.parties.custody.files.located import LocatedFile
-from zkp_nb.parties.custody.files.raw import Mask, as_mask, locate_header, matches
-from zkp_nb.parties.custody.files.values import parse_numbers
+from zkp_nb.signing.files.findings import Finding
+from zkp_nb.signing.files.located import LocatedFile
+from zkp_nb.signing.files.raw import Mask, as_mask, locate_header, matches
+from zkp_nb.signing.files.values import parse_numbers
 from zkp_nb.table.readers.fields import NULL_WORDS
 from zkp_nb.table.readers.options import WORDS
 

@@ -18,8 +18,8 @@ import pyarrow as pa
 import pyarrow.compute as pc
 
 from zkp_nb.errors import TableError
-from zkp_nb.parties.custody.files.findings import BadRow, Finding
-from zkp_nb.parties.custody.files.raw import (
+from zkp_nb.signing.files.findings import BadRow, Finding
+from zkp_nb.signing.files.raw import (
     Mask,
     Positions,
     RawTable,

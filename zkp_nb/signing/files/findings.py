@@ -15,7 +15,7 @@ from zkp_nb.util.commands import shell_word
 from zkp_nb.util.text import printable
 
 if TYPE_CHECKING:
-    from zkp_nb.parties.custody.files.raw import Positions, Texts
+    from zkp_nb.signing.files.raw import Positions, Texts
 
 _ROWS_IN_MESSAGE: Final = 10
 _MAX_VALUE_LENGTH: Final = 80

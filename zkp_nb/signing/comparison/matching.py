@@ -9,7 +9,7 @@ from typing import NamedTuple, TypeAlias
 import numpy as np
 import numpy.typing as npt
 
-from zkp_nb.parties.signing.values import Texts
+from zkp_nb.signing.values import Texts
 
 Codes: TypeAlias = npt.NDArray[np.int64]
 """A number for each row of both tables, which is equal where their values are."""

@@ -14,19 +14,19 @@ from zkp_nb.circuits.wording import count_of, listed
 from zkp_nb.errors import TableError, ZkpError
 from zkp_nb.formats.bundles import FILES, REQUEST, BundleError
 from zkp_nb.formats.methods.document import file_stem
-from zkp_nb.parties.signing.comparison.outcome import TableComparison, compare_table
-from zkp_nb.parties.signing.messages import (
+from zkp_nb.proving.project.source_files import ReadTable
+from zkp_nb.signing.comparison.outcome import TableComparison, compare_table
+from zkp_nb.signing.messages import (
     Request,
     RequestedTable,
     check_self_contained,
     damaged,
     open_message,
 )
-from zkp_nb.parties.signing.overview import Grid, column_ranges, file_warnings, first_rows
-from zkp_nb.parties.signing.saving import formula_warning, write_csv, write_workbook
-from zkp_nb.parties.signing.values import TableValues
-from zkp_nb.parties.sizes import unpacked_size
-from zkp_nb.proving.project.source_files import ReadTable
+from zkp_nb.signing.overview import Grid, column_ranges, file_warnings, first_rows
+from zkp_nb.signing.saving import formula_warning, write_csv, write_workbook
+from zkp_nb.signing.sizes import unpacked_size
+from zkp_nb.signing.values import TableValues
 from zkp_nb.table.files import data_file
 from zkp_nb.util.memory import available_memory
 from zkp_nb.util.scratch import confidential_folder

@@ -22,17 +22,17 @@ from zkp_nb.formats.bundles import BASES, NOTICE, REPLY, bundle_path
 from zkp_nb.formats.handovers import check_label, check_reason
 from zkp_nb.formats.signed_datasets import SignerStatement, parse_domain
 from zkp_nb.ledger.keys import required_signer
-from zkp_nb.parties.custody.committing import commit_tables, offline_project
-from zkp_nb.parties.encryption import parse_recipients
-from zkp_nb.parties.signing.inspecting import InspectedRequest, InspectedTable, open_request
-from zkp_nb.parties.signing.messages import CONTRIBUTOR, Reply, Request, SignedTable, damaged, write_message
-from zkp_nb.parties.signing.plain_records import record_fault
-from zkp_nb.parties.signing.records import OwnSignature, own_setups_folder, own_signatures, usual_domain
 from zkp_nb.progress import Progress, report_stage, stage, with_progress_bar
 from zkp_nb.proving import ceremony
 from zkp_nb.proving.project.kept_datasets import KeptDataset
 from zkp_nb.proving.setup_headers import held_lanes, key_of_bases
 from zkp_nb.proving.setup_size import bases_with_room
+from zkp_nb.signing.committing import commit_tables, offline_project
+from zkp_nb.signing.encryption import parse_recipients
+from zkp_nb.signing.inspecting import InspectedRequest, InspectedTable, open_request
+from zkp_nb.signing.messages import CONTRIBUTOR, Reply, Request, SignedTable, damaged, write_message
+from zkp_nb.signing.plain_records import record_fault
+from zkp_nb.signing.records import OwnSignature, own_setups_folder, own_signatures, usual_domain
 from zkp_nb.util.files import write_private
 from zkp_nb.util.scratch import confidential_folder
 from zkp_nb.util.text import printable

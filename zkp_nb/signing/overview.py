@@ -11,11 +11,11 @@ from typing import Final, NamedTuple
 from zkp_nb.circuits.naming import fence
 from zkp_nb.circuits.wording import listed
 from zkp_nb.formats.methods.document import type_family
-from zkp_nb.parties.custody.files.located import LocatedTable
-from zkp_nb.parties.custody.files.values import LabelUse
-from zkp_nb.parties.custody.inspection import inspect_file
-from zkp_nb.parties.signing.values import NUMBER_KINDS, TIME_KINDS, TableValues, TextColumn
 from zkp_nb.proving.project.source_files import ReadTable
+from zkp_nb.signing.files.inspection import inspect_file
+from zkp_nb.signing.files.located import LocatedTable
+from zkp_nb.signing.files.values import LabelUse
+from zkp_nb.signing.values import NUMBER_KINDS, TIME_KINDS, TableValues, TextColumn
 from zkp_nb.table.files import data_file
 from zkp_nb.util.text import printable
 

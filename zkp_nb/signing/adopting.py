@@ -20,17 +20,6 @@ from zkp_nb.circuits.wording import listed
 from zkp_nb.errors import MethodError, ProofRejected, SetupError, TableError, VaultError, ZkpError
 from zkp_nb.formats.bundles import BASES, REPLY
 from zkp_nb.formats.signed_datasets import SignerStatement
-from zkp_nb.parties.publication.requesting import PENDING_FILE, PendingRequest
-from zkp_nb.parties.publication.sources import SourceValues, has_usual_type
-from zkp_nb.parties.signing.messages import (
-    CONTRIBUTOR,
-    Reply,
-    RequestedTable,
-    SignedTable,
-    damaged,
-    open_message,
-)
-from zkp_nb.parties.signing.plain_records import record_fault
 from zkp_nb.progress import Progress, stage, with_progress_bar
 from zkp_nb.proving import LocalProver, ceremony
 from zkp_nb.proving.project import project_folder
@@ -38,6 +27,17 @@ from zkp_nb.proving.project.kept_datasets import KeptDataset, keep_dataset
 from zkp_nb.proving.project.signatures import KeptSignature, request_folder, signers_setups_folder
 from zkp_nb.proving.project.source_files import ReadTable
 from zkp_nb.proving.setup_headers import held_lanes, holds_bases, key_of_bases
+from zkp_nb.signing.messages import (
+    CONTRIBUTOR,
+    Reply,
+    RequestedTable,
+    SignedTable,
+    damaged,
+    open_message,
+)
+from zkp_nb.signing.plain_records import record_fault
+from zkp_nb.signing.requesting import PENDING_FILE, PendingRequest
+from zkp_nb.signing.source_values import SourceValues, has_usual_type
 from zkp_nb.table import ColumnType
 from zkp_nb.table.files import data_file
 from zkp_nb.util.files import write_private

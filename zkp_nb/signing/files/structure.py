@@ -13,9 +13,9 @@ import pyarrow.compute as pc
 from zkp_nb.circuits.naming import fence
 from zkp_nb.circuits.wording import listed
 from zkp_nb.formats.methods.heading_rules import match_key
-from zkp_nb.parties.custody.files.findings import BadRow, Finding
-from zkp_nb.parties.custody.files.located import LocatedFile
-from zkp_nb.parties.custody.files.raw import (
+from zkp_nb.signing.files.findings import BadRow, Finding
+from zkp_nb.signing.files.located import LocatedFile
+from zkp_nb.signing.files.raw import (
     Mask,
     RawTable,
     Sheet,

@@ -16,7 +16,7 @@ import pyarrow as pa
 import pyarrow.compute as pc
 
 from zkp_nb.errors import TableError
-from zkp_nb.parties.signing.comparison.keys import number_key, time_key
+from zkp_nb.signing.comparison.keys import number_key, time_key
 from zkp_nb.table.readers import numbers
 from zkp_nb.table.readers.fields import DATE_FORMATS, Fields, typed_columns
 from zkp_nb.table.readers.options import DataFile, Reading

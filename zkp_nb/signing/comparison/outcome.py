@@ -10,11 +10,11 @@ from typing import Final, NamedTuple
 
 from zkp_nb.circuits.naming import fence
 from zkp_nb.circuits.wording import count_of, listed
-from zkp_nb.parties.signing.comparison.keys import TEXT_MARK, keys_of, without_parser_errors
-from zkp_nb.parties.signing.comparison.matching import RowMatching, match_rows
-from zkp_nb.parties.signing.comparison.own_file import OwnFile
-from zkp_nb.parties.signing.overview import shortened
-from zkp_nb.parties.signing.values import NUMBER_KINDS, TableValues, Texts
+from zkp_nb.signing.comparison.keys import TEXT_MARK, keys_of, without_parser_errors
+from zkp_nb.signing.comparison.matching import RowMatching, match_rows
+from zkp_nb.signing.comparison.own_file import OwnFile
+from zkp_nb.signing.overview import shortened
+from zkp_nb.signing.values import NUMBER_KINDS, TableValues, Texts
 from zkp_nb.table import DataFile
 from zkp_nb.util.text import UNSEEN, printable, seems_latin
 

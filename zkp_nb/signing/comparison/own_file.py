@@ -19,8 +19,7 @@ from zkp_nb.errors import TableError
 from zkp_nb.formats.cells.spelling import format_cell
 from zkp_nb.formats.cells.types import ColumnType
 from zkp_nb.formats.methods.heading_rules import match_key
-from zkp_nb.parties.custody.files.located import FrameTexts, LocatedFile
-from zkp_nb.parties.signing.comparison.keys import (
+from zkp_nb.signing.comparison.keys import (
     TEXT_MARK,
     bool_key,
     convert_distinct,
@@ -29,8 +28,9 @@ from zkp_nb.parties.signing.comparison.keys import (
     time_key,
     value_key,
 )
-from zkp_nb.parties.signing.comparison.spellings import number_keys, time_keys
-from zkp_nb.parties.signing.values import NUMBER_KINDS, TIME_KINDS, TextColumn, Texts
+from zkp_nb.signing.comparison.spellings import number_keys, time_keys
+from zkp_nb.signing.files.located import FrameTexts, LocatedFile
+from zkp_nb.signing.values import NUMBER_KINDS, TIME_KINDS, TextColumn, Texts
 from zkp_nb.table import DataFile, from_frame
 from zkp_nb.table.cell_texts import cell_texts
 from zkp_nb.table.files import has_types, read

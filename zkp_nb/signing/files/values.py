@@ -17,9 +17,9 @@ import pyarrow.compute as pc
 from zkp_nb.circuits.naming import fence
 from zkp_nb.errors import TableError
 from zkp_nb.formats.methods.heading_rules import match_key
-from zkp_nb.parties.custody.files.findings import Finding
-from zkp_nb.parties.custody.files.located import FrameTexts, LocatedFile, LocatedTable
-from zkp_nb.parties.custody.files.raw import RawTable, Texts, as_mask, matches
+from zkp_nb.signing.files.findings import Finding
+from zkp_nb.signing.files.located import FrameTexts, LocatedFile, LocatedTable
+from zkp_nb.signing.files.raw import RawTable, Texts, as_mask, matches
 from zkp_nb.table.files import read_file
 from zkp_nb.table.readers.fields import NULL_WORDS, typed_columns
 from zkp_nb.table.readers.numbers import all_match

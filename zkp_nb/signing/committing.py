@@ -3,12 +3,15 @@
 from __future__ import annotations
 
 from collections.abc import Iterator, Mapping
-from contextlib import closing, contextmanager
+from contextlib import closing, contextmanager, nullcontext
+from dataclasses import replace
 from pathlib import Path
 
-from zkp_nb.parties.custody.handover import commit_read_table
+from zkp_nb.formats.methods.document import type_family
+from zkp_nb.formats.records import DatasetRecord
 from zkp_nb.progress import Progress
 from zkp_nb.proving.disclosure.policy import Policy
+from zkp_nb.proving.disclosure.written import Written
 from zkp_nb.proving.project import Project
 from zkp_nb.proving.project.kept_datasets import KeptDataset
 from zkp_nb.proving.project.source_files import ReadTable
@@ -54,3 +57,22 @@ def opening_of(
     """Returns the proof that a dataset has the values of a table."""
     project.workspace.tables.restore(table.cells, dataset)
     return project.opening(project.workspace.recorder.dataset(dataset.record), progress)
+
+
+def commit_read_table(
+    project: Project, name: str, table: ReadTable, progress: Progress | None, *, with_step: bool = False
+) -> tuple[DatasetRecord, float | None]:
+    """Commits a table with the label of its reading. The result and `with_step` are those of `tables.commit`."""
+    workspace, label = project.workspace, table.reading.library.label if table.reading.library else ""
+    content = workspace.tables.read(table.frame, converted=table.cells)
+    # An earlier commitment of the same values may have given an empty column another type.
+    kinds = {column.name: type_family(column.type.kind) for column in content.table.columns}
+    retyped = {it: table.cells.column(it).type for it, _ in table.reading.families.items() - kinds.items()}
+    known = [dataset for dataset in content.known if dataset.record.reading == label]
+    content = replace(
+        content, table=content.table.aligned(retyped), known=known, reading=label, lookalike=None
+    )
+    content = workspace.hide_private_names(content, [], Written(header=True))
+    with workspace.gate.releasing() if project.policy.outputs_only else nullcontext():
+        padded = workspace.tables.apply_padding_policy(content)
+        return workspace.tables.commit(padded, name, None, progress, with_step=with_step)

@@ -14,7 +14,7 @@ from typing import Final
 from zkp_nb.circuits.naming import fence
 from zkp_nb.circuits.wording import count_of, listed
 from zkp_nb.errors import TableError
-from zkp_nb.parties.signing.values import NUMBER_KINDS, TableValues, Texts
+from zkp_nb.signing.values import NUMBER_KINDS, TableValues, Texts
 from zkp_nb.util.files import write_private
 
 _SHEET_ROWS: Final = 1_048_575

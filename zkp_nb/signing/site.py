@@ -19,8 +19,8 @@ from zkp_nb.formats.signed_datasets import (
     WithdrawnSignature,
 )
 from zkp_nb.ledger.keys import required_signer
-from zkp_nb.parties.custody.corrections import parse_reason
-from zkp_nb.parties.signing.records import own_signatures, signatures_on_same_values
+from zkp_nb.signing.reasons import parse_reason
+from zkp_nb.signing.records import own_signatures, signatures_on_same_values
 from zkp_nb.util.files import beginning, save
 from zkp_nb.verification.editions.following import fetch_story
 from zkp_nb.verification.register.downloads import fetch_method

@@ -14,10 +14,10 @@ import numpy as np
 
 from zkp_nb.circuits.naming import fence
 from zkp_nb.circuits.wording import count_of
-from zkp_nb.parties.custody.files import recalculate
-from zkp_nb.parties.custody.files.findings import Finding, Replacement
-from zkp_nb.parties.custody.files.located import LocatedFile
-from zkp_nb.parties.custody.files.unfit import unfit_cells
+from zkp_nb.signing.files import recalculate
+from zkp_nb.signing.files.findings import Finding, Replacement
+from zkp_nb.signing.files.located import LocatedFile
+from zkp_nb.signing.files.unfit import unfit_cells
 from zkp_nb.table.readers.sheet_xml import is_xlsx
 from zkp_nb.table.readers.sheets import stored_zeros_of
 

@@ -15,7 +15,7 @@ from decimal import Context, Decimal
 from math import isclose
 from typing import Final
 
-from zkp_nb.parties.signing.values import NUMBER_KINDS, TIME_KINDS, TextColumn, Texts
+from zkp_nb.signing.values import NUMBER_KINDS, TIME_KINDS, TextColumn, Texts
 from zkp_nb.table.readers.numbers import FLOAT_DIGITS
 
 TEXT_MARK: Final = "'"
