@@ -182,8 +182,6 @@ def test_escapes_in_partition_values(tmp_path):
     values = {
         "%2520": "%20",
         "%C3%BC": "ü",
-        "%E8": "è",
-        "%E9": "é",
         "5%": "5%",
         "NA": "NA",
         "a+b%3Dc": "a+b=c",
@@ -191,6 +189,14 @@ def test_escapes_in_partition_values(tmp_path):
     values |= {"__HIVE_DEFAULT_PARTITION__": None}
     write_files(tmp_path, {f"k%3A={written}/a": number for number, written in enumerate(values)})
     assert read_file(tmp_path).sort_by("n")["k:"].to_pylist() == [*values.values()]
+
+
+def test_an_escape_that_is_not_utf8_is_refused(tmp_path):
+    write_files(tmp_path, {"k=%E9/a": 0})
+    with pytest.raises(TableError, match="not UTF-8"):
+        read_file(tmp_path)
+    (tmp_path / "k=%E9").rename(tmp_path / "k=é")
+    assert read_file(tmp_path)["k"].to_pylist() == ["é"]
 
 
 def test_a_file_address_with_two_readings_is_refused(tmp_path):

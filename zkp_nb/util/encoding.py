@@ -2,14 +2,13 @@
 
 from __future__ import annotations
 
-import codecs
+from json import detect_encoding
 
 
-def decode_text(data: bytes) -> str:
-    """UTF-8 with or without a byte-order mark, or UTF-16 with one, as Notepad and PowerShell write them.
+def decode_text(data: bytes, errors: str = "strict") -> str:
+    """Decodes UTF-8, or the UTF-16 that Notepad and PowerShell write, and drops a byte-order mark.
 
     Raises:
         UnicodeDecodeError: it is neither.
     """
-    is_utf16 = data.startswith((codecs.BOM_UTF16_LE, codecs.BOM_UTF16_BE))
-    return data.decode("utf-16" if is_utf16 else "utf-8-sig")
+    return data.decode(detect_encoding(data), errors)

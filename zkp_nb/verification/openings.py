@@ -7,7 +7,6 @@ setup to recompute the commitment (docs/specification/openings.md).
 
 from __future__ import annotations
 
-import codecs
 import os
 from contextlib import suppress
 from dataclasses import replace
@@ -31,6 +30,7 @@ from zkp_nb.formats.records import (
 )
 from zkp_nb.formats.trails import ValuesSeal
 from zkp_nb.util.arrays import np
+from zkp_nb.util.encoding import decode_text
 from zkp_nb.util.files import beginning, save
 from zkp_nb.util.reason_kinds import join_sentences
 from zkp_nb.verification.verifiers import OpenedTable, Verifier, check_table
@@ -104,7 +104,8 @@ class Opening(Document):
         if isinstance(source, Opening):
             return source
         data = source if isinstance(source, bytes) else beginning(source, _MAX_BYTES, "The opening")
-        body, _, digest = _as_utf8(data).rstrip().replace(b"\r\n", b"\n").rpartition(b"\n")
+        content = decode_text(data, errors="replace").encode()
+        body, _, digest = content.rstrip().replace(b"\r\n", b"\n").rpartition(b"\n")
         if len(data) > _MAX_BYTES or digest.decode("latin-1") != sha256_hex(body):
             raise ReceiptError(
                 "The opening is damaged, or the file is not an opening.",
@@ -332,7 +333,7 @@ def _candidate_readings(path: str | os.PathLike[str], record: DatasetRecord) -> 
     texts = frozenset(name for name, type_ in types.items() if type_.kind == "text")
     dense = texts - {each.name for each in record.columns if each.nullable}
     literal = [dense] if dense == texts or has_types(file) else [dense, texts]
-    return [Reading(file, Expected(types, record.n_rows, each, dense)) for each in literal]
+    return [Reading(file, Expected(types, record.n_rows, each, dense, is_stored=True)) for each in literal]
 
 
 def _needs_typed_format(record: DatasetRecord) -> bool:
@@ -341,13 +342,6 @@ def _needs_typed_format(record: DatasetRecord) -> bool:
     return any(
         kind in ("bytes", "nested", "mixed") or (kind == "text" and nullable) for kind, nullable in kinds
     )
-
-
-def _as_utf8(data: bytes) -> bytes:
-    """Editors add a byte-order mark, and PowerShell's `>` writes UTF-16."""
-    if data.startswith((codecs.BOM_UTF16_LE, codecs.BOM_UTF16_BE)):
-        return data.decode("utf-16", errors="replace").encode()
-    return data.removeprefix(codecs.BOM_UTF8)
 
 
 def _cast_column(column: Column, recorded: ColumnRecord) -> Column:

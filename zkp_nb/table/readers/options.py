@@ -207,12 +207,15 @@ class Expected:
         n_rows: None if unknown.
         literal: text columns in which words such as NA are text, not null.
         dense: text columns without nulls, in which an empty field is the empty string.
+        is_stored: the table is that of a stored handover, request or opening. Its maker may have guessed the file's
+            encoding, so the guess is repeated.
     """
 
     types: Mapping[str, ColumnType] = field(default_factory=dict)
     n_rows: int | None = None
     literal: frozenset[str] = frozenset()
     dense: frozenset[str] = frozenset()
+    is_stored: bool = False
 
     def kind(self, column: str) -> str | None:
         """The kind of a column's type, if it is known."""

@@ -131,22 +131,20 @@ def partition_values(name: str, path: str) -> dict[str, str]:
     """What the folders named key=value in a file's path say.
 
     Raises:
-        TableError: they give one key two values.
+        TableError: they give one key two values, or have an escape that is not UTF-8.
     """
     values: dict[str, str] = {}
     for pair in re.findall("([^/=]+)=([^/]*)/", path):
-        key, value = map(_unescape, pair)
+        try:
+            key, value = (unquote(part, errors="strict") for part in pair)
+        except UnicodeDecodeError:
+            raise TableError(
+                f"The name of a subfolder of {name!r} has an escape that is not UTF-8.",
+                todo="Rename the subfolder, with the character itself in place of its escape: é for %E9.",
+            ) from None
         if values.setdefault(key, value) != value:
             raise TableError(
                 f"The subfolders of {name!r} give a file two values of column {key!r}.",
                 todo="Move the inner folder out of the outer one, or rename its key.",
             )
     return values
-
-
-def _unescape(text: str) -> str:
-    """Arrow and DuckDB escape the bytes of UTF-8. For Hive and Spark, each escape is one character."""
-    try:
-        return unquote(text, errors="strict")
-    except UnicodeDecodeError:
-        return unquote(text, "latin-1")
