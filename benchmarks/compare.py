@@ -16,7 +16,7 @@ from pathlib import Path
 
 from performance import commit, machine
 
-from zkp_nb.benchmark.end_to_end import Timing, selected, table_file, timed
+from zkp_nb.cli.benchmark.end_to_end import Timing, selected, table_file, timed
 from zkp_nb.errors import ZkpError
 
 

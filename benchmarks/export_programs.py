@@ -17,10 +17,10 @@ from pathlib import Path
 import numpy as np
 
 from zkp_nb import Project
-from zkp_nb.benchmark.cases import CASES, numbers
+from zkp_nb.cli.benchmark.cases import CASES, numbers
+from zkp_nb.formats.cells.encoding import Cells
 from zkp_nb.progress import Progress
 from zkp_nb.proving import LocalProver, Task
-from zkp_nb.table.cells import Cells
 
 
 class Exporter(LocalProver):

@@ -19,7 +19,7 @@ from pathlib import Path
 from matplotlib.figure import Figure
 from performance import Line, machine, measure
 
-from zkp_nb.benchmark.cases import CASES
+from zkp_nb.cli.benchmark.cases import CASES
 
 STATEMENTS = ("sum", "variance", "same_rows", "filter", "unique")
 """The statements in the plot."""

@@ -20,8 +20,8 @@ from checkouts import parse_options, print_table
 from proof_sizes import proof_size
 
 import zkp_nb as zkp
-from zkp_nb.benchmark.end_to_end import WORKLOADS, table_file
-from zkp_nb.benchmark.workloads import NOTEBOOK, check, new_shell
+from zkp_nb.cli.benchmark.end_to_end import WORKLOADS, table_file
+from zkp_nb.cli.benchmark.workloads import NOTEBOOK, check, new_shell
 
 _QUERIES: Final = {name: WORKLOADS[f"tpch:{name}"].arguments[0] for name in ("q6", "q1")}
 _PROVE: Final = ("%zkp_commit lineitem", "%zkp_prove out")

@@ -17,7 +17,7 @@ FOLDERS = [STORED / name for name in ("v1/receipts", "v2", "plans", "strings", "
 
 AUDITED = {
     *("formats", "circuits", "verification", "legacy", "storage", "util", "errors.py", "srs.py"),
-    *("__init__.py", "_moved.py", "_registration.py", "_renamed.py"),
+    *("__init__.py", "_registration.py"),
 }
 """All that a verdict may rest on, beside the native core."""
 

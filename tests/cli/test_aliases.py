@@ -1,4 +1,4 @@
-"""Help lists one name for each command or claim, and the other name keeps working."""
+"""Help lists the main commands, and one name for each claim."""
 
 import re
 
@@ -9,13 +9,6 @@ import zkp_nb as zkp
 from zkp_nb.cli import run
 from zkp_nb.notebook.code.claimtext import claim_names, read_claim
 from zkp_nb.proving.claims import ALIASES
-
-
-def test_help_lists_one_name(capsys):
-    assert run(["--help-all"]) == 0
-    listed = {line.split()[0] for line in capsys.readouterr().out.splitlines() if line.startswith("  ")}
-    assert {"setup", "backups", "key", "keys"} <= listed
-    assert not {"srs", "backup"} & listed
 
 
 def test_help_lists_only_the_main_commands(capsys):
@@ -42,14 +35,6 @@ def test_a_mistyped_command_leads_to_an_unlisted_one(capsys):
     error = capsys.readouterr().err
     assert "'ceremony'" in error
     assert "zkp --help-all" in error
-
-
-def test_srs_is_setup_prepare(capsys):
-    assert run(["setup", "prepare", "--rows", "10", "-q"]) == 0
-    output = capsys.readouterr().out
-    assert "for 10 rows" in output
-    assert run(["srs", "--rows", "10", "-q"]) == 0
-    assert capsys.readouterr().out == output
 
 
 @pytest.mark.parametrize(("alias", "name"), ALIASES.items())

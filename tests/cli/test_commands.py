@@ -236,7 +236,7 @@ def test_receipts_of_a_log_with_two_histories(
         (["verify", "x.zkp", "--ledger-key", "my city log"], 2, "name+id+base64"),
         (["log"], 1, "no project"),
         (["log", "-n", "0"], 2, "Invalid value"),
-        (["srs", "--rows", "20000000"], 1, "largest"),
+        (["setup", "prepare", "--rows", "20000000"], 1, "largest"),
         (["bench", "--rows", "many"], 2, "not a valid integer"),
         (["bench", "--statement", "nonsense"], 1, "nonsense"),
         (["fly"], 2, "No such command"),

@@ -22,7 +22,7 @@ from zkp_nb.formats.methods.steps import condition_sentences, step_sentences
 from zkp_nb.formats.methods.template import Template
 from zkp_nb.formats.records import DatasetRecord, Layout
 from zkp_nb.server import Settings, create_app
-from zkp_nb.verdict import read_receipt, verify
+from zkp_nb.verification.verdict import read_receipt, verify
 
 SERVER_ANSWERS = ("entries", "keys", "audit", "jobs")
 """Listings of the API that are recorded beside a server folder."""

@@ -25,9 +25,10 @@ from tests.compatibility import fixtures
 from tests.compatibility.examples import EXAMPLES
 from tests.server.conftest import bearer, token
 from tests.two_steps import in_two_steps
-from zkp_nb import _core, ceremony, srs
+from zkp_nb import _core, srs
 from zkp_nb.circuits.kinds import MODULE_OF
-from zkp_nb.cli.cases import CASES, numbers
+from zkp_nb.cli.benchmark.cases import CASES, numbers
+from zkp_nb.proving import ceremony
 from zkp_nb.proving import claims as zkp
 from zkp_nb.proving.project import Project
 from zkp_nb.server.backup import backup

@@ -16,8 +16,8 @@ from pathlib import Path
 sys.path.append(str(Path(__file__).parents[2]))  # Last, so that it never hides the released build.
 
 from tests.compatibility import fixtures
-from zkp_nb.project import Project
-from zkp_nb.statements import claims as zkp
+from zkp_nb.proving import claims as zkp
+from zkp_nb.proving.project import Project
 
 
 def main(target: Path) -> None:

@@ -21,8 +21,8 @@ import pyarrow.parquet as pq
 
 from tests.compatibility import fixtures
 from tests.server.conftest import bearer, token
-from zkp_nb.project import Project
-from zkp_nb.statements import claims as zkp
+from zkp_nb.proving import claims as zkp
+from zkp_nb.proving.project import Project
 from zkp_nb.table.streams import Stream
 
 

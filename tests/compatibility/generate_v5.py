@@ -26,7 +26,7 @@ from zkp_nb.proving import claims as zkp
 from zkp_nb.proving.project import Project
 from zkp_nb.server.backup import backup
 from zkp_nb.table.streams import Stream
-from zkp_nb.verdict import read_receipt
+from zkp_nb.verification.verdict import read_receipt
 
 VISITS = """
 import numpy as np, pandas as pd, zkp_nb as zkp

@@ -8,7 +8,7 @@ from pathlib import Path
 import pytest
 
 from tests.compatibility import fixtures
-from zkp_nb.verdict import verify
+from zkp_nb.verification.verdict import verify
 
 FOLDER = Path(__file__).with_name("plans")
 PINNED = json.loads((FOLDER / "manifest.json").read_text())

@@ -10,7 +10,7 @@ import pytest
 from tests.compatibility import fixtures
 from zkp_nb.srs import MAX_DEPTH
 from zkp_nb.table import ColumnType
-from zkp_nb.verdict import read_receipt, verify
+from zkp_nb.verification.verdict import read_receipt, verify
 
 FOLDER = Path(__file__).with_name("v1")
 MANIFEST = json.loads((FOLDER / "manifest.json").read_text())

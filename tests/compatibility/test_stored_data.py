@@ -13,13 +13,13 @@ import pytest
 
 from tests.compatibility import fixtures
 from tests.server.conftest import bearer
-from zkp_nb import ceremony
 from zkp_nb.ledger import Ledger
+from zkp_nb.proving import ceremony
 from zkp_nb.proving import claims as zkp
 from zkp_nb.proving.project import Project
 from zkp_nb.receipt import Receipt
-from zkp_nb.verdict import verify
 from zkp_nb.verification.provenance.reading import trace
+from zkp_nb.verification.verdict import verify
 from zkp_nb.views.graph import graph_of
 from zkp_nb.views.graphview import graph_json
 

@@ -18,8 +18,8 @@ from zkp_nb.proving import claims as zkp
 from zkp_nb.proving.project import Project
 from zkp_nb.receipt import Receipt
 from zkp_nb.table.streams import Stream
-from zkp_nb.verdict import verify
 from zkp_nb.verification.provenance.reading import trace
+from zkp_nb.verification.verdict import verify
 
 
 @pytest.fixture(params=["v4", "v5", "v6"])

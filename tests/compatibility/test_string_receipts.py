@@ -8,7 +8,7 @@ from pathlib import Path
 import pytest
 
 from tests.compatibility import fixtures
-from zkp_nb.verdict import verify
+from zkp_nb.verification.verdict import verify
 
 pytestmark = pytest.mark.quick
 

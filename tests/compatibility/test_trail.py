@@ -16,8 +16,8 @@ from tests.compatibility.stored_jobs import files as files
 from tests.compatibility.stored_jobs import later_clock as later_clock
 from tests.parties.conftest import party
 from tests.trails.conftest import READ, STEPS, check, kernel, parts_of
-from zkp_nb.verdict import read_receipt
 from zkp_nb.verification.openings import Opening
+from zkp_nb.verification.verdict import read_receipt
 
 FOLDER = Path(__file__).with_name("publications") / "0.5.0"
 FILES = fixtures.archived(FOLDER / "receipts.tar.xz")

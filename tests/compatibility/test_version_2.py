@@ -8,8 +8,8 @@ from pathlib import Path
 import pytest
 
 from tests.compatibility import fixtures
-from zkp_nb.openings import Opening
-from zkp_nb.verdict import read_receipt, verify
+from zkp_nb.verification.openings import Opening
+from zkp_nb.verification.verdict import read_receipt, verify
 
 FOLDER = Path(__file__).with_name("v2")
 PINNED = json.loads((FOLDER / "manifest.json").read_text())

@@ -11,7 +11,7 @@ import pytest
 from tests.compatibility import fixtures
 from zkp_nb.circuits.kinds import OPERATION_MODULE_OF
 from zkp_nb.server.backups import single
-from zkp_nb.verdict import verify
+from zkp_nb.verification.verdict import verify
 
 FOLDER = Path(__file__).with_name("v5")
 RECEIPTS = fixtures.archived(FOLDER / "receipts.tar.xz")

@@ -12,7 +12,7 @@ from tests.compatibility import fixtures
 from tests.compatibility.test_stored_plans import assert_whole
 from tests.methods.running import zkp_in
 from tests.parties.conftest import members_of, party, repack
-from zkp_nb.verdict import read_receipt
+from zkp_nb.verification.verdict import read_receipt
 
 FOLDER = Path(__file__).with_name("v7")
 FILES = fixtures.archived(FOLDER / "receipts.tar.xz")

@@ -13,7 +13,7 @@ from tests.compatibility.stored_jobs import server as server
 from tests.parties.conftest import PAYROLL, members_of, party, repack
 from tests.register.conftest import member_of
 from zkp_nb.cli import run
-from zkp_nb.verdict import read_receipt
+from zkp_nb.verification.verdict import read_receipt
 
 FOLDER = Path(__file__).with_name("v8")
 FILES = fixtures.archived(FOLDER / "receipts.tar.xz")

@@ -15,7 +15,7 @@ from tests.compatibility.stored_jobs import server as server
 from tests.parties.conftest import members_of, repack
 from tests.register.conftest import member_of
 from zkp_nb.formats.bundles import is_encrypted
-from zkp_nb.verdict import read_receipt
+from zkp_nb.verification.verdict import read_receipt
 
 FOLDER = Path(__file__).with_name("v9")
 FILES = fixtures.archived(FOLDER / "receipts.tar.xz")

@@ -147,7 +147,7 @@ def test_the_file_says_who_took_part(world: World, capsys: pytest.CaptureFixture
 def test_going_back_and_forth(world: World, capsys: pytest.CaptureFixture[str]) -> None:
     world.be("ada")
     assert srs.chosen() == world.srs_id
-    assert run(["srs"]) == 0
+    assert run(["setup", "prepare"]) == 0
     assert "somebody whom you know" in capsys.readouterr().out
     assert run(["ceremony", "use", "dev"]) == 0
     assert srs.chosen() is None

@@ -75,8 +75,8 @@ async def test_a_single_node_is_copied_while_it_runs(
         while not made.done():
             size = await append(client, f"during {size}") + 1
         assert await made == 0
-        assert run(["backup", str(copy)]) == 1  # is never written over
-        assert run(["backup", str(tmp_path / "tuesday")]) == 0  # the unlisted name
+        assert run(["backups", "snapshot", str(copy)]) == 1  # is never written over
+        assert run(["backups", "snapshot", str(tmp_path / "tuesday")]) == 0
     monkeypatch.delenv("ZKP_LEDGER_SERVER__DATA_FOLDER")
     names = [each.name.partition(".")[::2] for each in sorted(copy.iterdir())]
     assert [(name, end.rpartition(".")[2]) for name, end in names] == [

@@ -121,10 +121,6 @@ class ProvenanceEdge:
         return self.statement is not None and self.statement.may_add_rows
 
 
-Said = ProvenanceEdge
-"""Its name in the first release."""
-
-
 def read_edges(receipts: Iterable[tuple[str, ReceiptFile]], names: Names) -> list[ProvenanceEdge]:
     """The edges that receipts state, without duplicates, in the order of their logs.
 

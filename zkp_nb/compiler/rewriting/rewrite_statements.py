@@ -180,7 +180,6 @@ class _StatementRewriter(ExpressionRewriter):
             case ast.Global() | ast.Nonlocal() | ast.Pass() | ast.AnnAssign():
                 emit(ast.Pass())
             case _ if type(node).__name__ == "TypeAlias":  # Python 3.11 lacks this class.
-                emit(hook("admit_type_alias"))
                 vars(node)["value"] = rewrite(vars(node)["value"])
                 emit(node)
             case _:

@@ -1,4 +1,4 @@
-"""The outputs for sources of which nothing is confirmed. Every method needs an output for each source."""
+"""The constant outputs that a stored method may have for sources of which nothing is confirmed."""
 
 from __future__ import annotations
 
@@ -27,11 +27,3 @@ def without_placeholders(method: Method) -> Method:
     if len(outputs) == len(method.outputs):
         return method
     return method.model_copy(update={"outputs": outputs, "row_counts": ""})
-
-
-def placeholder_plan(source: str) -> op.Project:
-    """Reads a source, and gives the same row for any data."""
-    one_row = op.Aggregate(
-        input=op.Scan(table=source), measures=(op.Measure(name="count", function="count"),)
-    )
-    return op.Project(input=one_row, columns=(_ZERO,))

@@ -45,12 +45,6 @@ class MakingOptions:
     rule: OutputRule | None = None
     rows: int | None = None
 
-    @property
-    def named_sources(self) -> set[str]:
-        """The sources that they name, as the compilation calls them."""
-        final_names = {*dict(self.signers), *(self.rule.lookups if self.rule else ())}
-        return {*self.renames, *final_names.difference(self.renames.values())}
-
 
 class ScriptDraft(Draft):
     """The draft of a compiled script. A subclass decides what becomes of an output that fails a check.

@@ -206,12 +206,6 @@ def _without(left: BoundTable, right: BoundTable, child: BoundTable) -> Statemen
     return tried(lambda: state_without(left, right, child))
 
 
-def path(subject: BoundTable, hints: Sequence[Claim] = ()) -> tuple[Statement, ...]:
-    """`strongest` as a chain of at most one step, for programs that call `zkp_nb.statements.path`."""
-    statement = strongest(subject, hints)
-    return () if statement is None else (statement,)
-
-
 def side_by_side(child: BoundTable) -> Statement | None:
     """Parents that together have all columns of the child, row by row; each time the one with most of the rest."""
     missing = {*child.table.column_digests}

@@ -6,7 +6,4 @@ from zkp_nb.server.jobs.model import Job, JobEvent, JobRequest, State
 from zkp_nb.server.jobs.store import SqlJobs
 from zkp_nb.server.jobs.worker import Workers
 
-JobStore = SqlJobs
-"""Its name in earlier releases."""
-
-__all__ = ["Job", "JobEvent", "JobRequest", "JobStore", "SqlJobs", "State", "Workers"]
+__all__ = ["Job", "JobEvent", "JobRequest", "SqlJobs", "State", "Workers"]

@@ -198,7 +198,7 @@ class Trials:
         name, wanted = self._old_names.get(source, source), self._method.sources[source].columns.keys()
         read = self.dummy_run.frames.read
         calls = [call for call in read if wanted <= {*column_names(read[call]), *index_columns(read[call])}]
-        # With `stable_sources`, the method and the compilation can give one name to different namesakes.
+        # A stored method and a new compilation can give one name to different namesakes.
         reading = self._method.sources[source].reading
         if self._method.notebook:
             calls = [call for call in calls if is_file_of(reading, call.path)] or calls
