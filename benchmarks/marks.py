@@ -81,7 +81,9 @@ def measure_kernel(notebook: Path) -> None:
     try:
         page = Page(client, notebook)
         page.time_prints("plain")
-        page.run("import zkp_nb.notebook.marks.comm\nzkp_nb.notebook.marks.comm.page.open()")
+        page.run(
+            "import zkp_nb.parties.in_notebook.marks.comm\nzkp_nb.parties.in_notebook.marks.comm.page.open()"
+        )
         page.time_marks("marks, turned on")
         page.time_marks("marks, after an edit")
         page.run("%load_ext zkp_nb\n%zkp_track on\n%zkp_graph")

@@ -17,7 +17,7 @@ from zkp_nb.compiler.source.script import Script
 from zkp_nb.formats.methods.document import Method, MethodSource
 from zkp_nb.methods.making.scripts import ScriptRefused, make_method
 from zkp_nb.notebook import session
-from zkp_nb.notebook.scripts import run
+from zkp_nb.parties.in_notebook.script_runs import run
 
 OUT = Path("out/t.csv")
 TOTALS = "t = staff.groupby('sex').pay.sum()"

@@ -15,9 +15,9 @@ from tests.parties.conftest import PAYROLL, party
 from tests.questions.conftest import asked, reviewed
 from tests.signing.conftest import without_page
 from zkp_nb.methods.proving import circuits
-from zkp_nb.notebook.scripts import run
 from zkp_nb.parties.custody.handover import adopt_file, sign_source
 from zkp_nb.parties.custody.preview import make_preview
+from zkp_nb.parties.in_notebook.script_runs import run
 from zkp_nb.parties.publication.preparing import prepare
 from zkp_nb.parties.publication.publishing import publish
 from zkp_nb.parties.publication.reviewed import publish_reviewed

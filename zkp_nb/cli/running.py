@@ -15,8 +15,8 @@ from zkp_nb.cli.output import data_file, project_option, say
 from zkp_nb.views.words import SHAPES, grade_words, privacy_notes
 
 if TYPE_CHECKING:
-    from zkp_nb.notebook.scripts import Followed
     from zkp_nb.notebook.scripts.outputs import Input, Output
+    from zkp_nb.notebook.scripts.recording import Followed
     from zkp_nb.verification.disclosure.report import Disclosure
 
 _MOST_TABLES: Final = 10
@@ -75,7 +75,7 @@ def run(
         raise click.UsageError(
             "-m and --publish need a SCRIPT." if method else "Give a SCRIPT, or --method FILE."
         )
-    from zkp_nb.notebook.scripts import run as run_script
+    from zkp_nb.parties.in_notebook.script_runs import run as run_script
 
     # Where a script goes to another folder, its project stays.
     os.environ["ZKP_NB_PROJECT"] = str(folder.absolute())

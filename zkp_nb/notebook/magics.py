@@ -36,12 +36,12 @@ from zkp_nb.notebook.code.claimtext import (
     unquoted,
 )
 from zkp_nb.notebook.code.frametext import is_claim, public_name, read_frames, variables_in
-from zkp_nb.notebook.marks.frames import remember_frame
-from zkp_nb.notebook.marks.magics import zkp_marks, zkp_publish
 from zkp_nb.notebook.sql.running import sql
 from zkp_nb.notebook.tracking.scheduling import DEFAULT_BUDGET
 from zkp_nb.notebook.tracking.tracker import TrackingStatus, tracker
 from zkp_nb.notebook.tracking.versions import is_followed
+from zkp_nb.parties.in_notebook.marks.frames import remember_frame
+from zkp_nb.parties.in_notebook.marks.magics import zkp_marks, zkp_publish
 from zkp_nb.progress import progress_bar
 from zkp_nb.proving import claims
 from zkp_nb.receipt import Dataset, Receipt

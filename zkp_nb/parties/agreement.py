@@ -18,8 +18,8 @@ from zkp_nb.ledger.keys import required_signer
 from zkp_nb.methods.assembly.row_counts import with_agreed_row_counts
 from zkp_nb.methods.checks.sizing.setup import fits_narrow_setup, setup_size, source_capacity
 from zkp_nb.methods.making.scripts import make_method
-from zkp_nb.notebook.cell_script import notebook_title, write_cells
 from zkp_nb.parties.example_page import check_has_example, write_example_page
+from zkp_nb.parties.in_notebook.cell_script import notebook_title, write_cells
 from zkp_nb.parties.keyword_advice import advising_keywords, with_keywords
 from zkp_nb.parties.methods import Arguments, Paths, parse_custodians, script_at
 from zkp_nb.parties.proposals import approved_ledger, unconfirmed_keys_warning, with_approved_custodians

@@ -11,7 +11,7 @@ from zkp_nb.compiler.source.script import Script, ShownOptions
 from zkp_nb.formats.methods.document import Method, file_stem, parse_custodian
 from zkp_nb.formats.output_rules.rule import AnyOutputRule
 from zkp_nb.methods.making import scripts as making
-from zkp_nb.notebook.cell_script import notebook_title, write_cells
+from zkp_nb.parties.in_notebook.cell_script import notebook_title, write_cells
 from zkp_nb.parties.keyword_advice import advising_keywords, with_keywords
 from zkp_nb.progress import Progress, with_progress_bar
 

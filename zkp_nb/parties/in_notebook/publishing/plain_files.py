@@ -12,7 +12,7 @@ from zkp_nb.formats.records import DatasetRecord
 from zkp_nb.methods.evaluation.output_files import write_output_file
 from zkp_nb.methods.evaluation.published import check_published_file, published_rows
 from zkp_nb.methods.proving.publishing import PublishedFile
-from zkp_nb.notebook.publishing.tables import WrittenTable
+from zkp_nb.parties.in_notebook.publishing.tables import WrittenTable
 from zkp_nb.progress import Progress
 from zkp_nb.table import Table
 from zkp_nb.table.frames import as_frame

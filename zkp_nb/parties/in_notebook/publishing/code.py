@@ -23,11 +23,11 @@ from zkp_nb.frontends.symbolic import Source, refuse_source
 from zkp_nb.notebook import session
 from zkp_nb.notebook.code.literals import ARGUMENT, RUN_TIME
 from zkp_nb.notebook.derivations import layout_of
-from zkp_nb.notebook.publishing.compiled_cells import compiled_templates
 from zkp_nb.notebook.shell import cells, current_shell, variables
 from zkp_nb.notebook.sql.calls import with_tables
 from zkp_nb.notebook.tracking.origins import Origin
 from zkp_nb.notebook.tracking.versions import Version, is_followed
+from zkp_nb.parties.in_notebook.publishing.compiled_cells import compiled_templates
 from zkp_nb.proving.disclosure.written import Written
 from zkp_nb.proving.planner.sources import Layout, general_source
 from zkp_nb.proving.planner.templates import canonical_plan, general_template, listing_template, whole_plan

@@ -16,7 +16,7 @@ from itertools import count
 from pathlib import Path
 from typing import Any, Final, NamedTuple
 
-from zkp_nb.notebook.marks.frames import save_variables
+from zkp_nb.parties.in_notebook.marks.frames import save_variables
 
 _CRASH: Final = "The process that makes the marks has stopped. Run `%zkp_marks table` to see why."
 _DIALOG_CRASH: Final = "The process that publishes has stopped. Run `%zkp_publish --text` to see why."

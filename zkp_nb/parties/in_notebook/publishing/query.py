@@ -14,7 +14,7 @@ from zkp_nb.compiler.sql.queries import Queries
 from zkp_nb.errors import ZkpError
 from zkp_nb.formats.methods.template import Template
 from zkp_nb.formats.plan.expressions import Unsupported
-from zkp_nb.notebook.publishing.tables import WrittenTable
+from zkp_nb.parties.in_notebook.publishing.tables import WrittenTable
 from zkp_nb.proving.disclosure.written import Written
 from zkp_nb.proving.project.outputs import Input, OutputStep
 from zkp_nb.proving.project.workspace import Workspace

@@ -16,8 +16,8 @@ from pathlib import Path
 from typing import Any, Final, Protocol
 
 from zkp_nb.errors import ZkpError
-from zkp_nb.notebook.marks.background import BackgroundMarker
-from zkp_nb.notebook.marks.frames import frame_files, session_folder
+from zkp_nb.parties.in_notebook.marks.background import BackgroundMarker
+from zkp_nb.parties.in_notebook.marks.frames import frame_files, session_folder
 from zkp_nb.util.modules import imported
 
 TARGET: Final = "zkp_nb.marks"

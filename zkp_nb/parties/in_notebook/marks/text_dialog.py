@@ -12,12 +12,12 @@ from typing import Any
 
 from zkp_nb.errors import ZkpError
 from zkp_nb.notebook import session
-from zkp_nb.notebook.marks import colab
-from zkp_nb.notebook.marks.author_output import AuthorOutput
-from zkp_nb.notebook.marks.frames import frame_files, save_variables
-from zkp_nb.notebook.marks.front_end import find_notebook
 from zkp_nb.parties.backup.archive import PASSPHRASE_VARIABLE, given_passphrase
 from zkp_nb.parties.backup.writing import write_backup
+from zkp_nb.parties.in_notebook.marks import colab
+from zkp_nb.parties.in_notebook.marks.author_output import AuthorOutput
+from zkp_nb.parties.in_notebook.marks.frames import frame_files, save_variables
+from zkp_nb.parties.in_notebook.marks.front_end import find_notebook
 from zkp_nb.parties.publication.asking import Console, finish_job
 from zkp_nb.parties.publication.preview import preview_content
 from zkp_nb.parties.publication.request import PublishRequest, read_request

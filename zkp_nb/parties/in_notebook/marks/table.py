@@ -11,8 +11,8 @@ from zkp_nb.compiler.source.document import Document
 from zkp_nb.methods.marks.mark import Mark, tally
 from zkp_nb.methods.marks.marking import mark_notebook
 from zkp_nb.notebook import session
-from zkp_nb.notebook.marks.frames import frame_files, save_variables
-from zkp_nb.notebook.marks.front_end import Notebook
+from zkp_nb.parties.in_notebook.marks.frames import frame_files, save_variables
+from zkp_nb.parties.in_notebook.marks.front_end import Notebook
 from zkp_nb.progress import progress_bar
 from zkp_nb.util.text import printable
 from zkp_nb.views.cards import Bundle, card

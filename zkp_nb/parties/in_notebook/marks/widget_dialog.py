@@ -15,10 +15,10 @@ from urllib.parse import quote
 
 import ipywidgets as widgets
 
-from zkp_nb.notebook.marks.author_output import AuthorOutput
-from zkp_nb.notebook.marks.between_cells import run_between_cells
-from zkp_nb.notebook.marks.comm import page
-from zkp_nb.notebook.marks.dialog import answer
+from zkp_nb.parties.in_notebook.marks.author_output import AuthorOutput
+from zkp_nb.parties.in_notebook.marks.between_cells import run_between_cells
+from zkp_nb.parties.in_notebook.marks.comm import page
+from zkp_nb.parties.in_notebook.marks.dialog import answer
 from zkp_nb.views.cards import card, quiet, style, warnings
 from zkp_nb.views.markup import Element, element, prose, to_html
 

@@ -8,8 +8,8 @@ from typing import TYPE_CHECKING, Any
 
 from zkp_nb.errors import ZkpError
 from zkp_nb.notebook import session
-from zkp_nb.notebook.marks.comm import notebook_path, page
-from zkp_nb.notebook.marks.frames import frame_files, save_variables
+from zkp_nb.parties.in_notebook.marks.comm import notebook_path, page
+from zkp_nb.parties.in_notebook.marks.frames import frame_files, save_variables
 from zkp_nb.proving.project import project_folder
 from zkp_nb.util.connection import Connection
 

@@ -13,9 +13,9 @@ from typing import Any, Final
 from zkp_nb.compiler.source.document import Document, read_document
 from zkp_nb.errors import ZkpError
 from zkp_nb.methods.marks.mark import Mark
-from zkp_nb.notebook.marks.author_output import AuthorOutput
-from zkp_nb.notebook.marks.comm import page
-from zkp_nb.notebook.marks.table import tabulate_marks
+from zkp_nb.parties.in_notebook.marks.author_output import AuthorOutput
+from zkp_nb.parties.in_notebook.marks.comm import page
+from zkp_nb.parties.in_notebook.marks.table import tabulate_marks
 from zkp_nb.util.text import printable
 from zkp_nb.views.cards import quiet
 from zkp_nb.views.markup import Element, element, prose

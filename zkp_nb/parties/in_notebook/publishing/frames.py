@@ -17,10 +17,10 @@ from zkp_nb.formats.receipt import SUFFIX
 from zkp_nb.methods.evaluation.output_files import files_of
 from zkp_nb.methods.proving.publishing import publish_file
 from zkp_nb.notebook import session
-from zkp_nb.notebook.publishing.code import WholeCode
-from zkp_nb.notebook.publishing.plain_files import prove_file
-from zkp_nb.notebook.publishing.plain_run import CURRENT_RUN
-from zkp_nb.notebook.publishing.tables import WrittenTable
+from zkp_nb.parties.in_notebook.publishing.code import WholeCode
+from zkp_nb.parties.in_notebook.publishing.plain_files import prove_file
+from zkp_nb.parties.in_notebook.publishing.plain_run import CURRENT_RUN
+from zkp_nb.parties.in_notebook.publishing.tables import WrittenTable
 from zkp_nb.progress import progress_bar
 from zkp_nb.receipt import Receipt
 from zkp_nb.table.frames import as_frame, is_pandas

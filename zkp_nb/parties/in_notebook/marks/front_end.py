@@ -7,7 +7,7 @@ from pathlib import Path
 from typing import Any, NamedTuple
 
 from zkp_nb.errors import ZkpError
-from zkp_nb.notebook.marks import colab
+from zkp_nb.parties.in_notebook.marks import colab
 from zkp_nb.util.modules import imported
 
 

@@ -11,7 +11,7 @@ from typing import Final
 from zkp_nb.formats.output_rules.rule import AnyOutputRule, OutputRule, OutputRuleError
 from zkp_nb.methods.proving.publishing import OutputTable
 from zkp_nb.notebook import session
-from zkp_nb.notebook.publishing.exact_values import prefer_exact_values
+from zkp_nb.parties.in_notebook.publishing.exact_values import prefer_exact_values
 from zkp_nb.proving.project import Project
 from zkp_nb.proving.project.outputs import OutputStep
 

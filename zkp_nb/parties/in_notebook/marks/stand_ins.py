@@ -6,10 +6,10 @@ from importlib.util import find_spec
 from typing import Any, Final
 
 from zkp_nb.errors import ZkpError
-from zkp_nb.notebook.marks.author_output import AuthorOutput
-from zkp_nb.notebook.marks.between_cells import run_between_cells
-from zkp_nb.notebook.marks.comm import page
-from zkp_nb.notebook.marks.front_end import find_notebook
+from zkp_nb.parties.in_notebook.marks.author_output import AuthorOutput
+from zkp_nb.parties.in_notebook.marks.between_cells import run_between_cells
+from zkp_nb.parties.in_notebook.marks.comm import page
+from zkp_nb.parties.in_notebook.marks.front_end import find_notebook
 
 _NO_EXTENSION: Final = "This Jupyter server lacks the zkp_nb extension."
 _NO_WIDGETS: Final = (
@@ -36,12 +36,12 @@ def _stand_in(shell: Any, command: str, output: AuthorOutput) -> None:
         output.show(f"{_NO_EXTENSION} {error}")
         return
     if role == "marks":
-        from zkp_nb.notebook.marks.saved_marks import SavedMarks
+        from zkp_nb.parties.in_notebook.marks.saved_marks import SavedMarks
 
         page.stand_ins[role] = marks = SavedMarks(path, output)
         marks.start()
     elif find_spec("ipywidgets"):
-        from zkp_nb.notebook.marks.widget_dialog import WidgetDialog
+        from zkp_nb.parties.in_notebook.marks.widget_dialog import WidgetDialog
 
         page.stand_ins[role] = WidgetDialog(shell, path, output, _NO_WIDGETS)
     else:

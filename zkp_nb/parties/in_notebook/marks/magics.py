@@ -12,11 +12,11 @@ from IPython.core.magic_arguments import argument, magic_arguments
 
 from zkp_nb.errors import ZkpError
 from zkp_nb.notebook.code.claimtext import read_arguments, unquoted
-from zkp_nb.notebook.marks.front_end import find_notebook, may_have_extension
-from zkp_nb.notebook.marks.stand_ins import command_page
+from zkp_nb.parties.in_notebook.marks.front_end import find_notebook, may_have_extension
+from zkp_nb.parties.in_notebook.marks.stand_ins import command_page
 
 if TYPE_CHECKING:
-    from zkp_nb.notebook.marks.table import MarksTable
+    from zkp_nb.parties.in_notebook.marks.table import MarksTable
 
 
 _NOTICES: Final = {
@@ -79,7 +79,7 @@ def zkp_marks(magics: _Magics, line: str) -> MarksTable | None:
         # The line stays in the notebook, so it must not stop nbconvert or papermill.
         print(f"No marks are shown. {error}")
         return None
-    from zkp_nb.notebook.marks.table import mark_saved_notebook
+    from zkp_nb.parties.in_notebook.marks.table import mark_saved_notebook
 
     marks = mark_saved_notebook(
         notebook, given.public, given.person, is_running=not given.notebook, quiet=given.quiet
@@ -132,6 +132,6 @@ def zkp_publish(magics: _Magics, line: str) -> None:
     if may_have_extension(magics._shell) and not any(value or value == "" for value in vars(given).values()):
         command_page(magics._shell, "publish", _NOTICES["publish"])
         return
-    from zkp_nb.notebook.marks.text_dialog import publish_saved_notebook
+    from zkp_nb.parties.in_notebook.marks.text_dialog import publish_saved_notebook
 
     publish_saved_notebook(magics._shell, given)

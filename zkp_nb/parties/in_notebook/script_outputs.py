@@ -18,16 +18,16 @@ from zkp_nb.methods.proving.publishing import PublishedFile, publish_file
 from zkp_nb.methods.proving.sources import MethodSources, adopted_frames
 from zkp_nb.methods.running.sorting import stable_sorts
 from zkp_nb.notebook import session
-from zkp_nb.notebook.publishing.code import WholeCode
-from zkp_nb.notebook.publishing.compiled import CompiledScript
-from zkp_nb.notebook.publishing.plain_files import prove_file
-from zkp_nb.notebook.publishing.plain_run import plain_run
-from zkp_nb.notebook.publishing.query import write_results
-from zkp_nb.notebook.publishing.tables import WrittenTable
 from zkp_nb.notebook.scripts.outputs import Input, Output, published_receipt, saved_steps
 from zkp_nb.notebook.scripts.recording import Followed, Note, Ran, follow, receipt_place
 from zkp_nb.notebook.scripts.running import INTERRUPTED, run_script
 from zkp_nb.notebook.tracking.versions import copy_of
+from zkp_nb.parties.in_notebook.publishing.code import WholeCode
+from zkp_nb.parties.in_notebook.publishing.compiled import CompiledScript
+from zkp_nb.parties.in_notebook.publishing.plain_files import prove_file
+from zkp_nb.parties.in_notebook.publishing.plain_run import plain_run
+from zkp_nb.parties.in_notebook.publishing.query import write_results
+from zkp_nb.parties.in_notebook.publishing.tables import WrittenTable
 from zkp_nb.progress import Progress, progress_bar
 from zkp_nb.proving.disclosure.merging import merged_disclosure
 from zkp_nb.receipt import Receipt

@@ -1,0 +1,1 @@
+"""Methods and stories inside a notebook or a script: marks, publishing, and the files that JupyterLab shows."""
