@@ -16,7 +16,7 @@ from tempfile import TemporaryDirectory
 
 import pandas as pd
 
-from zkp_nb.compiler.source.script import Script, ShownOptions
+from zkp_nb.frontends.python.script import Script, ShownOptions
 from zkp_nb.methods.checks.review import review_method
 from zkp_nb.methods.making.scripts import make_method
 

@@ -13,7 +13,7 @@ from collections import Counter
 from pathlib import Path
 
 from zkp_nb.compiler import compile_script
-from zkp_nb.compiler.source.script import Script, ShownOptions
+from zkp_nb.frontends.python.script import Script, ShownOptions
 from zkp_nb.methods.assembly.assembling import ScriptRefused
 from zkp_nb.methods.making.draft import MakingOptions
 from zkp_nb.methods.making.purposes import AGREEMENT, without_self_check

@@ -17,9 +17,9 @@ from importlib.resources import files
 from pathlib import Path
 from tempfile import TemporaryDirectory
 
-from zkp_nb.compiler.source.script import Script
 from zkp_nb.formats.methods.template import Template
 from zkp_nb.formats.plan.sharing import to_shared
+from zkp_nb.frontends.python.script import Script
 from zkp_nb.methods.assembly.assembling import assemble_method
 from zkp_nb.methods.making.scripts import compilation_of
 from zkp_nb.methods.making.written import problem_lines

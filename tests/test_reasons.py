@@ -8,8 +8,8 @@ import pandas as pd
 import pytest
 
 from zkp_nb.cli.step_output import _merge_comparisons
-from zkp_nb.compiler.source.script import Script, ShownOptions
 from zkp_nb.errors import ZkpError
+from zkp_nb.frontends.python.script import Script, ShownOptions
 from zkp_nb.methods.assembly.selection import ShownSelection
 from zkp_nb.methods.checks.report import CheckReport, Outcome
 from zkp_nb.methods.making.scripts import compilation_of

@@ -24,11 +24,11 @@ from tests.methods.running import JOBS
 from tests.methods.standard.jobs import EU, NYC, UK, standard_method
 from tests.methods.test_rule import COUNTS, GAPS, LARGE, OVERALL, TABLE_1, TOTAL
 from tests.safe_outputs.test_rule_forgeries import SAFE, SCHEMAS
-from zkp_nb.compiler.source.script import Script
 from zkp_nb.formats.methods.document import Method, MethodSource
 from zkp_nb.formats.methods.template import Template
 from zkp_nb.formats.output_rules.rule import OutputRule
 from zkp_nb.formats.plan.operators import names_of
+from zkp_nb.frontends.python.script import Script
 from zkp_nb.frontends.sql import plan_of
 from zkp_nb.methods.making.scripts import make_method
 

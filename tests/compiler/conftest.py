@@ -8,7 +8,7 @@ import numpy as np
 import pandas as pd
 import pytest
 
-from zkp_nb.compiler.source.script import Script
+from zkp_nb.frontends.python.script import Script
 from zkp_nb.methods.evaluation.comparison import compare_table
 from zkp_nb.methods.making.scripts import make_method
 from zkp_nb.methods.running.capture import Capture

@@ -7,9 +7,9 @@ import pandas as pd
 import pytest
 
 from tests.compiler.conftest import DUMMY
-from zkp_nb.compiler.source.script import Script
 from zkp_nb.errors import MethodError
 from zkp_nb.formats.plan import character_sets
+from zkp_nb.frontends.python.script import Script
 from zkp_nb.methods.evaluation.comparison import compare_table
 from zkp_nb.methods.making.scripts import make_method
 from zkp_nb.proving.evaluation.plans import bind_frames

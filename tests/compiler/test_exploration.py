@@ -7,8 +7,8 @@ import pandas as pd
 import pytest
 
 from tests.compiler.conftest import DUMMY
-from zkp_nb.compiler.source.script import Script, ShownOptions
 from zkp_nb.errors import MethodError
+from zkp_nb.frontends.python.script import Script, ShownOptions
 from zkp_nb.methods.evaluation.comparison import compare
 from zkp_nb.methods.making.scripts import make_method
 from zkp_nb.proving.evaluation.plans import evaluate

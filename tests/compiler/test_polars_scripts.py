@@ -7,7 +7,7 @@ import polars as pl
 import pytest
 
 from zkp_nb.compiler import compile_script
-from zkp_nb.compiler.source.script import Script
+from zkp_nb.frontends.python.script import Script
 from zkp_nb.methods.evaluation.comparison import compare
 from zkp_nb.proving.evaluation.plans import ConditionFailed, evaluate
 

@@ -5,8 +5,8 @@ import pytest
 
 from tests.compiler.conftest import DUMMY
 from tests.compiler.test_dummy_facts import POLARS, hand_over
-from zkp_nb.compiler.source.script import Script
 from zkp_nb.errors import MethodError
+from zkp_nb.frontends.python.script import Script
 from zkp_nb.methods.evaluation.comparison import compare_table
 from zkp_nb.methods.making.scripts import make_method
 from zkp_nb.proving.evaluation.plans import ConditionFailed, bind_frames, evaluate

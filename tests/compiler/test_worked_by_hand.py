@@ -7,8 +7,8 @@ import pandas as pd
 import pytest
 
 from tests.compiler.conftest import DUMMY, HEAD
-from zkp_nb.compiler.source.script import Script
 from zkp_nb.errors import MethodError
+from zkp_nb.frontends.python.script import Script
 from zkp_nb.methods.making.scripts import make_method
 
 SCIPY = "from scipy import stats\n"

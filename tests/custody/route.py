@@ -7,7 +7,7 @@ from contextlib import chdir, closing
 import pandas as pd
 
 import zkp_nb as zkp
-from zkp_nb.compiler.source.script import Script
+from zkp_nb.frontends.python.script import Script
 from zkp_nb.ledger.keys import create_key
 from zkp_nb.methods.making.scripts import make_method
 from zkp_nb.methods.proving.sources import MethodSources, adopted_frames

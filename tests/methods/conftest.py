@@ -8,7 +8,7 @@ import pytest
 
 from tests.notebook.conftest import notebook  # noqa: F401
 from zkp_nb import Project
-from zkp_nb.compiler.source.script import Script
+from zkp_nb.frontends.python.script import Script
 from zkp_nb.methods.making.scripts import make_method
 from zkp_nb.proving.disclosure.written import Written
 from zkp_nb.proving.planner.fitting import Planned

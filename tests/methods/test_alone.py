@@ -13,8 +13,8 @@ from tests.custody.conftest import sign
 from tests.methods.conftest import staff_table
 from tests.methods.running import LENIENT, zkp_in
 from zkp_nb.circuits.plans import circuit
-from zkp_nb.compiler.source.script import Script
 from zkp_nb.formats.methods.document import Method, MethodSource
+from zkp_nb.frontends.python.script import Script
 from zkp_nb.methods.making.scripts import ScriptRefused, make_method
 from zkp_nb.notebook import session
 from zkp_nb.parties.in_notebook.script_runs import run

@@ -8,7 +8,7 @@ import pandas as pd
 import psutil
 import pytest
 
-from zkp_nb.compiler.source.script import Location, Script
+from zkp_nb.frontends.python.script import Location, Script
 from zkp_nb.methods.running.checkpoints import MAX_CHECKPOINTS
 from zkp_nb.methods.running.runs import Request, Worker
 from zkp_nb.methods.running.shown_records import ShownRequest

@@ -12,10 +12,10 @@ import pytest
 import zkp_nb as zkp
 from tests.methods.conftest import staff_table
 from tests.methods.running import LENIENT, zkp_in
-from zkp_nb.compiler.source.script import Script
 from zkp_nb.errors import MethodError, ZkpError
 from zkp_nb.formats.methods.document import Method
 from zkp_nb.formats.methods.files import FileTable, OutputFile
+from zkp_nb.frontends.python.script import Script
 from zkp_nb.methods.evaluation.comparison import compare
 from zkp_nb.methods.evaluation.output_files import path_in, write_output_file
 from zkp_nb.methods.evaluation.published import published_rows

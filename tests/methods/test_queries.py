@@ -7,8 +7,8 @@ import pytest
 
 import zkp_nb as zkp
 from tests.methods.running import LENIENT, zkp_in
-from zkp_nb.compiler.source.script import Script
 from zkp_nb.compiler.sql.queries import compile_queries, run_queries
+from zkp_nb.frontends.python.script import Script
 from zkp_nb.methods.evaluation.comparison import compare
 from zkp_nb.methods.making.scripts import make_method
 from zkp_nb.proving.evaluation.plans import ConditionFailed, evaluate

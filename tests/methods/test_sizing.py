@@ -10,8 +10,8 @@ import zkp_nb as zkp
 from tests.parties.conftest import party
 from zkp_nb.circuits.plans.circuit import Circuit
 from zkp_nb.cli.step_output import agreed_method_lines
-from zkp_nb.compiler.source.script import Script, ShownOptions
 from zkp_nb.formats.plan.operators import Scan
+from zkp_nb.frontends.python.script import Script, ShownOptions
 from zkp_nb.methods.checks.sizing.estimate import OutputSize
 from zkp_nb.methods.checks.sizing.growth import grown_tables
 from zkp_nb.methods.checks.sizing.setup import (

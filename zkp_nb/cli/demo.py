@@ -24,11 +24,11 @@ import click
 import zkp_nb as zkp
 from zkp_nb.cli.demo_trail import STEPS, TRAIL, save_cleaned_trail, write_forged_trail
 from zkp_nb.cli.output import say
-from zkp_nb.compiler.source.script import ShownOptions
 from zkp_nb.errors import ZkpError
 from zkp_nb.formats.bundles import MANIFEST, SEAL, write_bundle
 from zkp_nb.formats.receipt import ReceiptFile
 from zkp_nb.formats.seals import seal_of
+from zkp_nb.frontends.python.script import ShownOptions
 from zkp_nb.ledger.keys import required_signer
 from zkp_nb.parties.publication.preparing import prepare
 from zkp_nb.parties.publication.publishing import publish

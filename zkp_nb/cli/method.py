@@ -113,8 +113,8 @@ def make(
     """
     # Imported here, like the libraries of every command, so that `zkp --help` stays quick.
     from zkp_nb.cli.step_output import agreed_method_lines
-    from zkp_nb.compiler.source.script import Script, ShownOptions
     from zkp_nb.formats.methods.document import SUFFIX, output_name, parse_custodian
+    from zkp_nb.frontends.python.script import Script, ShownOptions
     from zkp_nb.methods.making.scripts import make_method
     from zkp_nb.progress import progress_bar
 

@@ -25,8 +25,8 @@ def check(path: Path, script: str, arguments: Sequence[str], module: bool, quiet
     Its tables go to a scratch folder. A difference shows cells of the dummy data. Options go before METHOD.
     """
     # Imported here, like the libraries of every command, so that `zkp --help` stays quick.
-    from zkp_nb.compiler.source.script import Script, ShownOptions
     from zkp_nb.formats.methods.document import Method
+    from zkp_nb.frontends.python.script import Script, ShownOptions
     from zkp_nb.methods.assembly.public_files import with_public_files_of
     from zkp_nb.methods.checks.self_check import check_method
     from zkp_nb.methods.making.scripts import compilation_of

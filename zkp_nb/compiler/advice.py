@@ -7,7 +7,7 @@ from dataclasses import replace
 from typing import Final
 
 from zkp_nb.compiler.compilation import Problem
-from zkp_nb.compiler.source.script import Script
+from zkp_nb.frontends.python.script import Script
 from zkp_nb.util.reason_kinds import ReasonCode
 from zkp_nb.util.reasons import Reason, as_reason
 

@@ -14,7 +14,7 @@ from threading import Event
 from typing import Final, TypeVar
 
 from zkp_nb.compiler.compilation import Problem
-from zkp_nb.compiler.source.script import Location
+from zkp_nb.frontends.python.script import Location
 from zkp_nb.util.interruption import OutOfTime, Watchdog
 
 MAX_WORK: Final = 15_000_000

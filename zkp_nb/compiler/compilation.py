@@ -8,11 +8,11 @@ from pathlib import Path
 from typing import Literal, NamedTuple, TypeAlias
 
 from zkp_nb.compiler.conventions.cut_points import CutPoint
-from zkp_nb.compiler.source.script import Location
 from zkp_nb.formats.methods.files import OutputFile
 from zkp_nb.formats.methods.notebook import Kind, ShownResult
 from zkp_nb.formats.methods.reading import SourceReading
 from zkp_nb.formats.methods.template import Template
+from zkp_nb.frontends.python.script import Location
 from zkp_nb.table.recorded.libraries import Frame
 
 OMITTED_LINE = "(a line that is not confirmed)"

@@ -6,7 +6,6 @@ from collections.abc import Iterable
 from typing import Final
 
 from zkp_nb.compiler.objects.values import Value
-from zkp_nb.compiler.source.script import Location
 from zkp_nb.compiler.table_names import Origin, ScriptTables
 from zkp_nb.formats.documents import is_printable
 from zkp_nb.formats.methods.steps import step_numbers
@@ -15,6 +14,7 @@ from zkp_nb.formats.plan import operators as op
 from zkp_nb.formats.plan.expressions import Call, Column, Expr, Opaque, walk
 from zkp_nb.frontends.categories import PLACEHOLDER
 from zkp_nb.frontends.pandas.cols import Col
+from zkp_nb.frontends.python.script import Location
 from zkp_nb.frontends.relations import deferred
 from zkp_nb.frontends.relations.rows import Rows
 from zkp_nb.frontends.symbolic import Symbolic

@@ -9,9 +9,9 @@ from pathlib import Path
 from zkp_nb.compiler.compilation import CompiledResult, Problem
 from zkp_nb.compiler.outputs import Draft
 from zkp_nb.compiler.session import Session
-from zkp_nb.compiler.source.script import Location
 from zkp_nb.formats.plan import operators as op
 from zkp_nb.frontends.categories import Spread
+from zkp_nb.frontends.python.script import Location
 
 
 @dataclass(frozen=True)

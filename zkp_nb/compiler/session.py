@@ -17,11 +17,11 @@ from zkp_nb.compiler.compilation import Problem, ProblemCode
 from zkp_nb.compiler.control_flow.guards import Guard, Test, negate
 from zkp_nb.compiler.objects.values import HOOKS, Foreign, Value
 from zkp_nb.compiler.schema.headers import HeaderWatch
-from zkp_nb.compiler.source.script import Location, Script
 from zkp_nb.formats.plan import operators as op
 from zkp_nb.formats.plan.expressions import TRUE, Call, Expr
 from zkp_nb.frontends.pandas import cols as c
 from zkp_nb.frontends.pandas.cols import Col
+from zkp_nb.frontends.python.script import Location, Script
 from zkp_nb.frontends.relations.rows import FALSE
 from zkp_nb.frontends.symbolic import TypeUses, Unknown
 from zkp_nb.proving.planner.rewriting import Pruning

@@ -12,9 +12,9 @@ from zkp_nb.compiler.compilation import Problem
 from zkp_nb.compiler.control_flow.guards import Guard
 from zkp_nb.compiler.notes import Origins
 from zkp_nb.compiler.objects.values import Value
-from zkp_nb.compiler.source.script import Location, SourceText
 from zkp_nb.formats.plan.expressions import Expr
 from zkp_nb.formats.plan.operators import Project
+from zkp_nb.frontends.python.script import Location, SourceText
 
 if TYPE_CHECKING:
     from zkp_nb.compiler.control_flow.flow import Join

@@ -10,10 +10,10 @@ from collections.abc import Hashable, Sequence
 from functools import cached_property
 from typing import NamedTuple
 
-from zkp_nb.compiler.source.script import Location
 from zkp_nb.formats.plan import operators as op
 from zkp_nb.formats.plan.conditions import has_one_row
 from zkp_nb.formats.plan.expressions import Expr, columns_of
+from zkp_nb.frontends.python.script import Location
 from zkp_nb.frontends.relations.deferred import Base, Groups, RowSet, Top, Where
 from zkp_nb.proving.planner.rewriting import column_names
 

@@ -8,12 +8,12 @@ from dataclasses import dataclass, field
 from pathlib import Path
 from tempfile import TemporaryDirectory
 
-from zkp_nb.compiler.source.script import ShownOptions
 from zkp_nb.errors import MethodError, ZkpError
 from zkp_nb.formats.bundles import METHOD, bundle_kind, bundle_path, write_bundle
 from zkp_nb.formats.methods.document import SUFFIX, AnyMethod, Method, file_stem, output_name
 from zkp_nb.formats.methods.questions import SUFFIX as QUESTION
 from zkp_nb.formats.output_rules.rule import AnyOutputRule
+from zkp_nb.frontends.python.script import ShownOptions
 from zkp_nb.ledger.keys import required_signer
 from zkp_nb.methods.assembly.row_counts import with_agreed_row_counts
 from zkp_nb.methods.checks.sizing.setup import fits_narrow_setup, setup_size, source_capacity

@@ -7,9 +7,9 @@ from os import PathLike
 from pathlib import Path
 from typing import Final
 
-from zkp_nb.compiler.source.script import Script, read_source
 from zkp_nb.errors import MethodError
 from zkp_nb.formats.methods.document import Method
+from zkp_nb.frontends.python.script import Script, read_source
 from zkp_nb.methods.checks.example import Excerpt, worked_example
 from zkp_nb.proving.evaluation.cells import Cell
 from zkp_nb.proving.evaluation.plans import Tables

@@ -7,9 +7,9 @@ from collections.abc import Mapping, Sequence
 from pathlib import Path
 from typing import TypeAlias
 
-from zkp_nb.compiler.source.script import Script, ShownOptions
 from zkp_nb.formats.methods.document import Method, file_stem, parse_custodian
 from zkp_nb.formats.output_rules.rule import AnyOutputRule
+from zkp_nb.frontends.python.script import Script, ShownOptions
 from zkp_nb.methods.making import scripts as making
 from zkp_nb.parties.in_notebook.cell_script import notebook_title, write_cells
 from zkp_nb.parties.keyword_advice import advising_keywords, with_keywords

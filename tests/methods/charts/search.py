@@ -17,8 +17,8 @@ import pandas as pd
 from tests.methods.charts.calls import PRELUDE, draw_call, staff
 from tests.methods.shown.notebooks import write_notebook
 from zkp_nb.compiler import compile_script
-from zkp_nb.compiler.source.script import Script, ShownOptions
 from zkp_nb.errors import ZkpError
+from zkp_nb.frontends.python.script import Script, ShownOptions
 from zkp_nb.methods.checks.self_check.shown import ShownFrames, ShownResults
 from zkp_nb.methods.checks.self_check.shown_frames import NotComparable, ShownDifferently
 from zkp_nb.methods.evaluation.outputs import Evaluation

@@ -8,7 +8,7 @@ import pytest
 
 import zkp_nb as zkp
 from tests.methods.shown.notebooks import make, staff, statuses, write_notebook
-from zkp_nb.compiler.source.script import Script
+from zkp_nb.frontends.python.script import Script
 from zkp_nb.methods.checks.review.reviewing import review_method
 from zkp_nb.methods.checks.self_check import check_method
 from zkp_nb.methods.evaluation.bin_edges import bin_errors

@@ -11,7 +11,7 @@ import pytest
 
 from tests.frontends.following import Followed
 from zkp_nb.compiler.passes import compile_script
-from zkp_nb.compiler.source.script import Script
+from zkp_nb.frontends.python.script import Script
 from zkp_nb.methods.evaluation.comparison import compare
 from zkp_nb.proving.evaluation.plans import ConditionFailed, evaluate
 

@@ -20,8 +20,8 @@ import pandas as pd
 from tests.methods.generated.generator import draw_dummy, draw_script, draw_table
 from tests.methods.generated.structure import vary_tables
 from zkp_nb.compiler import compile_script
-from zkp_nb.compiler.source.script import Location, Script
 from zkp_nb.errors import ZkpError
+from zkp_nb.frontends.python.script import Location, Script
 from zkp_nb.methods.assembly.assembling import assemble_method
 from zkp_nb.methods.evaluation.comparison import compare_table
 from zkp_nb.methods.evaluation.frames import select_columns

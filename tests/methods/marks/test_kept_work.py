@@ -8,7 +8,7 @@ import nbformat
 import pytest
 
 from tests.methods.marks.authoring import READ, run_notebook, staff_table
-from zkp_nb.compiler.source.script import ShownOptions
+from zkp_nb.frontends.python.script import ShownOptions
 from zkp_nb.methods.marks.kept_work import KeptWork
 from zkp_nb.methods.marks.marking import Editing, mark_notebook
 from zkp_nb.methods.running.runs import Worker

@@ -9,8 +9,8 @@ import pandas as pd
 import pytest
 
 from tests.methods.marks.authoring import READ, edit_cells, run_notebook, staff_table
-from zkp_nb.compiler.source.script import ShownOptions
 from zkp_nb.errors import ZkpError
+from zkp_nb.frontends.python.script import ShownOptions
 from zkp_nb.methods.marks.marking import Editing, mark_notebook
 from zkp_nb.methods.running.runs import Worker
 

@@ -12,7 +12,7 @@ import pytest
 from tests.methods.marks.authoring import READ, edit_cells, run_notebook, staff_table
 from tests.parties.conftest import members_of, party
 from zkp_nb import cli
-from zkp_nb.compiler.source.document import Cell, Document
+from zkp_nb.frontends.python.document import Cell, Document
 from zkp_nb.methods.marks.hidden_content import without_hidden_content
 from zkp_nb.methods.marks.magics import as_ipython_reads
 from zkp_nb.methods.marks.marking import Editing, mark_notebook

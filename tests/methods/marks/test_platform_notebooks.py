@@ -6,7 +6,7 @@ from contextlib import closing
 import pytest
 
 from tests.methods.marks.authoring import READ, run_notebook, staff_table
-from zkp_nb.compiler.source.script import Script
+from zkp_nb.frontends.python.script import Script
 from zkp_nb.methods.marks.marking import mark_notebook
 from zkp_nb.methods.running.runs import Request, Worker
 

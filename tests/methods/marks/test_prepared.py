@@ -10,7 +10,7 @@ import pandas as pd
 import pytest
 
 from tests.methods.marks.authoring import READ, edit_cells, run_notebook, staff_table
-from zkp_nb.compiler.source.script import ShownOptions
+from zkp_nb.frontends.python.script import ShownOptions
 from zkp_nb.methods.marks import purposes
 from zkp_nb.methods.marks.marking import Editing, mark_notebook
 

@@ -5,7 +5,7 @@ import json
 import numpy as np
 import pandas as pd
 
-from zkp_nb.compiler.source.script import Script, ShownOptions
+from zkp_nb.frontends.python.script import Script, ShownOptions
 from zkp_nb.methods.evaluation.published import published_rows
 from zkp_nb.methods.making.scripts import make_method
 from zkp_nb.proving.bound_table import uncommitted

@@ -8,10 +8,10 @@ import pytest
 from pydantic import ValidationError
 
 from tests.methods.shown.notebooks import cell_texts, make, published_for, staff, statuses, write_notebook
-from zkp_nb.compiler.source.script import Script, ShownOptions
 from zkp_nb.errors import MethodError
 from zkp_nb.formats.methods.document import Method
 from zkp_nb.formats.methods.notebook import ValuePart
+from zkp_nb.frontends.python.script import Script, ShownOptions
 from zkp_nb.methods.checks.self_check import check_method, search
 from zkp_nb.methods.making.scripts import compilation_of, make_method
 from zkp_nb.proving.evaluation.plans import ConditionFailed

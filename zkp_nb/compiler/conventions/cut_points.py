@@ -7,7 +7,7 @@ from collections.abc import Container, Mapping
 from pathlib import Path
 from typing import Final, NamedTuple
 
-from zkp_nb.compiler.source.script import Location
+from zkp_nb.frontends.python.script import Location
 
 CUT: Final = "__zkp_cut__"
 """The built-in function through which marked code passes the value of an expression, with the number of its site."""

@@ -5,7 +5,7 @@ from __future__ import annotations
 import ast
 from typing import Final
 
-from zkp_nb.compiler.source.script import SourceText
+from zkp_nb.frontends.python.script import SourceText
 
 MARKS: Final = "__zkp_marks__"
 """The built-in name of the object that marked code calls."""

@@ -13,12 +13,12 @@ import pandas as pd
 
 from zkp_nb.compiler.compilation import Compilation, CompiledOutput, PreparedFile, Problem, SourceFile
 from zkp_nb.compiler.objects.values import Value, parts_of
-from zkp_nb.compiler.source.script import Location, Script
 from zkp_nb.errors import TableError, ZkpError
 from zkp_nb.formats.methods.document import type_family
 from zkp_nb.formats.methods.reading import SourceReading
 from zkp_nb.formats.plan import operators as op
 from zkp_nb.formats.plan.expressions import Literal, Unsupported
+from zkp_nb.frontends.python.script import Location, Script
 from zkp_nb.frontends.relations.rows import Rows
 from zkp_nb.frontends.symbolic import Source
 from zkp_nb.proving.evaluation.cells import Cell

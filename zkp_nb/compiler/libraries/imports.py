@@ -20,7 +20,7 @@ from zkp_nb.compiler.libraries.modules import Module
 from zkp_nb.compiler.objects.values import Value
 from zkp_nb.compiler.rewriting.rewrite_statements import rewrite_module
 from zkp_nb.compiler.session import Stop, current
-from zkp_nb.compiler.source.script import SourceText, read_source
+from zkp_nb.frontends.python.script import SourceText, read_source
 from zkp_nb.util.installed import is_installed
 
 

@@ -26,9 +26,9 @@ from zkp_nb.compiler.prepared.plain_values import LastChange, Preparation
 from zkp_nb.compiler.prepared.tables import Anchor, columns_to_store, stand_in_for, with_public_labels
 from zkp_nb.compiler.prepared.unknown_parts import AnyTable, cols_of, labels_of, reach_of
 from zkp_nb.compiler.session import current
-from zkp_nb.compiler.source.script import Location, SourceText
 from zkp_nb.frontends.pandas.cols import Col
 from zkp_nb.frontends.python.libraries import stand_in
+from zkp_nb.frontends.python.script import Location, SourceText
 from zkp_nb.frontends.relations.rows import Rows
 from zkp_nb.frontends.symbolic import Unknown
 from zkp_nb.util.interruption import uninterruptible

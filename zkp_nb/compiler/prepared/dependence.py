@@ -13,8 +13,8 @@ from collections.abc import Iterable, Mapping, Sequence
 from pathlib import Path
 
 from zkp_nb.compiler.prepared.origins import Names
-from zkp_nb.compiler.source.script import Location
 from zkp_nb.compiler.state import Failure
+from zkp_nb.frontends.python.script import Location
 
 
 class Dependence:

@@ -17,9 +17,9 @@ from zkp_nb.compiler.control_flow import heap
 from zkp_nb.compiler.objects.values import Bound, Choice, Foreign, Value, parts_of
 from zkp_nb.compiler.prepared.unknown_parts import AnyTable
 from zkp_nb.compiler.session import current
-from zkp_nb.compiler.source.script import Location
 from zkp_nb.frontends.pandas.scalars import Row, Scalar
 from zkp_nb.frontends.pandas.table import Table
+from zkp_nb.frontends.python.script import Location
 from zkp_nb.frontends.relations.deferred import Groups, RowSet
 from zkp_nb.frontends.symbolic import Symbolic
 

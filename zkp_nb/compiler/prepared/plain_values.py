@@ -9,7 +9,7 @@ from typing import NamedTuple
 
 from zkp_nb.compiler.conventions.cut_points import CutPoint, RefusedStep, RowsRequest
 from zkp_nb.compiler.conventions.saved_rows import Cells
-from zkp_nb.compiler.source.script import Location
+from zkp_nb.frontends.python.script import Location
 
 
 class PlainValues(NamedTuple):

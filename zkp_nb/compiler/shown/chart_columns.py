@@ -11,8 +11,8 @@ from typing import Final
 from zkp_nb.compiler.objects.values import is_constant
 from zkp_nb.compiler.prepared.derivations import Step
 from zkp_nb.compiler.session import current
-from zkp_nb.compiler.source.script import Location
 from zkp_nb.frontends.pandas.frame import DataFrame
+from zkp_nb.frontends.python.script import Location
 
 _MAY_DRAW_LESS: Final = re.compile(
     r"(?i)range\w*['\"]?\s*[=:]|lim\b|domain|maxdepth|filter|view|transform|aggregate|visible"

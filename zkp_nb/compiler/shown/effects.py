@@ -23,11 +23,11 @@ from zkp_nb.compiler.libraries.modules import Module
 from zkp_nb.compiler.libraries.unknown_code import CHANGE_ARGUMENTS, MUTATORS
 from zkp_nb.compiler.objects.values import Foreign, Many, Value, parts_of
 from zkp_nb.compiler.prepared.origins import names_in
-from zkp_nb.compiler.source.script import SourceText
 from zkp_nb.frontends.pandas.table import Table
 from zkp_nb.frontends.pandas.values import Values
 from zkp_nb.frontends.polars.table import Table as PolarsTable
 from zkp_nb.frontends.python.files import called_name
+from zkp_nb.frontends.python.script import SourceText
 from zkp_nb.frontends.relations.drawing import Stream
 
 _UNBOUNDED_NODES: Final = (

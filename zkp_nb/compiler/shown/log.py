@@ -16,10 +16,10 @@ from zkp_nb.compiler.control_flow.guards import Guard
 from zkp_nb.compiler.objects.values import Loop
 from zkp_nb.compiler.prepared.derivations import Step
 from zkp_nb.compiler.session import current
-from zkp_nb.compiler.source.script import Location
 from zkp_nb.formats.methods.notebook import Kind, TablePart
 from zkp_nb.frontends.pandas.cols import Col
 from zkp_nb.frontends.pandas.frame import DataFrame
+from zkp_nb.frontends.python.script import Location
 from zkp_nb.frontends.symbolic import Unknown
 
 

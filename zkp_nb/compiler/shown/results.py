@@ -13,9 +13,9 @@ from zkp_nb.compiler.result_names import next_name
 from zkp_nb.compiler.session import current
 from zkp_nb.compiler.shown.input_tables import show_input_tables
 from zkp_nb.compiler.shown.log import LOG
-from zkp_nb.compiler.source.script import Location
 from zkp_nb.compiler.state import Failure
 from zkp_nb.formats.methods.notebook import ShownResult
+from zkp_nb.frontends.python.script import Location
 
 
 def draft_shown(wanted: Container[Path] | None = None) -> tuple[list[CompiledResult], dict[Path, Draft]]:

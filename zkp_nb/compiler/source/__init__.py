@@ -1,1 +1,1 @@
-"""Reads the text of a script or a notebook. It imports nothing else of the compiler."""
+"""Reads what a script says of its columns and of zkp_nb. It imports nothing else of the compiler."""

@@ -16,7 +16,6 @@ from sqlglot import exp
 from zkp_nb.circuits.naming import fence
 from zkp_nb.circuits.wording import listed
 from zkp_nb.compiler.compilation import Compilation, CompiledOutput, Problem, SourceFile
-from zkp_nb.compiler.source.script import Location, Script
 from zkp_nb.compiler.sql.query_headers import tables_with_seen_header
 from zkp_nb.errors import StatementError, ZkpError
 from zkp_nb.formats.methods.document import output_name, type_family
@@ -24,6 +23,7 @@ from zkp_nb.formats.methods.files import FileTable, OutputFile
 from zkp_nb.formats.methods.template import Template
 from zkp_nb.formats.plan import operators as op
 from zkp_nb.formats.plan.tie_breaks import with_tie_breaks
+from zkp_nb.frontends.python.script import Location, Script
 from zkp_nb.frontends.sql import plan_of
 from zkp_nb.frontends.sql.assumptions import (
     exactly_typed_columns,

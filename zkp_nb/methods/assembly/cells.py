@@ -7,10 +7,10 @@ from collections.abc import Sequence
 from typing import Final
 
 from zkp_nb.compiler.compilation import CompiledResult
-from zkp_nb.compiler.source.document import read_document
-from zkp_nb.compiler.source.script import Script, read_source
 from zkp_nb.errors import MethodError
 from zkp_nb.formats.methods.notebook import MAX_CELLS, MAX_TEXT, Notebook, NotebookCell
+from zkp_nb.frontends.python.document import read_document
+from zkp_nb.frontends.python.script import Script, read_source
 
 COMMENT: Final = re.compile(r"(?s)<!--.*?(-->|\Z)")
 REMOVED_INPUT_TAGS: Final = frozenset({"remove-cell", "remove-input"})

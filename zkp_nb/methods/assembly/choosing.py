@@ -11,10 +11,10 @@ from zkp_nb.circuits.wording import listed
 from zkp_nb.compiler import compile_script
 from zkp_nb.compiler.compilation import Compilation, CompiledOutput, Problem
 from zkp_nb.compiler.conventions.variables import variable_path
-from zkp_nb.compiler.source.script import Script
 from zkp_nb.errors import MethodError
 from zkp_nb.formats.methods.files import OutputFile
 from zkp_nb.formats.published import output_name
+from zkp_nb.frontends.python.script import Script
 from zkp_nb.util.files import path_from
 
 

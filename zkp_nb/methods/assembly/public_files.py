@@ -10,10 +10,10 @@ from pathlib import Path
 from typing import Final
 
 from zkp_nb.compiler.compilation import Compilation, Problem
-from zkp_nb.compiler.source.script import Script
 from zkp_nb.errors import MethodError, ZkpError
 from zkp_nb.formats.methods.document import Method
 from zkp_nb.formats.methods.public_files import MAX_PUBLIC_BYTES, PublicFile, check_public_files
+from zkp_nb.frontends.python.script import Script
 from zkp_nb.util.files import beginning, path_from
 
 _MAX_TRIALS: Final = 3

@@ -10,7 +10,7 @@ from typing import Final
 
 from zkp_nb.circuits.naming import fence
 from zkp_nb.circuits.wording import count_of, listed
-from zkp_nb.compiler.source.script import Location
+from zkp_nb.frontends.python.script import Location
 from zkp_nb.util.reasons import Reason, as_reason
 
 DUMMY: Final = "the dummy data"

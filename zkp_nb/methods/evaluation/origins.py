@@ -6,12 +6,12 @@ import re
 from collections.abc import Iterator
 
 from zkp_nb.circuits.wording import first_few, listed, quoted
-from zkp_nb.compiler.source.script import Location
 from zkp_nb.formats.methods.steps import step_numbers
 from zkp_nb.formats.methods.template import Template
 from zkp_nb.formats.plan import operators as op
 from zkp_nb.formats.plan.conditions import without_checks
 from zkp_nb.formats.plan.expressions import TRUE, Column, columns_of
+from zkp_nb.frontends.python.script import Location
 
 
 def describe_origin(template: Template, column: str | None) -> str:

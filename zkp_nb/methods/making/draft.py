@@ -7,9 +7,9 @@ from collections.abc import Mapping, Sequence
 from dataclasses import dataclass, field
 
 from zkp_nb.compiler.compilation import Compilation
-from zkp_nb.compiler.source.script import Script
 from zkp_nb.formats.methods.document import Method
 from zkp_nb.formats.output_rules.rule import OutputRule
+from zkp_nb.frontends.python.script import Script
 from zkp_nb.methods.checks.report import CheckReport
 from zkp_nb.methods.evaluation.outputs import Evaluation
 

@@ -15,7 +15,7 @@ from contextlib import suppress
 from dataclasses import dataclass, replace
 from typing import Generic, Protocol, TypeAlias, TypeVar
 
-from zkp_nb.compiler.source.script import FOR_ANY_DATA, Mode
+from zkp_nb.frontends.python.script import FOR_ANY_DATA, Mode
 from zkp_nb.methods.assembly.assembling import NoResultLeft
 from zkp_nb.methods.making.draft import Draft
 from zkp_nb.progress import Progress

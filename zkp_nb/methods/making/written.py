@@ -7,8 +7,8 @@ from dataclasses import replace
 
 from zkp_nb.circuits.wording import listed
 from zkp_nb.compiler.compilation import Compilation, CompiledOutput, Problem
-from zkp_nb.compiler.source.script import Script
 from zkp_nb.formats.methods.document import Method, output_name
+from zkp_nb.frontends.python.script import Script
 from zkp_nb.methods.assembly.assembling import MadeMethod, NoResultLeft, assemble_method, method_notes
 from zkp_nb.methods.assembly.choosing import Selection, variable_advice
 from zkp_nb.methods.assembly.output_rules import with_rule

@@ -8,10 +8,10 @@ from pathlib import Path
 
 from zkp_nb.circuits.naming import fence
 from zkp_nb.circuits.wording import count_of
-from zkp_nb.compiler.source.script import Script, ShownOptions
 from zkp_nb.errors import MethodError
 from zkp_nb.formats.methods.document import Method
 from zkp_nb.formats.methods.placeholders import NOTHING_CONFIRMED, is_empty_method, without_placeholders
+from zkp_nb.frontends.python.script import Script, ShownOptions
 from zkp_nb.methods.assembly.assembling import ScriptRefused
 from zkp_nb.methods.assembly.public_files import with_public_files_of
 from zkp_nb.methods.checks.self_check.shown import ShownResults

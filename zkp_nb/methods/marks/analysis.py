@@ -17,9 +17,9 @@ from pyarrow import parquet
 
 from zkp_nb.compiler.conventions.statement_marks import MARKS
 from zkp_nb.compiler.prepared.origins import names_in
-from zkp_nb.compiler.source.document import Cell, Document
-from zkp_nb.compiler.source.script import Mode, without_magics
 from zkp_nb.compiler.source.zkp_calls import PACKAGE, ZkpCalls
+from zkp_nb.frontends.python.document import Cell, Document
+from zkp_nb.frontends.python.script import Mode, without_magics
 from zkp_nb.methods.marks.magics import (
     as_ipython_reads,
     awaiting_statements,

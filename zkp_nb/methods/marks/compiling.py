@@ -11,7 +11,7 @@ from zkp_nb.compiler import compile_script
 from zkp_nb.compiler.compilation import Compilation
 from zkp_nb.compiler.conventions.cut_points import CutPoint
 from zkp_nb.compiler.prepared.plain_values import Preparation
-from zkp_nb.compiler.source.script import Script, read_source
+from zkp_nb.frontends.python.script import Script, read_source
 from zkp_nb.methods.marks.prepared import start_preparation
 from zkp_nb.methods.running.prefixes import stamp_named_files
 from zkp_nb.methods.running.runs import Worker

@@ -9,12 +9,12 @@ from typing import Final
 from zkp_nb.compiler.compilation import CompiledResult, ShownSite
 from zkp_nb.compiler.conventions.cut_points import CutPoint
 from zkp_nb.compiler.prepared.tables import HIDDEN_LABEL
-from zkp_nb.compiler.source.document import Document
-from zkp_nb.compiler.source.script import Script, _FinerColumn
 from zkp_nb.formats.methods.document import Method
 from zkp_nb.formats.methods.gaps import ABOUT_PEOPLE, LISTS_ROWS, NAMES_VALUES
 from zkp_nb.formats.methods.notebook import Status
 from zkp_nb.formats.plan import operators as op
+from zkp_nb.frontends.python.document import Document
+from zkp_nb.frontends.python.script import Script, _FinerColumn
 from zkp_nb.methods.assembly.cells import removed_cells
 from zkp_nb.methods.checks.rehearsal import CircuitSize
 from zkp_nb.methods.checks.report import CheckReport

@@ -9,11 +9,11 @@ from pathlib import Path
 
 from zkp_nb.compiler.compilation import CompiledResult, ShownSite
 from zkp_nb.compiler.result_names import next_name
-from zkp_nb.compiler.source.script import Location
 from zkp_nb.formats.methods.document import Method, output_name
 from zkp_nb.formats.methods.gaps import IS_INPUT_TABLE, UNSUPPORTED_CHART
 from zkp_nb.formats.methods.notebook import ShownResult
 from zkp_nb.formats.methods.public_files import PublicFile
+from zkp_nb.frontends.python.script import Location
 from zkp_nb.methods.assembly.assembling import method_notes
 from zkp_nb.methods.assembly.cells import notebook_of
 from zkp_nb.methods.assembly.public_files import require_public_files_read

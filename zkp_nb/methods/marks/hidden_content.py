@@ -5,7 +5,7 @@ from __future__ import annotations
 import re
 from typing import Final
 
-from zkp_nb.compiler.source.document import Cell, Document
+from zkp_nb.frontends.python.document import Cell, Document
 from zkp_nb.methods.marks.published_text import visible_markdown
 
 _TAGS_BY_OPTION: Final = {

@@ -7,8 +7,8 @@ from collections.abc import Iterator, Sequence
 from typing import Final
 
 from zkp_nb.compiler.compilation import CompiledResult
-from zkp_nb.compiler.source.document import Cell, DisplayData, Document, Output
 from zkp_nb.formats.methods.notebook import LAYOUT_COLUMNS, TablePart
+from zkp_nb.frontends.python.document import Cell, DisplayData, Document, Output
 from zkp_nb.methods.checks.self_check.charts.labels import text_of
 from zkp_nb.methods.evaluation.outputs import Evaluation
 from zkp_nb.methods.marks.own_content import is_kept

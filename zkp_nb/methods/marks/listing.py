@@ -13,9 +13,9 @@ from zkp_nb.circuits.wording import listed
 from zkp_nb.compiler.compilation import CompiledResult, PreparedFile, Problem
 from zkp_nb.compiler.conventions.statement_marks import MARKS
 from zkp_nb.compiler.shown.effects import parse_statements
-from zkp_nb.compiler.source.script import without_magics
 from zkp_nb.formats.methods.document import Method
 from zkp_nb.formats.published import output_name
+from zkp_nb.frontends.python.script import without_magics
 from zkp_nb.methods.marks.analysis import Analysis
 from zkp_nb.methods.marks.checks import PREPARED_ROWS
 from zkp_nb.methods.marks.draft import NotebookDraft

@@ -18,8 +18,8 @@ from pathlib import Path
 from typing import Final, NamedTuple
 
 from zkp_nb.compiler.conventions.statement_marks import MARKS
-from zkp_nb.compiler.source.script import read_source, without_magics
 from zkp_nb.errors import ZkpError
+from zkp_nb.frontends.python.script import read_source, without_magics
 
 _MAX_DEPTH: Final = 4
 """Of notebooks that run other notebooks."""

@@ -8,9 +8,9 @@ from dataclasses import replace
 from pathlib import Path
 from typing import TypeAlias
 
-from zkp_nb.compiler.source.document import read_document
-from zkp_nb.compiler.source.script import Script, ShownOptions
 from zkp_nb.formats.methods.document import output_name
+from zkp_nb.frontends.python.document import read_document
+from zkp_nb.frontends.python.script import Script, ShownOptions
 from zkp_nb.methods.assembly.public_files import read_public_files
 from zkp_nb.methods.making.draft import MakingOptions
 from zkp_nb.methods.making.pipeline import Purpose, make

@@ -10,13 +10,13 @@ from zkp_nb.circuits.naming import fence
 from zkp_nb.circuits.wording import listed
 from zkp_nb.compiler.compilation import Compilation, CompiledResult
 from zkp_nb.compiler.conventions.cut_points import RowsRequest
-from zkp_nb.compiler.source.document import Document, Output
-from zkp_nb.compiler.source.script import Script
 from zkp_nb.errors import ZkpError
 from zkp_nb.formats.methods.document import Method, output_name
 from zkp_nb.formats.methods.gaps import ABOUT_PEOPLE
 from zkp_nb.formats.methods.left_out import outputs_by_result
 from zkp_nb.formats.methods.notebook import ShownResult
+from zkp_nb.frontends.python.document import Document, Output
+from zkp_nb.frontends.python.script import Script
 from zkp_nb.methods.checks.review import Review
 from zkp_nb.methods.checks.self_check.charts.comparison import Sighting
 from zkp_nb.methods.checks.self_check.shown import ShownResults

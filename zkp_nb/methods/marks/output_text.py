@@ -8,7 +8,7 @@ from html.parser import HTMLParser
 from itertools import groupby, zip_longest
 from typing import Final
 
-from zkp_nb.compiler.source.document import Output
+from zkp_nb.frontends.python.document import Output
 
 _CELL_END: Final = "\N{UNIT SEPARATOR}"
 """Follows each cell of an HTML table. Python takes it for white space."""

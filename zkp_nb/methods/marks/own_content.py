@@ -13,10 +13,10 @@ from urllib.parse import unquote
 
 from zkp_nb.circuits.naming import fence
 from zkp_nb.circuits.wording import listed
-from zkp_nb.compiler.source.document import Cell, DisplayData, Document
 from zkp_nb.errors import MethodError
 from zkp_nb.formats.methods.notebook import KeptOutput, Kind, Notebook, NotebookCell
 from zkp_nb.formats.methods.pictures import MAX_PICTURES, MAX_TOTAL_BYTES, PICTURE_SCHEME, Picture
+from zkp_nb.frontends.python.document import Cell, DisplayData, Document
 from zkp_nb.methods.assembly.cells import REMOVED_INPUT_TAGS
 from zkp_nb.methods.marks.hidden_content import TEXT_CHANGES
 from zkp_nb.methods.marks.published_text import with_addresses

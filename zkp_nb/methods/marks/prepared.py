@@ -18,9 +18,9 @@ from zkp_nb.compiler.conventions.cut_points import CutPoint, RowsRequest
 from zkp_nb.compiler.conventions.saved_rows import Cells, SavedRows
 from zkp_nb.compiler.conventions.statement_marks import MARKS
 from zkp_nb.compiler.prepared.plain_values import PlainValues, Preparation
-from zkp_nb.compiler.source.script import Location, Script, SourceText, read_source
 from zkp_nb.formats.methods.document import Method, MethodSource
 from zkp_nb.formats.methods.prepared import MAX_CODE, MAX_INPUTS, PreparedStep
+from zkp_nb.frontends.python.script import Location, Script, SourceText, read_source
 from zkp_nb.methods.marks.analysis import Analysis
 from zkp_nb.methods.marks.rerun import TIME_LIMIT
 from zkp_nb.methods.running.runs import Request, Worker

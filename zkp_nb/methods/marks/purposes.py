@@ -5,7 +5,7 @@ from __future__ import annotations
 from dataclasses import replace
 from typing import Final
 
-from zkp_nb.compiler.source.script import FOR_THESE_FILES
+from zkp_nb.frontends.python.script import FOR_THESE_FILES
 from zkp_nb.methods.making.checks import check_on_generated_tables
 from zkp_nb.methods.making.pipeline import Purpose
 from zkp_nb.methods.marks.checks import (

@@ -9,9 +9,9 @@ from decimal import Decimal, InvalidOperation
 from typing import Final, NamedTuple
 
 from zkp_nb.compiler.conventions.cut_points import RowsRequest
-from zkp_nb.compiler.source.script import Location, Script, read_source
 from zkp_nb.errors import ZkpError
 from zkp_nb.formats.methods.document import Method, output_name
+from zkp_nb.frontends.python.script import Location, Script, read_source
 from zkp_nb.methods.checks.self_check.shown import ShownFrames, ShownResults
 from zkp_nb.methods.checks.self_check.shown_frames import DrawnOtherwise, NotComparable, ShownDifferently
 from zkp_nb.methods.evaluation.comparison import Mismatch, find_mismatches, with_text_like

@@ -12,8 +12,8 @@ import pandas as pd
 from pyarrow import feather, parquet
 
 from zkp_nb.compiler.compilation import Compilation
-from zkp_nb.compiler.source.document import Document
 from zkp_nb.formats.methods.files import Format
+from zkp_nb.frontends.python.document import Document
 
 _NUMBER: Final = re.compile(r"-?\d+(?:\.\d+)?(?:[eE][-+]?\d+)?")
 _TOLERANCE: Final = 1e-9

@@ -19,9 +19,9 @@ from textwrap import shorten
 from typing import Final, NamedTuple, TypeAlias
 
 from zkp_nb.compiler.compilation import OMITTED_LINE
-from zkp_nb.compiler.source.document import Document, Output
 from zkp_nb.formats.methods.files import FileTable
 from zkp_nb.formats.methods.notebook import TablePart
+from zkp_nb.frontends.python.document import Document, Output
 from zkp_nb.methods.marks.output_text import find_tables, output_lines
 from zkp_nb.methods.marks.rerun import Tie
 from zkp_nb.verification.output_files.shown import Showing

@@ -7,7 +7,7 @@ from collections.abc import Sequence
 from contextlib import suppress
 from typing import Final
 
-from zkp_nb.compiler.source.document import Output
+from zkp_nb.frontends.python.document import Output
 from zkp_nb.methods.running.pictures import Picture, altair_pictures, plotly_pictures, png_pictures
 
 OTHER_PICTURE: Final = "The cell shows another chart than a run from the top draws."

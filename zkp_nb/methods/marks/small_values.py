@@ -13,9 +13,9 @@ from typing import Final
 import pandas as pd
 
 from zkp_nb.compiler.compilation import CompiledResult
-from zkp_nb.compiler.source.script import _FinerColumn
 from zkp_nb.formats.methods.document import Method
 from zkp_nb.formats.methods.notebook import TablePart
+from zkp_nb.frontends.python.script import _FinerColumn
 from zkp_nb.methods.checks.self_check.shown_frames import displayed_frame
 from zkp_nb.methods.running.shown_records import ShownRun
 

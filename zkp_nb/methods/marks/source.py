@@ -8,8 +8,8 @@ from pathlib import Path
 from typing import NamedTuple
 
 from zkp_nb.compiler.conventions.cut_points import CutPoint
-from zkp_nb.compiler.source.document import Document
-from zkp_nb.compiler.source.script import Script
+from zkp_nb.frontends.python.document import Document
+from zkp_nb.frontends.python.script import Script
 from zkp_nb.methods.making.draft import MakingOptions
 from zkp_nb.methods.making.pipeline import Purpose
 from zkp_nb.methods.marks.analysis import Analysis

@@ -17,10 +17,10 @@ import numpy as np
 import pandas as pd
 
 from zkp_nb.compiler.compilation import OMITTED_LINE, Compilation
-from zkp_nb.compiler.source.document import Cell, Document
 from zkp_nb.formats.methods.document import Method
 from zkp_nb.formats.methods.notebook import ShownResult, TablePart
 from zkp_nb.formats.plan.expressions import Literal, distinct_nodes
+from zkp_nb.frontends.python.document import Cell, Document
 from zkp_nb.methods.marks.output_text import output_lines
 
 _WORD: Final = re.compile(r"[^\W\d_]+|\d+")

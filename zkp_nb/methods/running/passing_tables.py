@@ -12,7 +12,7 @@ import pandas as pd
 
 from zkp_nb.compiler.compilation import InputTable
 from zkp_nb.compiler.conventions.statement_marks import mark
-from zkp_nb.compiler.source.script import Location, SourceText
+from zkp_nb.frontends.python.script import Location, SourceText
 from zkp_nb.methods.running.shown_values import as_pandas
 
 _MAX_CELLS: Final = 100_000

@@ -9,7 +9,7 @@ import re
 from typing import Final
 
 from zkp_nb.compiler.conventions.cut_points import CutPoint, site_lines
-from zkp_nb.compiler.source.script import SourceText, read_source
+from zkp_nb.frontends.python.script import SourceText, read_source
 from zkp_nb.methods.running.reports import report_files
 from zkp_nb.methods.running.runs import Request
 from zkp_nb.methods.running.shown_records import ShownRequest

@@ -14,8 +14,8 @@ from dataclasses import dataclass, field, replace
 from pathlib import Path
 from typing import Final, Literal
 
-from zkp_nb.compiler.source.script import Location, Script
 from zkp_nb.formats.methods.files import OutputFile
+from zkp_nb.frontends.python.script import Location, Script
 from zkp_nb.methods.running.capture import Captured, ReadCall
 from zkp_nb.methods.running.shown_records import ShownRequest, ShownRun
 from zkp_nb.table.recorded.libraries import Frame

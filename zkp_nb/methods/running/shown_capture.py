@@ -35,8 +35,8 @@ from zkp_nb.compiler.conventions.cut_points import CUT, RefusedStep, RowsRequest
 from zkp_nb.compiler.conventions.rich_text import without_markup
 from zkp_nb.compiler.conventions.statement_marks import MARKS, mark, mark_statements, on_line
 from zkp_nb.compiler.conventions.summaries import summary_table
-from zkp_nb.compiler.source.script import Location, SourceText, read_source
 from zkp_nb.formats.methods.notebook import Kind
+from zkp_nb.frontends.python.script import Location, SourceText, read_source
 from zkp_nb.methods.running.drawings.recorder import DrawingRecorder, altair_drawings, line_drawings
 from zkp_nb.methods.running.drawings.records import Drawing
 from zkp_nb.methods.running.overlay import Overlay

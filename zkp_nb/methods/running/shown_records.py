@@ -12,7 +12,7 @@ import pandas as pd
 
 from zkp_nb.compiler.compilation import InputTable, ShownSite
 from zkp_nb.compiler.conventions.cut_points import CutPoint, RefusedStep, RowsRequest
-from zkp_nb.compiler.source.script import Location
+from zkp_nb.frontends.python.script import Location
 from zkp_nb.methods.running.drawings.records import Drawing
 from zkp_nb.methods.running.pictures import PictureRecorder
 

@@ -28,7 +28,7 @@ import numpy as np
 from pandas.errors import IntCastingNaNError, MergeError
 from polars.exceptions import ColumnNotFoundError
 
-from zkp_nb.compiler.source.script import Location, Script, notebook_names, read_source
+from zkp_nb.frontends.python.script import Location, Script, notebook_names, read_source
 from zkp_nb.methods.running.capture import Capture
 from zkp_nb.methods.running.checkpoints import Checkpoints, Resumed
 from zkp_nb.methods.running.confinement import Confinement

@@ -9,7 +9,7 @@ from dataclasses import dataclass, field
 from pathlib import Path
 from typing import Any, Generic, TypeVar
 
-from zkp_nb.compiler.source.script import Script
+from zkp_nb.frontends.python.script import Script
 from zkp_nb.notebook.scripts.files import FileCall
 from zkp_nb.notebook.scripts.outputs import Input, Output
 from zkp_nb.notebook.scripts.running import run_script

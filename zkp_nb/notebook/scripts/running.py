@@ -16,8 +16,8 @@ from pathlib import Path
 from types import ModuleType
 from typing import Final
 
-from zkp_nb.compiler.source.script import Script, SourceText, notebook_names, read_source
 from zkp_nb.errors import ZkpError
+from zkp_nb.frontends.python.script import Script, SourceText, notebook_names, read_source
 
 INTERRUPTED: Final = 130
 """Exit code after Ctrl-C."""

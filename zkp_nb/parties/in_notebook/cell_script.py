@@ -12,7 +12,6 @@ from textwrap import dedent
 from types import FunctionType, ModuleType
 from typing import Final
 
-from zkp_nb.compiler.source.script import without_magics
 from zkp_nb.compiler.source.zkp_calls import (
     PACKAGE,
     WRITER,
@@ -23,6 +22,7 @@ from zkp_nb.compiler.source.zkp_calls import (
 )
 from zkp_nb.errors import MethodError
 from zkp_nb.frontends.python.files import statements_of
+from zkp_nb.frontends.python.script import without_magics
 from zkp_nb.notebook.cell_history import Cell, cells_so_far
 from zkp_nb.notebook.shell import variables
 

@@ -9,10 +9,10 @@ from typing import Final
 
 from zkp_nb.circuits.naming import fence
 from zkp_nb.circuits.wording import listed
-from zkp_nb.compiler.source.script import Script
 from zkp_nb.errors import MethodError, ZkpError
 from zkp_nb.formats.methods.document import Method
 from zkp_nb.formats.methods.files import OutputFile
+from zkp_nb.frontends.python.script import Script
 from zkp_nb.methods.evaluation.output_files import files_of, path_in
 from zkp_nb.methods.proving.publishing import PublishedFile, publish_file
 from zkp_nb.methods.proving.sources import MethodSources, adopted_frames

@@ -5,8 +5,8 @@ from __future__ import annotations
 from collections.abc import Sequence
 from pathlib import Path
 
-from zkp_nb.compiler.source.script import Script
 from zkp_nb.errors import LedgerError
+from zkp_nb.frontends.python.script import Script
 from zkp_nb.notebook import session
 from zkp_nb.notebook.scripts.outputs import Input, published_receipt, saved
 from zkp_nb.notebook.scripts.recording import Followed, follow, receipt_place

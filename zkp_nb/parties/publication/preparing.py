@@ -12,8 +12,8 @@ from pathlib import Path
 from typing import Final
 
 from zkp_nb.circuits.naming import fence
-from zkp_nb.compiler.source.script import ShownOptions
 from zkp_nb.formats.methods.document import Method
+from zkp_nb.frontends.python.script import ShownOptions
 from zkp_nb.methods.assembly.assembling import ScriptRefused
 from zkp_nb.methods.checks.cumulative.footprint import Footprint
 from zkp_nb.methods.checks.rehearsal import CircuitSize, rehearse_for_proof

@@ -9,8 +9,8 @@ from pathlib import Path
 from typing import Any, Final, Literal, TypeAlias
 
 from zkp_nb.circuits.wording import listed
-from zkp_nb.compiler.source.script import ShownOptions
 from zkp_nb.errors import MethodError
+from zkp_nb.frontends.python.script import ShownOptions
 from zkp_nb.methods.marks.marking import Editing, KernelValues
 from zkp_nb.parties.publication.editions import EditionRequest, edition_request
 from zkp_nb.parties.publication.preparing import Publication, prepare, project_of

@@ -12,11 +12,11 @@ from typing import Final
 from zkp_nb.circuits.naming import fence
 from zkp_nb.compiler.compilation import Compilation
 from zkp_nb.compiler.file_access.sources import with_source_names
-from zkp_nb.compiler.source.script import Script, ShownOptions
 from zkp_nb.errors import MethodError
 from zkp_nb.formats.methods.document import Method, least_version, output_name
 from zkp_nb.formats.methods.notebook import Notebook, NotebookCell, ShownResult, TablePart
 from zkp_nb.formats.methods.questions import SUFFIX, asked_source
+from zkp_nb.frontends.python.script import Script, ShownOptions
 from zkp_nb.methods.assembly.assembling import ScriptRefused, reporting_invalid_names
 from zkp_nb.methods.making.draft import MakingOptions
 from zkp_nb.methods.making.pipeline import Purpose, make

@@ -14,7 +14,7 @@ import pytest
 from tests.methods.marks.authoring import READ, staff_table
 from tests.methods.running import zkp_in
 from zkp_nb.compiler import compile_script
-from zkp_nb.compiler.source.script import Location, Script
+from zkp_nb.frontends.python.script import Location, Script
 from zkp_nb.methods.making.scripts import make_method
 from zkp_nb.methods.marks.marking import mark_notebook
 from zkp_nb.methods.running import runs

@@ -9,10 +9,10 @@ import pandas as pd
 import pytest
 
 from zkp_nb.compiler.compilation import Compilation
-from zkp_nb.compiler.source.script import Location, Script
 from zkp_nb.errors import ZkpError
 from zkp_nb.formats.methods.document import Method, MethodSource
 from zkp_nb.formats.methods.template import Template
+from zkp_nb.frontends.python.script import Location, Script
 from zkp_nb.frontends.sql import plan_of
 from zkp_nb.methods.checks.report import Outcome
 from zkp_nb.methods.checks.self_check import check_method, search

@@ -4,7 +4,7 @@ from contextlib import closing
 
 import pytest
 
-from zkp_nb.compiler.source.script import Script
+from zkp_nb.frontends.python.script import Script
 from zkp_nb.methods.running.runs import Request, Worker
 
 START = """

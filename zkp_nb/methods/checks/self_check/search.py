@@ -15,11 +15,11 @@ from typing import Final
 from zkp_nb.circuits.naming import fence
 from zkp_nb.circuits.wording import first_few, listed
 from zkp_nb.compiler.compilation import Compilation
-from zkp_nb.compiler.source.script import Script, read_source
 from zkp_nb.errors import MethodError, ZkpError
 from zkp_nb.formats.methods.document import Method
 from zkp_nb.formats.methods.placeholders import NOTHING_CONFIRMED, is_empty_method, without_placeholders
 from zkp_nb.formats.plan.expressions import distinct_nodes
+from zkp_nb.frontends.python.script import Script, read_source
 from zkp_nb.methods.assembly.blanking.templates import without_blanks
 from zkp_nb.methods.checks.report import DUMMY, CheckReport, Difference, Outcome
 from zkp_nb.methods.checks.self_check.admission import Admission, Admitted

@@ -13,9 +13,9 @@ from typing import Final, NamedTuple
 from zkp_nb.circuits.naming import fence
 from zkp_nb.circuits.wording import listed, quoted
 from zkp_nb.compiler.compilation import Compilation
-from zkp_nb.compiler.source.script import Script
 from zkp_nb.errors import MethodError, StatementError, ZkpError
 from zkp_nb.formats.methods.document import Method, output_name
+from zkp_nb.frontends.python.script import Script
 from zkp_nb.methods.checks.report import Outcome, condition_cause
 from zkp_nb.methods.checks.self_check.columns import SQL_TABLE
 from zkp_nb.methods.checks.self_check.shown import ShownFrames, ShownResults

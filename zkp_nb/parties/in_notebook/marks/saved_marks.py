@@ -10,8 +10,8 @@ from contextlib import suppress
 from pathlib import Path
 from typing import Any, Final
 
-from zkp_nb.compiler.source.document import Document, read_document
 from zkp_nb.errors import ZkpError
+from zkp_nb.frontends.python.document import Document, read_document
 from zkp_nb.methods.marks.mark import Mark
 from zkp_nb.parties.in_notebook.marks.author_output import AuthorOutput
 from zkp_nb.parties.in_notebook.marks.comm import page

@@ -7,7 +7,7 @@ from dataclasses import dataclass
 from pathlib import Path
 from typing import Final
 
-from zkp_nb.compiler.source.document import Document
+from zkp_nb.frontends.python.document import Document
 from zkp_nb.methods.marks.mark import Mark, tally
 from zkp_nb.methods.marks.marking import mark_notebook
 from zkp_nb.notebook import session

@@ -17,11 +17,11 @@ from pathlib import Path
 from unittest.mock import patch
 
 from zkp_nb.compiler.compilation import Compilation
-from zkp_nb.compiler.source.script import Script, read_source
 from zkp_nb.errors import ZkpError
 from zkp_nb.formats.methods.template import Template
 from zkp_nb.formats.plan.expressions import Literal, Unsupported, distinct_nodes
 from zkp_nb.frontends.python.files import called_name
+from zkp_nb.frontends.python.script import Script, read_source
 from zkp_nb.notebook.code.literals import FRAME_CONSTRUCTORS, all_literals
 from zkp_nb.proving.disclosure.written import Written
 from zkp_nb.proving.project.outputs import Input, OutputStep

@@ -12,9 +12,9 @@ from tempfile import TemporaryDirectory
 from unittest.mock import patch
 
 from zkp_nb.compiler.compilation import Compilation
-from zkp_nb.compiler.source.script import Script
 from zkp_nb.formats.methods.template import Template
 from zkp_nb.formats.plan.expressions import Unsupported
+from zkp_nb.frontends.python.script import Script
 from zkp_nb.frontends.python.translation import Anchor, Code, steps_to
 from zkp_nb.frontends.symbolic import Source
 from zkp_nb.notebook.code.literals import RUN_TIME

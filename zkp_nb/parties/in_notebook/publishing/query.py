@@ -9,11 +9,11 @@ from pathlib import Path
 import polars as pl
 import pyarrow as pa
 
-from zkp_nb.compiler.source.script import Script
 from zkp_nb.compiler.sql.queries import Queries
 from zkp_nb.errors import ZkpError
 from zkp_nb.formats.methods.template import Template
 from zkp_nb.formats.plan.expressions import Unsupported
+from zkp_nb.frontends.python.script import Script
 from zkp_nb.parties.in_notebook.publishing.tables import WrittenTable
 from zkp_nb.proving.disclosure.written import Written
 from zkp_nb.proving.project.outputs import Input, OutputStep

@@ -13,8 +13,8 @@ from importlib.util import decode_source
 from pathlib import Path
 from typing import Final, NamedTuple
 
-from zkp_nb.compiler.source.document import read_document
 from zkp_nb.errors import ZkpError
+from zkp_nb.frontends.python.document import read_document
 from zkp_nb.util.files import path_from
 from zkp_nb.verification.standard.catalogue import STANDARDS
 
