@@ -27,8 +27,6 @@ def test_each_command_and_option_is_documented(name: str) -> None:
     assert section
     if "#reading-options" in section:
         section += text.partition("## Reading options")[2]
-    if name == "prove":  # It still accepts the options that have moved there.
-        section += text.partition("## zkp publish\n")[2].partition("\n## ")[0]
     command = cli.commands[name]
     commands = command.commands.values() if isinstance(command, click.Group) else [command]
     for parameter in (each for command in commands for each in command.params):

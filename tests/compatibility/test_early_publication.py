@@ -21,7 +21,7 @@ def test_its_link_is_confirmed_until_it_is_withdrawn(linked_server, capsys):
     assert run(["check", EXPECTED["link"]]) == 0
     assert str(pd.read_csv("staff.csv").pay.sum()) in capsys.readouterr().out
     with member_of(linked_server, "author"):
-        assert run(["prove", "pay.ipynb", "--withdraw", "Bonuses were missing", "--yes"]) == 0
+        assert run(["publish", "pay.ipynb", "--withdraw", "Bonuses were missing", "--yes"]) == 0
     capsys.readouterr()
     assert run(["check", EXPECTED["link"]]) == 1
     assert "Bonuses were missing" in "".join(capsys.readouterr())
@@ -29,7 +29,7 @@ def test_its_link_is_confirmed_until_it_is_withdrawn(linked_server, capsys):
 
 def test_its_link_leads_to_an_edition_on_the_dataset_of_its_project(linked_server, capsys):
     with member_of(linked_server, "author"):
-        assert run(["prove", "pay.ipynb", "--setup", "draft", "--yes", "--edition", "Adds row counts"]) == 0
+        assert run(["publish", "pay.ipynb", "--setup", "draft", "--yes", "--edition", "Adds row counts"]) == 0
     capsys.readouterr()
     assert run(["check", EXPECTED["link"], "--json"]) == 0
     assert json.loads(capsys.readouterr().out)["edition"]["number"] == 2

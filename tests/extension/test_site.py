@@ -87,8 +87,8 @@ def publish(page, fields):
     return link
 
 
-def prove(*words):
-    assert cli.run(["prove", *words]) == 0
+def publish_with(*words):
+    assert cli.run(["publish", *words]) == 0
 
 
 def older(age):
@@ -123,7 +123,7 @@ def test_the_first_link_tells_the_truth_at_each_stage(
     with chdir(jupyter.folder):
         Path("ages").mkdir()
         second = run_notebook(Path("ages").absolute(), [CELLS[0], EXPLORED])
-        prove(str(second), "--setup", "draft", "--title", "How old we are", "--site", str(site))
+        publish_with(str(second), "--setup", "draft", "--title", "How old we are", "--site", str(site))
     reader.goto(f"{address}/")
     expect(reader.get_by_role("listitem")).to_have_count(2)
     shoot(reader, "list")
@@ -173,12 +173,14 @@ def test_the_first_link_tells_the_truth_at_each_stage(
         run_notebook(desk, [*CELLS[:2], OLDER.format(30)])
 
     new_laptop("second")
-    prove("pay.ipynb", "--setup", "draft", "--site", str(site), "--edition", "The limit is 30", "--yes")
+    publish_with(
+        "pay.ipynb", "--setup", "draft", "--site", str(site), "--edition", "The limit is 30", "--yes"
+    )
     assert "cannot be compared" not in capsys.readouterr().out
     assert older(30) in visit(reader, link)
     assert "edition 3: changed steps, same data" in confirm(reader)
 
-    prove("pay.ipynb", "--withdraw", "The payroll was incomplete")
+    publish_with("pay.ipynb", "--withdraw", "The payroll was incomplete")
     text = visit(reader, link)
     shoot(reader, "withdrawn")
     assert "The payroll was incomplete" in text
@@ -186,7 +188,7 @@ def test_the_first_link_tells_the_truth_at_each_stage(
 
     # The backup is older than the withdrawal, and publishing from it does not undo that.
     new_laptop("third")
-    prove("pay.ipynb", "--setup", "draft", "--site", str(site), "--yes")
+    publish_with("pay.ipynb", "--setup", "draft", "--site", str(site), "--yes")
     assert "cannot be compared with 1 earlier publication" in capsys.readouterr().out
     assert "The payroll was incomplete" in visit(reader, link)
     with chdir(tmp_path), party("reader"):

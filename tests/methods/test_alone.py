@@ -13,7 +13,6 @@ from tests.custody.conftest import sign
 from tests.methods.conftest import staff_table
 from tests.methods.running import LENIENT, zkp_in
 from zkp_nb.circuits.plans import circuit
-from zkp_nb.formats.methods.document import Method, MethodSource
 from zkp_nb.frontends.python.script import Script
 from zkp_nb.methods.making.scripts import ScriptRefused, make_method
 from zkp_nb.notebook import session
@@ -107,14 +106,6 @@ def test_a_query_without_an_order_is_sorted_by_its_values():
     adopt(method)
     publish(method)
     assert pd.read_csv(OUT).n.tolist() == staff_table().groupby("team").size().tolist()
-
-
-def test_version_1_writes_a_csv_file():
-    outputs = {"t": agree(TOTALS).outputs["t"].model_copy(update={"notes": ()})}
-    sources = {"staff": MethodSource(columns={"sex": "string", "pay": "number"})}
-    adopt(method := Method(version=1, name="old", sources=sources, outputs=outputs))
-    publish(method)
-    assert pd.read_csv(OUT).pay.sum() == staff_table().pay.sum()
 
 
 def test_a_table_that_breaks_the_rule_is_not_written(monkeypatch):

@@ -59,9 +59,8 @@ def test_what_the_script_publishes_keeps_its_receipt(run, tmp_path):
     assert (tmp_path / "own.zkp").read_bytes() == (tmp_path / "out/totals.csv.zkp").read_bytes()
 
 
-def test_a_source_of_version_1_need_not_be_a_file(run):
-    typed = "import pandas as pd\nstaff = pd.DataFrame({'sex': ['F', 'M'], 'pay': [1, 2]})\n"
-    run(typed, TOTALS, "totals = totals[['pay']].reset_index(drop=True)\n", WRITE, version=1)
+def test_a_method_of_version_1_is_not_run(run):
+    assert "zkp agree" in run(READ, TOTALS, WRITE, version=1, code=1)
 
 
 def test_an_unknown_magic_is_refused(run):

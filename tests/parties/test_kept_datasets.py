@@ -250,7 +250,7 @@ def test_a_fresh_id_is_for_one_publication(tmp_path, capsys):
     run_notebook(tmp_path, [READ, TOTAL])
 
     def published_id(*options):
-        assert cli.run(["prove", "pay.ipynb", "--setup", "draft", *options]) == 0
+        assert cli.run(["publish", "pay.ipynb", "--setup", "draft", *options]) == 0
         agreed = capsys.readouterr().out.partition("--method ")[2].split()[0]
         return zkp.check_result("pay.result", agreed).trace.sources[0].id
 

@@ -267,7 +267,7 @@ def test_the_command_publishes_two_sheets_and_a_file(tmp_path, capsys):
         f"print(pd.read_excel('book.xlsx', '{name}', engine='openpyxl').age.sum())" for name in ("old", "new")
     ]
     run_notebook(tmp_path, [READ, "print(len(staff))", *sheets])
-    assert cli.run(["prove", "pay.ipynb", "--by", "Müller & Söhne"]) == 0
+    assert cli.run(["publish", "pay.ipynb", "--by", "Müller & Söhne"]) == 0
     said = capsys.readouterr().out
     assert said.index("This becomes public") < said.index("Wrote pay.result")
     checked = zkp.check_result("pay.result", re.search(r"agreed-[a-z0-9-]+", said)[0])
@@ -277,7 +277,7 @@ def test_the_command_publishes_two_sheets_and_a_file(tmp_path, capsys):
 @pytest.mark.slow("methods")
 def test_a_proposal_goes_through_the_four_steps(tmp_path):
     run_notebook(tmp_path, CELLS[:3])
-    assert cli.run(["prove", "pay.ipynb", "--propose"]) == 0
+    assert cli.run(["publish", "pay.ipynb", "--propose"]) == 0
     with party("custodian"):
         key = zkp.create_key("payroll@example.org")
     with party("reader"):

@@ -65,13 +65,13 @@ COMBINATIONS = [
 ]
 
 # Only the magic has accepted these in a release: the options, the job that it did, and what it ignored.
-TOLERATED = [
-    ("--ask-signer --propose", "ask_signer", "--propose"),
-    ("--ask-signer --edition June --fresh-id", "ask_signer", "--edition and --fresh-id"),
-    (f"--ask-signer --site docs --url {URL}", "ask_signer", "--site and --url"),
-    ("--propose --setup draft", "propose", "--setup"),
-    ("--propose --site docs", "propose", "--site"),
-    ("--withdraw Wrong --by Desk --table staff", "withdraw", "--by and --table"),
+IGNORED = [
+    ("--ask-signer --propose", "--propose"),
+    ("--ask-signer --edition June --fresh-id", "--edition and --fresh-id"),
+    (f"--ask-signer --site docs --url {URL}", "--site and --url"),
+    ("--propose --setup draft", "--setup"),
+    ("--propose --site docs", "--site"),
+    ("--withdraw Wrong --by Desk --table staff", "--by and --table"),
 ]
 
 
@@ -119,25 +119,20 @@ def test_all_front_doors_agree(options, call, expected, capsys):
         assert expected in outcome
     else:
         assert outcome == expected
-    assert in_terminal("prove", options, capsys) == outcome
     assert in_magic(options) == outcome
     assert call is None or outcome_of(call) == outcome
     assert "Warning" not in capsys.readouterr().out
 
 
-@pytest.mark.parametrize(("options", "job", "ignored"), TOLERATED)
-def test_the_magic_warns_of_what_the_terminal_refuses(options, job, ignored, capsys):
-    for command in ("publish", "prove"):
-        assert in_terminal(command, options, capsys).endswith(f"Leave out {ignored}.")
-    assert in_magic(options).job == job
-    assert f"This ignores {ignored}." in capsys.readouterr().out
+@pytest.mark.parametrize(("options", "ignored"), IGNORED)
+def test_an_option_that_the_job_ignores_is_refused(options, ignored, capsys):
+    assert in_terminal("publish", options, capsys).endswith(f"Leave out {ignored}.")
+    assert in_magic(options).endswith(f"Leave out {ignored}.")
 
 
-def test_only_the_help_of_publish_has_a_notebooks_options(capsys):
-    for command, has_them in (("publish", True), ("prove", False)):
-        assert cli.run([command, "--help-all"]) == 0
-        text = capsys.readouterr().out
-        assert [flag in text for flag in ("--ask-signer", "--edition", "--withdraw")] == [has_them] * 3
+def test_prove_sends_a_notebook_to_publish(capsys):
+    assert cli.run(["prove", "pay.ipynb"]) == 1
+    assert "zkp publish pay.ipynb" in capsys.readouterr().err
 
 
 def test_publish_sends_a_table_to_prove(capsys):

@@ -29,7 +29,7 @@ def test_an_author_publishes_from_a_folder_with_a_space(tmp_path):
     author = tmp_path / "Data désk"
     author.mkdir()
     run_notebook(author, [READ, "staff.groupby('sex').pay.sum()"])
-    printed = zkp(author, "prove", "pay.ipynb", "--setup", "draft", "--yes")
+    printed = zkp(author, "publish", "pay.ipynb", "--setup", "draft", "--yes")
     check = printed.rpartition("they run: zkp ")[2].split()
     assert json.loads(zkp(author, *check, "--json"))["verdict"] == "draft"
 

@@ -297,11 +297,11 @@ def test_an_answer_needs_its_article(story, tmp_path):
 
 def test_the_command_shows_the_answer_and_only_a_person_publishes_it(story, capsys):
     before = sorted(story.folder.rglob("*.result"))
-    code, shown = run(capsys, "prove", story.question.path)
+    code, shown = run(capsys, "publish", story.question.path)
     assert code == 1
     for text in ("Day shifts only", "'day'", str(STAFF[STAFF["shift"] == "day"].pay.sum()), "only a person"):
         assert text in shown
-    code, shown = run(capsys, "prove", story.question.path, "--yes")
+    code, shown = run(capsys, "publish", story.question.path, "--yes")
     assert (code, "--yes never answers" in shown) == (2, True)
     assert sorted(story.folder.rglob("*.result")) == before
 
@@ -372,7 +372,7 @@ def test_questions_in_each_language_are_answered(story, name, code, capsys, monk
     monkeypatch.setattr("zkp_nb.cli.questions.has_terminal", lambda: True)
     prompts = []
     monkeypatch.setattr("click.confirm", lambda prompt: not prompts.append(prompt))
-    assert run(capsys, "prove", question)[0] == 0
+    assert run(capsys, "publish", question)[0] == 0
     # The counts of the shifts tie, and a median does not follow from sums.
     is_covered = name not in ("counts.py", "ratio.py")
     assert prompts == ["Publish the answer?" if is_covered else "Publish the answer, despite the warnings?"]
@@ -390,7 +390,7 @@ def test_a_hostile_formula_is_not_computed_without_consent(story, capsys):
     assert len(question.consents) == 2
     with pytest.raises(MethodError, match="needs your consent"):
         reviewed(question.path, question.consents[:1])
-    code, shown = run(capsys, "prove", question.path, "--dry-run")
+    code, shown = run(capsys, "publish", question.path, "--dry-run")
     assert (code, "can hide one person's value" in shown, "The answer:" in shown) == (1, True, False)
     assert reviewed(question.path, question.consents).shown
 
@@ -398,9 +398,9 @@ def test_a_hostile_formula_is_not_computed_without_consent(story, capsys):
 @pytest.mark.slow("methods")
 def test_an_extreme_constant_stops_no_dry_run(story, capsys):
     question = asked(story.article, "tiny.sql", f"SELECT count(*) n FROM staff WHERE pay >= 0.{'0' * 26}1")
-    code, shown = run(capsys, "prove", question.path, "--dry-run")
+    code, shown = run(capsys, "publish", question.path, "--dry-run")
     assert (code, "could tell single values" in shown, "is not covered" in shown) == (0, True, True), shown
-    code, shown = run(capsys, "prove", question.path)
+    code, shown = run(capsys, "publish", question.path)
     assert (code, "The answer:" in shown) == (1, False)
 
 

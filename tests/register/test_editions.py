@@ -62,7 +62,7 @@ def story(server, tmp_path_factory):
             Console(lambda _: None, lambda _: True, nullcontext, prompt=lambda _: "The age limit was wrong"),
         )
         written(CORRECTED, rows=80)
-        assert cli.run(["prove", "pay.ipynb", "--setup", "draft", "--yes", "--edition", "Adds June"]) == 0
+        assert cli.run(["publish", "pay.ipynb", "--setup", "draft", "--yes", "--edition", "Adds June"]) == 0
     return SimpleNamespace(folder=folder, first=first, second=second)
 
 
@@ -178,7 +178,7 @@ def test_the_register_lists_the_story_once(story, server):
 def test_another_key_can_neither_replace_nor_withdraw_it(story, server, capsys):
     with member_of(server, "stranger"):
         zkp.create_key("Valley-Post")
-        assert cli.run(["prove", story.first.link, "--withdraw", "No"]) == 1
+        assert cli.run(["publish", story.first.link, "--withdraw", "No"]) == 1
         assert "Only its author's key" in capsys.readouterr().err
         with pytest.raises(MethodError, match="Only its author's key"):
             publish(prepare(Path("pay.ipynb")), edition=EditionRequest("Mine", "first.result"))
@@ -201,7 +201,7 @@ def test_an_edition_that_fails_leaves_the_story_as_it_is(story, server, monkeypa
 def test_withdrawing_is_one_action_and_the_link_says_when_and_why(story, server, capsys):
     with member_of(server, "author"):
         for _ in range(2):
-            assert cli.run(["prove", "pay.ipynb", "--withdraw", "The <b>source</b> was wrong"]) == 0
+            assert cli.run(["publish", "pay.ipynb", "--withdraw", "The <b>source</b> was wrong"]) == 0
     assert "with 2 earlier editions, was already withdrawn" in capsys.readouterr().out
     today = server.register.state(story.first.method.reference).withdrawal.time[:10]
     answer = server.anyone.get(f"{story.first.method.page}/latest.result", headers=FOR_PAGE)
@@ -218,7 +218,9 @@ def test_withdrawing_is_one_action_and_the_link_says_when_and_why(story, server,
     assert zkp.check_result("pay.result", third.agreement_id, online=False).standing.state == "withdrawn"
 
     with member_of(server, "author"):
-        assert cli.run(["prove", "pay.ipynb", "--setup", "draft", "--yes", "--edition", "Checked again"]) == 0
+        assert (
+            cli.run(["publish", "pay.ipynb", "--setup", "draft", "--yes", "--edition", "Checked again"]) == 0
+        )
     assert cli.run(["check", story.first.link]) == 0
     said = capsys.readouterr().out
     assert "edition 4: same steps, same data" in said

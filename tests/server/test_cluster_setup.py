@@ -9,14 +9,12 @@ from contextlib import closing
 import pytest
 
 from tests.containers import stack
-from tests.server.conftest import bearer, body_of, client_of, serving, token
-from tests.server.test_jobs import UPLOAD, until
+from tests.server.conftest import bearer, client_of, serving, token
 from tests.server.test_ledger_api import problem
 from tests.server.test_metrics import sample
 from tests.server.work import SEED, commit_request, loans, record_of
 from zkp_nb import _core, cli, srs
 from zkp_nb.errors import SetupError
-from zkp_nb.ledger import DatasetEntry
 from zkp_nb.proving import CommittedTable, LocalProver, ceremony
 from zkp_nb.proving.remote import RemoteProver
 from zkp_nb.server import Settings, create_app
@@ -225,24 +223,6 @@ def test_a_replacement_during_the_upload_fails_the_commit(join, store, ceremonie
         pytest.raises(SetupError, match=f"under the setup {second.srs_id[:16]}"),
     ):
         remote.commit(loans(), srs.MIN_DEPTH, bytes(32), lambda *_: store.choose(second))
-
-
-@pytest.mark.anyio
-async def test_a_released_client_commits_but_cannot_log_under_a_replaced_setup(join, store, ceremonies):
-    old, new = (replace_setup(store, str(path), None) for path in ceremonies)
-    request, data = commit_request(loans())
-    record = record_of(node(store).prover(new), loans(), "loans", bytes.fromhex(SEED))
-    async with client_of(join("node")) as client:
-        path = (await client.post("/api/v1/jobs", json=request)).headers["location"]
-        await client.patch(f"{path}/uploads/0", content=data, headers=UPLOAD | {"Upload-Offset": "0"})
-        result = (await until(client, path, "succeeded", "failed"))["result"]
-        assert result == {"commitments": [column.commitments for column in record.columns], "srs_id": new}
-        stale = body_of(DatasetEntry(record=record.model_copy(update={"srs_id": old})))
-        refusal = problem(await client.post("/api/v1/entries", json=stale), "setup-rejected", 422)
-        assert "Connect again" in refusal["detail"]
-        assert (await client.get("/api/v1/log")).json()["size"] == 0
-        answer = await client.post("/api/v1/entries", json=body_of(DatasetEntry(record=record)))
-        assert answer.status_code == 201
 
 
 @pytest.mark.anyio

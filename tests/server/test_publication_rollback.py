@@ -38,7 +38,7 @@ CHECK_DATA = Path(__file__).parents[2] / "scripts/deploy/check_data.py"
 RUN_CHECK = (
     "import psycopg, runpy, sys; sys.exit(runpy.run_path(sys.argv[1])['check'](psycopg.connect(sys.argv[2])))"
 )
-PUBLISH = ("prove", "pay.ipynb", "--setup", "draft", "--yes", "--by", "Desk")
+PUBLISH = ("publish", "pay.ipynb", "--setup", "draft", "--yes", "--by", "Desk")
 TABLES = (
     "leaves",
     "mentions",
@@ -163,7 +163,7 @@ def test_an_earlier_publication_keeps_its_link_and_its_edition_stops_a_rollback(
         assert deployment.get(f"/register/{result}").status_code == 200
         assert_says(capsys, ["check", link], 0, "Draft")
         assert_says(capsys, ["agree", "--about", "pay.result"], 1, "An earlier release published it")
-        assert_says(capsys, ["prove", link, "--withdraw", "Wrong year"], 0, "is withdrawn")
+        assert_says(capsys, ["publish", link, "--withdraw", "Wrong year"], 0, "is withdrawn")
         assert_says(capsys, ["check", link], 1, "Wrong year")
 
     # A withdrawal has no new format, so this rollback works.
@@ -203,5 +203,5 @@ def test_a_cluster_files_answers_editions_and_withdrawals(deployment, capsys):
         assert_says(capsys, ["check", link], 0, "edition 2: same steps, same data.")
         assert_says(capsys, ["check", answer], 0, "It answers the question")
         assert "1 of 1 reported" in deployment.get("/register/").text
-        assert_says(capsys, ["prove", link, "--withdraw", "Wrong"], 0, "1 earlier edition and 1 answer")
+        assert_says(capsys, ["publish", link, "--withdraw", "Wrong"], 0, "1 earlier edition and 1 answer")
         assert "0 of 1 reported" in deployment.get("/register/").text

@@ -209,7 +209,7 @@ def test_a_moved_site_is_named_once(story):
     with pytest.raises(LedgerError, match="--site FOLDER"):
         withdraw()
     with party("author"):
-        assert cli.run(["prove", "pay.ipynb", "--withdraw", "Wrong", "--site", "moved"]) == 0
+        assert cli.run(["publish", "pay.ipynb", "--withdraw", "Wrong", "--site", "moved"]) == 0
     assert "was already withdrawn" in withdraw()
     assert not list(Path("moved").rglob("*.result"))
 

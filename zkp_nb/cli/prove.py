@@ -6,7 +6,7 @@ from collections.abc import Sequence
 from contextlib import nullcontext
 from functools import partial
 from pathlib import Path
-from typing import TYPE_CHECKING, Any, Final
+from typing import TYPE_CHECKING, Final
 
 import click
 
@@ -14,9 +14,9 @@ from zkp_nb.cli.common import open_project, print_receipt, table_name
 from zkp_nb.cli.help import SectionedCommand
 from zkp_nb.cli.output import data_file, details_option, project_option, quiet_option, say, tell
 from zkp_nb.cli.parties import write_result
-from zkp_nb.cli.publishing import hidden_options, is_publishing, run_publishing
+from zkp_nb.cli.publishing import is_story
 from zkp_nb.cli.reading import FileOptions, Limits, Source, file_options, limit_options, table_source
-from zkp_nb.errors import StatementError
+from zkp_nb.errors import StatementError, ZkpError
 from zkp_nb.util.commands import shell_word
 
 if TYPE_CHECKING:
@@ -30,9 +30,7 @@ _SECTIONS: Final = {
 }
 
 
-@click.command(
-    cls=SectionedCommand, params=hidden_options(), sections=_SECTIONS, others="options for reading tables"
-)
+@click.command(cls=SectionedCommand, sections=_SECTIONS, others="options for reading tables")
 @click.argument("children", nargs=-1, required=True, metavar="FILE...", type=table_source)
 @click.option(
     "--from",
@@ -79,7 +77,6 @@ def prove(
     folder: Path,
     quiet: bool,
     details: bool,
-    **publishing: Any,
 ) -> None:
     """Prove a table's claims, or a handover's result.
 
@@ -93,15 +90,8 @@ def prove(
     """
     from zkp_nb.formats.bundles import bundle_kind
 
-    if any(is_publishing(child, publishing) for child in children):
-        if len(children) > 1 or wanted or where or script or reading or any(limits):
-            raise click.UsageError("Give one notebook, question or publication, and no option for tables.")
-        run_publishing(
-            children[0], parents, publishing | {"out": out, "dry_run": dry_run}, folder, quiet=quiet
-        )
-        return
-    if given := [name for name, value in publishing.items() if value]:
-        raise click.UsageError(f"--{given[0].replace('_', '-')} is only for a notebook. Leave it out.")
+    if story := next(filter(is_story, children), None):
+        raise ZkpError(f"A notebook or a question is published. Run: zkp publish {shell_word(str(story))}")
     if any(map(bundle_kind, children)):
         if parents or wanted or where or dry_run or reading or any(limits):
             raise click.UsageError(

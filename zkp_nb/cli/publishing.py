@@ -2,8 +2,7 @@
 
 from __future__ import annotations
 
-import copy
-from collections.abc import Mapping, Sequence
+from collections.abc import Sequence
 from functools import partial
 from pathlib import Path
 from typing import TYPE_CHECKING, Any, Final
@@ -101,36 +100,10 @@ def publish(story: Source, moved: Sequence[Source], folder: Path, quiet: bool, *
     Given a .question about your publication, it shows the answer and asks whether to publish it. None of the asker's
     code is run.
     """
-    if not is_publishing(story, options):
+    if options["withdraw"] is None and not is_story(story):
         raise click.UsageError(
             "zkp publish takes a notebook or a .question file. For a table or a handover, use zkp prove."
         )
-    run_publishing(story, moved, options, folder, quiet=quiet)
-
-
-def hidden_options() -> list[click.Parameter]:
-    """Returns the options of `zkp publish` for `zkp prove`, which takes them for programs of earlier releases."""
-    options: list[click.Parameter] = []
-    for option in map(copy.copy, _OPTIONS):
-        option.hidden = True
-        options.append(option)
-    return options
-
-
-def is_publishing(file: Source, options: Mapping[str, Any]) -> bool:
-    """Whether a file and its options are a job for `run_publishing`."""
-    return options["withdraw"] is not None or str(file).lower().endswith((".ipynb", ".question"))
-
-
-def run_publishing(
-    story: Source, moved: Sequence[Source], options: Mapping[str, Any], folder: Path, *, quiet: bool
-) -> None:
-    """Publishes a notebook, answers a question, or withdraws a story.
-
-    Args:
-        options: by the fields of `PublishRequest`.
-        folder: the value of `--project`.
-    """
     is_default = click.get_current_context().get_parameter_source("folder") is ParameterSource.DEFAULT
     options = {**options, "project": None if is_default else folder}
     if options["withdraw"] is None and str(story).lower().endswith(".question"):
@@ -149,6 +122,11 @@ def run_publishing(
             say(line)
     else:
         _publish_notebook(Path(story), request, quiet=quiet)
+
+
+def is_story(file: Source) -> bool:
+    """Whether a file is a notebook or a question."""
+    return str(file).lower().endswith((".ipynb", ".question"))
 
 
 def _publish_notebook(notebook: Path, request: PublishRequest, *, quiet: bool) -> None:

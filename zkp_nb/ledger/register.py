@@ -81,11 +81,11 @@ class RegisterClient:
         return AgreementState(history.entries)
 
     def story(self) -> Story:
-        """The index of the publication. A server of an earlier release has no editions."""
+        """The index of the publication."""
         with closing(_connect(self._address)) as http:
-            answer = http.content(f"/register/{self._method.reference}/story", missing=True)
+            answer = http.content(f"/register/{self._method.reference}/story")
         try:
-            return Story.model_validate_json(answer) if answer else Story(newest=self._method.reference)
+            return Story.model_validate_json(answer)
         except ValidationError:
             raise nonsense() from None
 

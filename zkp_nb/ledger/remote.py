@@ -293,8 +293,8 @@ class RemoteLedger:
         try:
             answer = self._http.json("/api/v1/batches", method="POST", content=body, headers=_JSON)
         except Refused as refusal:
-            # An older server lacks the route, and any may be set to take only small bodies.
-            if refusal.slug not in ("not-found", "too-large"):
+            # A server may be set to take only small bodies.
+            if refusal.slug != "too-large":
                 raise
             return [self._submit_alone(entry) for entry in batch]
         accepted, evidence = _list(answer, "entries"), answer.get("evidence")
@@ -358,7 +358,7 @@ class RemoteLedger:
             ) from None
 
     def _fetch_together(self, path: str, datasets: Sequence[str]) -> dict[str, Any]:
-        """One answer about several datasets. It is empty if it is too large, or if an older server lacks the route."""
+        """One answer about several datasets. It is empty if it is too large."""
         try:
             return self._http.json(path, missing=True, params={"dataset": list(datasets)})
         except AnswerTooLarge:

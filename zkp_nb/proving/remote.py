@@ -166,8 +166,8 @@ class RemoteProver:
             "columns": table.schema_json(),
         }
         result, srs_id = self._run(request, [(table, seed)], progress), srs_id_of(self.verification_key())
-        # The setup may change while a job waits. Released servers do not state theirs.
-        if (used := str(result.get("srs_id", srs_id))) != srs_id:
+        # The setup may change while a job waits.
+        if (used := str(result.get("srs_id"))) != srs_id:
             raise other_setup(srs_id, used)
         shown = result.get("commitments")
         wanted = [{part.label for part in column.parts} for column in table.columns]

@@ -14,7 +14,7 @@ from zkp_nb.circuits.naming import fence
 from zkp_nb.circuits.statement import Statement
 from zkp_nb.circuits.wording import listed
 from zkp_nb.errors import MethodError, ZkpError
-from zkp_nb.formats.methods.document import Method, output_name
+from zkp_nb.formats.methods.document import AnyMethod, Method, output_name
 from zkp_nb.formats.methods.files import OutputFile
 from zkp_nb.formats.output_rules.rule import OutputRule
 from zkp_nb.formats.published import PublishedValues, Rows
@@ -38,6 +38,17 @@ from zkp_nb.table.frames import as_frame
 from zkp_nb.table.index import index_columns
 
 
+def runnable_method(source: AnyMethod) -> Method:
+    """Reads a method that is to be run. One of version 1 holds only what its script did on the dummy data."""
+    method = Method.read(source)
+    if method.version == 1:
+        raise MethodError(
+            "A method of version 1 cannot be run, though its stored results still verify.",
+            todo="Make a new one from its script, with `zkp agree` or `zkp method make`.",
+        )
+    return method
+
+
 @dataclass(frozen=True, eq=False)
 class OutputTable:
     """A frame, the file that it was written to, and what computed it. Without a frame, a method computes it."""
@@ -58,8 +69,8 @@ class OutputTable:
         return output_name(self.file)
 
     def is_computed_by(self, method: Method) -> bool:
-        """Whether the method's result is proven in place of the frame. Version 1 may differ from its script."""
-        return self.name in method.outputs and (method.version > 1 or self.frame is None)
+        """Whether the method's result is proven in place of the frame."""
+        return self.name in method.outputs
 
     def hides_values(self, method: Method | None) -> bool:
         """Whether an output rule, outputs only or a custodian's padding applies."""

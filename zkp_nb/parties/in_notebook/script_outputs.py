@@ -67,8 +67,7 @@ class Job:
             tables, digests = write_results(self.script, out)
             self.read.update(digests)
             return 0, tables, ""
-        # Any frame can be a source of version 1, such as one that is written out in the code. Only tracing finds it.
-        if method is None or method.version == 1:
+        if method is None:
             return self.finish(follow(self.script, snapshot, logs_steps=False))
         notes: list[str] = []
         with plain_run(method) as run, stable_sorts(lambda: notes.append(_UNSTABLE_SORT)):
@@ -147,7 +146,7 @@ def _group_by_file(
 
 def _namesakes_note(outputs: Sequence[Output], public: Sequence[WrittenTable], method: Method | None) -> str:
     """Warns of files, such as a chart, that lie beside an output and have its name."""
-    is_audit_strict = (method and method.version > 1) or any(table.rule for table in public)
+    is_audit_strict = method is not None or any(table.rule for table in public)
     if not is_audit_strict:
         return ""
     names = {table.name for table in public}
@@ -309,7 +308,7 @@ def audit_run(run: Followed, method: Method | None, sources: Sequence[Path] = ()
     if sources:
         note = f"The custodian left out every result of a source. Send {listed(path.name for path in sources)} too."
         run = replace(run, trouble=f"{run.trouble} {note}".strip())
-    if run.code or method is None or method.version == 1:
+    if run.code or method is None:
         return run
     agreed = (output for output in run.outputs if split_version(output.table)[0] in method.outputs)
     policy = {"allow": {"untrusted_setup": True, "unbound_sources": True}}

@@ -46,13 +46,13 @@ def run(
     out = out and out.absolute()
     if not program or method or publish or rule is not None or program.is_query or session.is_outputs_only():
         # Imported on first use: the front ends and the SQL parser take a second to load.
-        from zkp_nb.formats.methods.document import Method
         from zkp_nb.methods.assembly.public_files import with_public_files_of
+        from zkp_nb.methods.proving.publishing import runnable_method
         from zkp_nb.methods.proving.sources import handed_over_part, save_unread_sources
         from zkp_nb.parties.in_notebook.publishing.tables import under_rule
         from zkp_nb.parties.in_notebook.script_outputs import Job, audit_run, run_outputs
 
-        agreed = Method.read(method) if method else None
+        agreed = runnable_method(method) if method else None
         if agreed and program:
             program = with_public_files_of(agreed, program)
         covered = handed_over_part(session.project(), agreed) if agreed and agreed.notebook else agreed

@@ -3,7 +3,7 @@
 from __future__ import annotations
 
 import os
-from collections.abc import Callable, Iterator, Mapping, Sequence
+from collections.abc import Iterator, Mapping, Sequence
 from dataclasses import dataclass, fields
 from pathlib import Path
 from typing import Any, Final, Literal, TypeAlias
@@ -178,13 +178,11 @@ class PublishRequest:
         return withdraw_publication(story, self.withdraw, project_of(Path(story), self.project), self.site)
 
 
-def read_request(options: Mapping[str, Any], warn: Callable[[str], object] | None = None) -> PublishRequest:
+def read_request(options: Mapping[str, Any]) -> PublishRequest:
     """Checks an author's options before any long work, and returns them as a request.
 
     Args:
         options: by the fields of `PublishRequest`. None stands for the default, and one name for a list of it.
-        warn: takes a warning of each option that the job ignores, which is otherwise refused. Released versions of
-            `%zkp_publish` accepted those.
 
     Raises:
         OptionConflict: the job has no use for an option.
@@ -194,9 +192,7 @@ def read_request(options: Mapping[str, Any], warn: Callable[[str], object] | Non
     request = PublishRequest(**values)
     for reason, names in _unused_options(request):
         flags = listed(f"--{name.replace('_', '-')}" for name in names)
-        if warn is None:
-            raise OptionConflict(reason, todo=f"Leave out {flags}.")
-        warn(f"Warning: {reason} This ignores {flags}.")
+        raise OptionConflict(reason, todo=f"Leave out {flags}.")
     if request.job != "withdraw":
         _check_values(request)
     return request

@@ -51,10 +51,10 @@ def check_handovers(method: Method, sources: Mapping[str, DatasetRecord | None],
     for name, record in sources.items():
         keys = method.sources[name].signed_by
         statements = newest_first(endorser.handovers_of(record.id) if record else (), keys)
-        if statements or (keys and method.version > 1):
+        if statements or keys:
             candidates[name] = statements
     for name, statement in matching_handovers(method, candidates).items():
-        if method.version > 1 and name not in (statement.name, split_version(statement.name)[0]):
+        if name not in (statement.name, split_version(statement.name)[0]):
             raise MethodError(
                 f"The source {fence(name)} was handed over as {fence(statement.name)}.", todo=HAND_OVER_AGAIN
             )

@@ -118,7 +118,7 @@ class OutputStep:
         self._values: dict[op.Project, list[Literal]] = {}
         self._contents: dict[tuple[str, ...], Content] = {}
         self._given_frame = frame
-        self._is_strict = bool(method and method.version > 1)
+        self._is_strict = method is not None
         self._strict_plan: op.Plan | None = None
         """Fixes the types of the output."""
 
@@ -277,7 +277,6 @@ class OutputStep:
         on_statement(statement)
         with workspace.gate.releasing():
             receipt = proven[claim] = workspace.recorder.prove(statement, self._progress)
-        self._warn_of_unsigned(receipt, planned.tables)
         return receipt
 
     def _fit_template(self, template: Template, rule: OutputRule | None) -> Planned:
@@ -345,19 +344,6 @@ class OutputStep:
             why=why,
             todo="Run `zkp run --method FILE` without a script, or agree on a new method.",
         )
-
-    def _warn_of_unsigned(self, receipt: Receipt, sources: Mapping[str, BoundTable]) -> None:
-        """Under version 1 it is no error: the custodian can sign later, and a policy can name another."""
-        for name, table in sources.items():
-            required = {*self._method.sources[name].signed_by} if self._method else set()
-            if required and required.isdisjoint(
-                signed.key for signed in receipt.file.signatures_on(table.dataset_id)
-            ):
-                self._workspace.tables.warn(
-                    table.record,
-                    "The method's custodian has not signed it, so the audit will fail. "
-                    f"Run `zkp adopt FILE --custodian {min(required)}`, then run this again.",
-                )
 
     def _check_adopted_sources(self, method: Method, template: Template) -> None:
         """Refuses a source that the audit would refuse."""

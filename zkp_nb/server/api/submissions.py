@@ -168,9 +168,6 @@ async def _append(
     node: Node, caller: Access, entries: Sequence[AnyEntry], key: bytes | None
 ) -> list[Accepted]:
     namespace = caller.namespace
-    records = [entry.record for entry in entries if isinstance(entry, DatasetEntry)]
-    if records and node.workers.setups is not None:
-        await node.work(node.workers.setups.check_records, records)
     async with node.turn:
         if key is not None or not all(isinstance(each, DatasetEntry) for each in entries):
             await node.work(_verify, node, namespace, entries, key)

@@ -7,7 +7,7 @@ from __future__ import annotations
 
 import hashlib
 import json
-from collections.abc import Callable, Collection, Iterator
+from collections.abc import Callable, Iterator
 from dataclasses import dataclass
 from pathlib import Path
 from typing import Final
@@ -29,7 +29,7 @@ SECRET_FILE: Final = "trapdoor"
 """The secret of a development setup, from which each node generates the points that it needs."""
 
 # A kind of its own: nodes of earlier releases, which run beside new ones during an update, refuse a newer version
-# of the kinds that they know.
+# of the kinds that they know. Only nodes of 0.5.0 use `setup_commitments`, and they may run again after a rollback.
 SCHEMA: Final = Schema(
     label="trusted setup",
     application_id=0x7A6B7073,  # "zkps"
@@ -159,20 +159,6 @@ class SetupStore:
         key = folder / KEY_FILE
         if not key.exists() or key.read_bytes() != setup.key:
             write_private(key, setup.key)
-
-    def note_commitment(self, point: str, srs_id: str) -> None:
-        """Remembers under which setup a job computed a commitment."""
-        with self._database.writing() as connection:
-            connection.execute(
-                "INSERT INTO setup_commitments VALUES (?, ?) ON CONFLICT DO NOTHING", (point, srs_id)
-            )
-
-    def setups_of_commitments(self, points: Collection[str]) -> dict[str, str]:
-        """The setup's id for each of these commitments that was noted."""
-        marks = ",".join("?" * len(points))
-        with self._database.reading() as connection:
-            query = f"SELECT point, srs_id FROM setup_commitments WHERE point IN ({marks})"
-            return dict(connection.execute(query, tuple(points)).fetchall())
 
     def _select(self, clause: str, *parameters: str) -> list[StoredSetup]:
         with self._database.reading() as connection:

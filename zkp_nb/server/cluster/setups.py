@@ -7,7 +7,7 @@ import shutil
 import sys
 import tempfile
 import threading
-from collections.abc import Callable, Iterable, Iterator, Mapping
+from collections.abc import Callable, Iterator
 from contextlib import contextmanager
 from pathlib import Path
 from typing import TYPE_CHECKING, Final
@@ -19,7 +19,6 @@ from zkp_nb.server.logs import describe, log
 
 if TYPE_CHECKING:
     from zkp_nb._core import Srs
-    from zkp_nb.formats.records import DatasetRecord
     from zkp_nb.proving import Prover
 
 POLL_SECONDS: Final = 5.0
@@ -83,26 +82,6 @@ class ClusterSetups:
                     )
                 self._provers = {srs_id: self._make_prover(self._load(setup))}
             return self._provers[srs_id]
-
-    def note_commit(self, first_column: Mapping[str, str], srs_id: str) -> None:
-        """Remembers the setup of a table that a job has committed, for `check_records`."""
-        self._store.note_commitment(min(first_column.values()), srs_id)
-
-    def check_records(self, records: Iterable[DatasetRecord]) -> None:
-        """Refuses a record that names another setup than the one under which a job computed its commitments.
-
-        Released clients name no setup in a job, and label its result with the one that they saw when they connected.
-        """
-        named = [
-            (min(column.commitments.values()), record.srs_id)
-            for record in records
-            for column in record.columns[:1]
-            if column.commitments
-        ]
-        used = self._store.setups_of_commitments({point for point, _ in named}) if named else {}
-        for point, srs_id in named:
-            if used.get(point, srs_id) != srs_id:
-                raise srs.other_setup(srs_id, used[point])
 
     def _join(self) -> None:
         """Stores the setup that this node already has, so that its commitments stay provable on every node."""

@@ -352,8 +352,6 @@ class Workers:
         points = prover.commit(table, request.depth, seed, report)
         commitments = [{part: point.hex() for part, point in column.items()} for column in points]
         srs_id = srs_id_of(prover.verification_key())
-        if self.setups is not None:
-            self._insist(partial(self.setups.note_commit, commitments[0], srs_id))
         return {"commitments": commitments, "srs_id": srs_id}
 
     def _prove(

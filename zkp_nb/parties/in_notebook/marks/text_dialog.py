@@ -33,7 +33,7 @@ def publish_saved_notebook(shell: Any, given: Namespace) -> None:
     options = {
         name: value for name, value in vars(given).items() if name not in ("notebook", "text", "quiet")
     }
-    request = read_request(options | {"project": project_folder()}, warn=_say)
+    request = read_request(options | {"project": project_folder()})
     if request.job == "withdraw":
         _withdraw(notebook.path, request)
         return

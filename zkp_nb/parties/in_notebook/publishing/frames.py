@@ -15,7 +15,7 @@ from zkp_nb.formats.methods.files import OutputFile
 from zkp_nb.formats.published import output_name
 from zkp_nb.formats.receipt import SUFFIX
 from zkp_nb.methods.evaluation.output_files import files_of
-from zkp_nb.methods.proving.publishing import publish_file
+from zkp_nb.methods.proving.publishing import publish_file, runnable_method
 from zkp_nb.notebook import session
 from zkp_nb.parties.in_notebook.publishing.code import WholeCode
 from zkp_nb.parties.in_notebook.publishing.plain_files import prove_file
@@ -40,7 +40,7 @@ def publish(frame: object, path: str | PathLike[str], method: AnyMethod | None, 
             "Only a pandas or polars frame can be published.", todo="Collect or convert it first."
         )
     run = CURRENT_RUN.get()
-    agreed = Method.read(method) if method is not None else run.method if run else None
+    agreed = runnable_method(method) if method is not None else run.method if run else None
     try:
         file.parent.mkdir(parents=True, exist_ok=True)
         if session.tracking is not None:
