@@ -13,10 +13,11 @@ import pytest
 
 import zkp_nb as zkp
 from tests.compatibility import fixtures
-from tests.legacy import claims as retired
 from tests.partitions.conftest import in_partitions
+from tests.soundness.test_chains import proven
 from zkp_nb.circuits.kinds import MODULE_OF, OPERATION_MODULE_OF
 from zkp_nb.circuits.statement import parse
+from zkp_nb.legacy.columns.derive import Derive, Derived
 from zkp_nb.verification.entries import legacy_steps
 from zkp_nb.verification.verdict import read_receipt
 
@@ -65,11 +66,14 @@ def test_a_released_receipt_is_refused_only_on_request(receipt, reason):
 def test_one_retired_claim_of_a_conjunction_is_named(tmp_path):
     with closing(zkp.Project(tmp_path / "project")) as project:
         table = project.commit(TABLE, "table")
-        receipt = project.prove(TABLE[2:6], [retired.slice(2, 6), zkp.sum("age")], name="part", parents=table)
-    assert [part.kind for part in parse(receipt.file.entry.statement).parts] == ["slice", "sum"]
+        part = project.commit(TABLE[["age"]], "part")
+        columns = (Derived(name="age", formula=zkp.col("age").formula),)
+        retired = Derive(inputs=(table.id,), outputs=(part.id,), columns=columns)
+        receipt = proven(project, retired, zkp.sum("age").state(project._tables.bound_table(part.id)))
+    assert [part.kind for part in parse(receipt.file.entry.statement).parts] == ["derive", "sum"]
     (finding,) = zkp.audit(receipt, POLICY).failures
     (step,) = finding.steps
-    assert step.startswith("`part` is rows 3 to 6 of `table`")
+    assert step.startswith("`part` has the rows of `table`")
 
 
 def test_new_receipts_need_no_legacy_code(tmp_path):

@@ -1,7 +1,7 @@
 """True claims about tables of eight rows: every statement kind, and the options that change its program.
 
 Each example has three variants: `plain` (64-bit columns without nulls), `nullable` and `narrow` (declared widths).
-`generate.py` proves them with a released build, and the search in `tests/soundness` tries to forge them.
+The receipts in `v1/` prove them, and the search in `tests/soundness` tries to forge them.
 """
 
 from __future__ import annotations
@@ -460,3 +460,10 @@ def examples_of(zkp: ModuleType) -> dict[str, Example]:
 
 
 EXAMPLES = examples_of(claims)
+
+_OPERATION_CLAIMS = """absolute anti_join bfill cast choose clip cut derive difference drop_duplicates ffill
+fill_nulls flag flag_known inner_join lag left_join one_hot pivot place_lag quotient rank remainder replace rolling_sum
+root rounded running_count running_max running_min running_sum scaled select semi_join slice
+time_floor time_part with_totals""".split()  # noqa: SIM905
+OPERATIONS = [name for name in EXAMPLES if name.partition("-")[0] in _OPERATION_CLAIMS]
+"""The examples that are proven as plans. Their stored receipts have the retired circuits."""

@@ -29,8 +29,6 @@ SERVER_ANSWERS = ("entries", "keys", "audit", "jobs")
 
 PASSPHRASE = "of the encrypted snapshot"
 
-SPEEDS = "SELECT id, city, 100 / hours AS speed FROM trips WHERE city LIKE '_%' AND hours > 0 ORDER BY id"
-
 
 def loans() -> pd.DataFrame:
     """A column of each family of types, some with nulls. The vault finds a table by a digest of these values."""
@@ -66,7 +64,7 @@ def trips() -> pd.DataFrame:
 
 
 def speeds() -> pd.DataFrame:
-    """The result of `SPEEDS` for `trips()`."""
+    """The stored query's result for `trips()`."""
     known = trips().dropna().reset_index(drop=True)
     return pd.DataFrame({"id": known.id, "city": known.city, "speed": 100 / known.hours})
 

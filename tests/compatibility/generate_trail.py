@@ -15,8 +15,7 @@ import numpy as np
 import pandas as pd
 
 import zkp_nb as zkp
-from tests.compatibility.generate_v8 import archiving_jobs
-from tests.compatibility.generate_v9 import extract_receipts
+from tests.compatibility.generating import archiving_jobs, extract_receipts
 from tests.compatibility.method_pins import reading_of
 from tests.methods.marks.authoring import run_notebook
 from tests.parties.conftest import party
@@ -70,7 +69,7 @@ def write_trails():
 
 
 def write_shortcuts():
-    """A verifier accepts shortcuts at any size. `generate_shortcut_pins.py` covers the circuits of large tables."""
+    """A verifier accepts shortcuts at any size. `plan_pins/shortcuts.json.xz` has the circuits of large tables."""
     table = pd.DataFrame(
         {
             "id": range(5),

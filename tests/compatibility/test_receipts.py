@@ -8,6 +8,8 @@ from pathlib import Path
 import pytest
 
 from tests.compatibility import fixtures
+from zkp_nb.circuits.kinds import MODULE_OF
+from zkp_nb.circuits.statement import parse
 from zkp_nb.srs import MAX_DEPTH
 from zkp_nb.table import ColumnType
 from zkp_nb.verification.verdict import read_receipt, verify
@@ -56,3 +58,14 @@ def test_every_released_kind_has_a_receipt(group: str, receipts: dict[str, bytes
 
     names = [name for name in PINNED if name.startswith(f"{group}/") and belongs(name)]
     assert {kind for name in names for kind in PINNED[name]["kinds"]} == set(MANIFEST["kinds"])
+
+
+def test_every_retired_circuit_has_a_stored_receipt_and_a_pin(receipts: dict[str, bytes]) -> None:
+    """Nothing proves these circuits any longer, so this is all that keeps them unchanged."""
+    pinned_kinds = set()
+    for name, receipt in receipts.items():
+        if name.startswith("receipts/") and PINNED[name]["programs"]:
+            statement = parse(read_receipt(receipt).entry.statement)
+            pinned_kinds |= {part.kind for part in statement.parts if part.is_legacy}
+    retired_kinds = {kind for kind, module in MODULE_OF.items() if module.startswith("zkp_nb.legacy.")}
+    assert pinned_kinds == retired_kinds

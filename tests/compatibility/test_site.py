@@ -11,7 +11,6 @@ import pytest
 
 import zkp_nb as zkp
 from tests.compatibility import fixtures
-from tests.compatibility.generate_site import PASSPHRASE
 from tests.compatibility.method_pins import reading_of
 from tests.compatibility.stored_jobs import files as files
 from tests.compatibility.stored_jobs import later_clock as later_clock
@@ -79,7 +78,7 @@ def test_its_author_adds_an_edition_that_the_first_link_leads_to(site, capsys):
 
 def test_a_backup_a_request_and_its_reply_still_open(files):
     with party("new laptop"):
-        zkp.restore_backup("backup.age", passphrase=PASSPHRASE)
+        zkp.restore_backup("backup.age", passphrase="made up for a fixture")
         assert str(required_signer().key) == zkp.check_result("file.result").method._author_key
         zkp.adopt_signatures("pay.signed")
     with party("editor"):

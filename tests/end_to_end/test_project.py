@@ -13,7 +13,6 @@ import pandas as pd
 import polars as pl
 import pytest
 
-from tests.legacy import claims as retired
 from zkp_nb.circuits import compilation
 from zkp_nb.circuits.programs import packing
 from zkp_nb.circuits.programs.packing import Pack
@@ -339,10 +338,10 @@ def test_what_was_tried_is_not_put_together_again(
         return put_together[-1]
 
     monkeypatch.setattr(compilation, "pack_tasks", packed)
+    people = people.assign(adult=people.age >= 18)
     project.commit(people, "people")
-    ranked = people.assign(place=people.age.rank(method="first"))
-    receipt = project.prove(ranked, [retired.rank("age", method="first", into="place")], name="ranked")
-    assert len(receipt.file.entry.statement["witnesses"]) == 2
+    receipt = project.prove(people, [claims.determines("age", "adult")])
+    assert receipt.file.entry.statement["witnesses"]
     assert len(put_together) == 1 + len(receipt.file.entry.type_proofs)
 
 

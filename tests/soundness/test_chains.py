@@ -13,7 +13,6 @@ import pandas as pd
 import pytest
 
 import zkp_nb as zkp
-from tests.legacy import claims as retired
 from zkp_nb.circuits.arguments import col
 from zkp_nb.circuits.expressions.polynomials import constants_as_literals
 from zkp_nb.circuits.facts.sums import Sums, Total
@@ -158,16 +157,18 @@ def test_a_false_sum_of_means_that_are_fractions(project: Project) -> None:
 def products(project: Project) -> tuple[list[Receipt], Dataset]:
     """Five honest steps that each multiply a column, and the table after the second."""
     frame = pd.DataFrame({"a": [3, 5, 7], "b": [2, 4, 6]})
-    receipts, source = [], project.commit(frame, "source")
-    middle = source
+    columns = (
+        Derived(name="a", formula=(col("a") * col("b")).formula),
+        Derived(name="b", formula=col("b").formula),
+    )
+    receipts, tables = [], [project.commit(frame, "source")]
     for step in range(1, 6):
         frame = frame.assign(a=frame.a * frame.b)
+        tables.append(project.commit(frame, f"step {step}"))
         receipts.append(
-            project.prove(frame, [retired.derive("a", "a * b")], name=f"step {step}", parents=source)
+            proven(project, Derive(inputs=(tables[-2].id,), outputs=(tables[-1].id,), columns=columns))
         )
-        source = project.commit(frame)
-        middle = source if step == 2 else middle
-    return receipts, middle
+    return receipts, tables[2]
 
 
 def test_a_long_chain_with_type_proofs_is_not_in_doubt(project: Project) -> None:

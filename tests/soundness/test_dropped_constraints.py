@@ -12,7 +12,6 @@ from math import ceil
 import pytest
 
 from tests.compatibility.examples import EXAMPLES
-from tests.legacy.examples import RETIRED_EXAMPLES
 from tests.soundness.search.buckets import BalanceTarget, BucketTarget
 from tests.soundness.search.circuit import Circuit
 from tests.soundness.search.forger import Search
@@ -48,8 +47,7 @@ HARD_TO_SEARCH = (
 
 @cache
 def example_target(name):
-    """With the circuit that provers use today, also where the kind has a retired one."""
-    return Target(EXAMPLES[name].frames("narrow")) if name in RETIRED_EXAMPLES else target_of(name, "narrow")
+    return target_of(name, "narrow")
 
 
 def target_of_kind(kind):

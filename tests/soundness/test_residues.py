@@ -9,7 +9,6 @@ import numpy as np
 import pandas as pd
 import pytest
 
-from tests.legacy import claims
 from zkp_nb.circuits.arguments import col
 from zkp_nb.circuits.decimals import RESULT_LIMIT
 from zkp_nb.circuits.groups.aggregates import Aggregate
@@ -20,6 +19,7 @@ from zkp_nb.errors import StatementError
 from zkp_nb.formats.cells.encoding import ints_to_field_bytes
 from zkp_nb.legacy.columns.derive import Derive, Derived
 from zkp_nb.legacy.windows.shifting import RunningSum, Shift
+from zkp_nb.proving import claims
 from zkp_nb.proving.bound_table import BoundTable
 from zkp_nb.proving.claim import Claim
 from zkp_nb.table import Column, ColumnType, Table
@@ -164,9 +164,3 @@ def test_formulas_that_are_true_modulo_r() -> None:
         assert parse(statement.document()) == statement
         with pytest.raises(StatementError, match="too large for a proof"):
             statement.programs({one.dataset_id: one.record for one in (parent, child)})
-
-
-def test_a_formula_whose_numbers_are_below_r() -> None:
-    parent = committed(FRAME, "parent")
-    child = committed(pd.DataFrame({"y": FRAME.x**3}), "child", [parent], aligned=False)
-    assert Case(claims.derive("y", "x * x * x"), child).holds()

@@ -17,7 +17,6 @@ import pandas as pd
 import pytest
 
 from tests.compatibility.examples import EXAMPLES, VARIANTS
-from tests.legacy.examples import RETIRED_EXAMPLES
 from tests.soundness.search.buckets import BalanceTarget, BucketTarget, ChecksumTarget
 from tests.soundness.search.circuit import Circuit
 from tests.soundness.search.declarations import with_null_flags
@@ -44,8 +43,6 @@ DEEP = os.environ.get("ZKP_NB_SEARCH") == "deep"
 SEED = os.environ.get("ZKP_NB_SEARCH_SEED", "0")
 ATTEMPTS, STEPS = (800, 24) if DEEP else (40, 12)
 
-CIRCUITS = EXAMPLES | RETIRED_EXAMPLES
-"""The examples of the kinds that have a circuit of their own."""
 
 TYPED = {
     "uint8": ([0, 255, 7], {"widths": {"x": "uint8"}}),
@@ -68,7 +65,7 @@ def typed_table(name: str, *, nullable: bool) -> Table:
 
 
 def target_of(name: str, variant: str) -> Target:
-    target = Target(CIRCUITS[name].frames(variant))
+    target = Target(EXAMPLES[name].frames(variant))
     if name not in ("nulls", "not_null"):
         return target
     # These read nothing but null flags, and a frame without nulls is committed without any.
@@ -96,15 +93,9 @@ def test_no_statement_is_forged(
     assert_no_forgery(target_of(name, variant), f"{name}/{variant}")
 
 
-@pytest.mark.quick
-@pytest.mark.parametrize("name", RETIRED_EXAMPLES)
-def test_no_operation_is_forged(name: str) -> None:
-    assert_no_forgery(Target(EXAMPLES[name].frames("nullable")), f"operation/{name}")
-
-
 @pytest.mark.parametrize("name", [name for name, each in EXAMPLES.items() if "state" in each.columns])
 def test_no_statement_about_packed_strings_is_forged(name: str) -> None:
-    frames = replace(CIRCUITS[name].frames("nullable"), packed=True)
+    frames = replace(EXAMPLES[name].frames("nullable"), packed=True)
     assert_no_forgery(Target(frames), f"{name}/packed")
 
 
@@ -241,7 +232,7 @@ def test_without_type_proofs_the_known_forgeries_are_found(name: str, variant: s
     pytest.fail(f"No forgery with a value {hole} was found.")
 
 
-@pytest.mark.parametrize("name", ["filter", "scaled", "slice", "between"])
+@pytest.mark.parametrize("name", ["filter", "between"])
 def test_a_missing_constraint_is_found(name: str) -> None:
     """Each constraint, lookup and equation of these programs is needed, so the search must notice its absence."""
     target = target_of(name, "narrow")

@@ -16,11 +16,11 @@ from typing import Any, Literal
 import pandas as pd
 import pytest
 
-from tests.legacy import claims
 from zkp_nb.circuits.arguments import col
 from zkp_nb.circuits.statement import kinds, parse
 from zkp_nb.errors import StatementError, TableError, ZkpError
 from zkp_nb.formats.records import DatasetRecord
+from zkp_nb.proving import claims
 from zkp_nb.proving.bound_table import BoundTable
 from zkp_nb.proving.claim import Claim
 from zkp_nb.table import ColumnType

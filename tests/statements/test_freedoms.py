@@ -13,7 +13,6 @@ import pandas as pd
 import pytest
 
 import zkp_nb as zkp
-from tests.legacy import claims as retired
 from zkp_nb.circuits.exactness import Chain
 from zkp_nb.circuits.expressions.rounding import can_tie
 from zkp_nb.circuits.freedom import Bound, Cause
@@ -22,7 +21,7 @@ from zkp_nb.proving import claims
 from zkp_nb.views.graph import graph_of
 
 from .forging import forged
-from .frames import Case, committed, edited
+from .frames import Case, committed
 
 DETERMINED = """cast choice clip concat cut derive drop-nulls extreme-in-groups fill-along fill-nulls filter flagged
     in-groups inner-join key-flagged labelled-concat left-join magnitude many-to-many-join melt one-hot outer-join
@@ -162,35 +161,16 @@ def test_unique_times_make_an_as_of_join_exact(project: zkp.Project) -> None:
     assert is_exact(project.prove(quotes, [zkp.unique("at")]))
 
 
-def test_a_lag_by_place_takes_any_of_the_tied_rows() -> None:
-    sales = pd.DataFrame({"shop": [1, 1, 1], "n": [0, 0, 1], "price": [10, 20, 30]})
-    claim = retired.place_lag("price", 1, within="shop", place="n", into="before")
-    taken = 10
-    case = step(claim, sales, sales.assign(before=pd.array([None, None, taken], "Int64")))
-    assert case.holds()
-    case.tables[case.statement.outputs[0]] = edited(output_of(case), "before", "value", 2, 30 - taken)
-    assert not case.holds()
-
-    def take_the_other(aux: dict[str, list[int]]) -> None:
-        aux["taken"][:2] = aux["taken"][1::-1]
-
-    assert case.cheated(take_the_other) == []
-    assert causes(case) == [Cause.TIES]
-
-
-@pytest.mark.parametrize(("counted_within", "is_exact"), [(["label"], True), (["label", "half"], False)])
-def test_a_running_count_makes_lags_by_place_exact(project: zkp.Project, counted_within, is_exact) -> None:
-    source = PEOPLE.assign(half=PEOPLE.id // 4, score=5)
+def test_a_running_count_makes_lags_by_place_exact(project: zkp.Project) -> None:
+    source, counted_within = PEOPLE.assign(score=5), ["label"]
     project.commit(source, "people")
     frame = source.assign(n=source.groupby(counted_within).cumcount())
-    receipts = [
-        project.prove(frame, [retired.running_count(counted_within, into="n")], name="n", parents=source)
-    ]
+    receipts = [project.prove(frame, [zkp.running_count(counted_within, into="n")], name="n", parents=source)]
     for name in ("once", "twice"):
         before, frame = frame, frame.assign(**{name: frame.score.astype("Int64").where(frame.n > 0)})
-        claim = retired.place_lag("score", 1, within="label", place="n", into=name)
+        claim = zkp.place_lag("score", 1, within="label", place="n", into=name)
         receipts.append(project.prove(frame, [claim], name=name, parents=before))
-    assert zkp.trace(receipts).came_from("twice", "people").exact is is_exact
+    assert zkp.trace(receipts).came_from("twice", "people").exact
 
 
 @pytest.mark.parametrize(("method", "is_exact"), [("first", False), ("min", True)])

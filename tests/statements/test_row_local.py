@@ -7,7 +7,6 @@ import numpy as np
 import pytest
 
 from tests.compatibility.examples import EXAMPLES, VARIANTS
-from tests.legacy.examples import RETIRED_EXAMPLES
 from tests.soundness.search.target import Target
 from zkp_nb.circuits.programs.ranges import has_multiplicities
 from zkp_nb.circuits.statement import kinds
@@ -19,14 +18,12 @@ from zkp_nb.proving.statements.type_safety import type_statements
 from zkp_nb.table import Table
 
 NAMES = """sum mean-several variance nulls between not_null conforms filter filter-string filter-columns
-filter-large drop_nulls
-select derive derive-decimal fill_nulls replace replace-map clip cast cut scaled rounded remainder quotient flag choose
-one_hot absolute root time_floor time_part time_part-month""".split()  # noqa: SIM905
+filter-large drop_nulls""".split()  # noqa: SIM905
 
 
 @cache
 def target_of(name, variant):
-    return Target((EXAMPLES | RETIRED_EXAMPLES)[name].frames(variant))
+    return Target(EXAMPLES[name].frames(variant))
 
 
 def some_rows(table, rows):

@@ -60,12 +60,6 @@ def test_order_and_groups_of_many() -> None:
     found = vectors.group_rows(MANY)
     assert np.array_equal(MANY[found.first][found.of], MANY)
     assert np.array_equal(found.sizes, np.bincount(found.of))
-    before, after = vectors.same_key_neighbours(MANY)
-    assert np.array_equal(MANY[before], MANY)
-    assert np.array_equal(MANY[after], MANY)
-    rows = np.arange(len(MANY))
-    assert np.array_equal(np.flatnonzero(before == rows), found.first)
-    assert np.array_equal(before[after[after != rows]], rows[after != rows])
 
 
 @given(keys, keys)

@@ -10,8 +10,7 @@ Rows = list[dict[str, Any]]
 
 def _place_lag(statement: Any, source: Rows, output: Rows) -> bool:
     """The value of a row of the same key whose place is so much less; of any, if there are several."""
-    # The retired circuit has no proof where there is no such row.
-    missing, statement = [None] * statement.is_plan, statement.claimed
+    statement = statement.claimed
 
     def allowed(row: dict[str, Any]) -> list[Any]:
         key, place = [row[name] for name in statement.by], row[statement.place]
@@ -22,7 +21,7 @@ def _place_lag(statement: Any, source: Rows, output: Rows) -> bool:
             for each in source
             if [each[name] for name in statement.by] == key
             and each[statement.place] == place - statement.periods
-        ] or missing
+        ] or [None]
 
     return all(
         after[statement.into] in allowed(before) and after == before | {statement.into: after[statement.into]}

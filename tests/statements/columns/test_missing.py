@@ -1,14 +1,14 @@
-"""Rows with nulls dropped, and nulls filled."""
+"""Rows with nulls dropped."""
 
 from __future__ import annotations
 
 import pandas as pd
 import pytest
 
-from tests.legacy import claims
-from zkp_nb.errors import StatementError, StatementFalse
+from zkp_nb.errors import StatementFalse
+from zkp_nb.proving import claims
 
-from ..forging import claimed, forged
+from ..forging import forged
 from ..frames import Case, committed
 
 FRAME = pd.DataFrame(
@@ -81,62 +81,3 @@ def test_a_flag_that_is_not_boolean_is_refused() -> None:
     case = dropped("v")
     parent = case.subjects[case.statement.inputs[0]]
     assert [each for each in forged(case, (parent, "v", "null", 1, 2)) if each.startswith("constraint")]
-
-
-def filled(**values: object) -> Case:
-    parent = committed(FRAME, "all")
-    return Case(claims.fill_nulls(**values), committed(FRAME.fillna(values), "full", [parent]))
-
-
-def test_filled_numbers_and_text() -> None:
-    case = filled(v=0.25, s="none")
-    assert case.sizes == [640]
-    assert case.sentence == (
-        "`full` has the rows of `all` in the same order, with nulls replaced by 0.25 in v and 'none' in s."
-    )
-    assert case.holds()
-
-
-@pytest.mark.parametrize(
-    ("column", "part", "row", "value"),
-    [
-        ("v", "value", 1, 26),
-        ("v", "value", 0, 25),
-        ("s", "tail", 2, 1),
-        ("k", "value", 0, 9),
-        ("n", "null", 0, False),
-    ],
-)
-def test_other_values_are_refused(column: str, part: str, row: int, value: int | bool) -> None:
-    case = filled(v=0.25, s="none")
-    (output,) = (case.subjects[each] for each in case.statement.outputs)
-    assert forged(case, (output, column, part, row, value))
-
-
-def test_a_value_beside_a_null_is_refused() -> None:
-    """A null whose cell is 5 would be filled with 25 + 5."""
-    case = filled(v=0.25)
-    parent, output = (case.subjects[each] for each in (*case.statement.inputs, *case.statement.outputs))
-    assert forged(case, (parent, "v", "value", 1, 5), (output, "v", "value", 1, 30))
-
-
-def test_another_constant_is_refused() -> None:
-    case = filled(v=0.25)
-    assert claimed(case, filled=({"column": "v", "value": 0.75},))
-
-
-def test_a_mean_of_many_digits_is_to_be_rounded() -> None:
-    frame = pd.DataFrame({"age": [20, None, 31, 44]})
-    parent, mean = committed(frame, "all"), frame.age.mean()
-    with pytest.raises(StatementError, match=r"too many digits\. Round that number"):
-        claims.fill_nulls(age=mean).state(committed(frame.fillna(mean), "full", [parent]))
-    mean = round(mean, 2)
-    assert Case(claims.fill_nulls(age=mean), committed(frame.fillna(mean), "full", [parent])).holds()
-
-
-def test_what_does_not_hold_is_named() -> None:
-    parent = committed(FRAME, "all")
-    with pytest.raises(StatementFalse, match="2 rows of `full` are not the row of `all`"):
-        claims.fill_nulls(v=1).state(committed(FRAME.fillna({"v": 0.25}), "full", [parent]))
-    with pytest.raises(StatementError, match="No constant"):
-        claims.fill_nulls()

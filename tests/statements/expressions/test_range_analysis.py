@@ -6,20 +6,20 @@ from __future__ import annotations
 from collections.abc import Collection
 from dataclasses import replace
 
-import numpy as np
 import pandas as pd
 import pytest
 
-from tests.legacy import claims
+from zkp_nb.circuits.arguments import col
 from zkp_nb.circuits.conjunctions import Conjunction
+from zkp_nb.circuits.expressions.polynomials import constants_as_literals
 from zkp_nb.circuits.expressions.range_analysis import TableBounds, ValueBound, cell_bound, propagate
 from zkp_nb.circuits.programs.sources import Source
 from zkp_nb.cli.benchmark.cases import CASES
 from zkp_nb.formats.cells.encoding import FIELD_MODULUS, to_ints
+from zkp_nb.legacy.columns.derive import Derive, Derived
+from zkp_nb.proving import claims
 from zkp_nb.proving.bound_table import BoundTable
-from zkp_nb.proving.claim import Claim
 from zkp_nb.srs import table_depth
-from zkp_nb.table import Column, ColumnType, Part, Table
 
 from ..frames import Case, committed, stated_case
 
@@ -73,10 +73,18 @@ def test_numbers_go_no_further_than_a_statement_says(name: str) -> None:
                     )
 
 
+def derived(parent, child, **formulas):
+    """Returns the statement of the retired circuit, whose receipts may have no type proofs."""
+    columns = [
+        Derived(name=name, formula=constants_as_literals(value.formula)) for name, value in formulas.items()
+    ]
+    return Derive(inputs=(parent.dataset_id,), outputs=(child.dataset_id,), columns=tuple(columns))
+
+
 def test_formulas_add_and_multiply_what_their_columns_can_hold() -> None:
     parent = committed(pd.DataFrame({"x": [1, 2], "y": [0.5, 0.25]}), "parent")
     child = committed(pd.DataFrame({"z": [-2.5, -2.5]}), "child", [parent], aligned=False)
-    statement = claims.derive("z", "x * y - 3").state(child)
+    statement = derived(parent, child, z=col("x") * col("y") - 3)
     outputs, passed = propagate(statement, {each.dataset_id: held(each) for each in (parent, child)})
     assert passed == []
     assert outputs[child.dataset_id]["z"] == ValueBound(2 * 50 + 300, 100)
@@ -86,7 +94,7 @@ def test_numbers_that_can_pass_the_order_of_the_field_are_named_and_start_anew()
     frame = pd.DataFrame({"x": [1, 2]})
     parent = committed(frame, "parent")
     child = committed(frame.assign(y=frame.x * frame.x), "child", [parent], aligned=False)
-    statement = claims.derive("y", "x * x").state(child)
+    statement = derived(parent, child, x=col("x"), y=col("x") * col("x"))
     source, output = (Source(each.dataset_id, each.record) for each in (parent, child))
     for bits, expected in ((126, []), (127, ["y"])):
         tables = {
@@ -123,30 +131,6 @@ def test_fractions_of_many_kinds_have_no_sum() -> None:
     assert not ValueBound(2**63, divisor=1000).can_overflow
     assert not ValueBound(2**63).sum_over(1000).can_overflow
     assert ValueBound(2**63, divisor=1000).sum_over(1000).can_overflow
-
-
-@pytest.mark.parametrize(
-    ("claim", "found"),
-    [
-        (claims.clip("x", low=0), {"x": [2**60, 5, 0]}),
-        (claims.remainder("x", 2**50 + 1, into="z"), {"z": [2**50 - 2**10 + 1, 5, 2**50 - 6]}),
-        (claims.quotient("y", "one", into="z", digits=0), {"z": [2**31 - 1, 5, 7]}),
-    ],
-)
-def test_a_forger_declares_a_type_that_is_too_small(claim: Claim, found: dict[str, list[int]]) -> None:
-    """Nothing keeps calculated cells to it, and so it says nothing of them."""
-    frame = pd.DataFrame({"x": [2**60, 5, -7], "y": [2**31 - 1, 5, 7], "one": [1, 1, 1]})
-    parent = committed(frame, "parent")
-    columns = [
-        Column(name, ColumnType.integer(8), False, (Part("value", np.array(cells)),))
-        for name, cells in (frame.to_dict("list") | found).items()
-    ]
-    child = committed(Table(3, tuple(columns)), "child", [parent], aligned=False)
-    case = Case(claim, child)
-    assert case.holds()
-    tables = {each.dataset_id: TableBounds(Source(each.dataset_id, each.record)) for each in (parent, child)}
-    (name,) = found
-    assert propagate(case.statement, tables)[0][child.dataset_id][name].largest >= found[name][0]
 
 
 def test_numbers_of_keys_go_further_than_what_the_column_of_a_forger_can_hold() -> None:

@@ -8,7 +8,6 @@ import pytest
 from hypothesis import given, settings
 from hypothesis import strategies as st
 
-from tests.legacy import claims as retired
 from zkp_nb.errors import StatementError, StatementFalse
 from zkp_nb.proving import claims
 from zkp_nb.proving.bound_table import BoundTable
@@ -109,12 +108,3 @@ def test_what_is_no_mean_is_said() -> None:
     with pytest.raises(StatementError, match="cannot hold an exact aggregate") as caught:
         claims.grouped("state", income=("income", "mean")).state(floats)
     assert "scales=" in caught.value.todo
-
-
-def test_means_beside_rows() -> None:
-    parent = committed(LOANS, "loans")
-    beside = LOANS.assign(usual=LOANS.groupby("state").income.transform("mean").round(2))
-    case = Case(retired.with_totals("state", usual=("income", "mean")), committed(beside, "more", [parent]))
-    assert case.holds()
-    output = output_of(case)
-    assert forged(case, (output, "usual", "value", 0, 5258 + 1))

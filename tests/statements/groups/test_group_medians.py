@@ -11,7 +11,6 @@ import pytest
 from hypothesis import given, settings
 from hypothesis import strategies as st
 
-from tests.legacy import claims as retired
 from zkp_nb.circuits.programs.packing import Pack
 from zkp_nb.errors import StatementError, StatementFalse
 from zkp_nb.proving import claims
@@ -115,19 +114,6 @@ def test_several_medians_and_other_totals() -> None:
     for name in ("a", "b"):
         cell = int(output_of(case).table.column(name).data[0][1])
         assert forged(case, (output_of(case), name, "value", 1, cell + 1))
-
-
-def test_medians_beside_rows() -> None:
-    beside = LOANS.assign(mid=LOANS.groupby("state").income.transform("median"))
-    case = Case(
-        retired.with_totals("state", mid=("income", "median")), committed(beside, "more", [committed(LOANS)])
-    )
-    assert case.holds()
-    assert len(case.statement.witnesses) == 3
-    value = int(output_of(case).table.column("mid").data[0][0])
-    assert forged(case, (output_of(case), "mid", "value", 0, value + 1))
-    with pytest.raises(StatementError, match="medians need two"):
-        claimed(case, witnesses=case.statement.witnesses[:1])
 
 
 @pytest.mark.parametrize(

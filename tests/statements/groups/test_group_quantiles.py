@@ -10,7 +10,6 @@ import pytest
 from hypothesis import given, settings
 from hypothesis import strategies as st
 
-from tests.legacy import claims as retired
 from zkp_nb.circuits.programs.packing import Pack
 from zkp_nb.errors import StatementError, StatementFalse
 from zkp_nb.proving import claims
@@ -98,15 +97,6 @@ def test_several_quantiles_beside_a_median_and_other_totals() -> None:
     for name in ("low", "mid", "high"):
         cell = int(output_of(case).table.column(name).data[0][1])
         assert forged(case, (output_of(case), name, "value", 1, cell + 1))
-
-
-def test_quantiles_beside_rows() -> None:
-    beside = LOANS.assign(top=LOANS.groupby("state").income.transform("quantile", 0.75).round(9))
-    child = committed(beside, "more", [committed(LOANS)])
-    case = Case(retired.with_totals("state", top=("income", 0.75)), child)
-    assert case.holds()
-    value = int(output_of(case).table.column("top").data[0][0])
-    assert forged(case, (output_of(case), "top", "value", 0, value + 1))
 
 
 def test_what_is_no_quantile_is_said() -> None:

@@ -10,7 +10,6 @@ import pytest
 from hypothesis import given, settings
 from hypothesis import strategies as st
 
-from tests.legacy import claims as retired
 from zkp_nb.errors import StatementError, StatementFalse
 from zkp_nb.proving import claims
 from zkp_nb.proving.bound_table import BoundTable
@@ -164,13 +163,3 @@ def test_numbers_beyond_64_bits_are_refused() -> None:
     child = committed(pd.DataFrame({"k": [1], "v": [0.5]}), "v", [parent])
     with pytest.raises(StatementError, match="too wide to compare"):
         claims.grouped("k", v=("x", "var")).state(child)
-
-
-def test_variances_beside_rows() -> None:
-    parent = committed(LOANS, "loans")
-    beside = LOANS.assign(spread=LOANS.groupby("state").income.transform("var").round(2))
-    case = Case(retired.with_totals("state", spread=("income", "var")), committed(beside, "more", [parent]))
-    assert case.holds()
-    output = output_of(case)
-    value = int(output.table.column("spread").data[0][0])
-    assert forged(case, (output, "spread", "value", 0, value + 1))

@@ -11,10 +11,10 @@ import pytest
 from hypothesis import given, settings
 from hypothesis import strategies as st
 
-from tests.legacy import claims
 from zkp_nb.circuits.gadgets.matching import match_mask
 from zkp_nb.circuits.joins.left import LeftJoin, Taken
 from zkp_nb.errors import StatementError, StatementFalse
+from zkp_nb.proving import claims
 from zkp_nb.proving.bound_table import BoundTable, source_of
 from zkp_nb.proving.claim import Claim
 from zkp_nb.table import Column, Part, Table
@@ -101,7 +101,7 @@ def test_repeated_right_keys_are_refused(how: str, left: pd.DataFrame) -> None:
     _, right, _ = parts(case)
     assert forged(case, (right, "k", "value", 3, 1))
     parent, other = committed(left, "left"), committed(RIGHT.assign(k=[3, 1, 2, 1]), "right")
-    with pytest.raises(StatementFalse, match="rows, and this join has"):
+    with pytest.raises(StatementFalse, match="rows, and this join of"):
         Case(claims.left_join(other, "k"), committed(left.merge(RIGHT), "out", [parent]), other)
 
 
@@ -167,43 +167,6 @@ def test_rows_left_out_of_an_inner_join_are_refused() -> None:
     row = keys.table.column("key0").data[0].tolist().index(3)
     case.tables[keys.dataset_id] = edited(keys, "side", "value", row, False)
     assert claimed(case, outputs=(fewer.dataset_id,))
-
-
-def semi(anti: bool, right: pd.DataFrame = RIGHT) -> Case:
-    parent, other = committed(LEFT, "left"), committed(right, "right")
-    kept = LEFT[LEFT.k.isin(right.k) != anti]
-    claim = (claims.anti_join if anti else claims.semi_join)(other, "k")
-    return Case(claim, committed(kept, "out", [parent]), other)
-
-
-@pytest.mark.usefixtures("wide_limbs")
-@pytest.mark.parametrize("anti", [False, True])
-def test_semi_and_anti_joins(anti: bool) -> None:
-    case = semi(anti)
-    assert case.sizes == [768, 1024]
-    how = "does not occur" if anti else "occurs"
-    assert case.sentence == f"`out` is exactly the rows of `left` whose k {how} in `right`, in any order."
-    assert case.holds()
-    assert semi(anti, pd.DataFrame({"k": [3, 3, 1, 3, 8]})).holds()
-
-
-@pytest.mark.parametrize("anti", [False, True])
-def test_a_semi_join_by_wrong_marks_is_refused(anti: bool) -> None:
-    case = semi(anti)
-    left, _, output = parts(case)
-    keys = witness_of(case)
-    for row in range(keys.table.n_rows):
-        mark = bool(keys.table.column("side").data[0][row])
-        assert forged(case, (keys, "side", "value", row, not mark))
-        assert forged(case, (keys, "side", "value", row, 2))
-    assert forged(case, (left, "k", "value", 0, 5))
-    assert forged(case, (output, "k", "value", 0, 9))
-
-
-def test_a_semi_join_by_another_choice_is_named() -> None:
-    parent, other = committed(LEFT, "left"), committed(RIGHT, "right")
-    with pytest.raises(StatementFalse, match="lacks 3 rows of them and has 0 rows too many"):
-        Case(claims.semi_join(other, "k"), committed(LEFT.head(1), "out", [parent]), other)
 
 
 def test_null_keys_match_nothing() -> None:

@@ -8,7 +8,6 @@ import pandas as pd
 import pytest
 
 import zkp_nb as zkp
-from tests.legacy import claims as retired
 from tests.statements.frames import Case, committed
 from zkp_nb import col
 from zkp_nb.circuits.exactness import Chain
@@ -110,12 +109,11 @@ def freedoms(case):
 
 
 @pytest.mark.parametrize("name", STEPS | TYPED_STEPS)
-def test_an_operation_proves_exactly_what_its_retired_circuit_did(name):
+def test_an_operation_is_exact(name):
     claim, columns = (STEPS | TYPED_STEPS)[name]
-    new, old = (step(claim(module), T.assign(**columns)) for module in (zkp, retired))
+    new = step(claim(zkp), T.assign(**columns))
     assert new.statement.is_plan
     assert new.holds()
-    assert new.sentence == old.sentence
     assert not freedoms(new)
     assert not new.statement.bounds(new.records)
 

@@ -2,13 +2,14 @@
 
 import copy
 from contextlib import closing
+from pathlib import Path
 
 import pandas as pd
 import pytest
 
 import zkp_nb as zkp
-from tests.compatibility.examples import EXAMPLES, VARIANTS
-from tests.legacy.examples import RETIRED_EXAMPLES
+from tests.compatibility import fixtures
+from tests.compatibility.examples import EXAMPLES, OPERATIONS
 from tests.soundness.search.target import Target
 from tests.statements import model
 from tests.statements.frames import Case, committed
@@ -16,6 +17,7 @@ from zkp_nb.circuits.kinds import OPERATION_MODULE_OF
 from zkp_nb.circuits.partitions.statement import Outline
 from zkp_nb.circuits.statement import parse
 from zkp_nb.errors import StatementError, StatementFalse
+from zkp_nb.verification.verdict import read_receipt
 
 TABLE = pd.DataFrame({"id": range(10), "name": ["a", None, "c", "d", "e"] * 2})
 
@@ -25,20 +27,25 @@ def sliced(start, end):
     return Case(zkp.slice(start, end), committed(TABLE[start:end], "part", [table]))
 
 
-@pytest.mark.parametrize("variant", VARIANTS)
-@pytest.mark.parametrize("name", RETIRED_EXAMPLES)
-def test_an_operation_states_what_its_retired_circuit_did(name, variant):
-    new, old = Target(EXAMPLES[name].frames(variant)), Target(RETIRED_EXAMPLES[name].frames(variant))
+@pytest.fixture(scope="module")
+def stored_receipts():
+    return fixtures.receipts(Path(fixtures.__file__).with_name("v1"))
+
+
+@pytest.mark.parametrize("variant", ["nullable", "narrow"])
+@pytest.mark.parametrize("name", OPERATIONS)
+def test_an_operation_states_what_its_retired_circuit_did(name, variant, stored_receipts):
+    new = Target(EXAMPLES[name].frames(variant))
     statement = new.statement
+    stored = read_receipt(stored_receipts[f"{variant}/{name}.zkp"])
+    old = parse(stored.entry.statement)
     assert parse(statement.document()) == statement
-    assert (statement.kind, statement.inputs) == (old.statement.kind, old.statement.inputs)
+    assert statement.kind == old.kind
     assert statement.is_plan == (statement.kind in OPERATION_MODULE_OF)
+    assert statement.rounds == old.rounds
+    assert statement.bounds(new.records) == old.bounds(stored.records())
     # Policies name these.
-    stated = {
-        key: value
-        for key, value in old.statement.parameters().items()
-        if key not in old.statement.circuit_fields
-    }
+    stated = {key: value for key, value in old.parameters().items() if key not in old.circuit_fields}
     if statement.kind == "drop-duplicates" and stated["subset"] is None:
         del stated["key"]  # By it the retired circuit proved whole rows distinct.
     if statement.kind == "quotient":
@@ -52,7 +59,7 @@ def test_an_operation_states_what_its_retired_circuit_did(name, variant):
 
 
 def test_every_operation_has_an_example():
-    kinds = {Target(example.frames("narrow")).statement.kind for example in RETIRED_EXAMPLES.values()}
+    kinds = {Target(EXAMPLES[name].frames("narrow")).statement.kind for name in OPERATIONS}
     assert kinds >= OPERATION_MODULE_OF.keys()
 
 

@@ -1,11 +1,10 @@
-"""The operations `pivot` and `with-totals` agree with pandas, and prove what their retired circuits did."""
+"""The operations `pivot` and `with-totals` agree with pandas."""
 
 import numpy as np
 import pandas as pd
 import pytest
 
 import zkp_nb as zkp
-from tests.legacy import claims as retired
 from tests.statements.forging import forged
 from tests.statements.frames import Case, committed
 from zkp_nb.circuits.exactness import Chain
@@ -123,14 +122,9 @@ def test_totals_beside_rows(column, function, digits):
     total = table.groupby("key")[column].transform(*(["quantile", 0.9] if function == 0.9 else [function]))
     if digits:
         total = total.round(digits)
-    new, old = (
-        stated(claims.with_totals("key", total=(column, function)), table.assign(total=total), table)
-        for claims in (zkp, retired)
-    )
+    new = stated(zkp.with_totals("key", total=(column, function)), table.assign(total=total), table)
     assert new.statement.is_plan
     assert new.holds()
-    assert (new.sentence, new.statement.rounds) == (old.sentence, old.statement.rounds)
-    assert new.statement.bounds(new.records) == old.statement.bounds(old.records)
     output = new.subjects[new.statement.outputs[0]]
     assert forged(new, (output, "total", "value", 2, int(output.table.column("total").data[0][2]) + 2))
     assert forged(new, (output, "total", "null", 5, False))

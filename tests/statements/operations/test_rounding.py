@@ -12,7 +12,6 @@ import pytest
 
 import zkp_nb as zkp
 from tests.compatibility.plan_cases import T, select, sort, where
-from tests.legacy import claims as retired
 from tests.statements.forging import forged
 from tests.statements.frames import Case, committed
 from tests.statements.plans.forger import Forger, table
@@ -119,15 +118,11 @@ CLAIMS = {
 
 
 @pytest.mark.parametrize(("claim", "columns"), CLAIMS.values(), ids=CLAIMS)
-def test_an_operation_is_graded_like_its_retired_circuit(claim, columns):
+def test_a_rounding_operation_holds_and_is_not_forged(claim, columns):
     child = child_of(NUMBERS, NUMBERS.assign(**{name: pd.array(cells) for name, cells in columns.items()}))
-    new, old = Case(claim(zkp), child), Case(claim(retired), child)
-    assert (new.statement.is_plan, old.statement.is_plan) == (True, False)
+    new = Case(claim(zkp), child)
+    assert new.statement.is_plan
     assert new.holds()
-    assert new.sentence == old.sentence
-    assert new.statement.bounds(new.records) == old.statement.bounds(old.records)
-    assert new.statement.rounds == old.statement.rounds
-    assert causes(new) == causes(old)
     assert new.statement.order_sources(new.records) == list(new.statement.inputs)
     (name,) = columns
     assert forged(new, (child, name, "value", 1, 1))

@@ -8,10 +8,11 @@ import numpy as np
 import pandas as pd
 import pytest
 
-from tests.legacy import claims
 from tests.statements.forging import proves
 from tests.statements.frames import Case, committed, edited
 from zkp_nb.circuits.programs.ranges import limb_widths
+from zkp_nb.legacy.columns.clip_replace_cast import Clip, Clipped
+from zkp_nb.proving import claims
 
 FRAME = pd.DataFrame({"age": [17, 31, 65, 40], "wide": [1, 2**62, -(2**63), 2**63 - 1]})
 
@@ -49,11 +50,11 @@ def test_a_grid_is_no_larger_than_its_tables(rows: int, depth: int, entries: int
 def test_limbs_of_16_bits_where_more_would_not_fit() -> None:
     """Values cut off at both ends take two ranges of 64 bits: eight limbs of 16 bits, ten of 13, twelve of 11."""
     parent = committed(FRAME)
-    case = Case(
-        claims.clip("wide", 0, 2**40), committed(FRAME.assign(wide=[1, 2**40, 0, 2**40]), "cut", [parent])
-    )
-    assert [program.aux[-1].extent for program in case.programs] == [(64, 1 << 16)]
-    assert case.holds()
+    child = committed(FRAME.assign(wide=[1, 2**40, 0, 2**40]), "cut", [parent])
+    bounds = Clipped(column="wide", low=0, high=2**40)
+    statement = Clip(inputs=(parent.dataset_id,), outputs=(child.dataset_id,), columns=(bounds,))
+    programs = statement.programs({table.dataset_id: table.record for table in (parent, child)})
+    assert [program.aux[-1].extent for program in programs] == [(64, 1 << 16)]
 
 
 @pytest.mark.parametrize("value", [-1, 121, 1 << 13, 1 << 16, 1 << 20, -(1 << 40)])

@@ -13,7 +13,6 @@ from zkp_nb.circuits.programs.compare import Mask, hash_rows
 from zkp_nb.circuits.programs.sources import SourceColumn
 from zkp_nb.circuits.programs.witness import words
 from zkp_nb.formats.cells import vectors
-from zkp_nb.formats.cells.encoding import Cells
 from zkp_nb.formats.cells.vectors import Places, Words
 from zkp_nb.util.arrays import np, npt
 
@@ -127,24 +126,6 @@ class Order:
         gaps = np.zeros(len(self.rows), np.uint64)
         gaps[nodes] = values[places + 1] - values[places] - np.uint64(1)
         return gaps
-
-    @property
-    def next_values(self) -> Cells:
-        """The value of the key's next row; after the last row, the last possible value."""
-        values = np.append(self._sorted_vectors[1][1:], np.uint64(0))
-        values[np.append(self.group_starts[1:], True)] = self._high - self._low
-        cells: Words = (
-            self._first_possible_value - values if self._descending else self._first_possible_value + values
-        )
-        converted: Cells = cells.astype(cells_of(self._column).dtype)
-        return converted
-
-    @property
-    def next_rows(self) -> Places:
-        """The index of the group's next row; after its last row, the table's row count."""
-        following = np.append(self.rows[1:], 0)
-        following[np.append(self.group_starts[1:], True)] = self._column.source.extent.rows
-        return following
 
 
 def _changes(vector: Words) -> Mask:

@@ -77,12 +77,6 @@ def group_rows(keys: Words) -> Groups:
     return Groups(*_core().groups(_contiguous(keys)))
 
 
-def same_key_neighbours(keys: Words) -> tuple[Places, Places]:
-    """The row before each with the same key and the one after it; the row itself where there is none."""
-    before, after = _core().neighbours(_contiguous(keys))
-    return before, after
-
-
 def count_duplicates(keys: Words) -> int:
     """The number of rows whose key occurs in an earlier row."""
     count: int = _core().repeated(_contiguous(keys))

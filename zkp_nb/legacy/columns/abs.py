@@ -10,16 +10,13 @@ from typing import ClassVar
 
 from zkp_nb.circuits.expressions.range_analysis import Found, TableBounds
 from zkp_nb.circuits.expressions.resolved import interval
-from zkp_nb.circuits.expressions.values import not_null_mask, scaled_cells
 from zkp_nb.circuits.programs.builder import Builder
 from zkp_nb.circuits.programs.sources import Source, SourceColumn, common_unit_factors
 from zkp_nb.circuits.statement import register
 from zkp_nb.circuits.traits import Dependence, RowOrder
 from zkp_nb.circuits.wording import quoted
 from zkp_nb.errors import StatementError
-from zkp_nb.formats.cells.vectors import Mask
 from zkp_nb.legacy.columns.one_column import OneColumn, keep_nulls
-from zkp_nb.util.arrays import np
 
 _KINDS = ("int", "decimal", "duration")
 
@@ -31,7 +28,6 @@ class Abs(OneColumn):
     kind: ClassVar[str] = "magnitude"
     row_order = RowOrder.KEPT
     dependence = Dependence.ROW_WISE
-    row_local = True
 
     def value_bounds(self, tables: Mapping[str, TableBounds]) -> Found:
         return {self.into: tables[self.inputs[0]][self.column]}
@@ -58,9 +54,3 @@ class Abs(OneColumn):
         y = builder.column(ours)
         builder.require(source, (front * x - back * y) * (front * x + back * y))
         builder.nonnegative(source, y, interval(ours)[1].bit_length(), builder.negate(null))
-
-    def wrong(self, theirs: SourceColumn, ours: SourceColumn) -> Mask:
-        front, back = common_unit_factors([theirs, ours])
-        differs = (np.abs(scaled_cells(theirs, front)) != scaled_cells(ours, back)).astype(np.bool_)
-        wrong: Mask = differs | (not_null_mask(theirs) != not_null_mask(ours))
-        return wrong

@@ -18,9 +18,7 @@ from zkp_nb.circuits.expressions.literals import value_of
 from zkp_nb.circuits.expressions.range_analysis import Found, TableBounds
 from zkp_nb.circuits.expressions.resolved import Member, interval
 from zkp_nb.circuits.expressions.values import (
-    cells_of,
     member_of,
-    not_null_mask,
 )
 from zkp_nb.circuits.gadgets.equations import Equations
 from zkp_nb.circuits.programs.builder import Builder
@@ -33,8 +31,7 @@ from zkp_nb.circuits.statement import Statement, register
 from zkp_nb.circuits.traits import Copying, Dependence, RowOrder
 from zkp_nb.circuits.wording import listed, name_of, quoted, value_text
 from zkp_nb.errors import StatementError, TableError
-from zkp_nb.formats.cells.encoding import Cells
-from zkp_nb.util.arrays import np
+from zkp_nb.legacy.witness import no_witness
 
 MAX_BINS: Final = 12
 """Bins of one statement: the degree of the product over them."""
@@ -72,7 +69,6 @@ class Cut(Statement):
     row_order = RowOrder.KEPT
     dependence = Dependence.ROW_WISE
     copying = Copying.EXTENDED
-    row_local = True
 
     column: Name
     into: Name
@@ -174,7 +170,7 @@ class Cut(Statement):
                 x,
                 _widest(bins),
                 present,
-                partial(bin_bounds, theirs, bins, side),
+                no_witness,
                 lower=side == "first",
             )
             for side in sides
@@ -182,7 +178,7 @@ class Cut(Statement):
         halves = [(present, bins)]
         if len(bins) > _WHOLE:
             half = -(-len(bins) // 2)
-            upper = builder.bit(source, "bin/upper", lambda: bin_numbers(theirs, bins) >= half)
+            upper = builder.bit(source, "bin/upper", no_witness)
             halves = [
                 (builder.both(present, builder.negate(upper)), bins[:half]),
                 (builder.both(present, upper), bins[half:]),
@@ -225,19 +221,3 @@ def _floor(column: SourceColumn, edge: object) -> tuple[int, bool]:
         return column.type.floor_scalar(value_of(edge, column.type))
     except TableError as error:
         raise StatementError(error.what, why=error.why, todo=error.todo) from None
-
-
-def bin_numbers(column: SourceColumn, bins: Sequence[Bin]) -> Cells:
-    """The number of each value's bin; any number where it lies in none."""
-    cells = cells_of(column)
-    kind = np.int64 if cells.dtype == np.int64 else np.uint64
-    firsts = np.array([each.first for each in bins], kind)
-    places: Cells = np.searchsorted(firsts, cells.astype(kind, copy=False), "right") - 1
-    return np.clip(places, 0, None)
-
-
-def bin_bounds(column: SourceColumn, bins: Sequence[Bin], side: str) -> Cells:
-    kind = np.int64 if cells_of(column).dtype == np.int64 else np.uint64
-    bounds = np.array([_end(each, side) for each in bins], kind)
-    found: Cells = np.where(not_null_mask(column), bounds[bin_numbers(column, bins)], 0).astype(kind)
-    return found

@@ -7,20 +7,17 @@ Of each division the quotient is shown to be whole, and the remainder to lie in 
 
 from __future__ import annotations
 
-from functools import partial
-from typing import Final, NamedTuple, TypeAlias, TypeGuard, get_args
+from typing import Final, TypeGuard, get_args
 from typing import Literal as OneOf
 
 from zkp_nb.circuits.programs.builder import Builder
 from zkp_nb.circuits.programs.expr import Expr
 from zkp_nb.circuits.programs.sources import Source
-from zkp_nb.circuits.programs.witness import words
-from zkp_nb.util.arrays import np, npt
+from zkp_nb.legacy.witness import no_witness
 
 DatePart = OneOf["year", "quarter", "month", "day", "yearday"]
 MonthStart = OneOf["month-start"]
 """The first day of a date's month: itself a date, counted from 1970-01-01."""
-Days: TypeAlias = "npt.NDArray[np.int64]"
 
 FIRST: Final = -25_508
 """1 March 1900, in days since 1970-01-01."""
@@ -44,45 +41,6 @@ def of_calendar(part: str) -> TypeGuard[DatePart | MonthStart]:
     return part in (*get_args(DatePart), *get_args(MonthStart))
 
 
-class _Date(NamedTuple):
-    """A day, taken apart: `days = 1461 fours + 365 year + day of the year`, the year from 0 to 3, all from March on."""
-
-    fours: Days
-    year: Days
-    month: Days
-    day: Days
-
-
-def _taken_apart(days: Days) -> _Date:
-    fours, rest = days // FOUR_YEARS, days % FOUR_YEARS
-    year = np.minimum(rest // 365, 3)
-    rest = 5 * (rest - 365 * year) + 2
-    return _Date(fours, year, rest // 153, rest % 153 // 5)
-
-
-def of_days(days: Days, part: DatePart | MonthStart) -> Days:
-    """The part of each date, its day counted from the first; anything of days beyond the known years."""
-    date = _taken_apart(days)
-    next_year = date.month // 10
-    month = date.month + 3 - 12 * next_year
-    match part:
-        case "year":
-            return 1900 + 4 * date.fours + date.year + next_year
-        case "quarter":
-            return (month + 2) // 3
-        case "month":
-            return month
-        case "day":
-            return date.day + 1
-        case "month-start":
-            return days + FIRST - date.day
-        case "yearday":
-            of_year = days - FOUR_YEARS * date.fours - 365 * date.year
-            later, leap = next_year == 1, (date.year == 0).astype(np.int64)
-            found: Days = np.where(later, of_year - MARCH_TO_DECEMBER + 1, of_year + 60 + leap)
-            return found
-
-
 def part_of_days(
     builder: Builder,
     source: Source,
@@ -90,37 +48,29 @@ def part_of_days(
     part: DatePart | MonthStart,
     value: Expr,
     present: Expr,
-    cells: Days,
 ) -> None:
-    """On rows that are `present`, the value is that part of the day's date, and the day a whole number.
-
-    Args:
-        cells: the days, where the data are at hand.
-    """
-    date = _taken_apart(cells)
+    """On rows that are `present`, the value is that part of the day's date, and the day a whole number."""
     if part == "month-start":
         # As many days after it as the day of the month says.
         part, value = "day", days - (-1 - FIRST) - value
-        builder.set_values(value, lambda: words(date.day + 1))
+        builder.set_values(value, no_witness)
 
     def between(expr: Expr, last: int | Expr) -> None:
         builder.nonnegative(source, expr, _DIGITS, present)
         builder.nonnegative(source, last - expr, _DIGITS, present)
 
     names = ("fours", "year") if part == "yearday" else ("fours", "year", "month")
-    fours, year, *months = (
-        builder.aux(source, f"date/{name}", partial(getattr, date, name)) for name in names
-    )
+    fours, year, *months = (builder.aux(source, f"date/{name}", no_witness) for name in names)
     between(fours, LAST)
     builder.require(source, year * (year - 1) * (year - 2) * (year - 3))
     # 1 in the last of four years alone.
     leap = year * (year - 1) * (year - 2) * builder.inverse(builder.constant(6))
-    builder.set_values(leap, lambda: words(date.year // 3))
+    builder.set_values(leap, no_witness)
     of_year = days - FOUR_YEARS * fours - 365 * year
     between(of_year, 364 + leap)
 
     if part == "yearday":
-        later = builder.bit(source, "date/later", lambda: date.month >= 10)
+        later = builder.bit(source, "date/later", no_witness)
         between(of_year - MARCH_TO_DECEMBER * later, MARCH_TO_DECEMBER - 1)
         builder.nonnegative(source, days - MARCH_TO_DECEMBER, _DAY_DIGITS, present)
         # 1 from March on in a year that has a leap day.
@@ -141,7 +91,7 @@ def part_of_days(
         builder.require(source, present * (later * (later - 1)))
         between(value - 1, 11)
         return
-    later = builder.bit(source, "date/later", lambda: date.month >= 10)
+    later = builder.bit(source, "date/later", no_witness)
     of_calendar = month + 3 - 12 * later
     between(of_calendar - 1, 11)
     if part == "year":

@@ -62,7 +62,6 @@ class Choice(Statement):
     dependence = Dependence.ROW_WISE
     copying = Copying.EXTENDED
     null_rule = Nulls.FALSE
-    row_local = True
 
     into: Name
     cases: Annotated[tuple[Chosen, ...], Field(max_length=MAX_CASES)]

@@ -26,16 +26,14 @@ from zkp_nb.circuits.expressions.resolved import (
     AtLeast,
     Member,
     OneOf,
-    holds,
     interval,
     parts_of,
 )
-from zkp_nb.circuits.expressions.values import cell_of, cells_of, member_of, not_null_mask
+from zkp_nb.circuits.expressions.values import cell_of, member_of
 from zkp_nb.circuits.gadgets.bits import Bits
 from zkp_nb.circuits.gadgets.equations import Equations
 from zkp_nb.circuits.naming import safe_repr
 from zkp_nb.circuits.programs.builder import Builder
-from zkp_nb.circuits.programs.compare import Mask, hash_rows
 from zkp_nb.circuits.programs.expr import Expr
 from zkp_nb.circuits.programs.packing import Task
 from zkp_nb.circuits.programs.sources import Source, SourceColumn, common_unit_factors
@@ -43,11 +41,7 @@ from zkp_nb.circuits.statement import DocumentModel, Statement, register
 from zkp_nb.circuits.traits import Copying, Dependence, RowOrder
 from zkp_nb.circuits.wording import listed, name_of, quoted
 from zkp_nb.errors import StatementError
-from zkp_nb.formats.cells.encoding import Cells
 from zkp_nb.formats.cells.types import ColumnType
-from zkp_nb.formats.cells.vectors import scale_to_field
-from zkp_nb.legacy.expressions.values import holding
-from zkp_nb.util.arrays import np
 
 MAX_PAIRS: Final = MAX_MEMBERS
 """Pairs of a public dictionary."""
@@ -66,10 +60,6 @@ class Rewriting(Statement):
 
     def rule(self, builder: Builder, equations: Equations, at: int) -> None:
         """Says how the column of that number is rewritten."""
-        raise NotImplementedError
-
-    def wrong(self, source: Source, output: Source, at: int) -> Mask:
-        """In which rows it is another value; needs the data."""
         raise NotImplementedError
 
     def tasks(self, builder: Builder) -> Sequence[Task]:
@@ -108,7 +98,6 @@ class Clip(Rewriting):
     dependence = Dependence.ROW_WISE
     copying = Copying.REWRITTEN
     commutes_with_rounding = True
-    row_local = True
 
     columns: Annotated[tuple[Clipped, ...], Field(min_length=1)]
 
@@ -166,18 +155,6 @@ class Clip(Rewriting):
             raise StatementError("The bounds of a column are in the wrong order.")
         return theirs, ours, low, high
 
-    def wrong(self, source: Source, output: Source, at: int) -> Mask:
-        theirs, ours, low, high = self._sides(source, output, at)
-        cells, found = cells_of(theirs), cells_of(ours)
-        left, right = common_unit_factors([ours, theirs])
-        wrong = _differs(ours, theirs, cells, (left, right))
-        there = not_null_mask(theirs) & not_null_mask(ours)
-        for end, beyond in ((low, np.less), (high, np.greater_equal)):
-            if end is not None:
-                rows = there & beyond(cells, end.reached)
-                wrong[rows] = end.value % left != 0 or found[rows] != end.value // left
-        return wrong
-
 
 class _End(NamedTuple):
     """A bound: the least cell of the input that is not below it, and its value in the unit of both columns."""
@@ -221,7 +198,6 @@ class Replace(Rewriting):
     row_order = RowOrder.KEPT
     dependence = Dependence.ROW_WISE
     copying = Copying.REWRITTEN
-    row_local = True
 
     column: Name
     pairs: Annotated[tuple[Replacement, ...], Field(min_length=1, max_length=MAX_PAIRS)]
@@ -273,22 +249,6 @@ class Replace(Rewriting):
             )
         return theirs, ours, pairs
 
-    def wrong(self, source: Source, output: Source, at: int) -> Mask:
-        theirs, ours, pairs = self._resolved(source, output)
-        rows = source.extent.rows
-        wrong: Mask = np.zeros(rows, np.bool_)
-        hit: Mask = np.zeros(rows, np.bool_)
-        for old, new in pairs:
-            at_old = holds(OneOf(theirs, (old,)), rows)
-            hit |= at_old
-            wrong |= at_old & ~holding(ours, new)
-        if self.keep_others:
-            before, after = hash_rows([[theirs], [ours]])
-            wrong |= ~hit & (before != after)
-        else:
-            wrong |= ~hit & not_null_mask(ours)
-        return wrong
-
 
 class _Combined:
     """All parts of a column and its null companion as one number, by powers of a challenge."""
@@ -329,7 +289,6 @@ class Cast(Rewriting):
     dependence = Dependence.ROW_WISE
     copying = Copying.REWRITTEN
     commutes_with_rounding = True
-    row_local = True
 
     columns: Names
     types: Annotated[tuple[tuple[str, str], ...], Field(min_length=1)]
@@ -371,10 +330,6 @@ class Cast(Rewriting):
             raise StatementError("The statement names other types than its tables have.")
         return theirs, ours
 
-    def wrong(self, source: Source, output: Source, at: int) -> Mask:
-        theirs, ours = self._pair(source, output, at)
-        return _differs(ours, theirs, cells_of(theirs), cast_factors(theirs, ours))
-
 
 def described(theirs: SourceColumn, ours: SourceColumn) -> tuple[str, str]:
     """The types of a cast for its sentence."""
@@ -410,21 +365,6 @@ def cast_factors(theirs: SourceColumn, ours: SourceColumn) -> tuple[int, int]:
         f"Column {ours.name!r} is {old.describe()}, which as {new.describe()} is not the same number.",
         todo="Cast between numbers, flags, and times; for text use a dictionary: replace.",
     )
-
-
-def _differs(ours: SourceColumn, theirs: SourceColumn, wanted: Cells, units: tuple[int, int]) -> Mask:
-    """Where the output's column, times a factor, is not what is wanted, times another; or not null with the input's."""
-    found = cells_of(ours)
-    if units == (1, 1) and found.dtype == wanted.dtype and found.ndim == wanted.ndim == 1:
-        differs: Mask = found != wanted
-    else:
-        first, second = (
-            scale_to_field(cells, unit) for cells, unit in zip((found, wanted), units, strict=True)
-        )
-        differs = (first.view(np.uint64) != second.view(np.uint64)).any(axis=1)
-    differs &= not_null_mask(theirs)
-    differs |= not_null_mask(ours) != not_null_mask(theirs)
-    return differs
 
 
 def _word(value: object) -> str:

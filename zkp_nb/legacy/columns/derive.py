@@ -64,7 +64,6 @@ class Derive(Statement):
     row_order = RowOrder.KEPT
     dependence = Dependence.ROW_WISE
     copying = Copying.DERIVED
-    row_local = True
 
     columns: Annotated[tuple[Derived, ...], Field(min_length=1)]
 

@@ -40,7 +40,6 @@ class Flagged(Statement):
     dependence = Dependence.ROW_WISE
     copying = Copying.EXTENDED
     null_rule = Nulls.FALSE
-    row_local = True
 
     into: Name
     predicate: Predicate

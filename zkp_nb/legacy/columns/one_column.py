@@ -12,7 +12,6 @@ from zkp_nb.circuits.programs.sources import Source, SourceColumn
 from zkp_nb.circuits.statement import Statement
 from zkp_nb.circuits.traits import Copying
 from zkp_nb.circuits.wording import name_of, quoted
-from zkp_nb.formats.cells.vectors import Mask
 
 
 class OneColumn(Statement):
@@ -56,10 +55,6 @@ class OneColumn(Statement):
 
     def follow(self, builder: Builder, theirs: SourceColumn, ours: SourceColumn) -> None:
         """Says what the column is to the builder."""
-        raise NotImplementedError
-
-    def wrong(self, theirs: SourceColumn, ours: SourceColumn) -> Mask:
-        """In which rows it is something else; needs the data."""
         raise NotImplementedError
 
 

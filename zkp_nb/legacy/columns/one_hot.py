@@ -63,7 +63,6 @@ class OneHot(Statement):
     row_order = RowOrder.KEPT
     dependence = Dependence.ROW_WISE
     copying = Copying.EXTENDED
-    row_local = True
 
     column: Name
     flags: Annotated[tuple[Flag, ...], Field(min_length=1, max_length=MAX_FLAGS)]

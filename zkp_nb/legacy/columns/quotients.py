@@ -20,7 +20,6 @@ from zkp_nb.circuits.expressions.literals import exact_number
 from zkp_nb.circuits.expressions.range_analysis import Found, TableBounds, max_accepted_magnitude, range_bound
 from zkp_nb.circuits.expressions.resolved import interval
 from zkp_nb.circuits.expressions.rounding import MAX_DIGITS, Rounding, check_exact, rule_text
-from zkp_nb.circuits.expressions.values import cells_of
 from zkp_nb.circuits.freedom import Bound, half_unit
 from zkp_nb.circuits.gadgets.bits import any_null
 from zkp_nb.circuits.gadgets.equations import Equations
@@ -29,11 +28,11 @@ from zkp_nb.circuits.programs.expr import Expr
 from zkp_nb.circuits.programs.packing import Task
 from zkp_nb.circuits.programs.ranges import MAX_WIDTH
 from zkp_nb.circuits.programs.sources import Source, SourceColumn
-from zkp_nb.circuits.programs.witness import vanishing_poly_inverses, words
 from zkp_nb.circuits.statement import Records, Statement, register
 from zkp_nb.circuits.traits import Copying, Dependence, RowOrder
 from zkp_nb.circuits.wording import name_of, quoted
 from zkp_nb.errors import StatementError
+from zkp_nb.legacy.witness import no_witness
 
 NARROW: Final = 32
 HALF: Final = 1 << NARROW - 1
@@ -78,7 +77,6 @@ class Quotient(Statement):
     row_order = RowOrder.KEPT
     dependence = Dependence.ROW_WISE
     copying = Copying.EXTENDED
-    row_local = True
 
     left: Name
     right: Name
@@ -134,7 +132,7 @@ class Quotient(Statement):
         inverse = builder.aux(
             source,
             "inverse/divisor",
-            lambda: vanishing_poly_inverses(words(cells_of(ratio.right)), True, [0]),
+            no_witness,
         )
         builder.require(source, present * (y * inverse - 1))
 

@@ -23,21 +23,18 @@ from zkp_nb.circuits.expressions.range_analysis import (
 )
 from zkp_nb.circuits.expressions.resolved import interval
 from zkp_nb.circuits.expressions.rounding import MAX_DIGITS, check_exact, rule_text
-from zkp_nb.circuits.expressions.values import cells_of, not_null_mask, scaled_cells
 from zkp_nb.circuits.freedom import Bound, half_unit
 from zkp_nb.circuits.programs.builder import Builder
 from zkp_nb.circuits.programs.packing import Task
 from zkp_nb.circuits.programs.ranges import MAX_WIDTH
 from zkp_nb.circuits.programs.sources import Source, SourceColumn
-from zkp_nb.circuits.programs.witness import words
 from zkp_nb.circuits.statement import Records, register
 from zkp_nb.circuits.traits import Dependence, RowOrder
 from zkp_nb.circuits.wording import quoted
 from zkp_nb.errors import StatementError
 from zkp_nb.formats.cells.encoding import FIELD_MODULUS
-from zkp_nb.formats.cells.vectors import Mask
 from zkp_nb.legacy.columns.one_column import OneColumn, keep_nulls
-from zkp_nb.util.arrays import np
+from zkp_nb.legacy.witness import no_witness
 
 
 class _Factors(NamedTuple):
@@ -59,7 +56,6 @@ class Root(OneColumn):
     kind: ClassVar[str] = "root"
     row_order = RowOrder.KEPT
     dependence = Dependence.ROW_WISE
-    row_local = True
 
     digits: Annotated[int, Field(ge=0, le=MAX_DIGITS)]
 
@@ -135,7 +131,7 @@ class Root(OneColumn):
         # Half of a last digit squared is a quarter, of which whole numbers know the next one inwards.
         distance = ((root + sign) * root * over - x * front) * sign + sign * over // 4
         if sign < 0:
-            zero = builder.bit(source, "zero", lambda: words(cells_of(ours)) == 0)
+            zero = builder.bit(source, "zero", no_witness)
             builder.require(source, zero * y)
             distance = distance - zero * (-over // 4)
         builder.nonnegative(source, distance, self._width(theirs, ours), builder.negate(null))
@@ -150,21 +146,3 @@ class Root(OneColumn):
         """Bits of both distances, which add up to twice the root."""
         _, over, step = self._factors(theirs, ours)
         return min(MAX_WIDTH, (over * (2 * step * self._largest(theirs, ours) + 1)).bit_length())
-
-    def wrong(self, theirs: SourceColumn, ours: SourceColumn) -> Mask:
-        front, over, step = self._factors(theirs, ours)
-        there = not_null_mask(theirs)
-        if there.any() and cells_of(theirs)[there].min() < 0:
-            raise StatementError(
-                f"Column {theirs.name!r} holds negative numbers, which have no root.",
-                todo="Leave out these rows before, or set them to null.",
-            )
-        greatest = step * int(cells_of(ours).max(initial=0))
-        x, root = scaled_cells(theirs, front), scaled_cells(ours, step, over * (greatest + 1))
-        above = root * (root + 1) * over + over // 4 >= x
-        below = (root == 0) | (root * (root - 1) * over - (-over // 4) <= x)
-        right = there & (above & below & (root >= 0)).astype(np.bool_)
-        if (over * (2 * int(root[right].max(initial=0)) + 1)).bit_length() > self._width(theirs, ours):
-            raise StatementError(f"The roots of {quoted(theirs.name)} are too large for a proof.")
-        wrong: Mask = (there != not_null_mask(ours)) | (there & ~right)
-        return wrong

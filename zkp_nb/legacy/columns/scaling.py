@@ -12,7 +12,7 @@ from dataclasses import dataclass
 from fractions import Fraction
 from functools import partial
 from math import lcm
-from typing import Annotated, Any, ClassVar, Final, TypeAlias
+from typing import Annotated, ClassVar
 
 from pydantic import Field, model_validator
 
@@ -26,7 +26,6 @@ from zkp_nb.circuits.expressions.range_analysis import (
 )
 from zkp_nb.circuits.expressions.resolved import interval
 from zkp_nb.circuits.expressions.rounding import Rule, Scaled, can_tie, check_exact
-from zkp_nb.circuits.expressions.values import cells_of, not_null_mask
 from zkp_nb.circuits.freedom import Bound, half_unit
 from zkp_nb.circuits.gadgets.equations import Equations
 from zkp_nb.circuits.programs.builder import Builder
@@ -34,20 +33,12 @@ from zkp_nb.circuits.programs.expr import Expr
 from zkp_nb.circuits.programs.packing import Task
 from zkp_nb.circuits.programs.ranges import MAX_WIDTH
 from zkp_nb.circuits.programs.sources import Source, SourceColumn
-from zkp_nb.circuits.programs.witness import Words
 from zkp_nb.circuits.statement import Records, Statement, register
 from zkp_nb.circuits.traits import Copying, Dependence, RowOrder
 from zkp_nb.circuits.wording import listed, name_of, quoted
 from zkp_nb.errors import StatementError
-from zkp_nb.formats.cells.encoding import FIELD_MODULUS, to_ints
-from zkp_nb.formats.cells.vectors import Mask
-from zkp_nb.util.arrays import np, npt
-
-_EXACT_BITS: Final = 61
-"""Below so many bits 64-bit arithmetic is exact."""
-
-Numbers: TypeAlias = "npt.NDArray[Any]"
-"""Integers of one row each, int64 or, where these could overflow, Python's own."""
+from zkp_nb.formats.cells.encoding import FIELD_MODULUS
+from zkp_nb.legacy.witness import no_witness
 
 
 @dataclass(frozen=True)
@@ -74,51 +65,6 @@ class Division:
         """Bits of the interval of q."""
         return (self.high - self.low).bit_length()
 
-    def quotients(self) -> Numbers:
-        """q on every row, as an honest prover has it."""
-        if self.rule == "remainder":
-            return self._front(_numbers(self.theirs, self.front)) // self.divisor
-        return _numbers(self.ours, self.divisor) // self.step
-
-    def rests(self) -> Numbers:
-        """`front * x + shift - divisor * q` on every row."""
-        x, q = self._front(_numbers(self.theirs, self.front)), self.quotients()
-        if x.dtype == object or q.dtype == object:
-            x, q = x.astype(object), q.astype(object)
-        found: Numbers = x - q * self.divisor
-        return found
-
-    def wrong(self) -> Mask:
-        """In which rows the output holds another value."""
-        present, rests = not_null_mask(self.theirs), self.rests()
-        if self.rule == "remainder":
-            differs = rests != _numbers(self.ours, self.step) * self.step
-        else:
-            differs = (rests < 0) | (rests > self.most) | (_numbers(self.ours, 1) % self.step != 0)
-        wrong: Mask = (present != not_null_mask(self.ours)) | (present & differs.astype(np.bool_))
-        return wrong
-
-    def _front(self, x: Numbers) -> Numbers:
-        if x.dtype != object and abs(self.shift).bit_length() > _EXACT_BITS:
-            x = x.astype(object)
-        moved: Numbers = x * self.front + self.shift
-        return moved
-
-
-def _numbers(column: SourceColumn, factor: int) -> Numbers:
-    """The cells, in a form in which multiples by the factor are exact."""
-    cells = cells_of(column)
-    largest = max(-int(cells.min(initial=0)), int(cells.max(initial=0)))
-    if cells.ndim == 1 and (largest * abs(factor)).bit_length() <= _EXACT_BITS:
-        return cells.astype(np.int64)
-    return np.array(to_ints(cells), object)
-
-
-def _words(numbers: Numbers) -> Words:
-    if numbers.dtype == object:
-        return np.array([each % 2**64 for each in numbers.tolist()], np.uint64)
-    return numbers.view(np.uint64)
-
 
 @register
 class Scaling(Statement):
@@ -134,7 +80,6 @@ class Scaling(Statement):
     row_order = RowOrder.KEPT
     dependence = Dependence.ROW_WISE
     copying = Copying.EXTENDED
-    row_local = True
 
     columns: Annotated[tuple[Scaled, ...], Field(min_length=1, max_length=64)]
 
@@ -193,7 +138,7 @@ class Scaling(Statement):
             return
         q = _quotient(builder, division, y)
         rest = x * division.front + division.shift - q * division.divisor
-        builder.set_values(rest, lambda: _words(division.rests()))
+        builder.set_values(rest, no_witness)
         builder.require_within(source, rest, 0, division.most, present)
 
     def _whole(self, at: int, builder: Builder) -> None:
@@ -202,7 +147,7 @@ class Scaling(Statement):
         division = self.division(source, output, at)
         x, y, present = self._values(builder, division)
         if division.rule == "remainder":
-            q = builder.aux(source, f"quotient/{at}", lambda: division.quotients().astype(np.int64))
+            q = builder.aux(source, f"quotient/{at}", no_witness)
             builder.require(source, x * division.front - q * division.divisor - y * division.step)
         else:
             q = _quotient(builder, division, y)
@@ -211,7 +156,7 @@ class Scaling(Statement):
             q - division.low,
             division.width,
             present,
-            lambda: _words(division.quotients()) - np.uint64(division.low % 2**64),
+            no_witness,
         )
 
     @staticmethod

@@ -12,19 +12,16 @@ from typing import Literal as OneOf
 
 from zkp_nb.circuits.expressions.range_analysis import Found, TableBounds, ValueBound
 from zkp_nb.circuits.expressions.resolved import interval
-from zkp_nb.circuits.expressions.values import cells_of, not_null_mask
 from zkp_nb.circuits.programs.builder import Builder
 from zkp_nb.circuits.programs.expr import Expr
 from zkp_nb.circuits.programs.sources import Source, SourceColumn
-from zkp_nb.circuits.programs.witness import words
 from zkp_nb.circuits.statement import register
 from zkp_nb.circuits.traits import Dependence, RowOrder
 from zkp_nb.circuits.wording import quoted
 from zkp_nb.errors import StatementError
-from zkp_nb.formats.cells.vectors import Mask
 from zkp_nb.legacy.columns.one_column import OneColumn, keep_nulls
 from zkp_nb.legacy.columns.time_part import column_with
-from zkp_nb.util.arrays import np, npt
+from zkp_nb.legacy.witness import no_witness
 
 TimeUnit = OneOf["week", "day", "hour", "minute", "second"]
 Month = OneOf["month"]
@@ -60,7 +57,6 @@ class TimeFloor(OneColumn):
     kind: ClassVar[str] = "time-floor"
     row_order = RowOrder.KEPT
     dependence = Dependence.ROW_WISE
-    row_local = True
 
     unit: TimeUnit
 
@@ -104,14 +100,8 @@ class TimeFloor(OneColumn):
             units - low,
             width,
             present,
-            lambda: words((cells_of(ours) + after.offset) // after.length - low),
+            no_witness,
         )
-
-    def wrong(self, theirs: SourceColumn, ours: SourceColumn) -> Mask:
-        present = not_null_mask(theirs)
-        floored = starts(theirs, self.unit, ours)
-        wrong: Mask = (present & (cells_of(ours) != floored)) | (present != not_null_mask(ours))
-        return wrong
 
 
 def times(unit: TimeUnit | Month, source: Source, name: str) -> SourceColumn:
@@ -119,15 +109,3 @@ def times(unit: TimeUnit | Month, source: Source, name: str) -> SourceColumn:
     return column_with(
         "month" if unit == "month" else "weekday" if unit == "week" else "second", source, name
     )
-
-
-def starts(
-    column: SourceColumn, unit: TimeUnit, into: SourceColumn | None = None, *, dates: bool = False
-) -> npt.NDArray[np.int64]:
-    """The start of the unit of each time, in cells of another column, or as dates; any number where it is null."""
-    length, offset = Unit.of(unit, column)
-    units: npt.NDArray[np.int64] = (cells_of(column).astype(np.int64) + offset) // length
-    if dates:
-        return units * (_SECONDS[unit] // _DAY) - (offset and _SINCE_MONDAY // _DAY)
-    length, offset = Unit.of(unit, into or column)
-    return units * length - offset

@@ -15,7 +15,6 @@ from pydantic import Field, model_validator
 
 from zkp_nb.circuits.expressions.range_analysis import Found, TableBounds, range_bound
 from zkp_nb.circuits.expressions.resolved import interval
-from zkp_nb.circuits.expressions.values import cells_of, not_null_mask
 from zkp_nb.circuits.programs.builder import Builder
 from zkp_nb.circuits.programs.expr import Expr
 from zkp_nb.circuits.programs.packing import Task
@@ -24,10 +23,9 @@ from zkp_nb.circuits.statement import register
 from zkp_nb.circuits.traits import Dependence, RowOrder
 from zkp_nb.circuits.wording import quoted
 from zkp_nb.errors import StatementError
-from zkp_nb.formats.cells.vectors import Mask
-from zkp_nb.legacy.columns.calendar import FIRST, DatePart, MonthStart, of_calendar, of_days, part_of_days
+from zkp_nb.legacy.columns.calendar import FIRST, DatePart, MonthStart, of_calendar, part_of_days
 from zkp_nb.legacy.columns.one_column import OneColumn, keep_nulls
-from zkp_nb.util.arrays import np, npt
+from zkp_nb.legacy.witness import no_witness
 
 TimePart = OneOf["year", "quarter", "month", "day", "yearday", "weekday", "hour", "minute", "second"]
 
@@ -63,7 +61,6 @@ class PartOfTime(OneColumn):
     kind: ClassVar[str] = "time-part"
     row_order = RowOrder.KEPT
     dependence = Dependence.ROW_WISE
-    row_local = True
 
     part: TimePart | MonthStart
     first: Annotated[int, Field(ge=0, le=1)]
@@ -121,10 +118,9 @@ class PartOfTime(OneColumn):
         _, null = builder.value(theirs)
         present, y = builder.negate(null), builder.column(ours)
         if of_calendar(self.part):
-            days = units(theirs, self.part) if builder.is_proving else np.zeros(0, np.int64)
             each = self._each(ours)
             value = y if each == 1 else y * builder.inverse(builder.constant(each))
-            part_of_days(builder, source, self._passed(builder), self.part, value, present, days)
+            part_of_days(builder, source, self._passed(builder), self.part, value, present)
             return
         builder.require_within(source, y, self.first, self.first + length - 1, present)
         low, high = (each // (unit * length) for each in interval(theirs))
@@ -135,7 +131,7 @@ class PartOfTime(OneColumn):
             cycles - low,
             width,
             present,
-            lambda: (units(theirs, self.part) // length - low).astype(np.uint64),
+            no_witness,
         )
 
     def _passed(self, builder: Builder) -> Expr:
@@ -147,12 +143,6 @@ class PartOfTime(OneColumn):
     def _each(self, ours: SourceColumn) -> int:
         """What 1 of the part is in cells: a start is a day, and the output may count seconds."""
         return _in_cells(ours, self.part).unit if self.part == "month-start" else 1
-
-    def wrong(self, theirs: SourceColumn, ours: SourceColumn) -> Mask:
-        found = parts(theirs, self.part) * self._each(ours) + self.first
-        present = not_null_mask(theirs)
-        wrong: Mask = (present & (cells_of(ours) != found)) | (present != not_null_mask(ours))
-        return wrong
 
 
 def column_with(part: TimePart | MonthStart, source: Source, name: str) -> SourceColumn:
@@ -176,17 +166,3 @@ def _in_cells(column: SourceColumn, part: TimePart | MonthStart) -> _Cycle:
     """The cycle with its unit counted in cells."""
     seconds, length, offset = _CYCLES[part]
     return _Cycle(seconds // _DAY if column.type.kind == "date" else seconds * column.unit, length, offset)
-
-
-def units(column: SourceColumn, part: TimePart | MonthStart) -> npt.NDArray[np.int64]:
-    """How many units passed at each time, the offset with them; any number where it is null."""
-    unit, _, offset = _in_cells(column, part)
-    found: npt.NDArray[np.int64] = cells_of(column).astype(np.int64) // unit + offset
-    return found
-
-
-def parts(column: SourceColumn, part: TimePart | MonthStart) -> npt.NDArray[np.int64]:
-    """The part of each time, but for dates from 0."""
-    if of_calendar(part):
-        return of_days(units(column, part), part)
-    return units(column, part) % _CYCLES[part].length

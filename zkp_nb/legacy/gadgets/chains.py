@@ -9,18 +9,14 @@ points to the next one, and the table of keys follows all rows.
 from __future__ import annotations
 
 from collections.abc import Callable, Sequence
-from functools import cached_property
 from typing import Final, NamedTuple, TypeAlias
 
-from zkp_nb.circuits.gadgets.matching import non_null_rows, not_null_bit
+from zkp_nb.circuits.gadgets.matching import not_null_bit
 from zkp_nb.circuits.programs.builder import Builder
-from zkp_nb.circuits.programs.compare import Mask, hash_rows
 from zkp_nb.circuits.programs.expr import Expr
 from zkp_nb.circuits.programs.sources import Cell, Source, SourceColumn, common_unit_factors
-from zkp_nb.circuits.programs.witness import Words
 from zkp_nb.errors import StatementError
-from zkp_nb.formats.cells.vectors import Places, first_indices, same_key_neighbours
-from zkp_nb.util.arrays import np
+from zkp_nb.legacy.witness import no_witness
 
 Terms: TypeAlias = list[tuple[Expr, Cell]]
 SLOTS: Final = 4
@@ -75,8 +71,8 @@ class Chains:
         output = self._keys[0].source
         rows = output.extent.rows
         there = not_null_bit(builder, self._keys)
-        named = builder.bit(output, "named", lambda: self.named)
-        gap = builder.number(output, (rows - 1).bit_length(), there, lambda: self.gaps)
+        named = builder.bit(output, "named", no_witness)
+        gap = builder.number(output, (rows - 1).bit_length(), there, no_witness)
         index, delta = builder.index(output), builder.challenge("order/delta")
         other, end = (index - 1 - gap, -1) if self._forward else (index + 1 + gap, rows)
         family = builder.family()
@@ -103,56 +99,3 @@ class Chains:
             )
         family.right(known, builder.operand("keys", same) + first + delta * end)
         return named
-
-    @cached_property
-    def keyed(self) -> Mask:
-        """The rows that have a key."""
-        return non_null_rows(self._keys)
-
-    @cached_property
-    def _around(self) -> tuple[Places, Places]:
-        (hashes,) = hash_rows([self._keys])
-        before, after = same_key_neighbours(hashes)
-        return (before, after) if self._forward else (after, before)
-
-    @property
-    def other(self) -> Places:
-        """The row that each row points to: itself for the first of a key, and arbitrary for rows without a key."""
-        return self._around[0]
-
-    @property
-    def by(self) -> Places:
-        """The row that points to each row; itself for the last of a key."""
-        return self._around[1]
-
-    @cached_property
-    def first(self) -> Mask:
-        """The first row of each key."""
-        return self.keyed & _own(self.other)
-
-    @cached_property
-    def named(self) -> Mask:
-        """The rows that another row points to."""
-        return self.keyed & ~_own(self.by)
-
-    def firsts(self, known: Source) -> Places:
-        """For each row of the table of keys the first row with its key."""
-        rows = np.flatnonzero(self.first)
-        hashes, keys = hash_rows([self._keys, known.columns])
-        found: Places = rows[first_indices(hashes[rows], keys)]
-        return found
-
-    @property
-    def gaps(self) -> Words:
-        """The number of rows between each row and the one that it points to; 0 for rows without a key."""
-        rows = np.arange(len(self.keyed))
-        end = -1 if self._forward else len(rows)
-        gaps = np.abs(rows - np.where(self.first, end, self.other)) - 1
-        gaps[~self.keyed] = 0
-        return gaps.view(np.uint64)
-
-
-def _own(rows: Places) -> Mask:
-    """The rows that point to themselves."""
-    own: Mask = rows == np.arange(len(rows))
-    return own

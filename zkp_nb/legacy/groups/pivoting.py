@@ -17,21 +17,19 @@ from zkp_nb.circuits.expressions.range_analysis import Found, TableBounds, Value
 from zkp_nb.circuits.expressions.resolved import MAX_MEMBERS
 from zkp_nb.circuits.expressions.values import member_of
 from zkp_nb.circuits.gadgets.distinct import require_distinct_keys
-from zkp_nb.circuits.gadgets.matching import drop_nulls, lookup_counts, not_null_bit
+from zkp_nb.circuits.gadgets.matching import not_null_bit
 from zkp_nb.circuits.groups.cells import Across, Function, pivot_unit_factors
 from zkp_nb.circuits.programs.builder import Builder
-from zkp_nb.circuits.programs.compare import hash_rows
 from zkp_nb.circuits.programs.expr import Expr
 from zkp_nb.circuits.programs.packing import Task
 from zkp_nb.circuits.programs.sources import SourceColumn
-from zkp_nb.circuits.programs.witness import vanishing_poly_inverses, words
 from zkp_nb.circuits.statement import Statement, register
 from zkp_nb.circuits.traits import RowOrder
 from zkp_nb.circuits.wording import listed, name_of, quoted, value_text
 from zkp_nb.errors import StatementError
-from zkp_nb.formats.cells.encoding import Cells
 from zkp_nb.formats.cells.types import ColumnType
 from zkp_nb.legacy.columns.one_hot import text_number, text_value
+from zkp_nb.legacy.witness import no_witness
 
 
 @register
@@ -114,10 +112,8 @@ class Pivot(Statement):
         source, output = sides.across.source, sides.keys[0].source
         family = builder.family()
         theirs, ours = builder.fingerprints([sides.by, sides.keys], family.alpha)
-        rows = builder.aux(output, "rows", sides.sizes)
-        inverse = builder.aux(
-            output, "inverse/rows", lambda: vanishing_poly_inverses(words(sides.sizes()), True, [0])
-        )
+        rows = builder.aux(output, "rows", no_witness)
+        inverse = builder.aux(output, "inverse/rows", no_witness)
         builder.require(output, rows * inverse - 1)
         powers = builder.powers(builder.challenge("group/delta"), 1 + len(sides.hidden))[1:]
         amounts = [
@@ -168,11 +164,6 @@ class _Sides:
         if self.function == "count":
             return builder.negate(builder.null(self.column))
         return builder.value(self.column)[0]
-
-    def sizes(self) -> Cells:
-        """Rows of each key of the output."""
-        theirs, ours = hash_rows([self.by, self.keys])
-        return lookup_counts(ours, drop_nulls(theirs, [*self.by, self.across]))
 
 
 def hidden_type(function: Function, column: SourceColumn | None) -> ColumnType:

@@ -17,7 +17,6 @@ from zkp_nb.circuits.gadgets.matching import not_null_bit, require_null_where, s
 from zkp_nb.circuits.joins.asof import NUMBER
 from zkp_nb.circuits.joins.left import Join, JoinTables, match_bit
 from zkp_nb.circuits.programs.builder import Builder
-from zkp_nb.circuits.programs.compare import hash_rows
 from zkp_nb.circuits.programs.expr import Expr
 from zkp_nb.circuits.programs.families import Family
 from zkp_nb.circuits.programs.packing import Task
@@ -26,9 +25,8 @@ from zkp_nb.circuits.statement import register
 from zkp_nb.circuits.traits import Copying, Dependence, Nulls, RowOrder
 from zkp_nb.circuits.wording import name_of
 from zkp_nb.errors import StatementError
-from zkp_nb.formats.cells.encoding import Cells
 from zkp_nb.formats.cells.types import ColumnType
-from zkp_nb.formats.cells.vectors import lookup_counts
+from zkp_nb.legacy.witness import no_witness
 
 
 @register
@@ -150,11 +148,7 @@ class ManyJoin(Join):
         left, right = builder.copies([ours, theirs], family.alpha, len(key))
         family.left(tables.output, left, is_pair)
 
-        def counts() -> Cells:
-            mine, its = hash_rows([ours, theirs])
-            return lookup_counts(its, mine if is_pair.kind == "c" else mine[builder.evaluate(is_pair) == 1])
-
-        family.look_up_in(source, right, "matches", counts)
+        family.look_up_in(source, right, "matches", no_witness)
         if alone.kind != "c":
             require_null_where(builder, tables.output_right, alone)
             builder.require(tables.output, alone * (1 - builder.column(last)))

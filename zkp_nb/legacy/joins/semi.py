@@ -2,31 +2,27 @@
 
 from __future__ import annotations
 
-from collections.abc import Callable, Mapping, Sequence
+from collections.abc import Mapping, Sequence
 from typing import Annotated, ClassVar
 
 from pydantic import Field
 
 from zkp_nb.circuits.gadgets.matching import (
-    drop_nulls,
-    lookup_counts,
     not_null_bit,
     split_key_table,
 )
 from zkp_nb.circuits.joins.disjoint import Keyed
 from zkp_nb.circuits.joins.left import match_bit
 from zkp_nb.circuits.programs.builder import Builder
-from zkp_nb.circuits.programs.compare import hash_rows
 from zkp_nb.circuits.programs.expr import Expr
 from zkp_nb.circuits.programs.packing import Task
 from zkp_nb.circuits.programs.sources import SourceColumn
-from zkp_nb.circuits.programs.witness import vanishing_poly_inverses, words
 from zkp_nb.circuits.rows.subsets import compared_columns
 from zkp_nb.circuits.statement import register
 from zkp_nb.circuits.traits import Copying, Dependence, Nulls, RowOrder
 from zkp_nb.circuits.wording import listed, name_of, quoted
 from zkp_nb.errors import StatementError
-from zkp_nb.formats.cells.encoding import Cells
+from zkp_nb.legacy.witness import no_witness
 
 
 class Marked(Keyed):
@@ -39,7 +35,7 @@ class Marked(Keyed):
         table = side.source
         family = builder.family()
         theirs, ours = builder.fingerprints([key, keys], family.alpha)
-        number = marked_number(builder, side, lambda: _numbers(key, keys))
+        number = marked_number(builder, side)
         family.left(key[0].source, theirs, not_null_bit(builder, key))
         family.tally(table, ours, number, left=False)
 
@@ -88,19 +84,12 @@ class SemiJoin(Marked):
         family.right(output, right)
 
 
-def marked_number(builder: Builder, side: SourceColumn, numbers: Callable[[], Cells]) -> Expr:
+def marked_number(builder: Builder, side: SourceColumn) -> Expr:
     """How often each row of a table of keys occurs elsewhere: any number but 0 where it is marked, else 0."""
     table = side.source
-    number = builder.aux(table, "number", numbers)
-    inverse = builder.aux(
-        table, "inverse/number", lambda: vanishing_poly_inverses(words(numbers()), True, [0])
-    )
+    number = builder.aux(table, "number", no_witness)
+    inverse = builder.aux(table, "inverse/number", no_witness)
     mark = builder.column(side)
     builder.require(table, number * (1 - mark))
     builder.require(table, number * inverse - mark)
     return number
-
-
-def _numbers(key: Sequence[SourceColumn], keys: Sequence[SourceColumn]) -> Cells:
-    looked_up, known = hash_rows([key, keys])
-    return lookup_counts(known, drop_nulls(looked_up, key))

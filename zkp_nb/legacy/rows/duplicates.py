@@ -7,8 +7,7 @@ output rows agree.
 
 from __future__ import annotations
 
-from collections.abc import Callable, Collection, Iterable, Iterator, Mapping, Sequence
-from functools import cache
+from collections.abc import Collection, Iterable, Iterator, Mapping, Sequence
 from typing import Annotated, ClassVar, Self
 
 from pydantic import Field, model_validator
@@ -16,21 +15,16 @@ from pydantic import Field, model_validator
 from zkp_nb.circuits.expressions.columns import Name, Names, get_columns
 from zkp_nb.circuits.freedom import Cause, Freedom
 from zkp_nb.circuits.gadgets.distinct import require_distinct_keys
-from zkp_nb.circuits.gadgets.matching import lookup_counts
 from zkp_nb.circuits.programs.builder import Builder
-from zkp_nb.circuits.programs.compare import hash_rows
 from zkp_nb.circuits.programs.expr import Expr
 from zkp_nb.circuits.programs.packing import Task
-from zkp_nb.circuits.programs.sources import Source, SourceColumn
-from zkp_nb.circuits.programs.witness import vanishing_poly_inverses, words
+from zkp_nb.circuits.programs.sources import Source
 from zkp_nb.circuits.rows.subsets import compared_columns
 from zkp_nb.circuits.statement import KeysOf, Records, Statement, register
 from zkp_nb.circuits.traits import RowOrder
 from zkp_nb.circuits.wording import listed, name_of, quoted
 from zkp_nb.errors import StatementError
-from zkp_nb.formats.cells import vectors
-from zkp_nb.formats.cells.encoding import Cells
-from zkp_nb.util.arrays import np
+from zkp_nb.legacy.witness import no_witness
 
 
 @register
@@ -125,9 +119,8 @@ class DropDuplicates(Statement):
         cells = [one, one]
         if others:
             cells = [one + one * one * each for each in builder.copies(rest, one)]
-        rows = [[each.column(name) for name in output.names] for each in (source, output)]
-        kept = builder.bit(source, "kept", lambda: _occurrences(rows[::-1]).astype(np.bool_))
-        number = builder.aux(output, "occurrences", lambda: _occurrences(keys))
+        kept = builder.bit(source, "kept", no_witness)
+        number = builder.aux(output, "occurrences", no_witness)
         family.tally(source, theirs, 1 + kept * cells[0], left=True)
         family.tally(output, ours, number + cells[1], left=False)
 
@@ -138,34 +131,14 @@ class DropDuplicates(Statement):
         family = builder.family()
         theirs, ours = builder.fingerprints(rows, family.alpha)
         family.left(source, theirs)
-        counts = cache(lambda: _counts(rows))
-        number = builder.aux(output, "occurrences", counts)
-        self._positive(builder, output, number, counts)
+        number = builder.aux(output, "occurrences", no_witness)
+        self._positive(builder, output, number)
         family.tally(output, ours, number, left=False)
 
-    def _positive(self, builder: Builder, output: Source, number: Expr, counts: Callable[[], Cells]) -> None:
+    def _positive(self, builder: Builder, output: Source, number: Expr) -> None:
         """Distinct rows need a number that is not 0; rows that may be repeated, one that cannot cancel out."""
         if self.key is None:
             builder.range(output, number - 1, 32)
             return
-        inverse = builder.aux(
-            output, "inverse/occurrences", lambda: vanishing_poly_inverses(words(counts()), True, [0])
-        )
+        inverse = builder.aux(output, "inverse/occurrences", no_witness)
         builder.require(output, number * inverse - 1)
-
-
-def _occurrences(rows: Sequence[Sequence[SourceColumn]]) -> Cells:
-    """How often each row of the second table occurs in the first; of equal ones the first has them all."""
-    first, second = hash_rows(rows)
-    return lookup_counts(second, first)
-
-
-def _counts(rows: Sequence[Sequence[SourceColumn]]) -> Cells:
-    """How often each row of the output occurs in the input; equal rows share the number, each at least 1."""
-    theirs, ours = hash_rows(rows)
-    first, _, many = vectors.group_rows(ours)
-    counts = lookup_counts(ours, theirs)
-    # The first of equal rows has them all: it leaves 1 for each of the others.
-    found: Cells = np.ones_like(counts)
-    found[first] = counts[first] - (many - 1)
-    return found

@@ -41,7 +41,6 @@ class FillNulls(Statement):
     dependence = Dependence.ROW_WISE
     copying = Copying.REWRITTEN
     commutes_with_rounding = True
-    row_local = True
 
     filled: Annotated[tuple[Filled, ...], Field(min_length=1)]
 

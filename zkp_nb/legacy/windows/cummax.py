@@ -10,21 +10,16 @@ from typing import ClassVar
 
 from zkp_nb.circuits.expressions.range_analysis import Found, TableBounds
 from zkp_nb.circuits.expressions.resolved import interval
-from zkp_nb.circuits.expressions.values import cells_of, not_null_mask
 from zkp_nb.circuits.gadgets.equations import Equations
 from zkp_nb.circuits.programs.builder import Builder
-from zkp_nb.circuits.programs.compare import Mask, hash_rows
 from zkp_nb.circuits.programs.packing import Task
 from zkp_nb.circuits.programs.sources import Source, SourceColumn, common_unit_factors
-from zkp_nb.circuits.programs.witness import Words, words
 from zkp_nb.circuits.statement import register
 from zkp_nb.circuits.traits import RowOrder
 from zkp_nb.circuits.wording import quoted
-from zkp_nb.formats.cells.encoding import Cells
-from zkp_nb.formats.cells.vectors import Places
 from zkp_nb.legacy.columns.one_column import OneColumn, keep_nulls
 from zkp_nb.legacy.windows.shifting import meet
-from zkp_nb.util.arrays import np
+from zkp_nb.legacy.witness import no_witness
 
 
 @register
@@ -81,16 +76,14 @@ class RunningExtreme(OneColumn):
         factor = builder.constant(left) if right == 1 else left * builder.inverse(builder.constant(right))
         if theirs.nullable:
             x, null = builder.value(theirs)
-            found = builder.aux(source, "so far", lambda: so_far(theirs, greatest=self.greatest))
+            found = builder.aux(source, "so far", no_witness)
             above = (found - x - null * neutral) * sign
             builder.require(source, builder.negate(null) * (builder.column(ours) * left - found * right))
         else:
             found = builder.column(ours) * factor
             above = builder.operand("above", [(factor * sign, ours.cell()), (-sign, theirs.cell())])
         low, high = interval(theirs)
-        far = builder.number(
-            source, (high - low).bit_length(), 1, lambda: _distances(theirs, greatest=self.greatest)
-        )
+        far = builder.number(source, (high - low).bit_length(), 1, no_witness)
         builder.require(source, above * (far - above))
         before = found - (far - above) * sign
         # Without nulls the first row has its own value, and nothing stands for none.
@@ -106,44 +99,6 @@ class RunningExtreme(OneColumn):
         neutral = _neutral(theirs, greatest=self.greatest)
         beyond = x - neutral if self.greatest else neutral - x
         builder.nonnegative(theirs.source, beyond, (high - low).bit_length(), builder.negate(null))
-
-    def wrong(self, theirs: SourceColumn, ours: SourceColumn) -> Mask:
-        before, after = hash_rows([[theirs], [ours]])
-        holds = np.where(not_null_mask(theirs), before[holding(theirs, greatest=self.greatest)], before)
-        wrong: Mask = holds != after
-        return wrong
-
-
-def so_far(column: SourceColumn, *, greatest: bool) -> Cells:
-    """The running maximum or minimum of the cells; needs the data."""
-    cells = cells_of(column)
-    neutral = np.array(_neutral(column, greatest=greatest), cells.dtype)
-    further = np.maximum if greatest else np.minimum
-    found: Cells = further.accumulate(np.where(not_null_mask(column), cells, neutral))
-    return found
-
-
-def holding(column: SourceColumn, *, greatest: bool) -> Places:
-    """The last row up to each that has that value; the first row where none has a value yet."""
-    takes = not_null_mask(column) & (cells_of(column) == so_far(column, greatest=greatest))
-    places: Places = np.maximum.accumulate(np.where(takes, np.arange(len(takes)), 0))
-    return places
-
-
-def _before(column: SourceColumn, *, greatest: bool) -> Cells:
-    """What the row before each has."""
-    found = so_far(column, greatest=greatest)
-    return np.insert(found[:-1], 0, np.array(_neutral(column, greatest=greatest), found.dtype))
-
-
-def _distances(column: SourceColumn, *, greatest: bool) -> Words:
-    """How far each row's own value and what was before are from each other: from what is found, one is not."""
-    neutral = np.uint64(_neutral(column, greatest=greatest) % 2**64)
-    own = np.where(not_null_mask(column), words(cells_of(column)), neutral)
-    found, before = words(so_far(column, greatest=greatest)), words(_before(column, greatest=greatest))
-    with np.errstate(over="ignore"):
-        twice = found - own + (found - before)
-        return np.asarray(twice if greatest else np.uint64(0) - twice)
 
 
 def _neutral(column: SourceColumn, *, greatest: bool) -> int:

@@ -14,12 +14,10 @@ from pydantic import Field, model_validator
 
 from zkp_nb.circuits.expressions.columns import Name, get_columns
 from zkp_nb.circuits.expressions.range_analysis import Found, TableBounds, ValueBound
-from zkp_nb.circuits.expressions.values import cells_of, not_null_mask, scaled_cells
 from zkp_nb.circuits.gadgets.distinct import require_distinct_keys
 from zkp_nb.circuits.gadgets.equations import Equations
 from zkp_nb.circuits.gadgets.matching import not_null_bit
 from zkp_nb.circuits.programs.builder import Builder
-from zkp_nb.circuits.programs.compare import Mask, hash_rows
 from zkp_nb.circuits.programs.expr import Expr
 from zkp_nb.circuits.programs.packing import Task
 from zkp_nb.circuits.programs.sources import Source, SourceColumn, common_unit_factors
@@ -28,9 +26,9 @@ from zkp_nb.circuits.traits import Copying, RowOrder
 from zkp_nb.circuits.wording import listed, name_of, quoted
 from zkp_nb.errors import StatementError
 from zkp_nb.legacy.gadgets.chains import SLOTS, ChainPayload, Chains
-from zkp_nb.legacy.windows.partitioned_fill import fill_nulls, keep_values, nearest_within
+from zkp_nb.legacy.windows.partitioned_fill import fill_nulls, keep_values
 from zkp_nb.legacy.windows.shifting import as_counted, as_lengths, whole
-from zkp_nb.util.arrays import np
+from zkp_nb.legacy.witness import no_witness
 
 Function = OneOf["lag", "lead", "difference", "fill", "fill-back", "running-sum", "running-count"]
 _BACK: Final = ("lead", "fill-back")
@@ -182,7 +180,7 @@ class InGroups(Statement):
             return ChainPayload([total, (-1 * x[0], x[1])], [total], builder.constant(0))
         assert ours.null
         # The first difference is null. What its row says beside that is for nobody to compare.
-        free = builder.aux(known, "first", lambda: cells_of(theirs)[chains.firsts(known)])
+        free = builder.aux(known, "first", no_witness)
         return ChainPayload([x, (-1 * total[0], total[1]), (null, ours.null)], [x], x[0] * free + null)
 
     def sides(self, source: Source, output: Source) -> tuple[SourceColumn | None, SourceColumn]:
@@ -211,36 +209,3 @@ class InGroups(Statement):
                 f"Column {ours.name!r} is not nullable, but the first or last row of each group must be null."
             )
         return theirs, ours
-
-    def wrong(self, source: Source, output: Source) -> Mask:
-        """The rows in which the column has a wrong value; needs the data."""
-        theirs, ours = self.sides(source, output)
-        keys = [output.column(name) for name in self.by]
-        chains = Chains(keys, forward=self.function not in _BACK)
-        there = chains.keyed
-        if self.function in _FILLS:
-            assert theirs is not None
-            places, found = nearest_within(keys, not_null_mask(theirs), forward=self.function == "fill")
-            before, after = hash_rows([[theirs], [ours]])
-            return np.where(there & found, before[places] != after, not_null_mask(ours))
-        missing = ~there | chains.first
-        other = np.where(missing, 0, chains.other)
-        wrong: Mask
-        if self.function in ("lag", "lead"):
-            assert theirs is not None
-            before, after = hash_rows([[theirs], [ours]])
-            wrong = before[other] != after
-        else:
-            left, right = (1, 1) if theirs is None else common_unit_factors([ours, theirs])
-            found = scaled_cells(ours, left)
-            if theirs is None:
-                wanted = np.where(missing, 0, found[other] + 1)
-            else:
-                x = scaled_cells(theirs, right, len(there))
-                wanted = (
-                    x - x[other] if self.function == "difference" else x + np.where(missing, 0, found[other])
-                )
-            wrong = (found != wanted).astype(np.bool_) | ~not_null_mask(ours)
-            if self.function != "difference":
-                missing = ~there
-        return np.where(missing, not_null_mask(ours), wrong)

@@ -15,7 +15,6 @@ from pydantic import Field
 from zkp_nb.circuits.expressions.columns import Name, get_columns
 from zkp_nb.circuits.expressions.range_analysis import Found, TableBounds
 from zkp_nb.circuits.expressions.resolved import interval
-from zkp_nb.circuits.expressions.values import cells_of
 from zkp_nb.circuits.gadgets.distinct import require_distinct_keys
 from zkp_nb.circuits.gadgets.equations import Equations
 from zkp_nb.circuits.gadgets.matching import not_null_bit
@@ -23,12 +22,12 @@ from zkp_nb.circuits.programs.builder import Builder
 from zkp_nb.circuits.programs.expr import Expr
 from zkp_nb.circuits.programs.packing import Task
 from zkp_nb.circuits.programs.sources import SourceColumn, common_unit_factors
-from zkp_nb.circuits.programs.witness import words
 from zkp_nb.circuits.statement import Statement, register
 from zkp_nb.circuits.traits import Copying, RowOrder
 from zkp_nb.circuits.wording import listed, name_of, quoted
 from zkp_nb.errors import StatementError
 from zkp_nb.legacy.gadgets.chains import ChainPayload, Chains
+from zkp_nb.legacy.witness import no_witness
 
 
 @register
@@ -111,7 +110,7 @@ class ExtremeInGroups(Statement):
         def told(alpha: Expr) -> ChainPayload:
             (value,) = builder.powers(alpha, 1)
             # What the last row says is for nobody to compare.
-            last = builder.aux(known, "last", lambda: cells_of(sides.ours)[chains.firsts(known)])
+            last = builder.aux(known, "last", no_witness)
             return ChainPayload([(value, sides.ours.cell())], [(value, sides.before.cell())], value * last)
 
         named = chains.compile(builder, known, told)
@@ -145,5 +144,5 @@ class _Sides:
     def above(self, column: SourceColumn) -> Expr:
         """How far each row's extreme is above a column."""
         above = self._builder.operand("above", [(1, self.ours.cell()), (-1, column.cell())])
-        self._builder.set_values(above, lambda: words(cells_of(self.ours)) - words(cells_of(column)))
+        self._builder.set_values(above, no_witness)
         return above

@@ -6,18 +6,12 @@ it takes the previous row's value, and the previous row must state the same.
 
 from __future__ import annotations
 
-from collections.abc import Sequence
-
-from zkp_nb.circuits.expressions.values import not_null_mask
 from zkp_nb.circuits.gadgets.equations import Equations
 from zkp_nb.circuits.programs.builder import Builder
-from zkp_nb.circuits.programs.compare import Mask, hash_rows
 from zkp_nb.circuits.programs.expr import Expr
 from zkp_nb.circuits.programs.sources import Source, SourceColumn, common_unit_factors
-from zkp_nb.formats.cells.vectors import Places, argsort
 from zkp_nb.legacy.gadgets.chains import SLOTS, ChainPayload, Chains
-from zkp_nb.legacy.windows.shifting import nearest
-from zkp_nb.util.arrays import np
+from zkp_nb.legacy.witness import no_witness
 
 
 def keep_values(builder: Builder, theirs: SourceColumn, ours: SourceColumn, there: Expr) -> None:
@@ -52,17 +46,6 @@ def fill_nulls(
     before = [
         (-1 * power, cell) for power, cell in builder.terms([theirs], alpha, [right]) if cell != missing
     ]
-    given = builder.aux(ours.source, "given", lambda: chains.named & ~not_null_mask(theirs)[chains.by])
-    first = builder.aux(known, "empty", lambda: ~not_null_mask(theirs)[chains.firsts(known)])
+    given = builder.aux(ours.source, "given", no_witness)
+    first = builder.aux(known, "empty", no_witness)
     return ChainPayload([*value, *before, (taken, missing)], value, first * (null + taken), taken, given)
-
-
-def nearest_within(keys: Sequence[SourceColumn], present: Mask, *, forward: bool) -> tuple[Places, Mask]:
-    """As `nearest`, among rows with the same key."""
-    (hashes,) = hash_rows([keys])
-    order = argsort(hashes)
-    places, there = nearest(present[order], forward=forward)
-    there &= hashes[order[places]] == hashes[order]
-    found, known = np.empty_like(places), np.empty_like(there)
-    found[order], known[order] = order[places], there
-    return found, known

@@ -6,28 +6,23 @@ up by key and number, however many rows lie between.
 
 from __future__ import annotations
 
-from collections.abc import Collection, Iterable, Iterator, Mapping, Sequence
-from functools import cache, partial
+from collections.abc import Collection, Iterable, Iterator, Mapping
 from typing import Annotated, ClassVar, Final
 
 from pydantic import Field
 
 from zkp_nb.circuits.expressions.columns import Name, get_columns
 from zkp_nb.circuits.expressions.range_analysis import Found, TableBounds
-from zkp_nb.circuits.expressions.values import cells_of, not_null_mask
 from zkp_nb.circuits.freedom import Cause, Freedom
-from zkp_nb.circuits.gadgets.matching import non_null_rows, not_null_bit
+from zkp_nb.circuits.gadgets.matching import not_null_bit
 from zkp_nb.circuits.programs.builder import Builder
-from zkp_nb.circuits.programs.compare import Mask, hash_rows
 from zkp_nb.circuits.programs.sources import Source, SourceColumn, common_unit_factors
-from zkp_nb.circuits.programs.witness import words
 from zkp_nb.circuits.statement import KeysOf, Records, register
 from zkp_nb.circuits.traits import Dependence, RowOrder
 from zkp_nb.circuits.wording import listed, name_of, quoted
 from zkp_nb.errors import StatementError
-from zkp_nb.formats.cells.vectors import Places, Words, first_indices, lookup_counts
 from zkp_nb.legacy.columns.one_column import OneColumn
-from zkp_nb.util.arrays import np, npt
+from zkp_nb.legacy.witness import no_witness
 
 _ODD: Final = 0x9E3779B97F4A7C15
 
@@ -96,8 +91,8 @@ class PlaceLag(OneColumn):
     def follow(self, builder: Builder, theirs: SourceColumn, ours: SourceColumn) -> None:
         output = ours.source
         keys = self._keys(output)
-        place, rows = builder.column(keys[-1]), cache(partial(Rows, keys, self.periods))
-        far = builder.bit(output, "far", lambda: rows().far)
+        place = builder.column(keys[-1])
+        far = builder.bit(output, "far", no_witness)
         there = builder.both(not_null_bit(builder, keys), far)
         # Numbers of rows, which are fewer than the table has.
         width = max(output.extent.rows, self.periods).bit_length()
@@ -112,41 +107,4 @@ class PlaceLag(OneColumn):
         row = builder.fingerprint(keys, family.alpha)
         (power,) = builder.powers_after(keys[:-1], family.alpha, 1)
         family.left(output, value + free * (row - power * self.periods), there)
-        family.look_up_in(output, taken + free * row, "taken", lambda: rows().taken)
-
-    def wrong(self, theirs: SourceColumn, ours: SourceColumn) -> Mask:
-        rows = Rows(self._keys(ours.source), self.periods)
-        before, after = hash_rows([[theirs], [ours]])
-        return np.where(rows.there, ~rows.found | (before[rows.before] != after), not_null_mask(ours))
-
-
-class Rows:
-    """The rows that are some places before others.
-
-    Args:
-        keys: key columns, and last the places.
-    """
-
-    def __init__(self, keys: Sequence[SourceColumn], periods: int) -> None:
-        (hashes,) = hash_rows([keys[:-1]])
-        place: npt.NDArray[np.int64] = cells_of(keys[-1]).astype(np.int64)
-        self.far: Mask = place >= periods
-        self.there: Mask = non_null_rows(keys) & self.far
-        self._rows: Words = hashes + words(place) * _ODD
-        self._looked_up: Words = hashes + words(place - periods) * _ODD
-
-    @property
-    def before(self) -> Places:
-        """The row that each takes its value from; any where there is none."""
-        return first_indices(self._rows, self._looked_up)
-
-    @property
-    def found(self) -> Mask:
-        """Whether it is there."""
-        found: Mask = self._rows[self.before] == self._looked_up
-        return found
-
-    @property
-    def taken(self) -> npt.NDArray[np.int64]:
-        """How often each row's value is taken."""
-        return lookup_counts(self._rows, self._looked_up[self.there])
+        family.look_up_in(output, taken + free * row, "taken", no_witness)

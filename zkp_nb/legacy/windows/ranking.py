@@ -17,7 +17,6 @@ from pydantic import Field, model_validator
 from zkp_nb.circuits.expressions.columns import Name
 from zkp_nb.circuits.expressions.range_analysis import Found, TableBounds, ValueBound
 from zkp_nb.circuits.expressions.resolved import interval
-from zkp_nb.circuits.expressions.values import cells_of, mask_at, not_null_mask, scaled_cells
 from zkp_nb.circuits.gadgets.distinct import require_distinct_keys
 from zkp_nb.circuits.gadgets.equations import Equations
 from zkp_nb.circuits.gadgets.matching import not_null_bit
@@ -25,15 +24,13 @@ from zkp_nb.circuits.programs.builder import Builder
 from zkp_nb.circuits.programs.expr import Expr
 from zkp_nb.circuits.programs.packing import Task
 from zkp_nb.circuits.programs.sources import Cell, Source, SourceColumn, common_unit_factors
-from zkp_nb.circuits.programs.witness import words
 from zkp_nb.circuits.statement import Records, Statement, register
 from zkp_nb.circuits.traits import Copying, Dependence, RowOrder
-from zkp_nb.circuits.windows.rank_order import Method, Order
+from zkp_nb.circuits.windows.rank_order import Method
 from zkp_nb.circuits.wording import listed, name_of, quoted
 from zkp_nb.errors import StatementError
-from zkp_nb.formats.cells.vectors import Mask
 from zkp_nb.legacy.windows.shifting import whole
-from zkp_nb.util.arrays import np
+from zkp_nb.legacy.witness import no_witness
 
 _EQUAL: Final[dict[Method, str]] = {
     "first": "are ranked in the order of their rows",
@@ -185,10 +182,9 @@ class Rank(Statement):
         here, onward = self._node(builder, [theirs]), self._node(builder, [reach, row])
         up, place = self._powers(builder)
         step = (onward - here - place * builder.column(row)) * builder.inverse(up)
-        pair = (theirs, reach) if self.descending else (reach, theirs)
-        builder.set_values(step, lambda: np.subtract(*(words(cells_of(each)) for each in pair)))
+        builder.set_values(step, no_witness)
         there = builder.negate(builder.null(ours))
-        same = builder.bit(output, "same", lambda: np.equal(builder.evaluate(step), 0))
+        same = builder.bit(output, "same", no_witness)
         builder.require(output, same * step)
         further = builder.column(row) - builder.index(output)
         step = same * further + builder.negate(same) * step - 1
@@ -197,13 +193,12 @@ class Rank(Statement):
     def _row_by_row(self, builder: Builder) -> None:
         """Rows, and what comes next behind them, are the same paths."""
         source, output, following, known = self._tables(builder)
-        theirs, ours, keys = self.sides(source, output)
+        theirs, ours, _ = self.sides(source, output)
         here, onward = self._node(builder, [theirs]), self._node(builder, self._next(following))
         start, null = self._start(builder, known), builder.null(ours)
-        order = Order(keys, theirs, descending=self.descending)
         place = self._powers(builder)[1]
         family = builder.family()
-        goes = builder.bit(output, "goes", lambda: order.scatter(order.has_successor(by_row=True)))
+        goes = builder.bit(output, "goes", no_witness)
         builder.require(output, null * goes)
         family.left(output, here + place * builder.index(output), builder.negate(null))
         family.right(output, onward + ours.unit, goes)
@@ -212,21 +207,18 @@ class Rank(Statement):
     def _in_order(self, builder: Builder) -> None:
         """Values, and those next above them, are the same paths."""
         source, output, *known = self._tables(builder)
-        theirs, ours, keys = self.sides(source, output)
+        theirs, ours, _ = self.sides(source, output)
         path, unit = _PATHS[self.method], ours.unit
         here, null = self._node(builder, [theirs]), builder.null(ours)
-        order = Order(keys, theirs, descending=self.descending)
         family = builder.family()
         # 1 where a value leads, 2 where it steps on, too.
         leads = builder.zero_padded_aux(
             output,
             "leads",
-            lambda: order.scatter(order.leads.astype(np.int64) + order.has_successor(by_row=False)),
+            no_witness,
         )
         builder.require(output, leads * (leads - 1) * (leads - 2))
-        alike = builder.zero_padded_aux(
-            output, "alike", lambda: order.scatter(order.leads * order.tie_counts)
-        )
+        alike = builder.zero_padded_aux(output, "alike", no_witness)
         builder.require(output, null * leads)
         builder.require(output, (leads - 1) * (leads - 2) * alike)
         low, high = interval(theirs)
@@ -234,8 +226,8 @@ class Rank(Statement):
             output,
             (high - low).bit_length(),
             builder.negate(null),
-            lambda: order.scatter(order.gaps),
-            below=None if known else lambda: order.first,
+            no_witness,
+            below=None if known else no_witness,
         )
         up = self._powers(builder)[0]
         onward = here + up * (gap + 1) + alike * ((path.on - path.back) * unit) + path.one * unit
@@ -338,15 +330,3 @@ class Rank(Statement):
         if not self.by and table.extent.rows != 1:
             raise StatementError("The witness table of an ungrouped ranking must have exactly one row.")
         return _Starts(keys, first)
-
-    def wrong(self, source: Source, output: Source, order: Order) -> Mask:
-        """The rows in which the column has a wrong value; needs the data."""
-        _, ours, _ = self.sides(source, output)
-        twice, there = (
-            order.scatter(order.doubled_ranks(self.method)),
-            mask_at(output.extent.rows, order.rows),
-        )
-        wrong: Mask = (there != not_null_mask(ours)) | (scaled_cells(ours, 2) != twice * ours.unit).astype(
-            np.bool_
-        )
-        return wrong

@@ -9,15 +9,13 @@ from __future__ import annotations
 
 from collections.abc import Mapping
 from dataclasses import replace
-from typing import Annotated, Any, ClassVar, Self
+from typing import Annotated, ClassVar, Self
 
 from pydantic import Field, model_validator
 
 from zkp_nb.circuits.expressions.columns import check_numeric
 from zkp_nb.circuits.expressions.range_analysis import Found, TableBounds
-from zkp_nb.circuits.expressions.values import mask_at, not_null_mask, scaled_cells
 from zkp_nb.circuits.programs.builder import Builder
-from zkp_nb.circuits.programs.compare import Mask, hash_rows
 from zkp_nb.circuits.programs.expr import Expr
 from zkp_nb.circuits.programs.sources import Source, SourceColumn, common_unit_factors
 from zkp_nb.circuits.rows.concat import row_position_term
@@ -25,10 +23,9 @@ from zkp_nb.circuits.statement import register
 from zkp_nb.circuits.traits import RowOrder
 from zkp_nb.circuits.wording import count_of, quoted
 from zkp_nb.errors import StatementError
-from zkp_nb.formats.cells.encoding import Cells, ints_to_field_bytes
 from zkp_nb.formats.cells.types import ColumnType
 from zkp_nb.legacy.columns.one_column import OneColumn
-from zkp_nb.util.arrays import np, npt
+from zkp_nb.legacy.witness import no_witness
 
 MAX_PERIODS = 2**24
 
@@ -102,23 +99,6 @@ class Shift(OneColumn):
         # Elsewhere it is null, and its cells 0.
         builder.require(ours.source, builder.negate(there) * (value - powers[-1]))
 
-    def wrong(self, theirs: SourceColumn, ours: SourceColumn) -> Mask:
-        rows, far = theirs.source.extent.rows, self.periods
-        here = slice(far, None) if far > 0 else slice(None, rows + far)
-        there = slice(None, rows - far) if far > 0 else slice(-far, None)
-        wrong: Mask = np.ones(rows, np.bool_)
-        if self.difference:
-            left, right = common_unit_factors([ours, theirs])
-            x, d = scaled_cells(theirs, right, 2), scaled_cells(ours, left)
-            wrong[here] = (x[here] - x[there] != d[here]) | ~not_null_mask(ours)[here]
-        else:
-            before, after = hash_rows([[theirs], [ours]])
-            wrong[here] = before[there] != after[here]
-        gap = np.ones(rows, np.bool_)
-        gap[here] = False
-        wrong[gap] = not_null_mask(ours)[gap]
-        return wrong
-
 
 @register
 class RunningSum(OneColumn):
@@ -173,9 +153,7 @@ class RunningSum(OneColumn):
         x, total = builder.column(theirs) * right, builder.column(ours) * left
         running = total
         if self.window is not None:
-            running = builder.aux(
-                source, "running", lambda: _cells(np.cumsum(scaled_cells(theirs, right, rows)))
-            )
+            running = builder.aux(source, "running", no_witness)
         builder.require(source, builder.first(source, 1) * (running - x))
         if rows > 1:
             meet(builder, source, running, running - x, 1)
@@ -197,17 +175,6 @@ class RunningSum(OneColumn):
     def _never_null(builder: Builder, ours: SourceColumn) -> None:
         if ours.nullable:
             builder.require(ours.source, builder.column(ours, "null"))
-
-    def wrong(self, theirs: SourceColumn, ours: SourceColumn) -> Mask:
-        left, right = common_unit_factors([ours, theirs])
-        sums = np.cumsum(scaled_cells(theirs, right, theirs.source.extent.rows))
-        if self.window is not None and self.window < len(sums):
-            sums = np.concatenate((sums[: self.window], sums[self.window :] - sums[: -self.window]))
-        gap = self.window - 1 if self.whole and self.window else 0
-        present = mask_at(len(sums), slice(gap, None))
-        differs = (sums != scaled_cells(ours, left)).astype(np.bool_)
-        wrong: Mask = (present & differs) | (present != not_null_mask(ours))
-        return wrong
 
 
 @register
@@ -249,15 +216,10 @@ class FillAlong(OneColumn):
         end = builder.first(source, 1) if self.forward else builder.negate(builder.first(source, rows - 1))
         builder.require(source, builder.both(null, end) * (value - powers[-1]))
         # Any other null row holds what its neighbour does, which may have taken it from the next one.
-        given = builder.bit(source, "given", lambda: _given(~not_null_mask(theirs), forward=self.forward))
+        given = builder.bit(source, "given", no_witness)
         taken = builder.both(null, builder.negate(end))
         family.left(source, value + row_position_term(builder, source, int(not self.forward)), taken)
         family.right(source, value + row_position_term(builder, source, int(self.forward)), given)
-
-    def wrong(self, theirs: SourceColumn, ours: SourceColumn) -> Mask:
-        before, after = hash_rows([[theirs], [ours]])
-        places, there = nearest(not_null_mask(theirs), forward=self.forward)
-        return np.where(there, before[places] != after, not_null_mask(ours))
 
 
 def meet(builder: Builder, source: Source, before: Expr, after: Expr, far: int) -> None:
@@ -268,22 +230,6 @@ def meet(builder: Builder, source: Source, before: Expr, after: Expr, far: int) 
     family.right(
         source, after + row_position_term(builder, source, 0), builder.negate(builder.first(source, far))
     )
-
-
-def nearest(present: Mask, *, forward: bool) -> tuple[npt.NDArray[np.int64], Mask]:
-    """For each row the last one up to it that has a value (the first one from it on), and whether there is one."""
-    rows = np.arange(len(present))
-    if forward:
-        places = np.maximum.accumulate(np.where(present, rows, -1))
-    else:
-        places = np.minimum.accumulate(np.where(present, rows, len(present))[::-1])[::-1]
-    there: Mask = (places >= 0) & (places < len(present))
-    return np.where(there, places, 0), there
-
-
-def _given(null: Mask, *, forward: bool) -> Mask:
-    """The rows whose neighbour takes their value."""
-    return np.append(null[1:], False) if forward else np.insert(null[:-1], 0, False)
 
 
 def as_lengths(column: SourceColumn) -> SourceColumn:
@@ -308,7 +254,3 @@ def whole(column: SourceColumn, *, nulls: bool = False) -> None:
             f"Column {column.name!r} has nulls, or can have them.",
             todo="Fill them in a step before, or declare the column without nulls.",
         )
-
-
-def _cells(numbers: npt.NDArray[Any]) -> Cells:
-    return ints_to_field_bytes(numbers.tolist()) if numbers.dtype == object else numbers
