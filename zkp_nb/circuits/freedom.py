@@ -31,6 +31,8 @@ class Cause(StrEnum):
     """A tolerance is not small relative to each value."""
     MEANING = "meaning"
     """An earlier version of the lowering let the prover's choices decide what a constant means."""
+    FILL = "fill"
+    """The shortcut for a fill does not show that its tolerance is small, or that its cells are floats."""
     SLACK = "slack"
     """The bound on a trained model's gradient is too wide to tell its fit from a fit to further rows."""
     ASSERTED = "asserted"

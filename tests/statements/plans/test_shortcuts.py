@@ -230,6 +230,24 @@ def test_a_result_that_the_shortcut_cannot_prove_takes_the_usual_circuit():
         honest(TIMES_12, {"x": AMOUNTS}, values * 1.001)
 
 
+CANCELLING = np.array([1 / 3, NAN, -1 / 3, 1 / 7, -1 / 7, NAN])
+TOTALS_WITH_A_GAP = {
+    "infinite": (f("*", TOP, 3), [1 / 3, INF, 2 / 7, 1 / 9, 1 / 7, 1 / 11], INF),
+    "subnormal": (f("*", TOP, 2), [5e-324, 1e-323, 0.0, 0.0, 0.0, 0.0], 2e-323),
+    "rounded to 0": (f("+", MEAN, f("/", TOP, 10**18)), CANCELLING, 0.0),
+}
+
+
+@pytest.mark.parametrize("case", TOTALS_WITH_A_GAP)
+def test_a_fill_that_would_have_a_gap_takes_the_usual_circuit(case):
+    total, y, filler = TOTALS_WITH_A_GAP[case]
+    x = FLOATS * 1e-310 if case == "subnormal" else FLOATS
+    circuit = honest(
+        in_order(f("coalesce", X, total), of=Y), {"x": x, "y": y}, np.where(np.isnan(x), filler, x)
+    )
+    assert (shortcuts_of(circuit).taken, leeway_of(circuit).fill_gaps) == ([], {})
+
+
 def test_a_statement_names_its_shortcuts_and_what_they_tell():
     statement, records = stated(
         RATIO, source({"x": AMOUNTS, "y": DIVISORS - 8}), result(AMOUNTS / (DIVISORS - 8))

@@ -5,9 +5,9 @@ from __future__ import annotations
 from collections.abc import Collection, Iterator, Mapping
 
 from zkp_nb.circuits.freedom import Cause, Freedom
-from zkp_nb.circuits.plans.floats.leeway import FloatTerms, margin_text
+from zkp_nb.circuits.plans.floats.leeway import FillGap, FloatTerms, margin_text
 from zkp_nb.circuits.plans.meaning.resolution import ambiguities
-from zkp_nb.circuits.wording import listed
+from zkp_nb.circuits.wording import listed, quoted
 from zkp_nb.formats.plan import operators as op
 from zkp_nb.formats.plan.expressions import Call, Column, Literal, distinct_nodes
 from zkp_nb.formats.plan.operators import Plan, Schemas
@@ -41,6 +41,16 @@ def margin_freedoms(plan: Plan, floats: FloatTerms | None, output: str) -> Itera
     if margins:
         clauses = listed(margin_text(*margin) for margin in margins)
         yield Freedom(Cause.MARGIN, f"In {output}, {clauses}: the prover could pick.")
+
+
+def fill_freedoms(gaps: Mapping[str, FillGap], output: str) -> Iterator[Freedom]:
+    """The fills that leave something unproven, given by the names of their columns."""
+    for name, gap in gaps.items():
+        if gap == "cap":
+            doubt = "hold 0, within a tolerance that may not be small beside the column's values"
+        else:
+            doubt = "are not proven to hold a valid float, so they could hold NaN for an infinity"
+        yield Freedom(Cause.FILL, f"The filled cells of {quoted(name)} of {output} {doubt}.")
 
 
 def meaning_freedoms(

@@ -29,8 +29,10 @@ from zkp_nb.circuits.plans.constraints import (
     rows_of,
     wires_of,
 )
-from zkp_nb.circuits.plans.floats.leeway import FloatTerms, cast_notes, leeway_of
+from zkp_nb.circuits.plans.floats.filling import FILLING_FUNCTIONS
+from zkp_nb.circuits.plans.floats.leeway import FillGap, FloatTerms, cast_notes, leeway_of
 from zkp_nb.circuits.plans.freedoms import (
+    fill_freedoms,
     margin_freedoms,
     meaning_freedoms,
     position_notes,
@@ -266,6 +268,8 @@ class PlanStatement(Lowered):
             return
         yield from tie_freedoms(self.plan, self._schemas(records), self.ties, output)
         yield from margin_freedoms(self.plan, self.floats, output)
+        if self.shortcuts and any(has_call([self.plan], function) for function in FILLING_FUNCTIONS):
+            yield from fill_freedoms(_fill_gaps_of(self._circuit_source(Builder(records))), output)
 
     def bounds(self, records: Records) -> Mapping[str, Bound]:
         ties = {name: half_unit(digits) for name, digits in self._quantized_digits("nearest").items()}
@@ -312,7 +316,7 @@ class PlanStatement(Lowered):
             column.name for table in (*self.inputs, *self.outputs) for column in records[table].columns
         }
         causes = {freedom.cause for freedom in self.freedoms(records, names)}
-        is_open = not causes.isdisjoint((Cause.TIES, Cause.SPLIT, Cause.MEANING))
+        is_open = not causes.isdisjoint((Cause.TIES, Cause.SPLIT, Cause.MEANING, Cause.FILL))
         return self.sentence(names, has_ties=is_open, columns=columns)
 
     def sentence(
@@ -396,10 +400,13 @@ class PlanStatement(Lowered):
 
     def cached_circuit(self, builder: Builder) -> Circuit:
         """`circuit`, shared between callers, which must not change it."""
+        return _circuit_of(self._circuit_source(builder))
+
+    def _circuit_source(self, builder: Builder) -> StatementSource:
         # Its layouts are found before the witness tables are committed, and the circuit does not name those.
         bare = self.model_construct(None, **dict(self) | {"witnesses": ()})
         records = {table.dataset: table.record for table in self._input_and_output_tables(builder)}
-        return _circuit_of(StatementSource(bare, records))
+        return StatementSource(bare, records)
 
     def circuit(self, builder: Builder) -> Circuit:
         """Its constraints.
@@ -442,6 +449,12 @@ class PlanStatement(Lowered):
 def _circuit_of(source: StatementSource) -> Circuit:
     assert isinstance(source.statement, PlanStatement)
     return source.statement.circuit(Builder(source.records))
+
+
+@lru_cache(maxsize=256)
+def _fill_gaps_of(source: StatementSource) -> Mapping[str, FillGap]:
+    """What the fills of a statement leave unproven. Only its circuit tells, and a step is graded many times."""
+    return leeway_of(_circuit_of(source)).fill_gaps
 
 
 def sized_tasks(

@@ -35,6 +35,7 @@ _REMEDIES: Final = {
     Cause.TIES: "Sort by a further column without repeated values.",
     Cause.MARGIN: _ROUND,
     Cause.TOLERANCE: _ROUND,
+    Cause.FILL: "Prove it again in a new project.",
     Cause.ASSERTED: "Compute the column with the operations that docs/supported.md lists, or drop it.",
 }
 

@@ -40,6 +40,8 @@ WINDOW: Final = 120
 
 CODE_OF_ZERO: Final = code_of(0.0)
 
+_FINITE: Final = "finite float"
+
 
 class Decoded(NamedTuple):
     """A float as a real.
@@ -82,6 +84,7 @@ def decode(rows: Rows, value: Value) -> Decoded:
 
 def prove_type(rows: Rows, value: Value) -> None:
     """Spares a committed column its type proof. The caller has required its `codes` to be those of finite floats."""
+    rows.remember((_FINITE, value.number), True)
     wire = next(value.number.wires(), None)
     if rows.live != ONE or not wire or not wire.dataset or value.number != rows.space.term(wire, 0, 0):
         return
@@ -93,6 +96,11 @@ def prove_type(rows: Rows, value: Value) -> None:
     elif value.null != ZERO:
         return
     rows.circuit.proven_types.setdefault((wire.dataset, wire.column), proven)
+
+
+def is_proven_finite(rows: Rows, value: Value) -> bool:
+    """Whether the constraints so far admit only the codes of finite floats for a float64 value."""
+    return rows.recall((_FINITE, value.number)) is not None
 
 
 def _decode_constant(code: int, null: Term) -> Decoded:

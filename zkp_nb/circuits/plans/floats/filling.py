@@ -12,7 +12,8 @@ from typing import Final
 from zkp_nb.circuits.plans import integers, totals
 from zkp_nb.circuits.plans.calls import evaluate
 from zkp_nb.circuits.plans.floats import reals
-from zkp_nb.circuits.plans.floats.decoding import codes, floats_of
+from zkp_nb.circuits.plans.floats.decoding import codes, floats_of, is_proven_finite
+from zkp_nb.circuits.plans.floats.leeway import leeway_of
 from zkp_nb.circuits.plans.floats.results import require_near
 from zkp_nb.circuits.plans.integers import Integers
 from zkp_nb.circuits.plans.relation import Relation
@@ -23,6 +24,8 @@ from zkp_nb.formats.plan.expressions import Call, Expr
 from zkp_nb.util.arrays import np
 from zkp_nb.util.float_codes import code_of
 
+FILLING_FUNCTIONS: Final = ("coalesce", "case")
+
 _NEAR: Final = 1e-9
 """A float of the output counts as the total's if it is off by at most this part of the largest."""
 
@@ -30,7 +33,7 @@ _NEAR: Final = 1e-9
 def filled_floats(relation: Relation, expr: Expr, column: SourceColumn) -> Value | None:
     """The floats that an output column must equal, if its expression chooses between floats and one total."""
     rows = relation.rows
-    if not (isinstance(expr, Call) and expr.function in ("coalesce", "case") and totals.has_totals(rows)):
+    if not (isinstance(expr, Call) and expr.function in FILLING_FUNCTIONS and totals.has_totals(rows)):
         return None
     if column.type.kind != "float64" or not column.source.extent.rows:
         return None
@@ -72,4 +75,18 @@ def _float_of_total(one_row: Rows, total: Value, column: SourceColumn) -> Value:
     # `require_near` decodes it, which proves the interval.
     shown = Value("float64", one_row.space.wire(0, 2**64 - 1, code), real.null).zero_nulls()
     require_near(one_row, real, shown, column, reals.addends_of(one_row, real))
+    _note_gap(one_row, shown, column.name)
     return shown
+
+
+def _note_gap(one_row: Rows, shown: Value, name: str) -> None:
+    """Records it if the prover's choices leave the cap or the type of a fill unproven, which makes the step weak.
+
+    The comparison takes the one float for the whole column. But if that float is 0, the stored floats need not be. And
+    its code is copied to a column that gets no type proof.
+    """
+    leeway = leeway_of(one_row.circuit)
+    if not is_proven_finite(one_row, shown):
+        leeway.fill_gaps[name] = "type"
+    elif name in leeway.zero_columns:
+        leeway.fill_gaps[name] = "cap"

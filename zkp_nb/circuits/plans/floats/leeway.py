@@ -31,6 +31,9 @@ _MAX_MIXED: Final = 4
 
 Decision: TypeAlias = Literal["comparison", "rounding", "sign", "key", "order", "output order"]
 
+FillGap: TypeAlias = Literal["cap", "type"]
+"""That the tolerance of a fill is small beside its column, or that its filled cells are floats."""
+
 Exponent: TypeAlias = Annotated[int, Field(ge=-400, le=400)]
 
 _OPEN: Final[dict[Decision, str]] = {
@@ -113,6 +116,8 @@ class Leeway:
         saw_float32: for the prover, whether the plan has met float32 values.
         has_probabilities: the plan has a distribution function, whose error is absolute however small its value.
         probability_columns: the numbers of the output columns that are computed from a tail probability.
+        zero_columns: the output columns whose tolerance may be capped as that of a column of zeros.
+        fill_gaps: what the fill of an output column leaves unproven, by the column's name.
     """
 
     floating: bool = False
@@ -126,6 +131,8 @@ class Leeway:
     saw_float32: bool = False
     has_probabilities: bool = False
     probability_columns: frozenset[int] = frozenset()
+    zero_columns: set[str] = field(default_factory=set)
+    fill_gaps: dict[str, FillGap] = field(default_factory=dict)
     allows_compact: bool = False
     is_compact: bool = False
 

@@ -158,6 +158,7 @@ def require_near(
             if is_zero:
                 # A column of zeros has no magnitude of its own.
                 target.require_zero(shown.number)
+                leeway_of(target.circuit).zero_columns.add(column.name)
                 more.append(reals.as_addend(target, reals.constant(1), target))
             exponent = choose_tolerance(
                 own,

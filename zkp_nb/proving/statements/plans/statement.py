@@ -112,7 +112,10 @@ def evaluated(
 
     if lowest < 3 or not settings.withholds_choices():
         fitted = evaluate(WIDTHS, withholds=False, shortens=lowest > 2 and _allows_shortcuts(tables))
-        if shortcuts_of(fitted[0]).taken and _is_loose(fitted[0]):  # They must not cost a step its exactness.
+        # Shortcuts must not cost a step its exactness.
+        if leeway_of(fitted[0]).fill_gaps:
+            return evaluate(WIDTHS, withholds=False)
+        if shortcuts_of(fitted[0]).taken and _is_loose(fitted[0]):
             with suppress(StatementError):
                 plain = evaluate(WIDTHS, withholds=False)
                 return fitted if _is_loose(plain[0]) else plain
