@@ -1,0 +1,99 @@
+"""Decides whether a check with valid proofs is a success.
+
+A *reservation* is something that a reader would have to take on trust, although every proof is valid. Each check
+lists those that it finds, and succeeds only if `open_reservations` leaves none:
+
+    found = [draft(is_own=False), ASSERTED]
+    open_reservations(found, allow=["asserted"])    # leaves the draft
+"""
+
+from __future__ import annotations
+
+from collections.abc import Collection, Iterable
+from dataclasses import dataclass
+from typing import Final, Literal, TypeAlias, get_args
+
+from zkp_nb.errors import ZkpError
+
+ReservationName: TypeAlias = Literal[
+    "draft", "authors-numbers", "prepared-data", "assumed-types", "unchecked-files", "asserted"
+]
+
+Allow: TypeAlias = str | Iterable[str]
+"""The names of the reservations that a reader accepts."""
+
+NAMES: Final[tuple[ReservationName, ...]] = get_args(ReservationName)
+
+_OF_OWN_DRAFT: Final = ("draft", "authors-numbers", "prepared-data")
+"""Nobody needs to trust themselves."""
+
+OWN_DRAFT: Final = "Draft. The proofs are valid under your own setup, so they convince nobody else."
+
+
+@dataclass(frozen=True)
+class Reservation:
+    """Something that is left to trust.
+
+    Attributes:
+        name: by which a reader accepts it.
+        sentence: what they would have to trust.
+        is_own: it is a draft under the reader's own setup.
+    """
+
+    name: ReservationName
+    sentence: str
+    is_own: bool = False
+
+    def __str__(self) -> str:
+        return f"{self.sentence} To accept that, add `--allow {self.name}`."
+
+    def to_json(self) -> dict[str, str]:
+        """Returns it as JSON values."""
+        return {"name": self.name, "detail": self.sentence}
+
+
+ASSUMED_TYPES: Final = Reservation(
+    "assumed-types", "A receipt of format 1 assumes its column types, so its maker could have made it false."
+)
+ASSERTED: Final = Reservation(
+    "asserted", "A step, or some of its columns, is only asserted and has no proof."
+)
+UNCHECKED_FILES: Final = Reservation("unchecked-files", "A table file was not checked against a proof.")
+AUTHORS_NUMBERS: Final = Reservation(
+    "authors-numbers", "Numbers that the author typed take the place of data, or change them."
+)
+PREPARED_DATA: Final = Reservation("prepared-data", "The author prepared some data in steps without a proof.")
+
+
+def draft(*, is_own: bool) -> Reservation:
+    """Returns the reservation about a setup that the reader does not trust; see `own_setups.is_own_setup`."""
+    return Reservation("draft", "Whoever made the trusted setup could have forged the proofs.", is_own)
+
+
+def read_allow(allow: Allow) -> frozenset[str]:
+    """Returns the names that a reader gave. Raises `ZkpError` for an unknown one."""
+    names = frozenset([allow] if isinstance(allow, str) else allow)
+    if unknown := names.difference(NAMES):
+        raise ZkpError(
+            f"There is no reservation {min(map(repr, unknown))} to allow.",
+            todo=f"Choose from {', '.join(NAMES)}.",
+        )
+    return names
+
+
+def is_own_draft(reservations: Iterable[Reservation]) -> bool:
+    """Whether they include a draft, and every draft is the reader's own."""
+    drafts = [reservation for reservation in reservations if reservation.name == "draft"]
+    return bool(drafts) and all(reservation.is_own for reservation in drafts)
+
+
+def open_reservations(
+    reservations: Collection[Reservation], allow: Collection[str]
+) -> tuple[Reservation, ...]:
+    """Returns the reservations that keep a check from succeeding, one of each name."""
+    accepted = {*allow, *_OF_OWN_DRAFT} if is_own_draft(reservations) else allow
+    by_name: dict[str, Reservation] = {}
+    for reservation in reservations:
+        if reservation.name not in accepted and not reservation.is_own:
+            by_name.setdefault(reservation.name, reservation)
+    return tuple(by_name.values())
