@@ -8,6 +8,7 @@ setup to recompute the commitment (docs/specification/openings.md).
 from __future__ import annotations
 
 import os
+from collections.abc import Iterable
 from contextlib import suppress
 from dataclasses import replace
 from pathlib import Path
@@ -22,6 +23,7 @@ from zkp_nb.errors import LedgerError, ProofRejected, ReceiptError, TableError
 from zkp_nb.formats.cells.types import ColumnType
 from zkp_nb.formats.records import (
     ColumnRecord,
+    DatasetEntry,
     DatasetRecord,
     Document,
     canonical_json,
@@ -33,11 +35,13 @@ from zkp_nb.util.arrays import np
 from zkp_nb.util.encoding import decode_text
 from zkp_nb.util.files import beginning, save
 from zkp_nb.util.reason_kinds import join_sentences
+from zkp_nb.util.reasons import Reason
 from zkp_nb.verification.verifiers import OpenedTable, Verifier, check_table
 
 if TYPE_CHECKING:
     from zkp_nb.formats.cells.columns import Column
     from zkp_nb.formats.cells.encoding import Cells
+    from zkp_nb.formats.receipt import ReceiptFile
     from zkp_nb.table import Table
     from zkp_nb.table.readers.options import Reading
 
@@ -47,11 +51,17 @@ SUFFIX: Final = ".opening"
 AnyOpening: TypeAlias = "str | os.PathLike[str] | bytes | Opening"
 """An opening, the path of its file, or its bytes."""
 
-READ_AS_BEFORE: Final = (
+READ_AS_BEFORE: Final = Reason(
     "The commitment is to this file as the first release read it, which is not how it is read now. That release took "
-    "1,200 for 1.2 and 007 for 7, and left out a named range index, so it may not cover all that the file says."
+    "1,200 for 1.2 and 007 for 7, and left out a named range index, so it may not cover all that the file says.",
+    code="loads-otherwise",
 )
 """The note for a file that matches its commitment only through the frozen reader."""
+
+_READ_AS_SENT: Final = Reason(
+    "It matches only if it is read as its opening says, which anyone who passed the opening on could have chosen.",
+    code="loads-otherwise",
+)
 
 _MAX_BYTES: Final = 2**18
 """Room for the seeds and proofs of a thousand partitions."""
@@ -104,9 +114,15 @@ class Opening(Document):
         if isinstance(source, Opening):
             return source
         data = source if isinstance(source, bytes) else beginning(source, _MAX_BYTES, "The opening")
+        if len(data) > _MAX_BYTES:
+            raise ReceiptError(
+                "The file is not an opening.",
+                why=f"An opening has at most {_MAX_BYTES // 1024} KiB, and it is larger.",
+                todo=f"Name the file that ends with {SUFFIX}.",
+            )
         content = decode_text(data, errors="replace").encode()
         body, _, digest = content.rstrip().replace(b"\r\n", b"\n").rpartition(b"\n")
-        if len(data) > _MAX_BYTES or digest.decode("latin-1") != sha256_hex(body):
+        if digest.decode("latin-1") != sha256_hex(body):
             raise ReceiptError(
                 "The opening is damaged, or the file is not an opening.",
                 todo="Ask for it again from whoever gave it to you.",
@@ -130,6 +146,20 @@ class Opening(Document):
             ReceiptError: it cannot be written.
         """
         return save(path, SUFFIX, self.to_bytes(), "The opening", private=True)
+
+    def with_default_reading(self) -> Opening:
+        """Returns the opening without the fields that change how a file is read. No proof or seal covers those."""
+        return self.model_copy(update={"reading": "", "version": max(self.version, 2)})
+
+    def as_allowed_by(self, receipts: Iterable[ReceiptFile]) -> Opening:
+        """Returns the opening without its `reading`, unless a receipt shows that its table was handed over."""
+        for receipt in receipts:
+            # The first handovers had a signature, and no statement.
+            is_signed = self.seal is None and receipt.signatures_on(self.dataset)
+            is_handover = is_signed and isinstance(receipt.entry, DatasetEntry)
+            if is_handover or receipt.handovers_of(self.dataset):
+                return self
+        return self.model_copy(update={"reading": ""})
 
     def check(
         self, table: object, record: DatasetRecord, verification_key: bytes, verifier: Verifier = "auto"
@@ -229,10 +259,7 @@ class Opening(Document):
         from zkp_nb.table.readers.legacy import read_as_first_release
         from zkp_nb.table.recorded.stored import StoredReading
 
-        if (stored := StoredReading.parse(self.reading)) and stored.applies_to(data_file(path)):
-            frame, notes = stored.read(data_file(path))
-            self._check_frame(frame, record, verification_key, verifier)
-            return join_sentences([stored.sentence(), *notes])
+        stored = StoredReading.parse(self.reading)
         readings = _candidate_readings(path, record)
         failures: list[ProofRejected | TableError] = []
         for reading in readings:
@@ -242,6 +269,10 @@ class Opening(Document):
                 failures.append(error)
             else:
                 return join_sentences(reading.omitted)
+        if stored and stored.applies_to(data_file(path)):
+            frame, notes = stored.read(data_file(path))
+            self._check_frame(frame, record, verification_key, verifier)
+            return join_sentences([_READ_AS_SENT, stored.sentence(), *notes])
         texts = [each.name for each in record.columns if each.type.get("kind") == "text"]
         if self.version == 1 and (earlier := read_as_first_release(Path(path), texts)) is not None:
             with suppress(ProofRejected):

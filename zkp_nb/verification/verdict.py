@@ -23,6 +23,7 @@ from zkp_nb.formats.note import Checkpoint
 from zkp_nb.formats.receipt import MAX_RECEIPT_BYTES, NewerReceipt, ReceiptFile, Written
 from zkp_nb.formats.records import AssertedEntry, DatasetEntry, DatasetRecord, ProofEntry
 from zkp_nb.util.files import beginning
+from zkp_nb.util.reasons import as_reason
 from zkp_nb.util.shared_work import Identity, shared_by
 from zkp_nb.util.text import printable
 from zkp_nb.verification.edges import asserted_sentence
@@ -397,13 +398,16 @@ def _check_table(
             "A table and its opening must be given together.",
             todo="Ask whoever gave you the table for its .opening file.",
         )
-    parsed = Opening.read(opening)
+    parsed = Opening.read(opening).as_allowed_by([document])
     record = records.get(parsed.dataset)
     if record is None or record.id not in document.spoken_of or record.made_for_a_proof:
         raise ReceiptError("The receipt does not mention the table that the opening belongs to.")
     note = parsed.check(table, record, _verification_key(document), verifier)
     name = name_of(names_of(records), record.id)
-    return f"Your table is {name}: {shape_of(record)}.{rounding_note(record)} {note}".rstrip()
+    claim = f"Your table is {name}"
+    if as_reason(note).code == "loads-otherwise":
+        claim = f"Your file may load with other values, but one way of reading it gives {name}"
+    return f"{claim}: {shape_of(record)}.{rounding_note(record)} {note}".rstrip()
 
 
 def _check_query(

@@ -171,7 +171,7 @@ class FileCheck:
             return max(findings, key=lambda finding: finding.ok)
         if place:
             try:
-                opening = Opening.read(place)
+                opening = Opening.read(place).as_allowed_by(self._receipts.values())
             except ZkpError as error:
                 return Finding("file", False, f"{place}: {error}")
             if receipt or opening.dataset in self._trace.records:
@@ -227,6 +227,10 @@ class FileCheck:
             or (note == READ_AS_BEFORE and max(versions) >= _STRICT_VERSION)
         ):
             return Finding("file", False, f"{file} holds more than {called}. {note}")
+        if as_reason(note).code == "loads-otherwise":
+            detail = f"{file} may load with other values than those of {called}. {note}"
+            is_refused = bool(versions) and note != READ_AS_BEFORE
+            return Finding("file", False, detail) if is_refused else Finding("unchecked", True, detail)
         is_opaque = bool(versions) and self._agreed is not None and not is_plain_csv(file)
         if outputs and (is_opaque or table in outputs.hiding or table in outputs.strict):
             note = f"Its values match.{rounding_note(record)} {note}"

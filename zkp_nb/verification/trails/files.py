@@ -47,7 +47,7 @@ def compare_file(
         sealed_by: the key of the author who must have sealed the opening; None if no signer made the setup.
     """
     try:
-        parsed = Opening.read(opening)
+        parsed = Opening.read(opening).with_default_reading()
         if parsed.dataset != record.id:
             raise ProofRejected("The opening is that of another table.")
         if sealed_by is not None and (parsed.seal is None or parsed.seal.author != sealed_by):
