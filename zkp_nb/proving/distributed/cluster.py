@@ -15,6 +15,7 @@ import distributed
 from zkp_nb.errors import WorkersError
 from zkp_nb.progress import Progress
 from zkp_nb.proving.distributed import worker as on_worker
+from zkp_nb.util.waiting import wait_for
 
 Future: TypeAlias = Any
 
@@ -177,10 +178,7 @@ class Cluster:
 
     def _finished(self, futures: Sequence[Future]) -> bool:
         """Waits a moment. `distributed.wait` would need a default client."""
-        deadline = time.monotonic() + POLL_S
-        while not (done := all(each.done() for each in futures)) and time.monotonic() < deadline:
-            time.sleep(POLL_S / 50)
-        return done
+        return wait_for(lambda: all(future.done() for future in futures), POLL_S, pause=POLL_S / 50)
 
     def _some_threads(self, progress: Progress | None = None) -> dict[str, int]:
         started, demand = time.monotonic(), None

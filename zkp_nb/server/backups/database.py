@@ -10,7 +10,6 @@ A node raises the same fence on a database that was promoted while etcd had no m
 
 from __future__ import annotations
 
-import time
 from collections.abc import Iterable, Iterator, Sequence
 from contextlib import contextmanager
 from pathlib import Path
@@ -26,6 +25,7 @@ from zkp_nb.server.backups.logs import StoredLog
 from zkp_nb.server.cluster.mark import published
 from zkp_nb.server.cluster.postgres import namespace_of
 from zkp_nb.storage.sql import Rows
+from zkp_nb.util.waiting import wait_for
 
 Session = psycopg.Connection[tuple[Any, ...]]
 
@@ -92,14 +92,12 @@ def archive_wal(session: Session, data: Path, seconds: float = 120) -> str:
     """End the primary's current WAL segment, and wait until a repository has it. Returns its name."""
     # On an idle server, the position is already the start of the next segment.
     [(segment,)] = session.execute("SELECT pg_walfile_name(pg_switch_wal() - 1)").fetchall()
-    end = time.monotonic() + seconds
-    while (data / f"pg_wal/archive_status/{segment}.ready").exists():
-        if time.monotonic() > end:
-            raise BackupError(
-                f"The newest WAL was not archived within {seconds:.0f} seconds.",
-                todo="Read pgBackRest's error in PostgreSQL's log.",
-            )
-        time.sleep(0.1)
+    marker = data / f"pg_wal/archive_status/{segment}.ready"
+    if not wait_for(lambda: not marker.exists(), seconds, pause=0.1):
+        raise BackupError(
+            f"The newest WAL was not archived within {seconds:.0f} seconds.",
+            todo="Read pgBackRest's error in PostgreSQL's log.",
+        )
     return str(segment)
 
 

@@ -13,7 +13,6 @@ import json
 import os
 import ssl
 import sys
-import time
 from collections.abc import Mapping, Sequence
 from contextlib import suppress
 from dataclasses import dataclass, replace
@@ -37,6 +36,7 @@ from zkp_nb.server.deploy.containers import layout
 from zkp_nb.server.deploy.containers.context import Container, log, process_environment
 from zkp_nb.server.deploy.containers.database import backup_environment, configure, data_folder
 from zkp_nb.server.deploy.containers.survivors import describe_survivor, parse_survivors
+from zkp_nb.util.waiting import wait_for
 
 _ETCD_WAIT_SECONDS: Final = 120
 _ARCHIVE_WAIT_SECONDS: Final = 90
@@ -138,17 +138,13 @@ def _holds_leader_lock(container: Container) -> bool:
 
 def archive_wal(container: Container) -> None:
     """Has the primary archive its newest WAL, if there is a primary."""
-    deadline = time.monotonic() + _ARCHIVE_WAIT_SECONDS
     with suppress(psycopg.Error), _connect_to_primary(container) as session:
         if fence(session) is not None:  # It archives nothing.
             return
         [(segment,)] = session.execute("SELECT pg_walfile_name(pg_switch_wal() - 1)").fetchall()
-        waiting = "SELECT 1 FROM pg_ls_archive_statusdir() WHERE name = %s"
-        while session.execute(waiting, [f"{segment}.ready"]).fetchone():
-            if time.monotonic() > deadline:
-                _warn("The primary cannot archive its newest WAL. Its log has pgBackRest's error.")
-                return
-            time.sleep(0.2)
+        marker = ("SELECT 1 FROM pg_ls_archive_statusdir() WHERE name = %s", [f"{segment}.ready"])
+        if not wait_for(lambda: not session.execute(*marker).fetchone(), _ARCHIVE_WAIT_SECONDS, pause=0.2):
+            _warn("The primary cannot archive its newest WAL. Its log has pgBackRest's error.")
 
 
 def _connect_to_primary(container: Container) -> Session:
@@ -253,15 +249,18 @@ def _signed_checkpoints(container: Container) -> list[bytes]:
     """Returns the high-water mark of each log; none if etcd was lost with the database."""
     configuration = configure(container)
     key = f"/zkp-ledger/{configuration['cluster_id']}/checkpoint"
-    deadline = time.monotonic() + _ETCD_WAIT_SECONDS
-    # A namespace's key goes on with "/", and "0" is the next character.
-    while not (answer := _ask_etcd(container, configuration, "range", key=key, range_end=f"{key}0")):
-        if time.monotonic() > deadline:
-            raise ZkpError(
-                "The backups cannot be compared with what was signed, because etcd does not answer.",
-                todo="Start etcd, empty if its data is lost, and restore again.",
-            )
-        time.sleep(2)
+    keys = {
+        "key": key,
+        "range_end": f"{key}0",
+    }  # A namespace's key goes on with "/", and "0" is the next character.
+    answer = wait_for(
+        lambda: _ask_etcd(container, configuration, "range", **keys), _ETCD_WAIT_SECONDS, pause=2
+    )
+    if not answer:
+        raise ZkpError(
+            "The backups cannot be compared with what was signed, because etcd does not answer.",
+            todo="Start etcd, empty if its data is lost, and restore again.",
+        )
     return [base64.b64decode(mark["value"]) for mark in answer.get("kvs", ())]
 
 
@@ -288,15 +287,19 @@ def _check_folder(folder: Path) -> None:
 
 def _wait_until_stopped(container: Container, configuration: Configuration, leader_key: str) -> None:
     """The lock of a killed primary takes 20 seconds to expire, and on a new cluster etcd is just starting."""
-    deadline = time.monotonic() + _ETCD_WAIT_SECONDS
-    while not (answer := _ask_etcd(container, configuration, "range", key=leader_key)) or answer.get("kvs"):
-        if time.monotonic() > deadline:
-            cause = "PostgreSQL still has a primary" if answer else "etcd does not answer"
-            raise ZkpError(
-                f"Nothing was restored, because {cause}.",
-                todo="Use scripts/disaster-recovery.sh, which stops PostgreSQL. etcd must be running.",
-            )
-        time.sleep(2)
+    answer = None
+
+    def has_stopped() -> bool:
+        nonlocal answer
+        answer = _ask_etcd(container, configuration, "range", key=leader_key)
+        return bool(answer and not answer.get("kvs"))
+
+    if not wait_for(has_stopped, _ETCD_WAIT_SECONDS, pause=2):
+        cause = "PostgreSQL still has a primary" if answer else "etcd does not answer"
+        raise ZkpError(
+            f"Nothing was restored, because {cause}.",
+            todo="Use scripts/disaster-recovery.sh, which stops PostgreSQL. etcd must be running.",
+        )
 
 
 def _ask_etcd(

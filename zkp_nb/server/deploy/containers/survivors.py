@@ -7,7 +7,6 @@ from __future__ import annotations
 
 import base64
 import binascii
-import time
 from collections.abc import Iterable, Sequence
 from contextlib import suppress
 from pathlib import Path
@@ -26,6 +25,7 @@ from zkp_nb.server.deploy.containers import layout
 from zkp_nb.server.deploy.containers.context import Container
 from zkp_nb.server.deploy.containers.database import configure, data_folder, own_conninfo
 from zkp_nb.server.deploy.replicas import is_replaying
+from zkp_nb.util.waiting import wait_for
 
 _REPLAY_WAIT_SECONDS: Final = 60
 
@@ -51,13 +51,8 @@ def describe_survivor(container: Container, *, may_connect: bool) -> str:
                 own_conninfo(container, configuration), dbname=database, autocommit=True
             ) as session,
         ):
-            deadline = time.monotonic() + _REPLAY_WAIT_SECONDS
-            while is_replaying(session):
-                if time.monotonic() > deadline:
-                    raise BackupError(
-                        "It is still replaying its WAL.", todo="Restore again when that is done."
-                    )
-                time.sleep(0.5)
+            if not wait_for(lambda: not is_replaying(session), _REPLAY_WAIT_SECONDS, pause=0.5):
+                raise BackupError("It is still replaying its WAL.", todo="Restore again when that is done.")
             with database_logs(session, only_published=True) as stored:
                 return _line_of(stored)
     # Starting the server itself would change data that the operator may still need.

@@ -18,6 +18,7 @@ from zkp_nb.errors import LedgerError, LedgerInconsistent, ZkpError
 from zkp_nb.ledger.remote import PATIENCE, RemoteLedger
 from zkp_nb.server.deploy.drill.team import new_entry
 from zkp_nb.util.connection import Connection, using_connection
+from zkp_nb.util.waiting import wait_for
 from zkp_nb.verification.known import KnownLogs
 
 _WRITERS: Final = 4
@@ -80,14 +81,17 @@ class Clients:
             LedgerError: that takes five minutes, or a checkpoint conflicts.
         """
         wanted = [count + 2 for count in self._counts]
-        deadline = time.monotonic() + _RESUME_SECONDS
-        while any(count < target for count, target in zip(self._counts, wanted, strict=True)):
-            if self.conflicts:
-                raise LedgerInconsistent("The ledger contradicts itself.", why=self.conflicts[0])
-            if time.monotonic() > deadline:
-                why = self.errors[-1] if self.errors else ""
-                raise LedgerError(f"A client has logged no entry for {_RESUME_SECONDS} seconds.", why=why)
-            time.sleep(0.1)
+
+        def have_written() -> bool:
+            return all(count >= target for count, target in zip(self._counts, wanted, strict=True))
+
+        wait_for(lambda: have_written() or self.conflicts, _RESUME_SECONDS, pause=0.1)
+        if have_written():
+            return
+        if self.conflicts:
+            raise LedgerInconsistent("The ledger contradicts itself.", why=self.conflicts[0])
+        why = self.errors[-1] if self.errors else ""
+        raise LedgerError(f"A client has logged no entry for {_RESUME_SECONDS} seconds.", why=why)
 
     def longest_pause(self, since: float = 0.0) -> float:
         """The longest time between two acknowledgements, of which the second came after `since`."""

@@ -12,6 +12,7 @@ from zkp_nb.errors import LedgerError, ZkpError
 from zkp_nb.ledger.http import Http
 from zkp_nb.ledger.remote import PATIENCE
 from zkp_nb.server.deploy.drill.clients import Clients
+from zkp_nb.util.waiting import wait_for
 
 _LEAST_NODES: Final = 3
 _CHANGE_SECONDS: Final = 600
@@ -101,10 +102,5 @@ def _run(command: str) -> None:
 
 
 def _await(has_happened: Callable[[], bool], otherwise: str) -> None:
-    deadline = time.monotonic() + _CHANGE_SECONDS
-    while not has_happened():
-        if time.monotonic() > deadline:
-            raise ZkpError(
-                otherwise, todo="Check the region's name and its machines, and run the drill again."
-            )
-        time.sleep(1)
+    if not wait_for(has_happened, _CHANGE_SECONDS, pause=1):
+        raise ZkpError(otherwise, todo="Check the region's name and its machines, and run the drill again.")

@@ -7,7 +7,6 @@ import secrets
 import shutil
 import signal
 import subprocess
-import time
 from collections.abc import Callable, Mapping
 from pathlib import Path
 
@@ -18,17 +17,15 @@ from zkp_nb.server.deploy.local import backups, programs
 from zkp_nb.server.deploy.local.cluster import LocalCluster
 from zkp_nb.server.deploy.local.layout import BACKUP_METRICS, MONITOR
 from zkp_nb.server.deploy.local.service import kill
+from zkp_nb.util.waiting import wait_for
 
 _PATIENCE = 600
 
 
 def until(ready: Callable[[], object], what: str) -> None:
     """Waits for a condition, and raises a `BackupError` that names it if it does not come."""
-    end = time.monotonic() + _PATIENCE
-    while not ready():
-        if time.monotonic() > end:
-            raise BackupError(f"The drill waited in vain for {what}.")
-        time.sleep(0.25)
+    if not wait_for(ready, _PATIENCE, pause=0.25):
+        raise BackupError(f"The drill waited in vain for {what}.")
 
 
 class Site:

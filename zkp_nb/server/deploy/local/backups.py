@@ -7,7 +7,6 @@ import os
 import shlex
 import shutil
 import subprocess
-import time
 from collections.abc import Callable, Sequence
 from contextlib import suppress
 from pathlib import Path
@@ -20,6 +19,7 @@ from zkp_nb.server.backups.cluster import LOCAL_RECORD, is_backed_up
 from zkp_nb.server.backups.config import BackupError
 from zkp_nb.server.deploy.local import layout, programs
 from zkp_nb.server.deploy.local.cluster import BACKUP_SERVICE, LocalCluster
+from zkp_nb.util.waiting import wait_for
 
 _PATIENCE_SECONDS = 300
 
@@ -72,18 +72,21 @@ def configure(
 
 def wait_for_backup(cluster: LocalCluster, folder: Path) -> bool:
     """Waits until a verified backup and the WAL since lead to the present. False if the cluster is fenced."""
-    end = time.monotonic() + _PATIENCE_SECONDS
-    while time.monotonic() < end:
+
+    def outcome() -> str:
         with suppress(ZkpError, psycopg.OperationalError), cluster.connect() as session:  # in a failover
             if follow_fence(session, Path(session.info.host, "data")):
-                return False
+                return "fenced"
             if is_backed_up(session, folder):
-                return True
-            if read_metrics(cluster.folder / cluster.require_primary()).get(
-                'zkp_backup_failed{repository="local"}'
-            ):
-                break
-        time.sleep(0.5)
+                return "backed up"
+            metrics = read_metrics(cluster.folder / cluster.require_primary())
+            if metrics.get('zkp_backup_failed{repository="local"}'):
+                return "failed"
+        return ""
+
+    state = wait_for(outcome, _PATIENCE_SECONDS, pause=0.5)
+    if state in ("fenced", "backed up"):
+        return state == "backed up"
     # The scheduler may pause for an hour before its next try. This one succeeds, or names the cause.
     if (ended := take(cluster)).returncode:
         raise BackupError("The cluster runs, but its backup failed.", why=ended.stderr.strip())

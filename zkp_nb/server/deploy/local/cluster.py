@@ -5,7 +5,6 @@ from __future__ import annotations
 import signal
 import ssl
 import subprocess
-import time
 from collections.abc import Callable, Iterable, Mapping
 from contextlib import suppress
 from functools import cached_property, partial
@@ -23,6 +22,7 @@ from zkp_nb.server.deploy.local import layout, programs
 from zkp_nb.server.deploy.local.layout import MONITOR
 from zkp_nb.server.deploy.local.service import Service, family, kill, signal_all, wait_for_end
 from zkp_nb.server.deploy.topology import PROBES, Port
+from zkp_nb.util.waiting import wait_for
 
 SERVICE_PORTS: Mapping[str, Port] = {
     "etcd": "etcd", "patroni": "patroni", "valkey-server": "valkey", "valkey-sentinel": "sentinel",
@@ -270,17 +270,22 @@ class LocalCluster:
         return all(self.ready(machine, name) for machine, its in self.services.items() if name in its)
 
     def _wait(self, ready: Callable[[], bool], services: list[Service]) -> None:
-        name, end, restarts = services[0].name, time.monotonic() + _START_SECONDS, 0
-        while not ready():
+        name, restarts = services[0].name, 0
+
+        def has_started() -> bool:
+            nonlocal restarts
+            if ready():
+                return True
             if ended := [service for service in services if not service.runs]:
                 if restarts == _RESTARTS:
                     raise _failure(f"{name} ended while it was starting.", ended)
                 restarts += 1
-                for each in ended:
-                    each.start()
-            if time.monotonic() > end:
-                raise _failure(f"{name} is not ready after {_START_SECONDS} seconds.", services)
-            time.sleep(0.25)
+                for service in ended:
+                    service.start()
+            return False
+
+        if not wait_for(has_started, _START_SECONDS, pause=0.25):
+            raise _failure(f"{name} is not ready after {_START_SECONDS} seconds.", services)
 
     def _stop_postgres(self, machine: str) -> None:
         """An immediate shutdown: it waits for no standby, and unlike SIGKILL it frees the shared memory."""

@@ -13,9 +13,9 @@ from dataclasses import dataclass
 from pathlib import Path
 
 import psutil
-from tenacity import Retrying, retry_if_result, stop_after_delay, wait_fixed
 
 from zkp_nb.server.deploy.local import programs
+from zkp_nb.util.waiting import wait_for
 
 _INHERITED = ("HOME", "PYTHONPATH", "PYTHONPYCACHEPREFIX")
 _STOP_SECONDS = 60
@@ -154,12 +154,7 @@ def kill(processes: Sequence[psutil.Process]) -> None:
 
 def wait_for_end(processes: Sequence[psutil.Process]) -> None:
     """Waits for at most a minute. `psutil.wait_procs` would also wait for zombies that nobody reaps."""
-    Retrying(
-        retry=retry_if_result(bool),
-        stop=stop_after_delay(_STOP_SECONDS),
-        wait=wait_fixed(0.05),
-        retry_error_callback=lambda _: None,
-    )(lambda: any(_alive(each) for each in processes))
+    wait_for(lambda: not any(map(_alive, processes)), _STOP_SECONDS, pause=0.05)
 
 
 def _alive(process: psutil.Process) -> bool:
