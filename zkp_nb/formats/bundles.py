@@ -13,7 +13,7 @@ from collections.abc import Container, Iterable, Iterator, Mapping, Sequence
 from contextlib import ExitStack, contextmanager, suppress
 from io import BufferedReader, BytesIO, FileIO
 from pathlib import Path
-from typing import Annotated, Final, Literal, TypeAlias
+from typing import Annotated, BinaryIO, Final, Literal, TypeAlias
 from zipfile import ZIP_DEFLATED, ZIP_STORED, BadZipFile, ZipFile, ZipInfo
 
 from pydantic import Field, ValidationError
@@ -21,6 +21,7 @@ from pydantic import Field, ValidationError
 from zkp_nb.errors import ZkpError
 from zkp_nb.formats.documents import Document, first_error_text, is_printable
 from zkp_nb.formats.file_names import is_plain_name
+from zkp_nb.util.files import open_atomically
 
 Kind: TypeAlias = Literal["agreement", "handover", "result", "request", "signed"]
 AnyBundle: TypeAlias = str | os.PathLike[str] | bytes
@@ -261,29 +262,32 @@ def write_bundle(
 ) -> None:
     """Writes an archive atomically, without file times. Only its owner can read a confidential one."""
     manifest = Manifest(kind=kind, version=_least_version(kind, members), tables=tuple(tables)).canonical()
-    partial = path.with_name(f".{os.urandom(8).hex()}.tmp")
     try:
-        partial.touch(0o600 if kind in _CONFIDENTIAL_KINDS else 0o666, exist_ok=False)
-        with ZipFile(partial, "w") as archive:
-            archive.writestr(ZipInfo(MANIFEST), manifest)
-            for name, content in members.items():
-                if isinstance(content, bytes):
-                    archive.writestr(ZipInfo(name), content)
-                    continue
-                member = ZipInfo(name)
-                member.file_size = content.stat().st_size  # It decides whether ZIP64 is needed.
-                with content.open("rb") as source, archive.open(member, "w") as file:
-                    shutil.copyfileobj(source, file)
-        with ZipFile(partial) as written:  # Its recipient will make the same checks.
-            Bundle(written, partial.stat().st_size, str(path))
-        if kind == "result" and partial.stat().st_size <= MAX_READ_BYTES:
-            partial.write_bytes(with_history(partial, None))  # which compresses it
-        partial.replace(path)
+        with open_atomically(path, private=kind in _CONFIDENTIAL_KINDS) as file:
+            _write_archive(file, {MANIFEST: manifest, **members})
+            size = file.tell()
+            with ZipFile(file) as written:  # Its recipient will make the same checks.
+                Bundle(written, size, str(path))
+            if kind == "result" and size <= MAX_READ_BYTES:
+                file.seek(0)
+                compressed = with_history(file.read(), None)
+                file.seek(0)
+                file.write(compressed)
+                file.truncate()
     except (OSError, BadZipFile) as error:
         raise BundleError(f"{path} cannot be written.", why=f"{error}.") from None
-    finally:
-        with suppress(OSError):
-            partial.unlink()
+
+
+def _write_archive(file: BinaryIO, members: Mapping[str, Path | bytes]) -> None:
+    with ZipFile(file, "w") as archive:
+        for name, content in members.items():
+            if isinstance(content, bytes):
+                archive.writestr(ZipInfo(name), content)
+                continue
+            member = ZipInfo(name)
+            member.file_size = content.stat().st_size  # It decides whether ZIP64 is needed.
+            with content.open("rb") as source, archive.open(member, "w") as target:
+                shutil.copyfileobj(source, target)
 
 
 def _least_version(kind: Kind, members: Container[str]) -> Literal[1, 2, 3]:

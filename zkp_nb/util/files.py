@@ -4,10 +4,10 @@ from __future__ import annotations
 
 import os
 import re
-from collections.abc import Iterable
-from contextlib import suppress
+from collections.abc import Iterable, Iterator
+from contextlib import contextmanager, suppress
 from pathlib import Path
-from typing import Final
+from typing import BinaryIO, Final
 
 import platformdirs
 
@@ -41,12 +41,19 @@ def write_atomically(path: Path, content: str | bytes | Iterable[bytes], *, priv
         OSError: it cannot be written.
     """
     data = content.encode() if isinstance(content, str) else content
+    with open_atomically(path, private=private) as file:
+        file.writelines([data] if isinstance(data, bytes) else data)
+
+
+@contextmanager
+def open_atomically(path: Path, *, private: bool = False) -> Iterator[BinaryIO]:
+    """Yields a new file, which can also be read. It replaces `path` as in `write_atomically` unless the block fails."""
     # A random name, since containers on one volume have equal process ids.
     partial = path.with_name(f".{os.urandom(8).hex()}.tmp")
     mode = 0o600 if private else 0o666
     try:
-        with open(partial, "xb", opener=lambda name, flags: os.open(name, flags, mode)) as file:
-            file.writelines([data] if isinstance(data, bytes) else data)
+        with open(partial, "x+b", opener=lambda name, flags: os.open(name, flags, mode)) as file:
+            yield file
             file.flush()
             os.fsync(file.fileno())
         partial.replace(path)
