@@ -3,7 +3,7 @@
 from __future__ import annotations
 
 import warnings
-from collections.abc import Callable, Iterator, Sequence
+from collections.abc import Sequence
 from contextlib import suppress
 from pathlib import Path
 from typing import Any
@@ -110,18 +110,21 @@ def _shared_setup(
 
 
 def _write_values(frame: Any, table: Table, name: str, folder: Path) -> tuple[Path, ReadTable]:
-    """Writes the frame in the first format from which a library reads the same values back."""
-    for suffix, write, reader, options in _formats(frame):
-        file = folder / f"{file_stem(name)}{suffix}"
-        library = SourceReading(file=file.name, reader=reader, options=options)
-        reading = StoredReading(suffix=suffix, library=library)
-        # The errors of the libraries quote cells.
-        with suppress(Exception), warnings.catch_warnings(action="ignore"):
-            write(file)
-            read = ReadTable(reading, *reading.read(data_file(file)))
-            if read.cells.digest == table.digest:
-                return file, read
+    """Writes the frame, and checks that its reader gives the same values back."""
     mixed = [column.name for column in table.columns if column.type.kind == "mixed"]
+    file = folder / f"{file_stem(name)}{'.json' if mixed else '.parquet'}"  # Parquet has no mixed columns.
+    reading = StoredReading(suffix=file.suffix, library=_reading_of(file, frame, table))
+    # The errors of the libraries quote cells.
+    with suppress(Exception), warnings.catch_warnings(action="ignore"):
+        if mixed:
+            frame.to_json(file, orient="records", double_precision=15)
+        elif is_pandas(frame):
+            frame.rename(columns=name_text).to_parquet(file)
+        else:
+            pq.write_table(frame.to_arrow() if is_of(frame, "polars", "DataFrame") else pa.table(frame), file)
+        read = ReadTable(reading, *reading.read(data_file(file)))
+        if read.cells.digest == table.digest:
+            return file, read
     raise TableError(
         f"{fence(name)} cannot be saved for a signer without a change of its values.",
         why=f"Its column {mixed[0]!r} mixes kinds of values." if mixed else "",
@@ -129,23 +132,18 @@ def _write_values(frame: Any, table: Table, name: str, folder: Path) -> tuple[Pa
     )
 
 
-def _formats(frame: Any) -> Iterator[tuple[str, Callable[[Path], object], str, dict[str, str]]]:
-    """Yields a suffix, a writer, a reader and its options. Every signer has pandas, so its readers come first."""
-    is_polars = is_of(frame, "polars", "DataFrame")
-
-    def write_parquet(file: Path) -> None:
-        if is_pandas(frame):
-            frame.rename(columns=name_text).to_parquet(file)
-        else:
-            pq.write_table(frame.to_arrow() if is_polars else pa.table(frame), file)
-
-    def write_json(file: Path) -> None:
-        frame.to_json(file, orient="records", double_precision=15)
-
-    yield ".parquet", write_parquet, "pandas.read_parquet", {}
-    yield ".parquet", write_parquet, "pandas.read_parquet", {"dtype_backend": "'pyarrow'"}
-    if is_polars:
-        yield ".parquet", write_parquet, "polars.read_parquet", {}
-    if is_pandas(frame):  # Parquet holds no column of both numbers and strings.
+def _reading_of(file: Path, frame: Any, table: Table) -> SourceReading:
+    """Returns the reader that keeps the types of the frame."""
+    if file.suffix == ".json":
         as_written = {"dtype": "False", "convert_dates": "False", "precise_float": "True"}
-        yield ".json", write_json, "pandas.read_json", as_written
+        return SourceReading(file=file.name, reader="pandas.read_json", options=as_written)
+    if is_of(frame, "polars", "DataFrame"):
+        return SourceReading(file=file.name, reader="polars.read_parquet", options={})
+    # With NumPy's types, pandas would turn other columns of objects, such as integers with None, into floats.
+    texts = {column.name for column in table.columns if column.type.kind == "text"}
+    has_own_types = is_pandas(frame) and all(
+        name_text(name) in texts or not (dtype == "object" or is_of(dtype, "pandas", "ArrowDtype"))
+        for name, dtype in frame.dtypes.items()
+    )
+    options = {} if has_own_types else {"dtype_backend": "'pyarrow'"}
+    return SourceReading(file=file.name, reader="pandas.read_parquet", options=options)
