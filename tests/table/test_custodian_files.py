@@ -135,7 +135,7 @@ def test_a_date_out_of_range(number):
 
 def test_files_that_name_no_encoding():
     pd.DataFrame({"x": ["Łódź".encode("cp1250").decode("latin-1")]}).to_stata("a.dta", write_index=False)
-    assert "--encoding" in told("a.dta")[1]
+    assert "--encoding" in refusal("a.dta")
     assert told("a.dta", "--encoding cp1250") == ({"x": ["Łódź"]}, "")
     saved(Path(export("xpt", {"x": ["nuts"]})).read_bytes().replace(b"nuts", b"n\xfcts"), "a.xpt")
     assert "--encoding" in refusal("a.xpt")
@@ -209,7 +209,7 @@ def test_sqlite_rows_in_the_write_ahead_log():
     [
         ALIGNED,
         ALIGNED.replace("\n", "\r\n") + "\x1a",
-        ALIGNED.encode("cp1252"),
+        ALIGNED.encode("utf-16"),
         ALIGNED.replace("nüts ", "nüts"),
     ],
 )

@@ -24,7 +24,7 @@ from zkp_nb.cli.output import data_file, quiet_option, say
     help="The column that identifies a person. Repeatable.",
 )
 @click.option("--delimiter", help="The character between fields. Default: detected.")
-@click.option("--encoding", help="The encoding of text files. Default: detected.")
+@click.option("--encoding", help="The encoding of text files. Default: UTF-8.")
 @click.option("--skip-rows", type=int, help="Rows above the header. Default: detected.")
 @click.option("--header-rows", type=int, help="0 if there is no header.")
 @click.option("--skip-footer", type=int, help="Rows below the data.")

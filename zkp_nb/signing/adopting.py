@@ -193,7 +193,7 @@ def _read_again(requested: RequestedTable, file: Path) -> ReadTable:
     place = os.path.normpath(file)
     todo = "Put the file back as it was, or write a new request."
     try:
-        table = ReadTable(requested.reading, *requested.reading.read(data_file(place)))
+        table = ReadTable(requested.reading, *requested.reading.read(data_file(place), is_stored=True))
         is_same = table.cells.digest.hex() == requested.digest
     except ZkpError as error:
         raise TableError(

@@ -216,7 +216,7 @@ def _check_size(name: str, folder: Path) -> None:
 def _read(name: str, table: RequestedTable, file: Path, inspects_file: bool) -> InspectedTable:
     check_self_contained(table)
     try:
-        read = ReadTable(table.reading, *table.reading.read(data_file(file)))
+        read = ReadTable(table.reading, *table.reading.read(data_file(file), is_stored=True))
         digest = read.cells.digest
     except ZkpError as error:
         raise BundleError(

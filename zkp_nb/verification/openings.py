@@ -270,7 +270,7 @@ class Opening(Document):
             else:
                 return join_sentences(reading.omitted)
         if stored and stored.applies_to(data_file(path)):
-            frame, notes = stored.read(data_file(path))
+            frame, notes = stored.read(data_file(path), is_stored=True)
             self._check_frame(frame, record, verification_key, verifier)
             return join_sentences([_READ_AS_SENT, stored.sentence(), *notes])
         texts = [each.name for each in record.columns if each.type.get("kind") == "text"]

@@ -6,7 +6,6 @@ A dummy file is built anew, so no title, comment or metadata of the real one can
 
 from __future__ import annotations
 
-import codecs
 import csv
 import gzip
 import io
@@ -14,6 +13,7 @@ import json
 from collections.abc import Callable, Hashable, Sequence
 from dataclasses import dataclass, field, replace
 from itertools import zip_longest
+from json import detect_encoding
 from pathlib import Path
 from typing import Any, Final, NamedTuple, TypeAlias
 
@@ -89,7 +89,6 @@ def open_file(file: DataFile) -> OpenedFile:
 def _open_text(file: DataFile) -> OpenedFile:
     reading = Reading(file)
     data = encoding.utf8_content(reading)
-    stored = encoding.decompressed_content(reading)
     usual = "\t" if ".tsv" in file.name.lower() else ","
     with delimited._long_fields():
         delimiter = file.delimiter or delimited._delimiter(reading, data, usual, 0)
@@ -98,8 +97,7 @@ def _open_text(file: DataFile) -> OpenedFile:
                 io.StringIO(data.decode(), newline=""), delimiter=delimiter, quotechar=file.quote or '"'
             )
         ]
-    codec = "utf-8-sig" if stored.startswith(codecs.BOM_UTF8) else "utf-8" if stored == data else "cp1252"
-    codec = file.encoding or encoding._unicode_form(stored) or codec
+    codec = file.encoding or detect_encoding(encoding.decompressed_content(reading))
 
     def encode(sheets: Sequence[Sheet]) -> bytes:
         text = io.StringIO()

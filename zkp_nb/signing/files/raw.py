@@ -19,7 +19,7 @@ from zkp_nb.formats.methods.heading_rules import match_key
 from zkp_nb.table.readers.delimited import first_rows, split_grid
 from zkp_nb.table.readers.encoding import utf8_content
 from zkp_nb.table.readers.layout import Grid, Row, extent
-from zkp_nb.table.readers.options import DataFile, Reading
+from zkp_nb.table.readers.options import DataFile, Expected, Reading
 from zkp_nb.table.recorded.stored import StoredReading
 
 Mask: TypeAlias = npt.NDArray[np.bool_]
@@ -177,7 +177,9 @@ def _read_text(path: Path, options: ReaderOptions, names: Collection[str]) -> Ra
     is_unquoted = options.get("quoting") == _NO_QUOTING or options.values.get("quote_char", '"') is None
     quote = "" if is_unquoted else options.get("quotechar quote_char quote")
     encoding = options.text("encoding").removesuffix("-lossy") or None
-    reading = Reading(DataFile(path, encoding=encoding, quote=quote if isinstance(quote, str) else None))
+    file = DataFile(path, encoding=encoding, quote=quote if isinstance(quote, str) else None)
+    # The table comes from another reading. This one only explains it, also under an agreement without an encoding.
+    reading = Reading(file, Expected(is_stored=True))
     data = utf8_content(reading)
     if len(options.delimiter.encode()) > 1:
         raise TableError("Its delimiter is not a single ASCII character.")

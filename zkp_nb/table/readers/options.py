@@ -207,8 +207,8 @@ class Expected:
         n_rows: None if unknown.
         literal: text columns in which words such as NA are text, not null.
         dense: text columns without nulls, in which an empty field is the empty string.
-        is_stored: the table is that of a stored handover, request or opening. Its maker may have guessed the file's
-            encoding, so the guess is repeated.
+        is_stored: a stored handover, request, opening or agreement fixes the table. Its maker may have guessed the
+            file's encoding, so the guess is repeated.
     """
 
     types: Mapping[str, ColumnType] = field(default_factory=dict)

@@ -64,10 +64,13 @@ def read_statistical(reading: Reading, suffix: str) -> pa.Table:
     ]
     is_assumed = suffix == "dta" and not file.encoding and not _UNICODE_STATA.match(content)
     if is_assumed and not all(map(_is_ascii, variables)):
-        reading.notes.append(
-            "Files before Stata 14 do not name their encoding. The text was read as Windows-1252 (Western European). "
-            f"Name another encoding like this: {file.option('encoding', 'utf-8')}."
-        )
+        if not reading.expected.is_stored:
+            raise TableError(
+                f"The file {file.name!r} does not say which encoding its text has.",
+                why="Stata writes that from version 14 on.",
+                todo=f"Save it with such a version, or name the encoding: {file.option('encoding', 'cp1252')}.",
+            )
+        reading.notes.append("The text was read as Windows-1252.")
     return convert_variables(reading, program, variables)
 
 

@@ -82,8 +82,12 @@ class StoredReading(Frozen):
         agrees = all(str(self.options.get(name)) == str(value) for name, value in given_options(file).items())
         return self.suffix == format_suffix(file.name) and (not scheme_of(file) if self.library else agrees)
 
-    def read(self, file: DataFile) -> tuple[object, list[str]]:
-        """The frame, and sentences on what was left out or assumed."""
+    def read(self, file: DataFile, *, is_stored: bool = False) -> tuple[object, list[str]]:
+        """Returns the frame, and sentences on what was left out or assumed.
+
+        Args:
+            is_stored: a commitment or a digest fixes the table already, as in `Expected`.
+        """
         frame: object
         if self.library:
             from zkp_nb.table.recorded.libraries import read_source  # It imports pandas and polars.
@@ -91,7 +95,8 @@ class StoredReading(Frozen):
             frame = read_source(self.library, Path(file), self.families)
             notes = [*getattr(frame, "attrs", {}).get("notes", ())] if self.library.is_by_headings else []
         else:
-            frame = read(reading := Reading(self.with_options(file)))
+            reading = Reading(self.with_options(file), Expected(is_stored=is_stored))
+            frame = read(reading)
             notes = [*reading.omitted, *reading.notes]
         if not (self.library or self.families):
             return frame, notes
@@ -133,11 +138,12 @@ def read_as_signed(file: DataFile, record: DatasetRecord, stored: StoredReading 
     """The frame of a signed file."""
     reading = reading_for(file, stored)
     if not reading.takes_recorded_types:
-        return reading.read(file)[0]
+        return reading.read(file, is_stored=True)[0]
     types = {column.name: ColumnType.from_json(column.type) for column in record.data_columns}
     dense = frozenset(
         column.name
         for column in record.data_columns
         if types[column.name].kind == "text" and not column.nullable
     )
-    return read(Reading(reading.with_options(file), Expected(types, record.n_rows, dense, dense)))
+    expected = Expected(types, record.n_rows, dense, dense, is_stored=True)
+    return read(Reading(reading.with_options(file), expected))

@@ -19,7 +19,7 @@ from zkp_nb.table.readers import delimited, sheets
 from zkp_nb.table.readers.encoding import utf8_content
 from zkp_nb.table.readers.layout import HEAD_ROWS, Row, extent
 from zkp_nb.table.readers.merged_cells import load_sheet
-from zkp_nb.table.readers.options import WORDS, DataFile, Reading, name_list
+from zkp_nb.table.readers.options import WORDS, DataFile, Expected, Reading, name_list
 from zkp_nb.table.readers.sheet_xml import is_xlsx
 from zkp_nb.util.suggestions import did_you_mean
 
@@ -46,10 +46,14 @@ class LocatedTable:
 
 def locate_in_text(path: Path, rules: HeadingRules) -> LocatedTable:
     """The table in a CSV file. Its separator is the one that sets the agreed headings apart."""
-    reading = Reading(DataFile(path, encoding=rules.encoding))
-    with _advising("Save it as CSV in UTF-8, or agree on a setting such as encoding=cp1250."):
+    # Only agreements with the settings of a released edition state no encoding.
+    reading = Reading(DataFile(path, encoding=rules.encoding), Expected(is_stored=True))
+    agreed = (rules.encoding or "utf-8").upper()
+    with _advising(
+        f"Save it as CSV in {agreed}, or agree on its encoding with a setting such as encoding=cp1252."
+    ):
         data = utf8_content(reading)
-    notes = ("The text is not UTF-8, and was read as Windows-1252.",) if reading.notes else ()
+    notes = tuple(reading.notes)
     with delimited._long_fields():
         heads = {
             separator: [*islice(delimited._Dialect(separator, '"', padded=True).rows(data), HEAD_ROWS)]
