@@ -7,7 +7,7 @@ import time
 import pytest
 
 from zkp_nb import progress
-from zkp_nb.progress import is_quiet, progress_bar, stage, time_left
+from zkp_nb.progress import is_quiet, progress_bar, stage
 
 
 class _Screen(io.StringIO):
@@ -73,8 +73,9 @@ def test_an_interrupt_leaves_the_terminal_clean(monkeypatch: pytest.MonkeyPatch)
 
     with pytest.raises(KeyboardInterrupt):
         stopped()
-    shown_cursor, hidden_cursor = "\x1b[?25h", "\x1b[?25l"
-    assert screen.getvalue().count(shown_cursor) == screen.getvalue().count(hidden_cursor) == 1
+    *drawn, last, rest = screen.getvalue().split("\r")
+    assert "prove" in drawn[-1]
+    assert (last.strip(), rest) == ("", "")
 
 
 def test_a_stage_passes_its_name_on() -> None:
@@ -84,31 +85,3 @@ def test_a_stage_passes_its_name_on() -> None:
     report(1, 2)
     assert seen == [("commit", 1, 2)]
     assert stage(None, "commit") is None
-
-
-@pytest.mark.parametrize(
-    ("elapsed", "done", "total", "words"),
-    [
-        (5.0, 0, 10, ""),
-        (5.0, 10, 10, ""),
-        (0.3, 1, 10, ""),
-        (5.0, 9, 10, "less than a second left"),
-        (10.0, 5, 10, "about 10 s left"),
-        (60.0, 10, 100, "about 9 min left"),
-    ],
-)
-def test_time_left(elapsed: float, done: int, total: int, words: str) -> None:
-    assert time_left(elapsed, done, total) == words
-
-
-def test_what_was_done_before_the_bar_came_says_nothing_of_the_pace(monkeypatch: pytest.MonkeyPatch) -> None:
-    shown: list[str] = []
-    clock = iter((0.0, 0.2, 4.0))
-    monkeypatch.setattr(progress._NotebookBar, "_show", lambda _, html: shown.append(html))
-    monkeypatch.setattr(time, "monotonic", lambda: next(clock))
-    monkeypatch.setattr("IPython.display.display", lambda *_, **__: None)
-    bar = progress._NotebookBar()
-    for done in (50, 60, 70):
-        bar.draw("prove", done, 100)
-    assert ["left" in html for html in shown] == [False, False, True]
-    assert "about 6 s left" in shown[-1]

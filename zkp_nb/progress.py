@@ -13,8 +13,9 @@ import sys
 import time
 from collections.abc import Callable, Iterator
 from contextlib import contextmanager
-from functools import wraps
+from functools import cache, wraps
 from html import escape
+from threading import RLock
 from typing import Any, Final, ParamSpec, Protocol, TypeVar
 
 from zkp_nb.util.modules import imported
@@ -28,8 +29,16 @@ DELAY_S: Final = 0.5
 REDRAW_S: Final = 0.1
 """A bar is drawn anew at most this often."""
 
-STEADY_S: Final = 0.5
-"""A stage that was watched for less than this says nothing about its pace."""
+_TEXT_BAR: Final = "{desc} {bar:30} {percentage:3.0f}%, {remaining} left"
+_HTML_START: Final = (
+    '<div style="font:13px var(--jp-ui-font-family, system-ui, sans-serif)">'
+    '<progress aria-label="{desc}" style="width:16em"'
+)
+_HTML_BAR: Final = (
+    _HTML_START
+    + ' max="100" value="{percentage:.1f}"></progress> {desc} {percentage:.0f}%, {remaining} left</div>'
+)
+_ENDLESS_HTML_BAR: Final = _HTML_START + "></progress> {desc}</div>"
 
 
 class Progress(Protocol):
@@ -39,11 +48,6 @@ class Progress(Protocol):
     """
 
     def __call__(self, stage: str, done: int, total: int) -> None: ...
-
-
-class _Bar(Protocol):
-    def draw(self, stage: str, done: int, total: int) -> None: ...
-    def close(self) -> None: ...
 
 
 def stage(progress: Progress | None, name: str) -> Callable[[int, int], None] | None:
@@ -67,11 +71,12 @@ def is_quiet(asked: bool = False) -> bool:
 @contextmanager
 def progress_bar(quiet: bool = False) -> Iterator[Progress | None]:
     """A `Progress` for the work in the `with` block, or None where nobody would see a bar."""
-    kind = None if is_quiet(quiet) else _surface()
-    if kind is None:
+    in_notebook = _is_in_notebook()
+    in_terminal = sys.stderr is not None and sys.stderr.isatty()
+    if is_quiet(quiet) or not (in_notebook or in_terminal):
         yield None
         return
-    watch = _Watch(kind)
+    watch = _Watch(_NotebookOutput() if in_notebook else None)
     try:
         yield watch
     finally:
@@ -96,45 +101,39 @@ def clear_bar(progress: Progress | None) -> None:
         progress.close()
 
 
-def time_left(elapsed_s: float, done: int, total: int) -> str:
-    """The estimated remaining time at the pace so far, in words; empty if there is no estimate yet."""
-    if elapsed_s < STEADY_S or done <= 0 or total <= done:
-        return ""
-    left = elapsed_s * (total - done) / done
-    if left < 1:
-        return "less than a second left"
-    if left < 90:
-        return f"about {left:.0f} s left"
-    return f"about {left / 60:.0f} min left"
-
-
-def _surface() -> type[_Bar] | None:
+def _is_in_notebook() -> bool:
     ipython = imported("IPython")
-    shell: Any = ipython.get_ipython() if ipython is not None else None
-    if shell is not None and getattr(shell, "kernel", None) is not None:
-        return _NotebookBar
-    return _TerminalBar if sys.stderr is not None and sys.stderr.isatty() else None
+    return ipython is not None and getattr(ipython.get_ipython(), "kernel", None) is not None
 
 
 class _Watch:
-    """Opens the bar after a delay, and limits how often it is redrawn."""
+    """Shows a bar for the current stage, once the work has taken `DELAY_S`."""
 
-    def __init__(self, kind: type[_Bar]) -> None:
-        self._kind = kind
-        self._bar: _Bar | None = None
+    def __init__(self, output: _NotebookOutput | None) -> None:
+        self._output = output
         self._started = time.monotonic()
-        self._drawn = 0.0
-        self._stage = ""
+        self._bar: Any = None
+        self._shown = ("", 0)
 
     def __call__(self, stage: str, done: int, total: int) -> None:
-        now = time.monotonic()
-        if now - self._started < DELAY_S:
+        if time.monotonic() - self._started < DELAY_S:
             return
-        if self._bar is None:
-            self._bar = self._kind()
-        if stage != self._stage or now - self._drawn >= REDRAW_S:
-            self._stage, self._drawn = stage, now
-            self._bar.draw(stage, done, total)
+        if self._bar is None or (stage, total) != self._shown:
+            self.close()
+            self._bar, self._shown = self._open(stage, done, total), (stage, total)
+        self._bar.update(done - self._bar.n)
+
+    def _open(self, stage: str, done: int, total: int) -> Any:
+        options: dict[str, object] = {
+            "desc": stage,
+            "bar_format": _TEXT_BAR if total else "{desc}, {elapsed}",
+        }
+        if self._output:
+            html = _HTML_BAR if total else _ENDLESS_HTML_BAR
+            options = {"desc": escape(stage), "bar_format": html, "file": self._output, "position": 0}
+        return _bar_class()(
+            total=total or None, initial=done, leave=False, mininterval=REDRAW_S, miniters=0, **options
+        )
 
     def close(self) -> None:
         if self._bar is not None:
@@ -142,69 +141,28 @@ class _Watch:
             self._bar = None
 
 
-class _TerminalBar:
-    """A line on stderr, wiped at the end."""
+@cache
+def _bar_class() -> Any:
+    """tqdm without its monitor thread and its lock between processes, which would outlast the work."""
+    from tqdm import tqdm  # The verifier and the page in the browser lack it.
 
-    def __init__(self) -> None:
-        from rich.console import Console
-        from rich.progress import BarColumn, TaskProgressColumn, TextColumn, TimeRemainingColumn
-        from rich.progress import Progress as RichProgress
-
-        self._live = RichProgress(
-            TextColumn("{task.description}"),
-            BarColumn(),
-            TaskProgressColumn(),
-            TimeRemainingColumn(),
-            console=Console(stderr=True),
-            transient=True,
-            auto_refresh=False,
-        )
-        self._task = self._live.add_task("", total=None)
-        self._stage = ""
-        self._live.start()
-
-    def draw(self, stage: str, done: int, total: int) -> None:
-        if stage != self._stage:
-            self._stage = stage
-            self._live.remove_task(self._task)  # a reset cannot make a known total unknown again
-            self._task = self._live.add_task(stage, total=total or None)
-        self._live.update(self._task, completed=done, total=total or None, refresh=True)
-
-    def close(self) -> None:
-        self._live.stop()
+    return type("Bar", (tqdm,), {"monitor_interval": 0, "_lock": RLock()})
 
 
-class _NotebookBar:
-    """One HTML output of the cell, updated in place and emptied at the end.
+class _NotebookOutput:
+    """A file that shows its last line as one HTML output of the cell. tqdm's own widget would be saved.
 
     It is sent only as `text/html`, because a plain-text version would stay in the saved notebook.
     """
 
     def __init__(self) -> None:
+        self._handle: Any = None
+        self._html = ""
+
+    def write(self, line: str) -> None:
         from IPython.display import display
 
-        self._stage, self._stage_started, self._stage_done = "", 0.0, 0
-        self._handle: Any = display({"text/html": ""}, raw=True, display_id=True)  # type: ignore[no-untyped-call]
-
-    def draw(self, stage: str, done: int, total: int) -> None:
-        now = time.monotonic()
-        if stage != self._stage:
-            # What was done before anybody looked took time that was not measured.
-            self._stage, self._stage_started, self._stage_done = stage, now, done
-        value, label = "", stage
-        if total > 0:
-            share = min(done / total, 1.0)
-            before = self._stage_done
-            left = time_left(now - self._stage_started, done - before, total - before)
-            value, label = f' value="{share:.3f}"', f"{stage} {share:.0%}" + (f", {left}" if left else "")
-        self._show(
-            '<div style="font:13px var(--jp-ui-font-family, system-ui, sans-serif)">'
-            f'<progress max="1"{value} aria-label="{escape(stage)}" style="width:16em">'
-            f"</progress> {escape(label)}</div>"
-        )
-
-    def close(self) -> None:
-        self._show("")
-
-    def _show(self, html: str) -> None:
-        self._handle.update({"text/html": html}, raw=True)
+        if line.strip() != self._html:
+            self._html = line.strip()
+            self._handle = self._handle or display({"text/html": ""}, raw=True, display_id=True)  # type: ignore[no-untyped-call]
+            self._handle.update({"text/html": self._html}, raw=True)

@@ -10,7 +10,6 @@ import pytest
 import zkp_nb as zkp
 from tests.parties.conftest import PAYROLL, members_of, party, repack
 from tests.register.conftest import REASON, TOKEN, member_of, running_node
-from tests.test_audit_boundary import files_imported_by
 from zkp_nb.cli import run
 from zkp_nb.formats.bundles import with_history
 from zkp_nb.formats.history import History
@@ -241,12 +240,6 @@ def test_the_log_is_listed_without_a_project(job, server, capsys):
         assert not Path("auditor project").exists()
         with closing(zkp.Project.open()) as project:
             assert graph_of(project).nodes
-
-
-@pytest.mark.slow("methods")
-def test_the_online_check_needs_no_http_library(job):
-    code = "sys.modules['httpx'] = None\nfrom zkp_nb.cli import run\nassert run(sys.argv[1:]) == 0"
-    assert files_imported_by(code, "check", "second.result", "--method", job.id, "--online")
 
 
 def test_a_restore_keeps_the_results_and_resumes_with_one(job, server, monkeypatch):

@@ -17,9 +17,10 @@ from tenacity import RetryCallState, Retrying, retry_if_exception_type, stop_aft
 from zkp_nb.errors import LedgerError, LedgerInconsistent, ProofRejected, SetupError, StatementError, ZkpError
 from zkp_nb.formats.parsing import check_weight
 from zkp_nb.formats.records import UnreadableEntry
-from zkp_nb.ledger.certificates import certificate_problem
-from zkp_nb.ledger.connections import client_for, is_loopback, proxy_for
+from zkp_nb.util.addresses import is_loopback
+from zkp_nb.util.certificates import certificate_problem
 from zkp_nb.util.connection import split_addresses
+from zkp_nb.util.http_client import client_for, uses_proxy
 from zkp_nb.util.interruption import is_cancelled, is_impatient
 from zkp_nb.verification.register.fetching import other_addresses
 
@@ -69,7 +70,6 @@ class _Address:
     """One address of a server, with its connections."""
 
     url: str
-    proxy: httpx.Proxy | None
     client: httpx.Client
 
 
@@ -230,7 +230,7 @@ def _open_address(url: str, token: str | None, tls: ssl.SSLContext | None) -> _A
         timeout=httpx.Timeout(30.0, connect=5.0),
         event_hooks={"request": [_go_on_with_trace]},
     )
-    return _Address(url, proxy_for(url), client)
+    return _Address(url, client)
 
 
 def _failure(address: _Address, error: Exception) -> Unreachable | _Again:
@@ -238,8 +238,8 @@ def _failure(address: _Address, error: Exception) -> Unreachable | _Again:
     if problem := certificate_problem(error):
         return Unreachable(what, why=problem.why, todo=problem.todo)
     todo = "Check the address and the network, then try again."
-    if address.proxy is not None:
-        todo = f"Check the proxy {address.proxy.url.netloc.decode()}, or add the server's host to NO_PROXY."
+    if uses_proxy(address.url):
+        todo = "Check the address and the proxy (HTTPS_PROXY or ALL_PROXY), or add the server's host to NO_PROXY."
     return _Again(Unreachable(what, why=f"The connection says: {error}.", todo=todo), None)
 
 

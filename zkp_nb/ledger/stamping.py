@@ -16,7 +16,7 @@ from zkp_nb.errors import LedgerError
 from zkp_nb.formats.endorsements import read_cosignatures
 from zkp_nb.formats.note import Checkpoint, NoteError, VerifierKey
 from zkp_nb.formats.timestamps import read_timestamp, with_sorted_certificates
-from zkp_nb.ledger.connections import client_for
+from zkp_nb.util.http_client import client_for
 from zkp_nb.verification.known import LogView
 
 _MAX_ANSWER: Final = 32 * 1024

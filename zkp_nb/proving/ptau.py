@@ -74,7 +74,7 @@ class _Remote:
     def __init__(self, url: str) -> None:
         import httpx
 
-        from zkp_nb.ledger.connections import client_for
+        from zkp_nb.util.http_client import client_for
 
         try:
             self._url = httpx.URL(url)

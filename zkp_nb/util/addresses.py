@@ -4,6 +4,7 @@ from __future__ import annotations
 
 import os
 import re
+from ipaddress import ip_address
 from pathlib import Path
 from typing import Final
 from urllib.parse import unquote
@@ -55,3 +56,11 @@ def base_name(path: str | os.PathLike[str]) -> str:
 def is_iceberg_metadata(name: str) -> bool:
     """Whether a file has the name of an Iceberg metadata file."""
     return name.endswith((".metadata.json", ".metadata.json.gz"))
+
+
+def is_loopback(host: str) -> bool:
+    """Whether a host name or address is this machine."""
+    try:
+        return host == "localhost" or ip_address(host).is_loopback
+    except ValueError:
+        return False

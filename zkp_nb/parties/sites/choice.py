@@ -16,8 +16,8 @@ from zkp_nb.formats.documents import Frozen
 from zkp_nb.formats.methods.ledger import ADDRESS, MAX_ADDRESS
 from zkp_nb.parties.sites.log import logged_address
 from zkp_nb.proving.project import is_project
+from zkp_nb.util.addresses import is_loopback
 from zkp_nb.util.files import data_folder, path_from, write_private
-from zkp_nb.verification.register.fetching import is_loopback
 
 _FILE: Final = "sites.json"
 

@@ -217,7 +217,7 @@ def _data(kind: str, name: str, data: bytes) -> str:
 def _fetched(part: Part) -> bytes:
     import httpx
 
-    from zkp_nb.ledger.connections import client_for
+    from zkp_nb.util.http_client import client_for
 
     folder = cache_folder() / "page"
     kept = folder / part.file

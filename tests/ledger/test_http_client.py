@@ -8,7 +8,7 @@ import socket
 import ssl
 import threading
 from collections.abc import Iterator
-from contextlib import closing, contextmanager
+from contextlib import closing, contextmanager, suppress
 from datetime import datetime
 from http.server import BaseHTTPRequestHandler, HTTPServer
 from pathlib import Path
@@ -19,8 +19,9 @@ import pytest
 import trustme
 
 from zkp_nb.errors import LedgerError
-from zkp_nb.ledger.connections import proxy_for
+from zkp_nb.ledger.connections import client_for, uses_proxy
 from zkp_nb.ledger.http import Http
+from zkp_nb.verification.register import fetching
 
 FAR = "https://ledger.test"
 """Only the tests' proxies know this name."""
@@ -106,15 +107,14 @@ def test_a_token_for_this_machine_never_goes_to_a_proxy(
         monkeypatch.setenv(variable, f"http://{address}")
         assert ask(f"http://127.0.0.1:{port}") == b"Bearer token"
         assert asked == []
-        assert proxy_for("http://localhost:1") is proxy_for("http://[::1]:1") is None
+        assert not any(map(uses_proxy, ["http://localhost:1", "http://[::1]:1"]))
 
 
-@pytest.mark.parametrize("prefix", ["", "http://", "socks://", "socks5://", "socks5h://"])
+@pytest.mark.parametrize("prefix", ["", "http://", "socks5://", "socks5h://"])
 def test_other_servers_are_reached_through_the_proxy(
     monkeypatch: pytest.MonkeyPatch, secure: tuple[int, str], prefix: str
 ) -> None:
     monkeypatch.setenv("SSL_CERT_FILE", secure[1])
-    monkeypatch.setenv("HTTP_PROXY", "ftp://unusable-but-not-for-https")
     with proxy(secure[0]) as (address, asked):
         monkeypatch.setenv("ALL_PROXY", prefix + address)
         assert ask(FAR) == b"Bearer token"
@@ -123,35 +123,20 @@ def test_other_servers_are_reached_through_the_proxy(
     assert b"token" not in request
 
 
-@pytest.mark.parametrize(
-    ("no_proxy", "url", "direct"),
-    [
-        ("a.test, ledger.test", FAR, True),
-        (".test", FAR, True),
-        ("a.test,*", FAR, True),
-        ("ledger.test:443", FAR, True),
-        ("https://ledger.test", FAR, True),
-        ("192.0.2.0/24", "https://192.0.2.7:8443", True),
-        ("2001:db8::7", "https://[2001:db8::7]", True),
-        ("192.0.2.0/30", "https://192.0.2.7", False),
-        ("edger.test,ledger.test:8443", FAR, False),
-    ],
-)
-def test_no_proxy(monkeypatch: pytest.MonkeyPatch, no_proxy: str, url: str, direct: bool) -> None:
-    monkeypatch.setenv("HTTPS_PROXY", "http://proxy.test:3128")
-    monkeypatch.setenv("NO_PROXY", no_proxy)
-    assert (proxy_for(url) is None) == direct
+def test_an_exempt_host_needs_no_usable_proxy(monkeypatch: pytest.MonkeyPatch) -> None:
+    monkeypatch.setenv("HTTPS_PROXY", "socks4://proxy.test")
+    monkeypatch.setenv("NO_PROXY", "a.test, ledger.test")
+    client_for(FAR).close()
+    assert [uses_proxy(FAR), uses_proxy("https://other.test")] == [False, True]
 
 
-@pytest.mark.parametrize(
-    "address", ["socks4://me:hunter2@proxy.test", "http://me:hunter2@proxy.test:x", "http://"]
-)
+@pytest.mark.parametrize("address", ["socks4://me:hunter2@proxy.test", "http://me:hunter2@proxy.test:x"])
 def test_an_unusable_proxy_is_named_without_its_password(
     monkeypatch: pytest.MonkeyPatch, address: str
 ) -> None:
     monkeypatch.setenv("HTTPS_PROXY", address)
-    with pytest.raises(LedgerError, match="The proxy in HTTPS_PROXY cannot be used") as raised:
-        proxy_for(FAR)
+    with pytest.raises(LedgerError, match=r"add ledger\.test to NO_PROXY") as raised:
+        client_for(FAR)
     assert "hunter2" not in str(raised.value)
     assert raised.value.__context__ is None
 
@@ -161,7 +146,7 @@ def test_a_proxy_that_does_not_answer_is_named(monkeypatch: pytest.MonkeyPatch) 
         closed.bind(("127.0.0.1", 0))
         address = f"127.0.0.1:{closed.getsockname()[1]}"
         monkeypatch.setenv("HTTPS_PROXY", f"http://me:hunter2@{address}")
-        with pytest.raises(LedgerError, match=f"Check the proxy {address}, or add") as raised:
+        with pytest.raises(LedgerError, match="Check the address and the proxy") as raised:
             ask(FAR)
     assert "hunter2" not in str(raised.value)
 
@@ -201,3 +186,38 @@ def test_the_store_of_the_system_is_trusted(monkeypatch: pytest.MonkeyPatch, sec
     monkeypatch.setenv("SSL_CERT_FILE", certifi.where())  # replaces the store
     with pytest.raises(LedgerError, match="certificate is not trusted"):
         ask(f"https://127.0.0.1:{secure[0]}")
+
+
+class Site(BaseHTTPRequestHandler):
+    """Redirects one path, and answers any other without end."""
+
+    def do_GET(self) -> None:
+        self.send_response(302 if self.path == "/moved" else 200)
+        self.send_header("Location", "/endless")
+        self.end_headers()
+        with suppress(OSError):
+            while self.path != "/moved":
+                self.wfile.write(bytes(4096))
+
+
+def test_a_fetch_follows_no_redirect_and_has_limits(monkeypatch: pytest.MonkeyPatch) -> None:
+    monkeypatch.setattr(fetching, "MAX_HISTORY_BYTES", 10_000)
+    with running(HTTPServer(("127.0.0.1", 0), Site)) as port:
+        assert fetching.fetch_public(f"http://127.0.0.1:{port}/moved") == (302, b"")
+        assert 10_000 < len(fetching.fetch_public(f"http://127.0.0.1:{port}/endless")[1]) < 100_000
+        monkeypatch.setattr(fetching, "MAX_HISTORY_BYTES", 2**40)
+        monkeypatch.setattr(fetching, "_SECONDS", 0.02)
+        with pytest.raises(LedgerError, match="cannot be reached"):
+            fetching.fetch_public(f"http://127.0.0.1:{port}/endless")
+
+
+def test_a_fetch_needs_tls_and_a_trusted_certificate(
+    monkeypatch: pytest.MonkeyPatch, secure: tuple[int, str]
+) -> None:
+    with proxy(secure[0]) as (address, asked):
+        monkeypatch.setenv("ALL_PROXY", address)
+        with pytest.raises(LedgerError, match="does not begin with https"):
+            fetching.fetch_public("http://ledger.test/")
+    assert asked == []
+    with pytest.raises(LedgerError, match=r"certificate is not trusted.*SSL_CERT_FILE"):
+        fetching.fetch_public(f"https://127.0.0.1:{secure[0]}/")
