@@ -19,8 +19,8 @@ import pytest
 import trustme
 
 from zkp_nb.errors import LedgerError
-from zkp_nb.ledger.connections import client_for, uses_proxy
 from zkp_nb.ledger.http import Http
+from zkp_nb.util.http_client import client_for, uses_proxy
 from zkp_nb.verification.register import fetching
 
 FAR = "https://ledger.test"

@@ -48,7 +48,7 @@ def test_the_same_reader_gives_the_same_types_and_no_rare_value(file, kind, opti
     staff = STAFF.replace("=Yard", "Yard").astype({"team": "category", "employee_id": "int16"})
     staff.attrs["owner"] = "Secret"
     getattr(staff, f"to_{kind}")(file, **options)
-    made = zkp.make_dummy_files(zkp.DataFile(file, encoding=options.get("encoding")))
+    made = zkp.make_dummy_files(DataFile(file, encoding=options.get("encoding")))
     real, dummy = (getattr(pd, f"read_{kind}")(path, **options) for path in (file, f"dummy/{file}"))
     assert [*dummy.dtypes.astype(str).items()] == [*real.dtypes.astype(str).items()]
     assert dummy.isna().any().equals(real.isna().any())

@@ -72,7 +72,7 @@ def german_csv(frame):
         sep=";",
         decimal=",",
         date_format="%d.%m.%Y",
-        encoding="cp1252",
+        encoding="utf-8-sig",
         errors="replace",
     )
     return "own.csv"
