@@ -46,7 +46,7 @@ def cells_of(path: Path, entry: dict[str, Any], *, with_remedies: bool) -> dict[
 def grade(name: str, *, with_remedies: bool) -> dict[str, Any]:
     """Runs a notebook in the working directory, and returns the figures of its final frame."""
     from zkp_nb.notebook import session
-    from zkp_nb.notebook.trails import collect_trail
+    from zkp_nb.notebook.trails import collect_trail, record_of
 
     entry = NOTEBOOKS[name]
     cells = cells_of(Path(Path(entry["path"]).name), entry, with_remedies=with_remedies)
@@ -60,7 +60,7 @@ def grade(name: str, *, with_remedies: bool) -> dict[str, Any]:
     frame = shell.user_ns[entry["frame"]]
     summary = session.trail_of(frame.zkp.prove(quiet=True))
     dataset = session.project().dataset(frame)
-    trace = collect_trail(frame, quiet=True).trace
+    trace = collect_trail(record_of(frame, quiet=True)).trace
     steps = filter(None, map(trace.order.origins.get, trace.above(dataset.id)))
     return {
         "grades": summary.counts,

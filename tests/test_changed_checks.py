@@ -11,7 +11,7 @@ def words_for(*changed):
 
 
 def test_a_module_reaches_the_tests_that_import_it_and_no_others():
-    words = words_for("zkp_nb/parties/sites/swapping.py")
+    words = words_for("zkp_nb/util/swapping.py")
     assert {"python", "tests/sites/test_interruptions.py", "tests/parties/test_publication.py"} <= words
     assert "tests/ledger/test_merkle.py" not in words
 

@@ -11,7 +11,7 @@ from tests.sites.conftest import QuietHandler, files_of
 from tests.sites.test_story import SITE, check, page_of, withdraw
 from zkp_nb import check_result
 from zkp_nb.formats.methods.headline import headline_of
-from zkp_nb.parties.sites.swapping import change_files
+from zkp_nb.util.swapping import change_files
 
 needs_root = pytest.mark.skipif(getattr(os, "geteuid", lambda: 1)() != 0, reason="it needs root")
 

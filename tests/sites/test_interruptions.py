@@ -16,14 +16,14 @@ from tests.parties.conftest import party
 from tests.sites.conftest import files_of, go_back
 from zkp_nb.errors import LedgerError, ReceiptError
 from zkp_nb.parties.result_files import page_beside, replacing_result
-from zkp_nb.parties.sites import swapping
+from zkp_nb.util import swapping
 
 SITE = Path("host/news")
 
 KILLED_UPDATES = """
 import errno, json, os, random, shutil, signal, sys
 from pathlib import Path
-from zkp_nb.parties.sites import swapping
+from zkp_nb.util import swapping
 
 can_exchange = sys.argv[1] == "exchange"
 if not can_exchange:

@@ -21,12 +21,18 @@ from tests.signing.conftest import site as site
 from zkp_nb.formats.embedded import embedded_receipts, with_checksum
 from zkp_nb.formats.receipt import ReceiptFile
 from zkp_nb.notebook import session
-from zkp_nb.verification.result_check import trail_manifest
+from zkp_nb.verification.trails.chain import read_chain
 
 STATEMENT = "Compared with the <b>payroll</b> export"
 LOAD = "%load_ext zkp_nb\nimport pandas as pd\nimport zkp_nb as zkp"
 READ = 'staff = pd.read_csv("staff.csv")'
 STEPS = ["paid = staff.dropna()", "older = paid[paid.age >= 30]"]
+SPLIT = [
+    'X, y = paid[["team", "age"]], paid.pay',
+    "from sklearn.model_selection import train_test_split\n"
+    "X_train, X_test, y_train, y_test = train_test_split(X, y, random_state=0)",
+]
+PARTS = ("X_train", "y_train", "X_test", "y_test")
 
 
 def staff():
@@ -78,7 +84,7 @@ def first_line(audit):
 
 def parts_of(path):
     """The manifest and the receipts of a trail."""
-    return trail_manifest([Path(path)]), [ReceiptFile.parse(data) for _, data in embedded_receipts(path)]
+    return read_chain(Path(path)).last, [ReceiptFile.parse(data) for _, data in embedded_receipts(path)]
 
 
 def write_trail(manifest, receipts, path="forged.html"):
@@ -124,3 +130,22 @@ def signed(signed_frame, tmp_path, monkeypatch):
     monkeypatch.chdir(shutil.copytree(signed_frame.folder, tmp_path / "work"))
     with party("author"):
         yield signed_frame
+
+
+@pytest.fixture(scope="session")
+def delivered_split(signed_frame, tmp_path_factory):
+    folder = shutil.copytree(signed_frame.folder, tmp_path_factory.mktemp("delivery") / "work")
+    with pytest.MonkeyPatch.context() as patched:
+        patched.chdir(folder)
+        with party("author"), kernel("%zkp_track on", READ, STEPS[0], *SPLIT) as notebook:
+            shown = repr(notebook.run(f"zkp.deliver('out', {', '.join(f'{name}={name}' for name in PARTS)})"))
+            notebook.run("zkp.deliver('clean', paid=paid)")
+    return SimpleNamespace(**vars(signed_frame) | {"folder": folder, "shown": shown})
+
+
+@pytest.fixture
+def delivered(delivered_split, tmp_path, monkeypatch):
+    """As `signed`, with the four parts of a split in the folder `out`, and `paid` in the folder `clean`."""
+    monkeypatch.chdir(shutil.copytree(delivered_split.folder, tmp_path / "work"))
+    with party("author"):
+        yield delivered_split

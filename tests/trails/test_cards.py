@@ -41,7 +41,7 @@ def test_the_first_line_tells_the_whole_trail(tracked, monkeypatch):
     assert first == "older came from staff.csv (48 rows) by 2 steps, all exact."
     assert second.startswith("Last step: ✓ proven")
     assert card_of(tracked, "older", "zkp.mean('pay')")[0] == first
-    assert "by 2 steps, all exact" in tracked.run("older.zkp.save_trail('older.html')").audit._claim
+    assert "by 2 steps, all exact" in tracked.run("older.zkp.save_trail('older.html')").audit.claim
 
     monkeypatch.setattr(lineage, "MAX_LINEAGE", 2)
     assert card_of(tracked, "older")[0] == first, "a long trail is read in parts"
@@ -59,7 +59,7 @@ def test_an_asserted_step_upstream_is_named_with_its_cell(tracked):
     receipt = tracked.run("high.zkp.prove()")
     assert (receipt.status, receipt.exact) == ("proven", True)
     assert "is asserted" in receipt_bundle(receipt)["text/plain"]
-    assert counts in tracked.run("high.zkp.save_trail('high.html')").audit._claim
+    assert counts in tracked.run("high.zkp.save_trail('high.html')").audit.claim
 
 
 def test_the_remedy_for_a_weak_step_works(tracked):

@@ -141,7 +141,7 @@ def test_values_typed_in_an_exact_step(signed, cells, column):
     trails_of(*cells, names=["out"])
     audit = check("out.html", signed.editor)
     assert first_line(audit).endswith(f"The author's own numbers or text are in `{column}`.")
-    assert audit._requiring(["all-signed"]).status == "failed"
+    assert audit.requiring(["all-signed"]).status == "failed"
 
 
 def test_a_second_derivation_that_types_what_the_first_leaves_unproven(signed):

@@ -162,7 +162,7 @@ def test_under_the_public_setup_earlier_steps_get_the_signature_at_once(signed, 
         notebook.run('older.zkp.save_trail("older"), older.zkp.save_opening("older")')
     assert check("unsigned.html").verdict == "unconfirmed"
     audit = check("older.html", signed.editor, table="older.csv", opening="older.opening")
-    assert audit._requiring(["public-setup", "all-signed"]).verdict == "confirmed"
+    assert audit.requiring(["public-setup", "all-signed"]).verdict == "confirmed"
 
 
 def test_a_project_without_a_notebook_finds_the_signed_parent(signed):

@@ -16,7 +16,7 @@ from zkp_nb.formats.trails import TrailManifest
 from zkp_nb.ledger.keys import required_signer
 from zkp_nb.notebook import session
 from zkp_nb.proving.project import Project
-from zkp_nb.verification.result_check import trail_manifest
+from zkp_nb.verification.trails.chain import read_chain
 
 if TYPE_CHECKING:
     import pandas as pd
@@ -41,8 +41,9 @@ def save_cleaned_trail(departures: pd.DataFrame) -> pd.DataFrame:
 
 def write_forged_trail(cleaned: pd.DataFrame, path: Path) -> None:
     """Passes off a frame without long delays as the result of the last step, with a valid log and a valid seal."""
-    manifest = trail_manifest([Path(TRAIL)])
-    assert manifest
+    chain = read_chain(Path(TRAIL))
+    assert chain
+    manifest = chain.last
     *earlier, last = (ReceiptFile.parse(content) for _, content in embedded_receipts(TRAIL))
     # The project would tell the reporter that this frame does not continue the trail.
     with _own_project() as project, redirect_stderr(StringIO()):

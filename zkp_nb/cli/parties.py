@@ -189,6 +189,14 @@ def write_result(
     "asked. The check fails if a file is unsigned. May be repeated.",
 )
 @click.option(
+    "--author",
+    "authors",
+    multiple=True,
+    metavar="KEY",
+    help="For a trail: the public key of someone who may have proven it. The check fails if anyone else has sealed "
+    "a stretch. May be repeated.",
+)
+@click.option(
     "--table", type=data_file, metavar="FILE", help="For a trail: a data file that must be its frame."
 )
 @click.option("--opening", type=data_file, metavar="FILE", help="The .opening file that came with --table.")
@@ -221,6 +229,7 @@ def check(
     method: str | None,
     question: str | None,
     signers: Sequence[str],
+    authors: Sequence[str],
     table: Path | None,
     opening: Path | None,
     policy: Path | None,
@@ -228,15 +237,17 @@ def check(
     verifier: Verifier,
     as_json: bool,
 ) -> int:
-    """Check a result against the agreement, or against its id.
+    """Check a delivered folder, a trail or a result.
 
-    The exit code is 0 only if it is confirmed. RESULT is a ZIP archive, with the outputs in its folder files.
+    The exit code is 0 only if it is confirmed.
 
-    RESULT may also be a folder, a report, or a link, which supplies the id and leads to the newest edition. The
+    The folder of zkp.deliver and the trail of df.zkp.save_trail are confirmed by their --signer. The command prints
+    every step and the verdict. Every file of a folder is checked.
+
+    Any other RESULT is checked against its --method. It is a ZIP archive, with the outputs in its folder files.
+    It may also be a folder, a report, or a link, which supplies the id and leads to the newest edition. The
     command prints the figures, their data and method, what you must still trust, any failed check, and the verdict.
     --details adds the checks that passed, and all that the result makes public.
-
-    The trail of a frame, from df.zkp.save_trail, needs no --method. It is confirmed by its --signer.
     """
     from zkp_nb.cli.step_output import check_lines, next_step_after_check
     from zkp_nb.cli.trails import print_trail
@@ -252,6 +263,7 @@ def check(
         verifier=verifier,
         question=question,
         signers=signers,
+        authors=authors,
         table=table,
         opening=opening,
     )
@@ -267,7 +279,7 @@ def check(
     if isinstance(checked, TrailAudit):
         if notebook:
             say(f"{notebook} was not written, since a trail has no notebook.", err=True)
-        return print_trail(checked._requiring(requirements), report, details=details, as_json=as_json)
+        return print_trail(checked.requiring(requirements), report, details=details, as_json=as_json)
     checked = with_requirements(checked, requirements)
     exit_code = print_audit(
         checked, report=report, as_json=as_json, lines=check_lines(checked, details=details)

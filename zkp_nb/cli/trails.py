@@ -27,6 +27,6 @@ def _trail_lines(audit: TrailAudit, *, details: bool) -> Iterator[str]:
     if details:
         yield from audit.lines()
         return
-    yield from audit._course_lines()
+    yield from audit.course_lines()
     failures = [finding for finding in audit.failures if finding.status == "failed"]
     yield from map(str, failures[1:])

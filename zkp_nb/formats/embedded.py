@@ -5,8 +5,10 @@ from __future__ import annotations
 import base64
 import binascii
 import hashlib
+import os
 import re
 from html import unescape
+from itertools import islice
 from os import PathLike
 from pathlib import Path
 from typing import Final
@@ -24,6 +26,8 @@ _EMBEDDED: Final = re.compile(rb' data-receipt="([^"]*)"(?:>| href="data:[^,"]*,
 _RESULT: Final = re.compile(rb'<script type="text/plain" data-result="[^"]*">([^<]*)')
 
 _TRAIL: Final = re.compile(rb'<span data-trail="([^"]*)"')
+
+_DOCTYPE: Final = b"<!doctype html>"
 
 _CHECKSUM: Final = b"<!-- zkp-nb sha256 "
 
@@ -45,8 +49,12 @@ def matches_checksum(html: bytes) -> bool:
 
 
 def is_html(path: str | PathLike[str]) -> bool:
-    """Whether a path names an HTML file."""
-    return Path(path).suffix.lower() in (".html", ".htm") and not Path(path).is_dir()
+    """Whether a path names an HTML file, or a report under another suffix, since mail filters block `.html`."""
+    file = Path(path)
+    if file.suffix.lower() in (".html", ".htm"):
+        return not file.is_dir()
+    is_readable = os.path.isfile(file) and os.access(file, os.R_OK)
+    return is_readable and beginning(file, len(_DOCTYPE), "The file").lower().startswith(_DOCTYPE)
 
 
 def embedded_receipts(path: str | PathLike[str]) -> list[tuple[str, bytes]]:
@@ -101,10 +109,10 @@ def embedded_method(path: str | PathLike[str]) -> bytes | None:
     return _attribute(path, b"data-method")
 
 
-def embedded_trail(path: str | PathLike[str]) -> bytes | None:
-    """Returns the manifest by which a report names its frame as a trail, if it has one."""
-    match = _TRAIL.search(beginning(path, MAX_HTML_BYTES, "The report"))
-    return _decode_or_empty(match[1]) if match else None
+def embedded_stretches(path: str | PathLike[str], most: int) -> list[bytes]:
+    """Returns the first manifests by which a report is a trail: its own, and then those of earlier stretches."""
+    matches = _TRAIL.finditer(beginning(path, MAX_HTML_BYTES, "The report"))
+    return [_decode_or_empty(match[1]) for match in islice(matches, most)]
 
 
 def embedded_history(path: str | PathLike[str]) -> bytes | None:

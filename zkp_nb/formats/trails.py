@@ -1,4 +1,4 @@
-"""What makes a report the trail of a frame, and the author's seals (docs/specification/trails.md).
+"""What makes a report the trail of some frames, and the author's seals (docs/specification/trails.md).
 
 A signer who made the trusted setup could forge receipts and openings. So a signature counts only in a trail that the
 author has sealed, and a file counts as the frame only if the author has signed its values.
@@ -8,16 +8,20 @@ from __future__ import annotations
 
 import base64
 import hashlib
+import operator
+import re
 import secrets
-from collections.abc import Iterable, Sequence
+from collections.abc import Iterable, Mapping, Sequence
+from functools import cached_property
 from typing import TYPE_CHECKING, Annotated, Final, Literal, Self, TypeAlias
 
-from pydantic import Field, ValidationError, model_validator
+from pydantic import AfterValidator, Field, ValidationError, model_validator
 
 from zkp_nb.errors import ReceiptError, ZkpError
 from zkp_nb.formats.canonical import canonical_json
 from zkp_nb.formats.cells.encoding import FIELD_MODULUS, to_ints
 from zkp_nb.formats.documents import Document, Frozen, first_error_text, sha256_hex
+from zkp_nb.formats.file_names import is_plain_name
 from zkp_nb.formats.note import NoteError, Signer, VerifierKey, decode_base64
 from zkp_nb.formats.receipt import ReceiptFile
 from zkp_nb.formats.signed_datasets import Key, SignerStatement
@@ -25,7 +29,15 @@ from zkp_nb.formats.signed_datasets import Key, SignerStatement
 if TYPE_CHECKING:
     from zkp_nb.formats.cells.encoding import Cells
 
+TRAIL_FILE: Final = "trail.html"
+SETUP_FILE: Final = "setup.bases"
+DATA_SUFFIX: Final = ".parquet"
+"""A delivery has its trail, a data file and an opening for each frame, and perhaps the public part of its setup."""
+
+MAX_FILES: Final = 100
+MAX_STRETCHES: Final = 64
 MAX_STATEMENTS: Final = 1024
+_MAX_NAME: Final = 100
 _MAX_BYTES: Final = 2**24
 
 _Hex32: TypeAlias = Annotated[str, Field(pattern="^[0-9a-f]{64}$")]
@@ -33,34 +45,90 @@ _Signature: TypeAlias = Annotated[str, Field(max_length=100)]
 _Parts: TypeAlias = "Iterable[Cells | list[int]]"
 
 
+def is_frame_name(name: str) -> bool:
+    """Whether a frame of a delivery may have this name. Its files must be valid on every system."""
+    return len(name) <= _MAX_NAME and bool(re.fullmatch(r"\w[\w-]*", name)) and is_plain_name(name)
+
+
+def _check_name(name: str) -> str:
+    if not is_frame_name(name):
+        raise ValueError("a file's name is not a plain word")
+    return name
+
+
+class DeliveredFile(Frozen):
+    """A frame of a delivery: the name of its files without their suffixes, and the id of its dataset."""
+
+    name: Annotated[str, AfterValidator(_check_name)]
+    dataset: _Hex32
+
+
 class TrailManifest(Document):
-    """Names the frame of a trail, and all of its receipts.
+    """Names the frames of a trail, and the receipts of its last stretch.
+
+    A *stretch* is the part of a trail that one author has proven. A trail that nobody has continued has only one.
 
     Attributes:
-        frame: the id of its dataset.
+        version: 2 if it has `files` or `continues`.
+        frame: the id of its one dataset; None in a delivery.
+        files: the frames of a delivery.
         receipts: the SHA-256 of each receipt, in ascending order.
-        statements: what signers have said of its sources.
-        author, signature: the seal, which it has if and only if it has statements.
+        statements: what signers have said to this author of its sources.
+        continues: the `digest` of each earlier stretch from whose frames it goes on, in ascending order.
+        author, signature: the seal, which it has if and only if it has statements or continues a stretch.
     """
 
     kind: Literal["trail"] = "trail"
-    version: Literal[1] = 1
-    frame: _Hex32
+    version: Literal[1, 2] = 1
+    frame: _Hex32 | None = Field(default=None, exclude_if=lambda frame: frame is None)
+    files: tuple[DeliveredFile, ...] = Field(default=(), max_length=MAX_FILES, exclude_if=operator.not_)
     receipts: tuple[_Hex32, ...]
     statements: Annotated[tuple[SignerStatement, ...], Field(max_length=MAX_STATEMENTS)] = ()
+    continues: tuple[_Hex32, ...] = Field(default=(), max_length=MAX_STRETCHES, exclude_if=operator.not_)
     author: Key | None = None
     signature: _Signature = ""
 
     @model_validator(mode="after")
-    def _check_seal_fields(self) -> Self:
-        if not self.statements and (self.author or self.signature):
+    def _check_fields(self) -> Self:
+        if not self.needs_seal and (self.author or self.signature):
             raise ValueError("only a trail with signed sources has a seal")
+        if (self.frame is None) != bool(self.files):
+            raise ValueError("a trail has either one frame or files")
+        if (self.version == 2) != bool(self.files or self.continues):
+            raise ValueError("a trail has version 2 if and only if it has files or continues another")
+        if len({file.name.casefold() for file in self.files}) < len(self.files):
+            raise ValueError("two files have the same name")
         return self
 
     @classmethod
-    def of(cls, frame: str, receipts: Iterable[ReceiptFile]) -> TrailManifest:
-        """Returns the manifest of a trail without signatures."""
-        return cls(frame=frame, receipts=receipt_digests(receipts))
+    def of(
+        cls,
+        frames: str | Mapping[str, str],
+        receipts: Iterable[ReceiptFile],
+        continues: Iterable[TrailManifest] = (),
+    ) -> TrailManifest:
+        """Returns a manifest without a seal, given the id of one frame, or the id for each name of a delivery."""
+        earlier = tuple(sorted({stretch.digest for stretch in continues}))
+        digests = receipt_digests(receipts)
+        if isinstance(frames, str):
+            return cls(version=2 if earlier else 1, frame=frames, receipts=digests, continues=earlier)
+        files = tuple(DeliveredFile(name=name, dataset=dataset) for name, dataset in frames.items())
+        return cls(version=2, files=files, receipts=digests, continues=earlier)
+
+    @property
+    def frames(self) -> tuple[str, ...]:
+        """The ids of its datasets."""
+        return (self.frame,) if self.frame else tuple(dict.fromkeys(file.dataset for file in self.files))
+
+    @property
+    def needs_seal(self) -> bool:
+        """Whether a signature is to count in it."""
+        return bool(self.statements or self.continues)
+
+    @cached_property
+    def digest(self) -> str:
+        """The hash by which a later stretch names it. It covers the seal."""
+        return sha256_hex(self.canonical())
 
     @classmethod
     def parse(cls, content: bytes, name: str) -> TrailManifest:
@@ -90,7 +158,7 @@ class TrailManifest(Document):
 
     def _message(self) -> bytes:
         content = canonical_json(self.model_dump(mode="json", exclude={"signature"}))
-        return f"zkp-nb/trail/v1\n{sha256_hex(content)}\n".encode()
+        return f"zkp-nb/trail/v{self.version}\n{sha256_hex(content)}\n".encode()
 
 
 class ValuesSeal(Frozen):

@@ -3,7 +3,7 @@
 from __future__ import annotations
 
 from contextlib import suppress
-from typing import Final, NamedTuple
+from typing import NamedTuple
 
 import zkp_nb
 from zkp_nb.errors import StatementError, TableError
@@ -11,16 +11,11 @@ from zkp_nb.formats.methods.document import file_stem
 from zkp_nb.notebook import session
 from zkp_nb.notebook.shell import variables
 from zkp_nb.notebook.tracking.versions import is_followed
-from zkp_nb.notebook.trails import collect_trail
+from zkp_nb.notebook.trails import collect_trail, preview_of
 from zkp_nb.table import from_frame
 from zkp_nb.verification.auditing.versions import split_version
-from zkp_nb.verification.disclosure.plain_list import disclosure_of
-from zkp_nb.views.cards import warnings
-from zkp_nb.views.markup import Element, element, folded, prose, table
+from zkp_nb.views.markup import Element, element, prose
 from zkp_nb.views.trail import trail_report
-
-_SHOWN_AT_ONCE: Final = ("constants", "result", "published", "code")
-"""The rows of a disclosure that can hold values. The others name tables, columns and kinds of steps."""
 
 
 class TrailFile(NamedTuple):
@@ -34,25 +29,10 @@ class TrailFile(NamedTuple):
 def prepare_trail(dataset_id: str) -> TrailFile:
     """Returns the file that `df.zkp.save_trail` writes for a dataset of this session's project."""
     with session.lock:
-        project = session.project()
-        dataset = project._recorder.dataset(project.ledger.dataset(dataset_id))
-    trail = collect_trail(dataset, quiet=True)
-    disclosure = disclosure_of(trail.trace)
-    rows = [
-        (label, element("span", text if label == "code" else prose(text)))
-        for label, text in disclosure.rows()
-    ]
-    values = [row for row in rows if row[0] in _SHOWN_AT_ONCE]
-    others = [row for row in rows if row[0] not in _SHOWN_AT_ONCE]
-    lead = "The file shows its reader the names, columns and row counts of all tables on the trail"
-    preview = element(
-        "div",
-        element("p", f"{lead}, and this:" if values else f"{lead}."),
-        table("", (), values) if values else None,
-        warnings([f"Privacy: {warning}" for warning in disclosure.warnings]),
-        folded("Tables and steps", table("", (), others)),
-    )
-    return TrailFile(preview, f"{file_stem(split_version(dataset.name)[0])}.html", trail_report(trail))
+        record = session.project().ledger.dataset(dataset_id)
+    trail = collect_trail(record)
+    name = f"{file_stem(split_version(record.name)[0])}.html"
+    return TrailFile(preview_of(trail).view(), name, trail_report(trail))
 
 
 def request_signature_of(dataset_id: str) -> Element:

@@ -6,20 +6,23 @@ The steps are graded by the code that grades a reader's receipts, so the card an
 from __future__ import annotations
 
 from collections import Counter, defaultdict
-from collections.abc import Collection, Sequence
+from collections.abc import Collection, Mapping, Sequence
+from dataclasses import dataclass
 from itertools import chain
 from typing import TYPE_CHECKING
 
+from zkp_nb.circuits.naming import fence
 from zkp_nb.circuits.wording import rows_text
 from zkp_nb.formats.records import AssertedEntry, DatasetEntry, DatasetRecord, ProofEntry
 from zkp_nb.notebook.noting import note_of
+from zkp_nb.proving.project.flaws import why_flawed
 from zkp_nb.proving.project.read_back import why_new_source
-from zkp_nb.proving.project.weakness import why_weak
 from zkp_nb.util.graphs import reachable
 from zkp_nb.verification.disclosure.small_groups import is_parameter_table
-from zkp_nb.verification.edges import ProvenanceEdge, entry_edges, order_edges
+from zkp_nb.verification.edges import LoggedEdges, order_entries
 from zkp_nb.verification.provenance import Table, Trace
 from zkp_nb.verification.trails.course import authors_share
+from zkp_nb.verification.trails.grading import Flaw, grade_trail, sources_of, table_flaws
 from zkp_nb.views.trail_summary import TrailLink, TrailSource, TrailSummary
 
 if TYPE_CHECKING:
@@ -30,6 +33,20 @@ Entries = dict[int, ProofEntry | AssertedEntry]
 """By their index in the log."""
 
 
+@dataclass(frozen=True)
+class _LedgerTrail:
+    """What the ledger and the trails of colleagues say about some tables.
+
+    Attributes:
+        signers: by the id of each signed table.
+        colleagues: for the label of each entry of an earlier stretch, the name on its author's key.
+    """
+
+    trace: Trace
+    signers: Mapping[str, Sequence[str]]
+    colleagues: Mapping[str, str]
+
+
 def summarize_trail(project: Project, receipt: Receipt) -> TrailSummary:
     """Returns the trail of the tables that a receipt derives, commits, or states a fact about.
 
@@ -37,32 +54,70 @@ def summarize_trail(project: Project, receipt: Receipt) -> TrailSummary:
         LedgerError: the ledger cannot be read.
     """
     subjects = _subjects(receipt)
-    entries, records = _read_ancestry(project, subjects, receipt.datasets[0].srs_id)
-    trace = _trace_of(entries, records)
-    tables = {table.id: table for table in trace._with_ancestors(trace.order, subjects)}
+    trail = _read_trail(project, subjects)
     # A fact about floats is stated about a rounded copy.
-    copies = [table for table in subjects if records[table].made_for_a_proof and tables[table].parents]
-    for copy in copies:
-        subjects[subjects.index(copy)] = tables.pop(copy).parents[0]
+    for at, table in enumerate(subjects):
+        if trail.trace.records[table].made_for_a_proof and table in trail.trace.order.origins:
+            subjects[at] = trail.trace.order.origins[table].inputs[0]
     # The other parts of a split are no steps on the way to the first.
-    counted = tables.keys() - subjects[1:]
-    steps = [table for table in tables.values() if table.steps and table.id in counted]
-    gaps = [table for table in steps if not all(map(_settles_rows, table.steps))]
-    inexact = [table for table in steps if table.grade != "proven"]
-    is_exact = not gaps and (not inexact or all(_has_proven_columns(trace, tables, id_) for id_ in subjects))
-    first = next(iter(gaps or inexact), None)
-    sources = tuple(_source(project, table) for table in tables.values() if not table.steps)
+    return _summary(project, trail, subjects, uncounted=subjects[1:])
+
+
+def summarize_frames(project: Project, frames: Sequence[str]) -> TrailSummary:
+    """Returns the trail of some datasets, given their ids. Raises `LedgerError` if the ledger cannot be read."""
+    return _summary(project, _read_trail(project, frames), frames)
+
+
+def flawed_steps(project: Project, frames: Sequence[str]) -> dict[str, TrailLink]:
+    """Returns what is wrong with the step to each of some datasets, by id. Exact steps and sources are left out."""
+    trail = _read_trail(project, frames)
+    flaws = table_flaws(trail.trace, trail.trace.tables)
+    return {frame: _link(project, trail, flaws[frame]) for frame in frames if frame in flaws}
+
+
+def _summary(
+    project: Project, trail: _LedgerTrail, frames: Sequence[str], uncounted: Collection[str] = ()
+) -> TrailSummary:
+    trace = trail.trace
+    grade = grade_trail(trace, frames, sources_of(trace, frames, trail.signers))
+    sources = tuple(_source(project, trail, table) for table in grade.tables if not table.steps)
     typed_rows = ""
-    if is_exact and any(source.signers for source in sources):
-        typed_rows, _ = authors_share(trace, [step for table in steps for step in table.steps])
+    if not grade.gap and any(source.signers for source in sources):
+        typed_rows, _ = authors_share(trace, grade.steps)
+    labels = (label for step in grade.steps for label in step.receipts)
     return TrailSummary(
-        {table: records[table].name for table in subjects},
-        sources,
-        Counter("weak" if table in gaps and table.grade == "proven" else table.grade for table in steps),
-        _link(project, first, entries) if first else None,
-        is_exact,
-        typed_rows,
+        frames={table.id: table.record.name for table in grade.frames},
+        sources=sources,
+        counts=Counter(
+            grade.of_step(table) for table in grade.tables if table.steps and table.id not in uncounted
+        ),
+        grade=grade.grade,
+        first_link=_link(project, trail, grade.first_flaw) if grade.first_flaw else None,
+        typed_rows=typed_rows,
+        colleagues=tuple(
+            dict.fromkeys(trail.colleagues[label] for label in labels if label in trail.colleagues)
+        ),
     )
+
+
+def _read_trail(project: Project, subjects: Sequence[str]) -> _LedgerTrail:
+    setups = project._setups
+    entries, records = _read_ancestry(project, subjects)
+    signers = {table: setups.signers_of(table) for table in records if setups.signers_of(table)}
+    logged: list[LoggedEdges] = []
+    colleagues = {}
+    for earlier in setups.earlier_trails(records):
+        for author, edges in earlier.edges:
+            logged.append(edges)
+            records |= edges.records
+            colleagues[edges.label] = author
+        for statement in earlier.chain.statements:
+            signers.setdefault(statement.dataset, []).append(statement.domain or statement.key_name)
+    for index, entry in entries.items():
+        named = {table: records[table] for tables in entry.named().values() for table in tables}
+        logged.append(LoggedEdges(str(index), entry, named))
+    names = {table: record.name for table, record in records.items()}
+    return _LedgerTrail(Trace((), records, names, order_entries(logged, records, names)), signers, colleagues)
 
 
 def _outputs(entry: ProofEntry | AssertedEntry) -> list[str]:
@@ -81,9 +136,7 @@ def _subjects(receipt: Receipt) -> list[str]:
     return outputs or [*(named["inputs"] or named["outputs"])[:1]]
 
 
-def _read_ancestry(
-    project: Project, subjects: Sequence[str], srs_id: str
-) -> tuple[Entries, dict[str, DatasetRecord]]:
+def _read_ancestry(project: Project, subjects: Sequence[str]) -> tuple[Entries, dict[str, DatasetRecord]]:
     """The steps that lead to some tables and the facts about their ancestors, with the records that they name."""
     entries: Entries = {}
     records: dict[str, DatasetRecord] = {}
@@ -93,11 +146,18 @@ def _read_ancestry(
     def parents(table: str) -> list[str]:
         return [parent for entry in steps_to[table].values() for parent in entry.named()["inputs"]]
 
+    def record_of(table: str) -> DatasetRecord:
+        if table not in records:
+            records[table] = project.ledger.dataset(table)
+        return records[table]
+
     def counts(entry: ProofEntry | AssertedEntry) -> bool:
         """As in a saved trail, a signed table is a source, and a signer's own entries are ignored."""
         outputs = _outputs(entry)
         leads_to_signed = bool(outputs) and all(table in signed for table in outputs)
-        return not leads_to_signed and project._setups.may_rely_on(entry, srs_id)
+        named = entry.named()
+        table = next(iter(named["outputs"] or named["inputs"]))
+        return not leads_to_signed and project._setups.may_rely_on(entry, record_of(table).srs_id)
 
     asked: set[str] = set()
     waiting = [*subjects]
@@ -117,7 +177,7 @@ def _read_ancestry(
         waiting = [] if lineage.complete else sorted(ends)
     wanted = {index: entry for index, entry in sorted(entries.items()) if _is_on_trail(entry, ancestors)}
     named = chain(subjects, *(ids for entry in wanted.values() for ids in entry.named().values()))
-    return wanted, {table: records.get(table) or project.ledger.dataset(table) for table in named}
+    return wanted, {table: record_of(table) for table in named}
 
 
 def _is_on_trail(entry: ProofEntry | AssertedEntry, ancestors: Collection[str]) -> bool:
@@ -126,55 +186,23 @@ def _is_on_trail(entry: ProofEntry | AssertedEntry, ancestors: Collection[str]) 
     return all(table in ancestors for table in entry.named()["inputs"])
 
 
-def _trace_of(entries: Entries, records: dict[str, DatasetRecord]) -> Trace:
-    names = {table: record.name for table, record in records.items()}
-    # Finding the proven types compiles each circuit, and they only serve to rule out an overflow.
-    for finds_types in (False, True):
-        edges = [
-            edge
-            for entry in entries.values()
-            for _, edge in entry_edges(entry, records, names, is_brief=not finds_types)
-        ]
-        order = order_edges(edges, records, names)
-        if not any(step.doubt for step in order.changes):
-            break
-    return Trace((), records, names, order)
-
-
-def _settles_rows(step: ProvenanceEdge) -> bool:
-    """Whether a step is exact, apart from any columns that it only asserts."""
-    return step.proven and not step.open_rows and not step.grows
-
-
-def _has_proven_columns(trace: Trace, tables: dict[str, Table], subject: str) -> bool:
-    steps = (step for table in tables.values() for step in table.steps)
-    return len(trace._exact_columns(subject, steps)) == len(trace.records[subject].columns)
-
-
-def _source(project: Project, table: Table) -> TrailSource:
+def _source(project: Project, trail: _LedgerTrail, table: Table) -> TrailSource:
     note = note_of(project, table.id)
     name = note.origin if note and note.files and note.is_as_read else table.name
     notes = [why_new_source(project.workspace, table.id), project._setups.why_unsigned(table.id)]
     size = "a model" if table.model else rows_text(table.record)
     columns = (column.name for column in table.record.columns)
     is_data = not (table.model or is_parameter_table(table.name, table.rows, columns))
-    signers = tuple(project._setups.signers_of(table.id))
+    signers = tuple(dict.fromkeys(trail.signers.get(table.id, ())))
     return TrailSource(name, size, signers, tuple(filter(None, notes)), is_data)
 
 
-def _link(project: Project, table: Table, entries: Entries) -> TrailLink:
-    note = note_of(project, table.id)
-    place = note.place if note else ""
-    step = next(step for step in table.steps if not step.exact or step.grows)
-    if step.doubt:
-        return TrailLink(table.name, "asserted", place, step.doubt, "")
-    if step.exact:
-        return TrailLink(table.name, "weak", place, "It adds rows of unknown origin.", "")
-    kind = AssertedEntry if step.statement is None else ProofEntry
-    index = max(
-        index
-        for index, entry in entries.items()
-        if isinstance(entry, kind) and step.outputs[0] in _outputs(entry)
-    )
-    reason = why_weak(project.workspace, project.receipt(index))
-    return TrailLink(table.name, table.grade, place, reason.cause or step.weakness, reason.rewrite)
+def _link(project: Project, trail: _LedgerTrail, flaw: Flaw) -> TrailLink:
+    name = trail.trace.names[flaw.table]
+    (label,) = flaw.step.receipts
+    if colleague := trail.colleagues.get(label):
+        remedy = "Ask them for a delivery in which it is exact."
+        return TrailLink(name, flaw.grade, f"the stretch of {fence(colleague)}", flaw.cause, remedy)
+    note = note_of(project, flaw.table)
+    reason = why_flawed(project.workspace, flaw, lambda: project.receipt(int(label)))
+    return TrailLink(name, flaw.grade, note.place if note else "", reason.cause, reason.rewrite)

@@ -1,98 +1,140 @@
-"""`df.zkp.save_trail`: collects the receipts that lead to a frame, seals them, and writes them as one report."""
+"""Collects the receipts that lead to some frames and seals them, for `df.zkp.save_trail` and `zkp.deliver`."""
 
 from __future__ import annotations
 
-from collections.abc import Sequence
-from dataclasses import dataclass
+from collections.abc import Collection, Iterator, Mapping, Sequence
+from dataclasses import dataclass, replace
 from os import PathLike
-from typing import TYPE_CHECKING
+from pathlib import Path
+from typing import TYPE_CHECKING, Self
 
 from zkp_nb.circuits.naming import fence
-from zkp_nb.errors import LedgerError, ReceiptError
+from zkp_nb.circuits.wording import listed
+from zkp_nb.errors import LedgerError, ReceiptError, SetupError
 from zkp_nb.formats.receipt import SUFFIX, ReceiptFile
 from zkp_nb.formats.records import DatasetRecord
 from zkp_nb.formats.trails import TrailManifest
 from zkp_nb.ledger.keys import required_signer
 from zkp_nb.notebook import session
 from zkp_nb.notebook.reporting import Report, needed_entries, without_steps
+from zkp_nb.notebook.trail_reading import summarize_frames
 from zkp_nb.receipt import Dataset
+from zkp_nb.signing.author import default_author, ensure_key
 from zkp_nb.util.commands import shell_command
 from zkp_nb.util.files import save
 from zkp_nb.util.shared_work import sharing_work
-from zkp_nb.util.text import printable
-from zkp_nb.verification.auditing import audit
-from zkp_nb.verification.disclosure.plain_list import disclosure_of
+from zkp_nb.verification.auditing import AuditPolicy, audit
+from zkp_nb.verification.trails.chain import Chain
 from zkp_nb.verification.trails.checking import check_trail
+from zkp_nb.verification.trails.grading import sources_of
 from zkp_nb.verification.trails.verdict import TrailAudit
-from zkp_nb.views.cards import card, warnings
-from zkp_nb.views.markup import element, prose
+from zkp_nb.views.cards import card
 from zkp_nb.views.trail import trail_report
+from zkp_nb.views.trail_preview import TrailPreview
 
 if TYPE_CHECKING:
     from zkp_nb.ledger import LoggedEntry
     from zkp_nb.proving.project import Project
 
 
-@dataclass(frozen=True, repr=False)
+@dataclass(frozen=True, repr=False, kw_only=True)
 class SavedTrail(Report):
-    """The report of a trail. It can be used as a path."""
+    """A trail or a delivery that was written, with the verdict that its reader gets. It can be used as a path."""
 
-    _sentences: Sequence[str] = ()
-    _warnings: Sequence[str] = ()
+    _preview: TrailPreview
+
+    @classmethod
+    def of(cls, path: Path, trail: TrailAudit) -> Self:
+        """Describes the file or the folder of a trail."""
+        signers = dict.fromkeys(statement.domain or statement.key for statement in trail.chain.statements)
+        options = [word for signer in signers for word in ("--signer", signer)]
+        command = shell_command("zkp", "check", path.name, *options)
+        return cls(path, trail, _preview=preview_of(trail, f"Wrote {path}.", f"A reader runs: {command}"))
 
     def __repr__(self) -> str:
-        return "\n".join(map(printable, (*self._sentences, *self._warnings)))
+        return "\n".join(self._preview.lines())
 
     def _repr_html_(self) -> str:
-        return card([element("p", prose(sentence)) for sentence in self._sentences], warnings(self._warnings))
+        return card(self._preview.view())
 
 
 def save_trail(frame: object, path: str | PathLike[str], *, quiet: bool = False) -> SavedTrail:
     """See `df.zkp.save_trail`."""
-    trail = collect_trail(frame, quiet=quiet)
-    written = save(path, ".html", trail_report(trail), "The trail")
-    signers = dict.fromkeys(statement.domain or statement.key for statement in trail._manifest.statements)
-    options = [word for signer in signers for word in ("--signer", signer)]
-    sentences = (
-        f"Wrote {written}. {trail._claim}",
-        f"A reader drops it on the verifier page, or runs: {shell_command('zkp', 'check', written.name, *options)}",
-    )
+    trail = collect_trail(record_of(frame, quiet=quiet))
+    return SavedTrail.of(save(path, ".html", trail_report(trail), "The trail"), trail)
+
+
+def preview_of(trail: TrailAudit, lead: str = "", next_step: str = "") -> TrailPreview:
+    """Returns what an author is shown of a trail: the reader's verdict, any remedies, and what it discloses."""
     with session.lock:
-        setups = session.project()._setups
-        losses = [
-            setups.why_unsigned(source.id) for source in (trail._course.sources if trail._course else ())
-        ]
-    return SavedTrail(
-        written, trail, sentences, (*filter(None, losses), *disclosure_of(trail.trace).warnings)
-    )
+        summary = summarize_frames(session.project(), trail.chain.last.frames)
+    return TrailPreview(trail, summary.remedies, lead, next_step)
 
 
 @sharing_work()
-def collect_trail(frame: object, *, quiet: bool = False) -> TrailAudit:
-    """Returns the verified trail of a frame or a dataset. If a source is signed, the user's key seals it.
+def collect_trail(frames: DatasetRecord | Mapping[str, DatasetRecord]) -> TrailAudit:
+    """Returns the trail of one dataset, or of the named datasets of a delivery, as a reader's check finds it.
 
-    A frame that is not committed yet is proven first.
+    That reader trusts the signers if every source has one. If any has, the user's key seals the trail.
 
     Raises:
         LedgerError: the server has sent a receipt that is not the one that this project logged.
+        SetupError: the frames are under different trusted setups.
     """
-    record = _record_of(frame, quiet)
+    named = {frames.name: frames} if isinstance(frames, DatasetRecord) else frames
+    _check_one_setup(named)
+    ids = [record.id for record in named.values()]
     with session.lock:
         project = session.project()
         signed = project._setups.signed_datasets()
-        files = _receipts(project, record)
-    checked = audit({f"entry-{file.inclusion.index}{SUFFIX}": file for file in files})
+        own = _receipts(project, named.values())
+        earlier = project._setups.earlier_trails(table for file in own for table in file.records())
+    inherited = {file.to_bytes(): file for trail in earlier for file in trail.receipts}
+    own = [file for file in own if file.to_bytes() not in inherited]
+    checked = audit(dict(_named_receipts([*inherited.values()], own)))
     if invalid := [finding for finding in checked.failures if finding.rule == "receipt"]:
-        raise ReceiptError(f"The trail of {fence(record.name)} does not verify.", why=invalid[0].detail)
-    manifest = TrailManifest.of(record.id, files)
-    sources = [source for source in checked.trace.roots(record.id, *signed) if source in signed]
-    if statements := [statement for source in sources for statement in signed[source].statements]:
+        raise ReceiptError(
+            f"The trail of {listed(map(fence, named))} does not verify.", why=invalid[0].detail
+        )
+
+    own_signed = {table: dataset.statements for table, dataset in signed.items() if not dataset.received}
+    vouched = {*own_signed}.union(*(trail.chain.signed_tables for trail in earlier))
+    sources = sources_of(checked.trace, ids, vouched)
+    statements = [statement for source in sources for statement in own_signed.get(source, ())]
+    files = ids[0] if isinstance(frames, DatasetRecord) else dict(zip(named, ids, strict=True))
+    manifest = TrailManifest.of(files, own, (trail.chain.last for trail in earlier))
+    if statements or earlier:
+        ensure_key(default_author())
         manifest = manifest.sealed(statements, required_signer())
-    return check_trail(checked, manifest)
+    chain = Chain.of(manifest, (trail.chain for trail in earlier))
+    if vouched.issuperset(sources):
+        signers = [*dict.fromkeys(statement.key for statement in chain.statements)]
+        checked = replace(checked, policy=AuditPolicy()._with_dataset_signers(signers))
+    return check_trail(checked, chain)
 
 
-def _record_of(frame: object, quiet: bool) -> DatasetRecord:
-    """Without tracking, the frame's step is proven now, so that a frame never passes for a source by mistake."""
+def _check_one_setup(frames: Mapping[str, DatasetRecord]) -> None:
+    by_setup = {record.srs_id: name for name, record in frames.items()}
+    if len(by_setup) > 1:
+        raise SetupError(
+            f"{listed(map(fence, by_setup.values()))} are under different trusted setups, and cannot share a trail.",
+            why="They come from tables of different signers, or only some come from a signed table.",
+            todo="Deliver them in separate folders, or have one signer sign all sources.",
+        )
+
+
+def _named_receipts(
+    inherited: Sequence[ReceiptFile], own: Sequence[ReceiptFile]
+) -> Iterator[tuple[str, ReceiptFile]]:
+    """The entries of different ledgers may have the same index."""
+    for number, file in enumerate(inherited, 1):
+        yield f"earlier-{number}{SUFFIX}", file
+    for file in own:
+        yield f"entry-{file.inclusion.index}{SUFFIX}", file
+
+
+def record_of(frame: object, *, quiet: bool) -> DatasetRecord:
+    """Returns the record of a frame or a dataset. A step that tracking has not proven is proven now."""
     if isinstance(frame, Dataset):
         return frame.record
     session.wait_for(frame, quiet=quiet)
@@ -112,7 +154,7 @@ def _record_of(frame: object, quiet: bool) -> DatasetRecord:
 def _lacks_step(project: Project, dataset: Dataset, frame: object) -> bool:
     """Whether the code derives a frame that was only committed, or was proven before its source was signed."""
     variable = project.variable_of(frame)
-    if variable is None or project._setups.signers_of(dataset.id):
+    if variable is None or dataset.id in project._setups.signed_datasets():
         return False
     parents = [parent for parent in project.parentage.parents_in_code(variable) if parent != dataset.id]
     if not (parents or project.parentage.is_derived(variable)):
@@ -122,20 +164,22 @@ def _lacks_step(project: Project, dataset: Dataset, frame: object) -> bool:
     return not has_step or project.workspace.is_outdated(dataset.record, parents)
 
 
-def _receipts(project: Project, record: DatasetRecord) -> list[ReceiptFile]:
-    """The receipts from the nearest signed tables to a dataset. A signer's own entries must not get the seal."""
+def _receipts(project: Project, frames: Collection[DatasetRecord]) -> list[ReceiptFile]:
+    """The receipts from the nearest signed or received tables to some datasets, without a signer's own entries."""
     setups = project._setups
     signed = setups.signed_datasets()
+    ids = {frame.id for frame in frames}
+    (srs_id,) = {frame.srs_id for frame in frames}
 
     def is_reliable(entry: object) -> bool:
-        return setups.may_rely_on(entry, record.srs_id)
+        return setups.may_rely_on(entry, srs_id)
 
     def is_wanted(logged: LoggedEntry) -> bool:
         outputs = logged.entry.named().get("outputs", ())
         leads_to_signed = bool(outputs) and all(output in signed for output in outputs)
         return is_reliable(logged.entry) and not leads_to_signed
 
-    indices = needed_entries(project.ledger, [record.id], accepts=is_wanted)
+    indices = {index for frame in ids for index in needed_entries(project.ledger, [frame], accepts=is_wanted)}
     files = []
     for receipt in without_steps([project.receipt(index) for index in sorted(indices)]):
         if not all(map(is_reliable, receipt.file.entries)):
@@ -146,6 +190,6 @@ def _receipts(project: Project, record: DatasetRecord) -> list[ReceiptFile]:
             )
         # A log holds no values, so any that a server attaches are not the author's.
         own = session.published.get((receipt.ledger_id, receipt.index))
-        values = own.file.published if own and record.id in own.file.values_by_table() else None
+        values = own.file.published if own and own.file.values_by_table().keys() <= ids else None
         files.append(receipt.file.with_output_values(()).with_values(values))
     return files

@@ -26,7 +26,7 @@ from zkp_nb.verification.editions.following import fetch_story
 from zkp_nb.verification.register.downloads import fetch_method
 from zkp_nb.verification.register.fetching import fetch_file
 from zkp_nb.verification.register.links import is_link, parse_link
-from zkp_nb.verification.result_check import trail_manifest
+from zkp_nb.verification.trails.chain import read_chain
 
 _ID_START: Final = re.compile("[0-9a-f]{12,64}")
 
@@ -122,8 +122,8 @@ def _signed_datasets(name: str | os.PathLike[str], key: str) -> set[str]:
 
 def _statements_at(name: str | os.PathLike[str]) -> list[SignerStatement]:
     """Returns the statements that a trail or a story encloses."""
-    if os.path.isfile(name) and (manifest := trail_manifest([Path(name)])):
-        return [*manifest.statements]
+    if os.path.exists(name) and (chain := read_chain(Path(name))):
+        return chain.statements
     story = _story_at(name)
     sources = story.sources.values() if story else ()
     return [statement for source in sources for statement in source.signatures]

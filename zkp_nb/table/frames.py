@@ -138,7 +138,7 @@ def from_frame(
         TableError: not a frame, or a column cannot be committed or declared so; says which, and
             what to do.
     """
-    named = _columns(as_frame(frame))
+    named = named_columns(as_frame(frame))
     _check_names([name for name, _ in named])
     is_long = any(isinstance(data, Sized) and len(data) >= _PARALLEL_ROWS for _, data in named)
     columns = (
@@ -177,7 +177,8 @@ def declared(
     return Table(table.n_rows, tuple(columns))
 
 
-def _columns(frame: Any) -> Named:
+def named_columns(frame: Any) -> Named:
+    """Returns the columns of a frame that are committed, under their names. Raises `TableError` if it is no frame."""
     if is_pandas(frame):
         return pandas_columns(frame)
     if is_of(frame, "polars", "DataFrame"):

@@ -27,7 +27,7 @@ from zkp_nb.circuits.programs.usage import Properties
 from zkp_nb.circuits.sentences import sentence_with_notes
 from zkp_nb.circuits.statement import Statement, parse
 from zkp_nb.circuits.type_safety import coverage, typed_columns
-from zkp_nb.circuits.wording import name_of
+from zkp_nb.circuits.wording import name_of, names_of
 from zkp_nb.formats.receipt import ReceiptFile
 from zkp_nb.formats.records import AssertedEntry, DatasetRecord, ProofEntry
 from zkp_nb.util.text import printable
@@ -229,6 +229,43 @@ def order_edges(
             about their own cells is no reason to trust a step, because a forger can commit any number of tables.
     """
     return _Ordering(edges, records, names, sources).order
+
+
+@dataclass(frozen=True, eq=False)
+class LoggedEdges:
+    """The edges of an entry whose proofs need not be verified again, since it is in the user's own ledger.
+
+    Attributes:
+        label: stands in the `receipts` of each edge, by which a caller finds the entry again.
+        records: of the tables that it names.
+    """
+
+    label: str
+    entry: ProofEntry | AssertedEntry
+    records: Records
+
+    @cached_property
+    def brief(self) -> list[ProvenanceEdge]:
+        """Its edges without sentences and proven types."""
+        return self._edges(is_brief=True)
+
+    @cached_property
+    def whole(self) -> list[ProvenanceEdge]:
+        """Its edges as a reader gets them."""
+        return self._edges(is_brief=False)
+
+    def _edges(self, *, is_brief: bool) -> list[ProvenanceEdge]:
+        edges = entry_edges(self.entry, self.records, names_of(self.records), is_brief=is_brief)
+        return [replace(edge, receipts=(self.label,)) for _, edge in edges]
+
+
+def order_entries(entries: Sequence[LoggedEdges], records: Records, names: Names) -> Order:
+    """Returns what `order_edges` would for the receipts of some entries."""
+    order = order_edges([edge for entry in entries for edge in entry.brief], records, names)
+    # Finding the proven types compiles each circuit, and they only serve to rule out an overflow.
+    if any(step.doubt for step in order.changes):
+        return order_edges([edge for entry in entries for edge in entry.whole], records, names)
+    return order
 
 
 class _Ordering:

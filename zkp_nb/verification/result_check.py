@@ -25,7 +25,7 @@ from zkp_nb.formats.bundles import (
     bundle_kind,
     open_bundle,
 )
-from zkp_nb.formats.embedded import embedded_method, embedded_trail, is_html, refuse_result_page
+from zkp_nb.formats.embedded import embedded_method, is_html, refuse_result_page
 from zkp_nb.formats.handovers import METHOD_ID
 from zkp_nb.formats.methods.document import AnyMethod, Method
 from zkp_nb.formats.methods.files import with_default_files
@@ -33,7 +33,6 @@ from zkp_nb.formats.methods.ids import AGREED, is_mistyped, reference_of, with_c
 from zkp_nb.formats.methods.left_out import narrowed, unread_sources
 from zkp_nb.formats.receipt import SUFFIX
 from zkp_nb.formats.seals import is_sealed_by, needs_seal
-from zkp_nb.formats.trails import TrailManifest
 from zkp_nb.util.files import is_apple_double
 from zkp_nb.util.reasons import edit_parts
 from zkp_nb.util.shared_work import sharing_work
@@ -49,7 +48,9 @@ from zkp_nb.verification.openings import AnyOpening
 from zkp_nb.verification.register.carried import carried_history
 from zkp_nb.verification.register.standing import with_standing
 from zkp_nb.verification.signed_datasets import FetchList, fetch_list, with_signers
-from zkp_nb.verification.trails.checking import HAS_NO_METHOD, check_trail, with_file
+from zkp_nb.verification.trails.chain import parse_author, read_chain, trail_file
+from zkp_nb.verification.trails.checking import HAS_NO_METHOD, check_trail
+from zkp_nb.verification.trails.delivery import with_file, with_folder
 from zkp_nb.verification.verdict import Verifier
 
 METHOD_SUFFIXES: Final = (".method", ".agreement")
@@ -76,6 +77,7 @@ def check_result(
     online: bool | None = None,
     question: AnyMethod | None = None,
     signers: str | Sequence[str] = (),
+    authors: str | Sequence[str] = (),
     table: str | os.PathLike[str] | None = None,
     opening: AnyOpening | None = None,
     _fetch_list: FetchList | None = None,
@@ -85,8 +87,8 @@ def check_result(
     If your agreement names a ledger, this asks it over the network, unless `online` is False.
 
     Args:
-        result: the file of `prove_result`, or its bytes; or the paths of folders, receipts and reports. The
-            trail of a frame, from `df.zkp.save_trail`, needs no method, and is confirmed by its `signers`.
+        result: the file of `prove_result`, or its bytes; or the paths of folders, receipts and reports. The folder
+            of `zkp.deliver` and the file of `df.zkp.save_trail` need no method, and are confirmed by their `signers`.
         method: what you have confirmed: an agreement, a method, or the id of either. Only an agreement id also
             confirms a private setup to which you did not contribute. Without it, no result is confirmed.
         policy, verifier: as in `zkp_nb.audit`.
@@ -97,6 +99,7 @@ def check_result(
             article's id.
         signers: the public keys or the web domains of those whom you trust to sign an author's tables. The check then
             fails if a result reads a file that none of them has signed. A domain is asked over HTTPS.
+        authors: for a trail, public keys. The check then fails unless one of them has sealed each stretch.
         table, opening: for a trail, a data file that must be its frame, and the `.opening` file that came with it.
 
     Raises:
@@ -130,12 +133,20 @@ def check_result(
     fetch = _fetch_list or (None if online is False else fetch_list)
     if (table is None) != (opening is None):
         raise MethodError("A data file is checked with its opening.", todo="Give both --table and --opening.")
-    if manifest := trail_manifest(paths):
-        receipts = audit(paths, demanded.model_copy(update={"method": None}), verifier=verifier)
+    required_authors = [parse_author(key) for key in ([authors] if isinstance(authors, str) else authors)]
+    if chain := read_chain(paths[0]) if len(paths) == 1 else None:
+        policy = demanded.model_copy(update={"method": None})
+        receipts = audit([trail_file(paths[0])], policy, verifier=verifier)
         if method is not None or question is not None or demanded.method:
             receipts = replace(receipts, findings=(HAS_NO_METHOD, *receipts.findings))
-        trail = check_trail(receipts, manifest, fetch, verifier)
+        trail = check_trail(receipts, chain, fetch, verifier, required_authors)
+        if paths[0].is_dir():
+            trail = with_folder(trail, paths[0], verifier)
         return trail if table is None or opening is None else with_file(trail, Path(table), opening, verifier)
+    if required_authors:
+        raise MethodError(
+            "Only a trail or a delivery is checked against its authors.", todo="Leave out --author."
+        )
     if table is not None:
         raise MethodError(
             "Only the trail of a frame takes a data file.", todo="Leave out --table and --opening."
@@ -181,12 +192,6 @@ def check_result(
         missing = Finding("method", False, "No method was given.", unconfirmed=checked.unconfirmed[0])
         return replace(checked, findings=(missing, *checked.findings))
     return checked
-
-
-def trail_manifest(paths: Sequence[Path]) -> TrailManifest | None:
-    """The manifest if the paths are one report that names its frame as a trail. Nothing in it is verified."""
-    content = embedded_trail(paths[0]) if len(paths) == 1 and is_html(paths[0]) else None
-    return None if content is None else TrailManifest.parse(content, paths[0].name)
 
 
 def _with_edition_hint(checked: Audit, given_id: str) -> Audit:

@@ -8,9 +8,10 @@ from datetime import UTC, datetime
 from typing import Final
 
 from zkp_nb.circuits.naming import fence
-from zkp_nb.circuits.wording import rows_text
+from zkp_nb.circuits.wording import first_few, listed, rows_text
 from zkp_nb.formats.embedded import with_checksum
 from zkp_nb.formats.methods.explanation.shown_results import without_ticks
+from zkp_nb.formats.trails import DATA_SUFFIX
 from zkp_nb.util.version import package_version
 from zkp_nb.verification.auditing.signed_data import DatasetSignature
 from zkp_nb.verification.auditing.verdicts import Medium, Words
@@ -30,6 +31,8 @@ _WHAT_A_READER_DOES: Final = (
     "Drop this HTML file on it. If you have the data and their `.opening` file, drop those too.",
 )
 _ALL_CLAIMS: Final = "This is all that the receipts state. A verdict covers only the steps and figures above."
+_SEALED: Final = "The author has sealed the trail."
+_SEALED_IN_TURN: Final = "These authors have each sealed a stretch of the trail, in this order."
 _ADD_THE_SIGNER: Final = "Enter the signer's key, which you get from the signer."
 
 
@@ -41,9 +44,11 @@ def trail_report(audit: TrailAudit, *, is_readers: bool = False) -> bytes:
     """
     audit = report.for_others(audit)
     trace = audit.trace
-    title = f"The trail of {without_ticks(trace.names.get(audit._manifest.frame, 'a frame'))}"
+    last = audit.chain.last
+    names = [file.name for file in last.files] or [trace.names.get(last.frames[0], "a frame")]
+    title = f"The trail of {listed(first_few([*map(without_ticks, names)], 4))}"
     written = f"Written on {datetime.now(UTC):%Y-%m-%d at %H:%M} UTC by zkp-nb {package_version()}"
-    claim = Words("unconfirmed", "…", f"Not yet checked. The author says: {audit._claim}")
+    claim = Words("unconfirmed", "…", f"Not yet checked. The author says: {audit.claim}")
     banner = words_banner("unconfirmed", claim)
     signatures = [
         signature._replace(domain=signature.statement.domain) for signature in audit._signed.signatures
@@ -52,7 +57,10 @@ def trail_report(audit: TrailAudit, *, is_readers: bool = False) -> bytes:
         signatures = [signature for signature in audit._signed.signatures if signature.counts]
         banner = words_banner(audit.status, audit._words("report"), is_open=True)
     header = to_html(element("h1", title), quiet([written]), banner)
-    manifest = element("span", data_trail=base64.b64encode(audit._manifest.canonical()).decode())
+    manifests = [
+        element("span", data_trail=base64.b64encode(stretch.canonical()).decode())
+        for stretch in reversed(audit.chain.stretches)
+    ]
     sections = {
         "Lineage": report._picture(trace, _signers(signatures))[0],
         "Steps": to_html(_steps(audit)),
@@ -62,7 +70,7 @@ def trail_report(audit: TrailAudit, *, is_readers: bool = False) -> bytes:
         "What is disclosed": to_html(report._disclosed(trace)),
         "Claims and results": to_html(quiet([_ALL_CLAIMS]), report.claims_and_results(trace)),
         "Who and when": to_html(report._who_and_when(audit)),
-        "Receipts": to_html(report._receipts(trace), manifest),
+        "Receipts": to_html(report._receipts(trace), manifests),
     }
     return with_checksum(report.standalone_page(title, header + report._sections(sections)).encode())
 
@@ -102,9 +110,13 @@ def trail_bundle(audit: TrailAudit) -> Bundle:
 
 
 def _steps(audit: TrailAudit) -> Content:
-    if audit._course is None:
+    if audit.course is None:
         return None
-    rows = [(prose(fence(made.name)), rows_text(made.record), _step(made)) for made in audit._course.tables]
+    rows = [(prose(fence(made.name)), rows_text(made.record), _step(made)) for made in audit.course.tables]
+    for file in audit.chain.last.files:
+        delivered = f"The delivered file of {fence(audit.trace.names[file.dataset])}."
+        size = rows_text(audit.trace.records[file.dataset])
+        rows.append((prose(fence(file.name + DATA_SUFFIX)), size, prose(delivered)))
     return table("", ("Table", "Size", "What was done"), rows, "zkp-ruled zkp-trail-steps")
 
 
@@ -119,7 +131,7 @@ def _step(made: Table) -> Content:
 def _figures(audit: TrailAudit, *, has_marks: bool) -> list[Content]:
     """A report has no ticks, since its reader has checked nothing. It still marks the author's numbers."""
     figures: list[Content] = []
-    for figure in audit._course.figures if audit._course else ():
+    for figure in audit.course.figures if audit.course else ():
         mark = (
             audit._mark_of(figure) if has_marks else "◐ With the author's numbers" if figure.is_typed else ""
         )
@@ -131,12 +143,13 @@ def _figures(audit: TrailAudit, *, has_marks: bool) -> list[Content]:
 def _statements(audit: TrailAudit, signatures: Sequence[DatasetSignature]) -> Content:
     if not signatures:
         return None
+    authors = audit.chain.authors
     return [
         [
             element("p", prose(signature.sentence), key_line(signature.statement.key))
             for signature in signatures
         ],
-        element("p", "The author has sealed the trail.", key_line(audit._manifest.author or "")),
+        element("p", _SEALED if len(authors) == 1 else _SEALED_IN_TURN, [*map(key_line, authors)]),
         quiet(
             [
                 "Anyone can sign under any name. So take the signer's key from the signer, and not from this file."
@@ -146,7 +159,7 @@ def _statements(audit: TrailAudit, signatures: Sequence[DatasetSignature]) -> Co
 
 
 def _how_to_check(audit: TrailAudit) -> Content:
-    is_signed = bool(audit._manifest.statements)
+    is_signed = bool(audit.chain.statements)
     steps = [*_WHAT_A_READER_DOES, *([_ADD_THE_SIGNER] if is_signed else [])]
     command = "zkp check FILE --signer KEY|DOMAIN" if is_signed else "zkp check FILE"
     return [

@@ -91,24 +91,24 @@ class TrailSummary:
     Attributes:
         frames: their names, by dataset id.
         counts: the number of steps of each grade.
+        grade: that of the reader's `TrailGrade`.
         first_link: the first step that keeps the frames from being exact, or else the first that is not exact.
-        is_exact: their rows and all their columns follow from the sources. They may ignore an asserted column.
         typed_rows: on a signed trail, the name of the first table into which the author has typed rows.
+        colleagues: the names on the keys of those who have proven earlier stretches.
     """
 
     frames: Mapping[str, str]
     sources: tuple[TrailSource, ...]
     counts: Counter[str]
+    grade: str
     first_link: TrailLink | None = None
-    is_exact: bool = True
     typed_rows: str = ""
+    colleagues: tuple[str, ...] = ()
 
     @property
-    def grade(self) -> str:
-        """The worst grade that the frames depend on; "committed" for a source."""
-        if not self.is_exact:
-            return "asserted" if self.counts["asserted"] else "weak"
-        return "proven" if self.counts.total() else "committed"
+    def is_exact(self) -> bool:
+        """Whether their rows and all their columns follow from the sources."""
+        return self.grade in ("committed", "proven")
 
     @property
     def sentence(self) -> str:
@@ -117,10 +117,19 @@ class TrailSummary:
         sources = listed(first_few([*map(str, self.sources)], _MAX_NAMED))
         if not self.counts.total():
             return f"{frames} is the source {sources}."
+        earlier = (
+            f" {listed(map(fence, self.colleagues))} delivered the first of them." if self.colleagues else ""
+        )
         if self.is_exact:
-            return f"{frames} came from {sources} by {steps_text({'proven': self.counts.total()})}."
+            return f"{frames} came from {sources} by {steps_text({'proven': self.counts.total()})}.{earlier}"
         verb = "is said to come" if len(self.frames) == 1 else "are said to come"
-        return f"{frames} {verb} from {sources} by {steps_text(self.counts)}."
+        return f"{frames} {verb} from {sources} by {steps_text(self.counts)}.{earlier}"
+
+    @property
+    def remedies(self) -> list[str]:
+        """What the author must change so that a reader confirms the frames."""
+        link = [] if self.is_exact or self.first_link is None else [str(self.first_link)]
+        return [*link, *(note for source in self.sources for note in source.notes)]
 
     @property
     def warnings(self) -> list[str]:
@@ -128,7 +137,9 @@ class TrailSummary:
         lines = []
         if self.first_link and self.is_exact:
             name = fence(self.first_link.name)
-            lines.append(f"The step to {name} only asserts some columns, but nothing here depends on them.")
+            lines.append(
+                f"The step to {name} leaves some columns unproven, but nothing here depends on them."
+            )
         elif self.first_link:
             lines.append(str(self.first_link))
         if not self.is_exact and (others := self.counts["weak"] + self.counts["asserted"] - 1) > 0:

@@ -18,7 +18,7 @@ from zkp_nb.formats.register import RegisterEntry
 from zkp_nb.ledger import tree
 from zkp_nb.ledger.identity import derive_signer
 from zkp_nb.ledger.keys import required_signer
-from zkp_nb.parties.sites.swapping import current_folder
+from zkp_nb.util.swapping import current_folder
 
 REGISTER: Final = "register"
 LOG: Final = "log.json"

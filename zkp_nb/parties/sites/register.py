@@ -18,8 +18,8 @@ from zkp_nb.formats.register import Event, HandoverEvent, RegisterEntry, Registe
 from zkp_nb.ledger.filings import Filings, apply_events
 from zkp_nb.parties.sites.choice import Site
 from zkp_nb.parties.sites.log import GET_IT_AGAIN, REGISTER, SiteLog
-from zkp_nb.parties.sites.swapping import current_folder
 from zkp_nb.util.files import write_private
+from zkp_nb.util.swapping import current_folder
 from zkp_nb.verification.register.rules import AgreementState
 
 

@@ -17,9 +17,9 @@ from zkp_nb.parties.sites.choice import Site, remember_site
 from zkp_nb.parties.sites.files import site_files
 from zkp_nb.parties.sites.log import REGISTER
 from zkp_nb.parties.sites.register import SiteRegister, result_name
-from zkp_nb.parties.sites.swapping import change_files
 from zkp_nb.util.files import data_folder, write_atomically
 from zkp_nb.util.locks import file_lock
+from zkp_nb.util.swapping import change_files
 from zkp_nb.verification.auditing import Audit
 from zkp_nb.verification.register.rules import agreement_event, edition_event
 from zkp_nb.views.page.site_pages import forwarding_page

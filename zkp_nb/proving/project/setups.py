@@ -7,7 +7,7 @@ as is everything that is derived from it. Work on other tables stays under the u
 from __future__ import annotations
 
 import os
-from collections.abc import Callable, Collection, Hashable, Iterator
+from collections.abc import Callable, Collection, Hashable, Iterable, Iterator
 from contextlib import contextmanager
 from dataclasses import dataclass, field
 from pathlib import Path
@@ -23,6 +23,7 @@ from zkp_nb.ledger.keys import own_signer
 from zkp_nb.progress import Progress
 from zkp_nb.proving import CommittedTable, LocalProver, Prover, Task, ceremony
 from zkp_nb.proving.project.kept_datasets import noted_record
+from zkp_nb.proving.project.received import EarlierTrail, ReceivedFrame, read_received
 from zkp_nb.proving.project.signatures import read_signatures, signatures_revision, signers_setups_folder
 from zkp_nb.proving.setup_size import key_grids
 from zkp_nb.proving.vault import Vault
@@ -40,11 +41,17 @@ _LOST_NOTE: Final = "signature lost "
 
 
 class SignedDataset(NamedTuple):
-    """A dataset with the statements that the user's key may show, and the digest of its values."""
+    """A dataset at which the project's own stretch of a trail begins, and the digest of its values.
+
+    Attributes:
+        statements: those that the user's key may show; for a received frame, those on the sources of its trail.
+        received: set if a colleague has delivered it.
+    """
 
     record: DatasetRecord
     digest: bytes
     statements: tuple[SignerStatement, ...]
+    received: ReceivedFrame | None = None
 
     @property
     def signers(self) -> list[str]:
@@ -212,6 +219,11 @@ class Setups:
 
     def _read_adopted(self, revision: Hashable) -> _Adopted:
         adopted = _Adopted(revision)
+        for frame in read_received(self._folder):
+            record = noted_record(self._vault, frame.dataset)
+            digest = self._vault._digest_of(frame.dataset)
+            if record and digest:
+                adopted.datasets[record.id] = SignedDataset(record, digest, frame.statements, frame)
         signatures = read_signatures(self._folder)
         author = own_signer() if signatures else None
         for statement in (signature.statement for signature in signatures):
@@ -222,7 +234,8 @@ class Setups:
             if author is None or statement.author != str(author.key):
                 adopted.of_other_keys.add(digest)
                 continue
-            earlier = adopted.datasets[record.id].statements if record.id in adopted.datasets else ()
+            known = adopted.datasets.get(record.id)
+            earlier = known.statements if known and not known.received else ()
             adopted.datasets[record.id] = SignedDataset(record, digest, (*earlier, statement)[-MAX_SIGNERS:])
         return adopted
 
@@ -306,7 +319,19 @@ class Setups:
     def signers_of(self, dataset_id: str) -> list[str]:
         """The domain or the name of each signer of a dataset."""
         signed = self.signed_datasets().get(dataset_id)
-        return signed.signers if signed else []
+        return signed.signers if signed and not signed.received else []
+
+    def received(self, dataset_id: str) -> ReceivedFrame | None:
+        """How a colleague has delivered a dataset, if one has."""
+        signed = self.signed_datasets().get(dataset_id)
+        return signed.received if signed else None
+
+    def earlier_trails(self, dataset_ids: Iterable[str]) -> list[EarlierTrail]:
+        """The trails of those among some datasets that colleagues have delivered. May raise `VaultError`."""
+        signed = self.signed_datasets()
+        frames = (signed[table].received for table in dataset_ids if table in signed)
+        by_trail = {frame.trail: frame for frame in frames if frame}
+        return [frame.earlier_trail(self._folder) for frame in by_trail.values()]
 
     def why_unsigned(self, dataset_id: str) -> str:
         """Why a dataset lacks the signature that its values have, and the remedy; "" if they have none."""
@@ -318,6 +343,8 @@ class Setups:
             return "Its values were signed for another key than yours." if is_for_other_key else ""
         record = signed[-1].record
         lead = f"{fence(signed[-1].signers[-1])} signed the values of {fence(record.name)}"
+        if received := signed[-1].received:
+            lead = f"{fence(received.author_name)} delivered the values of {fence(record.name)}"
         if record.is_padded:
             return f"{lead} with a hidden row count, which single steps cannot use."
         if not self.setup_for(signed[-1].digest):

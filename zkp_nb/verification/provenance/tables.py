@@ -376,7 +376,7 @@ class Trace:
 
     def _assumptions_of(self, steps: Iterable[ProvenanceEdge]) -> tuple[str, ...]:
         """The assumptions of these steps. If a step has several receipts, the one with the fewest counts."""
-        least = (min((self._assumptions[name] for name in each.receipts), key=len) for each in steps)
+        least = (min((self._assumptions.get(name, ()) for name in each.receipts), key=len) for each in steps)
         return tuple(dict.fromkeys(each for assumptions in least for each in assumptions))
 
     @cached_property

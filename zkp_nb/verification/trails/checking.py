@@ -1,24 +1,21 @@
-"""Checks a trail: its seal, its steps, the signatures on its sources, and a file that is said to be its frame."""
+"""Checks a trail: its seals, its steps, and the signatures on its sources."""
 
 from __future__ import annotations
 
 import base64
-from collections.abc import Iterator, Sequence
+from collections.abc import Collection, Iterator
 from dataclasses import fields, replace
-from pathlib import Path
 from typing import Final
 
 from zkp_nb.circuits.naming import fence
 from zkp_nb.circuits.wording import listed
 from zkp_nb.errors import ReceiptError, ZkpError
 from zkp_nb.formats.signed_datasets import SignerList, is_key
-from zkp_nb.formats.trails import TrailManifest, receipt_digests
 from zkp_nb.srs import srs_id_of
 from zkp_nb.verification.agreed_setup import describe_setup
 from zkp_nb.verification.auditing.findings import Audit, Finding, Unconfirmed
 from zkp_nb.verification.auditing.rules import SIGNERS_NOT_CHECKED
 from zkp_nb.verification.auditing.signed_data import SignedData
-from zkp_nb.verification.openings import AnyOpening
 from zkp_nb.verification.provenance import Trace
 from zkp_nb.verification.signed_datasets import (
     FetchList,
@@ -27,8 +24,9 @@ from zkp_nb.verification.signed_datasets import (
     missing_lists,
     statement_fault,
 )
+from zkp_nb.verification.trails.chain import ASK_AGAIN, Chain
 from zkp_nb.verification.trails.course import Course, course_of
-from zkp_nb.verification.trails.files import compare_file
+from zkp_nb.verification.trails.grading import sources_of
 from zkp_nb.verification.trails.verdict import TrailAudit
 from zkp_nb.verification.trust import setup_trust
 from zkp_nb.verification.verdict import Verifier
@@ -39,7 +37,6 @@ HAS_NO_METHOD: Final = Finding(
     "This is the trail of a frame, whose steps its author chose. It follows no agreed method.",
 )
 
-_ASK_AGAIN: Final = "Ask for the file as zkp-nb wrote it."
 _EXACT_STEPS: Final = Unconfirmed("the steps", "Ask the author for a trail in which every step is exact.")
 _NO_TYPED_ROWS: Final = Unconfirmed("the rows", "Ask the author for a trail without typed rows.")
 _UNSIGNED: Final = Unconfirmed(
@@ -53,76 +50,75 @@ _UNKNOWN_SIGNER: Final = Unconfirmed(
 
 
 def check_trail(
-    audit: Audit, manifest: TrailManifest, fetch: FetchList | None = None, verifier: Verifier = "auto"
+    audit: Audit,
+    chain: Chain,
+    fetch: FetchList | None = None,
+    verifier: Verifier = "auto",
+    authors: Collection[str] = (),
 ) -> TrailAudit:
     """Returns the verdict on a trail, given the audit of its receipts.
 
     Args:
         fetch: asks the domains in the policy. Without it, they stay unconfirmed.
+        authors: the keys of which one must have sealed each stretch, if the reader gave any.
     """
-    # The audit judges every table in the receipts, and the trail only what its frame depends on.
+    # The audit judges every table in the receipts, and the trail only what its frames depend on.
     kept = (
         finding for finding in audit.findings if finding.rule != "lineage" and finding != SIGNERS_NOT_CHECKED
     )
     common = {field.name: getattr(audit, field.name) for field in fields(Audit)}
-    trail = replace(TrailAudit(**common, _manifest=manifest), findings=tuple(kept))
+    trail = replace(TrailAudit(**common, chain=chain, knows_authors=bool(authors)), findings=tuple(kept))
     if any(finding.rule == "receipt" for finding in trail.failures):
         return trail
+    trace = audit.trace
     try:
-        key = _check_seal(manifest, audit.trace)
-        sources = audit.trace.roots(manifest.frame, *(statement.dataset for statement in manifest.statements))
-        is_public = _check_statements(manifest, sources, key, audit.trace, verifier)
-        course = course_of(audit.trace, manifest.frame, sources)
+        chain.check_seals([receipt.file for receipt in trace.receipts if receipt.file])
+        key = _check_receipts(chain, trace)
+        is_public = _check_statements(chain, key, trace, verifier)
+        chain.check_signers_are_no_authors()
+        frames = chain.last.frames
+        course = course_of(trace, frames, sources_of(trace, frames, chain.signed_tables))
     except ZkpError as error:
-        return _with_findings(trail, Finding("file", False, str(error)))
-    trail = _with_findings(replace(trail, _course=course, _is_public=is_public), *_check_steps(course))
+        return trail.with_findings(Finding("file", False, str(error)))
+    trail = replace(trail, course=course, verification_key=key, _is_public=is_public)
+    trail = trail.with_findings(*chain.author_findings(authors), *_check_steps(course))
     # No domain learns of a check that has failed anyway.
     return trail if trail.status == "failed" else _with_signers(trail, course, fetch)
 
 
-def _with_findings(trail: TrailAudit, *findings: Finding) -> TrailAudit:
-    return replace(trail, findings=(*trail.findings, *findings))
-
-
-def _check_seal(manifest: TrailManifest, trace: Trace) -> bytes:
-    """Returns the verification key of the trail's setup. Raises `ReceiptError` unless the receipts are the author's."""
+def _check_receipts(chain: Chain, trace: Trace) -> bytes:
+    """Returns the verification key of the trail's setup. Raises `ReceiptError` unless the receipts fit the frames."""
+    frames = {frame for stretch in chain.stretches for frame in stretch.frames}
+    if not frames <= trace.records.keys():
+        raise ReceiptError("No receipt of the trail names its frame.", todo=ASK_AGAIN)
+    if trace.published.keys() - frames:  # They would seem to be covered by the verdict.
+        raise ReceiptError("The trail holds the values of another table than its frame.", todo=ASK_AGAIN)
+    srs_id = trace.records[chain.last.frames[0]].srs_id
     files = [receipt.file for receipt in trace.receipts if receipt.file]
-    if manifest.statements and not manifest.is_sealed():
-        raise ReceiptError(
-            "The author has not sealed this trail, so the maker of the setup could have forged it.",
-            todo=_ASK_AGAIN,
-        )
-    if receipt_digests(files) != manifest.receipts:
-        raise ReceiptError("A receipt was added to the trail, changed or left out.", todo=_ASK_AGAIN)
-    if manifest.frame not in trace.records:
-        raise ReceiptError("No receipt of the trail names its frame.", todo=_ASK_AGAIN)
-    if trace.published.keys() - {manifest.frame}:  # They would seem to be covered by the verdict.
-        raise ReceiptError("The trail holds the values of another table than its frame.", todo=_ASK_AGAIN)
-    srs_id = trace.records[manifest.frame].srs_id
     if any(setup != srs_id for file in files for setup in file.setups):
-        raise ReceiptError("The receipts of the trail are under different trusted setups.", todo=_ASK_AGAIN)
-    return _verification_key(trace, srs_id)
-
-
-def _verification_key(trace: Trace, srs_id: str) -> bytes:
-    for receipt in trace.receipts:
-        key = base64.b64decode(receipt.file.verification_key or "") if receipt.file else b""
+        raise ReceiptError("The receipts of the trail are under different trusted setups.", todo=ASK_AGAIN)
+    for file in files:
+        key = base64.b64decode(file.verification_key or "")
         if srs_id_of(key) == srs_id:
             return key
-    raise ReceiptError("No receipt of the trail has the verification key of its setup.", todo=_ASK_AGAIN)
+    raise ReceiptError("No receipt of the trail has the verification key of its setup.", todo=ASK_AGAIN)
 
 
-def _check_statements(
-    manifest: TrailManifest, sources: Sequence[str], key: bytes, trace: Trace, verifier: Verifier
-) -> bool:
+def _check_statements(chain: Chain, key: bytes, trace: Trace, verifier: Verifier) -> bool:
     """Returns whether the setup is public. Raises `ReceiptError` for an invalid statement, whoever its signer is."""
     trust = setup_trust(key, verifier)
     setup = describe_setup(trust.origin == "ptau", trust.contributions)
-    for statement in manifest.statements:
-        if statement.dataset not in sources:
-            raise ReceiptError("A signature in the trail is for a table that the frame does not come from.")
-        if fault := statement_fault(statement, statement.dataset, manifest.author or "", setup):
-            raise ReceiptError(f"A signature on the table {fence(trace.names[statement.dataset])} {fault}.")
+    for stretch in chain.stretches:
+        sources = sources_of(trace, stretch.frames, chain.signed_tables)
+        for statement in stretch.statements:
+            if statement.dataset not in sources:
+                raise ReceiptError(
+                    "A signature in the trail is for a table that the frame does not come from."
+                )
+            if fault := statement_fault(statement, statement.dataset, stretch.author or "", setup):
+                raise ReceiptError(
+                    f"A signature on the table {fence(trace.names[statement.dataset])} {fault}."
+                )
     return trust.origin == "ptau"
 
 
@@ -139,7 +135,7 @@ def _check_steps(course: Course) -> Iterator[Finding]:
 def _with_signers(trail: TrailAudit, course: Course, fetch: FetchList | None) -> TrailAudit:
     required = trail.policy.trust.dataset_signers
     names = {source.id: source.name for source in course.sources}
-    statements = [statement for statement in trail._manifest.statements if statement.dataset in names]
+    statements = [statement for statement in trail.chain.statements if statement.dataset in names]
     lists, unanswered = _ask_domains(
         [signer for signer in required if statements and not is_key(signer)], fetch
     )
@@ -188,31 +184,3 @@ def _with_maker(finding: Finding, signed: SignedData, next_step: Unconfirmed | N
         return Finding("setup", True, f"{fence(signed.setup_maker)} made the trusted setup.")
     # A signature settles the setup too.
     return replace(finding, unconfirmed=next_step or finding.unconfirmed)
-
-
-def with_file(trail: TrailAudit, file: Path, opening: AnyOpening, verifier: Verifier = "auto") -> TrailAudit:
-    """Adds the check that a data file holds the trail's frame."""
-    if trail.status == "failed" or trail._course is None:
-        return trail
-    frame = trail._course.frame
-    is_signers_setup = any(statement.contribution for statement in trail._manifest.statements)
-    comparison = compare_file(
-        file,
-        opening,
-        frame.record,
-        _verification_key(trail.trace, frame.record.srs_id),
-        sealed_by=(trail._manifest.author or "") if is_signers_setup else None,
-        verifier=verifier,
-    )
-    if comparison.outcome == "unchecked":
-        missing = Unconfirmed(
-            f"the file {file.name}", "Check it with `zkp check` of the full zkp-nb package."
-        )
-        detail = f"{fence(file.name)} was not checked. {comparison.cause}"
-        return _with_findings(trail, Finding("file", False, detail, unconfirmed=missing))
-    if comparison.outcome == "differs":
-        detail = f"{fence(file.name)} is not shown to be {fence(frame.name)}. {comparison.cause}"
-        return _with_findings(trail, Finding("file", False, detail))
-    findings = [Finding("file", True, f"{fence(file.name)} holds {fence(frame.name)}.")]
-    findings += [Finding("unchecked", True, note) for note in comparison.notes]
-    return _with_findings(replace(trail, _file=file.name), *findings)

@@ -1,23 +1,22 @@
-"""What valid receipts show about one frame: its sources, its steps, and the author's part in it."""
+"""What valid receipts show about some frames: their sources, their steps, and the author's part in them."""
 
 from __future__ import annotations
 
-from collections import Counter
 from collections.abc import Collection, Iterator, Mapping, Sequence
-from dataclasses import dataclass, field
+from dataclasses import dataclass
 from typing import NamedTuple
 
-from zkp_nb.circuits.freedom import UNLIMITED, Bound
+from zkp_nb.circuits.bound_arithmetic import hull
+from zkp_nb.circuits.freedom import Bound
 from zkp_nb.circuits.naming import fence
-from zkp_nb.circuits.wording import count_of, listed, rows_text, steps_text
+from zkp_nb.circuits.wording import listed, rows_text, steps_text
 from zkp_nb.verification.actions.labels import NOT_PROVEN, step_labels
 from zkp_nb.verification.auditing.flow.graph import FlowGraph
 from zkp_nb.verification.auditing.precision import strings_in_fact
-from zkp_nb.verification.auditing.tables import steps_of
 from zkp_nb.verification.edges import ProvenanceEdge
-from zkp_nb.verification.provenance import Answer, Table, Trace
-from zkp_nb.verification.provenance.accumulation import Accumulation
+from zkp_nb.verification.provenance import Table, Trace
 from zkp_nb.verification.published import PublishedTable
+from zkp_nb.verification.trails.grading import TrailGrade, grade_trail
 
 
 class Figure(NamedTuple):
@@ -35,37 +34,70 @@ class Figure(NamedTuple):
 
 
 @dataclass(frozen=True)
-class Course:
-    """The way from its sources to a frame.
+class FrameColumns:
+    """What is doubtful about the columns of one frame.
 
     Attributes:
-        tables: all of them, parents first. The frame is the last.
-        gap: a sentence on the first step that keeps the frame from being exact; "" if it is exact.
-        typed_rows: the name of the first table into which typed rows enter, or "".
-        picks_rows: a step names single rows by their positions.
-        typed_columns: those of the frame that may hold the author's numbers or text.
-        changed_columns: its other columns that do not have, in each row, the value of one own row of a source.
-        loose_bounds: of the columns whose errors have added up to more than an exact step allows.
+        typed: those that may hold the author's numbers or text.
+        changed: the others that do not have, in each row, the value of one own row of a source.
+        loose_bounds: of those whose errors have added up to more than an exact step allows.
     """
 
-    tables: tuple[Table, ...]
-    gap: str = ""
+    typed: tuple[str, ...]
+    changed: tuple[str, ...]
+    loose_bounds: Mapping[str, Bound]
+
+
+@dataclass(frozen=True)
+class Course:
+    """The way from their sources to some frames.
+
+    Attributes:
+        columns: by the id of each frame.
+        typed_rows: the name of the first table into which typed rows enter, or "".
+        picks_rows: a step names single rows by their positions.
+    """
+
+    grade: TrailGrade
+    columns: Mapping[str, FrameColumns]
     typed_rows: str = ""
     picks_rows: bool = False
-    typed_columns: tuple[str, ...] = ()
-    changed_columns: tuple[str, ...] = ()
-    loose_bounds: Mapping[str, Bound] = field(default_factory=dict)
     figures: tuple[Figure, ...] = ()
 
     @property
-    def frame(self) -> Table:
-        """The table that the trail is of."""
-        return self.tables[-1]
+    def frames(self) -> tuple[Table, ...]:
+        """The tables that the trail is of."""
+        return self.grade.frames
+
+    @property
+    def tables(self) -> tuple[Table, ...]:
+        """All of its tables, parents first."""
+        return self.grade.tables
+
+    @property
+    def gap(self) -> str:
+        """A sentence on what keeps a frame from being exact; "" if all are."""
+        return self.grade.gap
 
     @property
     def sources(self) -> list[Table]:
         """The tables at which it begins, including models and tables of private constants."""
         return [table for table in self.tables if not table.steps]
+
+    @property
+    def derived(self) -> list[Table]:
+        """The result of each step."""
+        return [table for table in self.tables if table.steps]
+
+    @property
+    def typed_columns(self) -> list[str]:
+        """The columns that are typed in any frame."""
+        return [*dict.fromkeys(name for columns in self.columns.values() for name in columns.typed)]
+
+    @property
+    def changed_columns(self) -> list[str]:
+        """The columns that are changed in any frame."""
+        return [*dict.fromkeys(name for columns in self.columns.values() for name in columns.changed)]
 
     @property
     def replaced_columns(self) -> list[str]:
@@ -74,39 +106,50 @@ class Course:
         return [name for name in self.changed_columns if name in names]
 
     @property
-    def derived(self) -> list[Table]:
-        """The result of each step."""
-        return [table for table in self.tables if table.steps]
+    def loose_bounds(self) -> dict[str, Bound]:
+        """For each column with a loose bound, the widest that it has in any frame."""
+        widest: dict[str, Bound] = {}
+        for columns in self.columns.values():
+            for name, bound in columns.loose_bounds.items():
+                widest[name] = hull(widest.get(name, bound), bound)
+        return widest
 
     @property
     def origin(self) -> str:
-        """A sentence on the frame, its sources and the number of steps."""
-        frame = _with_size(self.frame)
+        """A sentence on the frames, their sources and the number of steps."""
+        is_one = len(self.frames) == 1
+        subject = _with_size(self.frames[0]) if is_one else f"The {len(self.frames)} frames"
         if not self.derived:
-            return f"{frame} is a source, and no step has changed it."
-        grades = Counter[str](table.grade if self.gap else "proven" for table in self.derived)
-        is_graded = not self.gap or grades.keys() != {"proven"}  # A step that adds rows is proven, and a gap.
-        steps = steps_text(grades) if is_graded else count_of(len(self.derived), "step")
-        verb = "is said to come" if self.gap else "came"
-        return f"{frame} {verb} from {listed(map(_with_size, self.sources))} by {steps}."
+            state = "is a source, and no step has changed it"
+            return f"{subject} {state if is_one else 'are sources, and no step has changed them'}."
+        steps = steps_text(self.grade.counts if self.gap else {"proven": len(self.derived)})
+        verb = "came"
+        if self.gap:
+            verb = "is said to come" if is_one else "are said to come"
+        return f"{subject} {verb} from {listed(map(_with_size, self.sources))} by {steps}."
 
 
-def course_of(trace: Trace, frame: str, sources: Sequence[str]) -> Course:
-    """Returns the course of a frame, given ids. Raises `ZkpError` if no valid receipt names it."""
-    answer = trace.came_from(frame, *sources)
-    steps = steps_of(answer)
-    typed_rows, typed_by_table = authors_share(trace, steps)
-    typed = typed_by_table.get(frame, ())
-    on_trail = {table.id for table in answer.tables}
+def course_of(trace: Trace, frames: Sequence[str], sources: Sequence[str]) -> Course:
+    """Returns the course of some frames, given ids. Raises `ZkpError` if no valid receipt names one."""
+    grade = grade_trail(trace, frames, sources)
+    typed_rows, typed_by_table = authors_share(trace, grade.steps)
+    graph = FlowGraph(trace)
+    columns = {}
+    for frame in frames:
+        typed = typed_by_table.get(frame, ())
+        changed = tuple(name for name in _changed_columns(graph, frame, sources) if name not in typed)
+        loose = {name: bound for name, bound in grade.bounds[frame].items() if not bound.is_tight}
+        columns[frame] = FrameColumns(typed, changed, loose)
+    on_trail = {table.id for table in grade.tables}
+    figures = (
+        figure for frame in frames for figure in _figures(trace, trace.table(frame), typed_by_table, on_trail)
+    )
     return Course(
-        answer.tables,
-        gap=_rounding_gap(trace, answer, steps) if answer.exact else _first_gap(answer),
+        grade,
+        columns,
         typed_rows=typed_rows,
-        picks_rows=any(map(_picks_rows, steps)),
-        typed_columns=typed,
-        changed_columns=tuple(name for name in _changed_columns(trace, frame, sources) if name not in typed),
-        loose_bounds={name: bound for name, bound in answer.bounds.items() if not bound.is_tight},
-        figures=tuple(_figures(trace, trace.table(frame), typed_by_table, on_trail)),
+        picks_rows=any(map(_picks_rows, grade.steps)),
+        figures=tuple(figures),
     )
 
 
@@ -148,8 +191,7 @@ def _picks_rows(step: ProvenanceEdge) -> bool:
     return bool(position_notes(dict(step.statement)["plan"]))
 
 
-def _changed_columns(trace: Trace, frame: str, sources: Sequence[str]) -> list[str]:
-    graph = FlowGraph(trace)
+def _changed_columns(graph: FlowGraph, frame: str, sources: Sequence[str]) -> list[str]:
     changed = graph.columns(frame)
     for source in sources:
         kept = [name for name in changed if graph.preserves_columns(frame, source, [name], all_rows=False)]
@@ -157,36 +199,6 @@ def _changed_columns(trace: Trace, frame: str, sources: Sequence[str]) -> list[s
         if graph.preserves_columns(frame, source, kept, all_rows=False):
             changed = [name for name in changed if name not in kept]
     return changed
-
-
-def _first_gap(answer: Answer) -> str:
-    for table in answer.tables:
-        step_to = f"The step to {fence(table.name)}"
-        for step in table.steps:
-            if not step.proven:
-                return f"{step_to} is not proven. {step.doubt}".strip()
-            if step.grows:
-                return f"{step_to} adds rows of unknown origin."
-            if step.open_rows:
-                return f"{step_to} is weak. {step.weakness}"
-    frame = answer.tables[-1]
-    unproven = [
-        fence(column.name) for column in frame.record.data_columns if column.name not in answer.unbroken
-    ]
-    return f"No proof covers where {listed(unproven)} came from." if unproven else answer.sentence
-
-
-def _rounding_gap(trace: Trace, answer: Answer, steps: Sequence[ProvenanceEdge]) -> str:
-    """A test of a value that the prover may round leaves its outcome to the author, although each step is exact."""
-    facts = [fact for table in answer.tables for fact in table.facts]
-    accumulation = Accumulation(steps, facts, trace.records)
-    for table in answer.tables:
-        bounds = accumulation.bounds_of(table.id)
-        # This is how open rows show. A later step could hide it, by counting them.
-        if bounds and all(bounds.get(column.name) == UNLIMITED for column in table.record.data_columns):
-            return f"Rounding errors may let the author choose the rows of {fence(table.name)}."
-    chosen = [fence(name) for name, bound in answer.bounds.items() if bound == UNLIMITED]
-    return f"Rounding errors may let the author choose the values of {listed(chosen)}." if chosen else ""
 
 
 def _figures(

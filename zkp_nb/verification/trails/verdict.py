@@ -8,17 +8,18 @@ from __future__ import annotations
 
 from collections.abc import Iterable, Iterator, Mapping, Sequence
 from dataclasses import dataclass, replace
-from typing import Any, Final
+from typing import Any, Final, NamedTuple
 
 from zkp_nb.circuits.freedom import Bound
 from zkp_nb.circuits.naming import fence
 from zkp_nb.circuits.wording import first_few, listed, rows_text
-from zkp_nb.formats.trails import TrailManifest
+from zkp_nb.formats.trails import DATA_SUFFIX, DeliveredFile
 from zkp_nb.util.text import printable
 from zkp_nb.verification.auditing.findings import Audit, Finding, Unconfirmed, _bullet_lines
 from zkp_nb.verification.auditing.signed_data import DatasetSignature
 from zkp_nb.verification.auditing.verdicts import SHAPES, Medium, Note, Tone, Verdict, Words
 from zkp_nb.verification.provenance import Table
+from zkp_nb.verification.trails.chain import Chain
 from zkp_nb.verification.trails.course import Course, Figure, step_title
 
 SCOPE: Final = "A signer vouches for a table. The author chose the steps, so read them."
@@ -27,20 +28,35 @@ _MAX_NAMES: Final = 8
 _COULD_FORGE: Final = "The proofs are valid, but the author could have forged them."
 
 
+class CheckedFile(NamedTuple):
+    """A data file that was shown to hold a frame. `loads_in_order` is that of its `FileComparison`."""
+
+    name: str
+    dataset: str
+    loads_in_order: bool
+
+
 @dataclass(frozen=True, eq=False, repr=False, kw_only=True)
 class TrailAudit(Audit):
-    """The audit of a frame's trail. It asks for no method.
+    """The audit of a trail or a delivery. It asks for no method.
 
     Attributes:
-        _course: None if the trail was refused before its steps were read.
-        _file: the name of a file that was shown to be the frame, or "".
+        knows_authors: the reader has given the keys that may seal its stretches.
+        course: None if the trail was refused before its steps were read.
+        verification_key: of its trusted setup; empty without a `course`.
         _is_public: its trusted setup is the public one.
     """
 
-    _manifest: TrailManifest
-    _course: Course | None = None
-    _file: str = ""
+    chain: Chain
+    knows_authors: bool = False
+    course: Course | None = None
+    verification_key: bytes = b""
+    files: tuple[CheckedFile, ...] = ()
     _is_public: bool = False
+
+    def with_findings(self, *findings: Finding) -> TrailAudit:
+        """Returns the audit with further findings."""
+        return replace(self, findings=(*self.findings, *findings))
 
     @property
     def unconfirmed(self) -> tuple[Unconfirmed, ...]:
@@ -60,10 +76,10 @@ class TrailAudit(Audit):
         return "draft" if self.is_draft else self.status
 
     def _words(self, medium: Medium = "terminal", *, who_has: str = "") -> Words:
-        if self.status == "failed" or self._course is None:
+        if self.status == "failed" or self.course is None:
             cause = next(finding for finding in self.failures if finding.status == "failed")
             return Words("failed", SHAPES["failed"], f"The check FAILED. {cause.detail}")
-        course = self._course
+        course = self.course
         tone: Tone
         if self.status == "confirmed":
             tone = "vouched" if _reservations(course) else "confirmed"
@@ -74,10 +90,45 @@ class TrailAudit(Audit):
             status = "Draft." if self.is_draft else "Not confirmed."
             basis = [finding.detail for finding in self.failures if finding.rule != "setup"]
             basis += [_COULD_FORGE] if any(finding.rule == "setup" for finding in self.failures) else []
-        is_frame = f"{fence(self._file)} is that frame." if self._file else ""
-        sentences = [status, course.origin, *basis, _replacements(course), *_reservations(course), is_frame]
-        line = " ".join(filter(None, sentences))
+        sentences = [status, course.origin, *basis, _replacements(course), *_reservations(course)]
+        line = " ".join(filter(None, [*sentences, self._files_sentence(course)]))
         return Words(tone, SHAPES[tone], line, tuple(self._notes(course, medium)))
+
+    @property
+    def first_line(self) -> str:
+        """The verdict without its notes."""
+        return self._words().line
+
+    def _files_sentence(self, course: Course) -> str:
+        """Says which files hold the frames, and which frames of a delivery were compared with no file."""
+        compared = {file.dataset for file in self.files}
+        others = [frame.name for frame in course.frames if frame.id not in compared]
+        if not self.files:
+            return "No data file was checked." if self.chain.last.files else ""
+        if others:
+            names = self.trace.names
+            held = (f"{fence(file.name)} is {fence(names[file.dataset])}." for file in self.files)
+            return f"{' '.join(held)} No file was checked for {listed(first_few([*map(fence, others)], _MAX_NAMES))}."
+        if len(self.files) == 1:
+            return f"{fence(self.files[0].name)} is that frame."
+        return (
+            f"The {len(self.files)} files hold {'that frame' if len(course.frames) == 1 else 'those frames'}."
+        )
+
+    def _author_notes(self) -> Iterator[Note]:
+        """Yields the whole key of each stretch, since anyone can make a key with any name."""
+        stretches = self.chain.stretches
+        if len(stretches) == 1:
+            yield Note(f"The author's key is {stretches[0].author}")
+            return
+        for number, stretch in enumerate(stretches, 1):
+            frames = first_few([fence(self.trace.names[frame]) for frame in stretch.frames], _MAX_NAMES)
+            yield Note(f"Stretch {number}, up to {listed(frames)}, is sealed by {stretch.author}")
+        if not self.knows_authors:
+            maker = "The maker of the setup" if self.chain.is_under_signers_setup else "Anyone with the files"
+            yield Note(
+                f"{maker} could have added a stretch. Give each author's key with --author to rule that out."
+            )
 
     def _notes(self, course: Course, medium: Medium) -> Iterator[Note]:
         signed = self._signed
@@ -88,7 +139,8 @@ class TrailAudit(Audit):
         yield from (Note(signature.sentence) for signature in signed.signatures if signature.is_known)
         if any(signature.counts for signature in signed.signatures):
             yield Note(SCOPE)
-            yield Note(f"The author's key is {self._manifest.author}")
+        if len(self.chain.stretches) > 1 or any(signature.counts for signature in signed.signatures):
+            yield from self._author_notes()
         if signed.setup_maker:
             maker = fence(signed.setup_maker)
             yield Note(
@@ -103,11 +155,11 @@ class TrailAudit(Audit):
                 yield Note(finding.detail, "an exception" if finding.waived else "not all checked")
 
     @property
-    def _claim(self) -> str:
+    def claim(self) -> str:
         """What its author says, whomever the reader knows."""
-        if self.status == "failed" or self._course is None:
+        if self.status == "failed" or self.course is None:
             return self._words().line
-        course, signatures = self._course, self._signed.signatures
+        course, signatures = self.course, self._signed.signatures
         signed_ids = {signature.statement.dataset for signature in signatures}
         unsigned = [fence(source.name) for source in course.sources if source.id not in signed_ids]
         sentences = [
@@ -124,24 +176,24 @@ class TrailAudit(Audit):
         """The sources without a signature that counts."""
         counting = {signature.statement.dataset for signature in self._signed.signatures if signature.counts}
         return [
-            source for source in (self._course.sources if self._course else ()) if source.id not in counting
+            source for source in (self.course.sources if self.course else ()) if source.id not in counting
         ]
 
     def _mark_of(self, figure: Figure) -> str:
         """The mark of a figure. Only on a source does its sentence say all that was done."""
-        if self.status != "confirmed" or self._course is None or not figure.is_on_trail:
+        if self.status != "confirmed" or self.course is None or not figure.is_on_trail:
             return "? Not confirmed"
         if figure.is_typed:
             return "◐ With the author's numbers"
-        return "○ Proven after the steps" if self._course.derived else "✓ Confirmed"
+        return "○ Proven after the steps" if self.course.derived else "✓ Confirmed"
 
-    def _requiring(self, requirements: Sequence[str]) -> TrailAudit:
+    def requiring(self, requirements: Sequence[str]) -> TrailAudit:
         """The audit with a failed check for each requirement of `zkp check` that it does not meet."""
-        if self.status == "failed" or self._course is None:
+        if self.status == "failed" or self.course is None:
             return self
-        unproven = self._course.gap
+        unproven = self.course.gap
         unsigned = "A source has no signer whom you gave." if self._unsigned_sources() else ""
-        authors_part = _typed_sentence(self._course) or _error_sentence(self._course.loose_bounds)
+        authors_part = _typed_sentence(self.course) or _error_sentence(self.course.loose_bounds)
         shortfalls = {
             "public-setup": "" if self._is_public else "The trusted setup is not the public one.",
             "custodian": unsigned,
@@ -164,22 +216,25 @@ class TrailAudit(Audit):
         if self.status == "unconfirmed":
             yield from (printable(f"Next: {missing}") for missing in self.unconfirmed)
 
-    def _course_lines(self) -> Iterator[str]:
+    def course_lines(self) -> Iterator[str]:
         """Yields the sources, the steps and the figures. Only a step's actions show whether it was fair."""
-        if self._course is None or self.status == "failed":
+        if self.course is None or self.status == "failed":
             return
-        for table in self._course.tables:
+        for table in self.course.tables:
             title = step_title(table) if table.steps else "Source"
             yield printable(f"• {title}: {fence(table.name)}, {rows_text(table.record)}")
             actions = [action for step in table.steps for action in step.actions]
             yield from _bullet_lines(actions, "action")
-        for figure in self._course.figures:
+        for file in self.chain.last.files:
+            name = fence(file.name + DATA_SUFFIX)
+            yield printable(f"• Delivered as {name}: {fence(self.trace.names[file.dataset])}")
+        for figure in self.course.figures:
             yield printable(f"{self._mark_of(figure)}: {figure.sentence}")
             yield from (f"    {line}" for line in (figure.values.lines() if figure.values else ()))
 
     def lines(self) -> Iterator[str]:
         """Yields the steps with their actions, the figures, and each finding."""
-        yield from self._course_lines()
+        yield from self.course_lines()
         yield from map(str, self.findings)
 
     def to_json(self) -> dict[str, Any]:
@@ -187,12 +242,17 @@ class TrailAudit(Audit):
 
         Its `results` are empty, since the receipts may state facts that the verdict does not cover.
         """
-        trail: dict[str, object] = {"frame": self._manifest.frame}
-        if self._course and self.status != "failed":
-            course = self._course
+        manifest = self.chain.last
+        trail: dict[str, object] = {"frame": manifest.frame}
+        if self.course and self.status != "failed":
+            course = self.course
             trail |= {
-                "name": course.frame.name,
-                "author": self._manifest.author,
+                "name": course.frames[0].name if manifest.frame else None,
+                "author": manifest.author,
+                "stretches": [
+                    {"author": stretch.author, "frames": list(stretch.frames)}
+                    for stretch in self.chain.stretches
+                ],
                 "sources": [source.id for source in course.sources],
                 "unsigned": [source.id for source in self._unsigned_sources()],
                 "steps": len(course.derived),
@@ -206,11 +266,24 @@ class TrailAudit(Audit):
                     {"sentence": figure.sentence, "mark": self._mark_of(figure)[2:]}
                     for figure in course.figures
                 ],
-                "file": self._file or None,
+                "file": self.files[0].name if len(self.files) == 1 else None,
+                "files": [self._file_json(file, course) for file in manifest.files],
             }
         return (
             super().to_json() | ({"draft": True} if self.is_draft else {}) | {"results": [], "trail": trail}
         )
+
+    def _file_json(self, file: DeliveredFile, course: Course) -> dict[str, object]:
+        columns = course.columns[file.dataset]
+        return {
+            "name": file.name + DATA_SUFFIX,
+            "frame": file.dataset,
+            "rows": self.trace.records[file.dataset].n_rows,
+            "checked": any(checked.dataset == file.dataset for checked in self.files),
+            "typed_columns": list(columns.typed),
+            "changed_columns": list(columns.changed),
+            "approximate_columns": list(columns.loose_bounds),
+        }
 
 
 def _who_signed(signatures: Sequence[DatasetSignature]) -> str:

@@ -14,7 +14,7 @@ from zkp_nb.circuits.naming import fence
 from zkp_nb.circuits.wording import first_few, listed
 from zkp_nb.errors import LedgerError, MethodError, ZkpError
 from zkp_nb.formats.bundles import bundle_kind, open_bundle
-from zkp_nb.formats.embedded import embedded_trail, is_html
+from zkp_nb.formats.embedded import embedded_stretches, is_html
 from zkp_nb.formats.methods.document import Method
 from zkp_nb.formats.receipt import SUFFIX
 from zkp_nb.formats.signed_datasets import is_key
@@ -177,7 +177,7 @@ def _read_confirmations(own: Confirmations) -> tuple[str | None, AuditPolicy]:
 
 def _file_of_trail(received: Sequence[Path]) -> tuple[Path | None, Path | None]:
     """The data file and its opening, if these two came with a trail."""
-    trails = [file for file in received if is_html(file) and embedded_trail(file) is not None]
+    trails = [file for file in received if is_html(file) and embedded_stretches(file, 1)]
     openings = [file for file in received if file.suffix == OPENING]
     tables = [file for file in received if file not in (*trails, *openings) and not file.name.startswith(".")]
     if len(trails) != 1 or not (openings or tables) or any(file.suffix == SUFFIX for file in tables):

@@ -1,0 +1,162 @@
+"""`zkp.deliver`: writes some frames, their openings and one trail as a folder (docs/specification/trails.md)."""
+
+from __future__ import annotations
+
+from collections.abc import Mapping
+from os import PathLike
+from pathlib import Path
+
+from zkp_nb.circuits.naming import fence
+from zkp_nb.circuits.wording import first_few, listed
+from zkp_nb.errors import ReceiptError, TableError
+from zkp_nb.formats.records import DatasetRecord
+from zkp_nb.formats.trails import DATA_SUFFIX, MAX_FILES, SETUP_FILE, TRAIL_FILE, is_frame_name
+from zkp_nb.notebook import session
+from zkp_nb.notebook.trails import SavedTrail, collect_trail, record_of
+from zkp_nb.proving.project.signatures import signers_setups_folder
+from zkp_nb.receipt import Dataset
+from zkp_nb.table.delivered import parquet_of
+from zkp_nb.util.git import keep_from_git
+from zkp_nb.util.scratch import confidential_folder
+from zkp_nb.util.shared_work import sharing_work
+from zkp_nb.util.swapping import change_files, current_folder
+from zkp_nb.verification.openings import SUFFIX as OPENING_SUFFIX
+from zkp_nb.verification.trails.chain import read_chain
+from zkp_nb.verification.trails.delivery import files_of, is_document, other_files, with_folder
+from zkp_nb.verification.trails.verdict import TrailAudit
+from zkp_nb.views.trail import trail_report
+
+
+@sharing_work()
+def deliver(
+    folder: str | PathLike[str], /, *, with_setup: bool = True, quiet: bool = False, **frames: object
+) -> SavedTrail:
+    """Writes some frames as a folder that a reader checks with `zkp check FOLDER`, and shows that reader's verdict.
+
+    The folder has `NAME.parquet` and `NAME.opening` for each frame, and `trail.html` with every step from their
+    sources. It is written whole or not at all. A colleague who reads one of its files with tracking on continues
+    the trail. The trail discloses what `df.zkp.save_trail` does.
+
+    Args:
+        folder: a new or empty folder, or an earlier delivery, which is replaced.
+        with_setup: add the public part of a signer's trusted setup. A colleague needs it, and a reader does not.
+        quiet: hide the progress bar.
+        frames: up to 100 frames or Series of pandas or polars, or arrays that tracking has seen, by name.
+
+    Raises:
+        ZkpError: a frame cannot be committed or written, or the folder holds other files. Nothing is changed then.
+
+    Examples:
+        >>> loans = pd.DataFrame({"age": [17, 40, 65]})
+        >>> adults = loans[loans.age >= 18]
+        >>> receipt = adults.zkp.prove(zkp.filter("age >= 18"), parents=loans)
+        >>> delivery = zkp.deliver("out", adults=adults)
+        >>> sorted(file.name for file in delivery.path.iterdir())
+        ['adults.opening', 'adults.parquet', 'trail.html']
+    """
+    _check_frames(frames)
+    target = _folder_path(folder)
+    replaced = _replaced_files(target)
+    files = {name + DATA_SUFFIX: _parquet(name, frame) for name, frame in frames.items()}
+    records = {name: record_of(frame, quiet=quiet) for name, frame in frames.items()}
+    trail = collect_trail(records)
+    files |= _openings(records, quiet=quiet)
+    files[TRAIL_FILE] = trail_report(trail)
+    trail = _checked(trail, files)
+    if with_setup:
+        files |= _setup(next(iter(records.values())).srs_id)
+    keep_from_git(target)
+    try:
+        change_files(target, dict.fromkeys(replaced) | files, session.project().folder)
+    except OSError as error:
+        raise ReceiptError(
+            f"The delivery cannot be written to {target}.",
+            why=f"{error.strerror}.",
+            todo="Choose another place.",
+        ) from None
+    return SavedTrail.of(target, trail)
+
+
+def _check_frames(frames: Mapping[str, object]) -> None:
+    if not 0 < len(frames) <= MAX_FILES:
+        raise TableError(
+            f"A delivery has 1 to {MAX_FILES} frames.",
+            todo='Give each with its name, as in zkp.deliver("out", train=train, test=test).',
+        )
+    taken = set()
+    for name, frame in frames.items():
+        if not is_frame_name(name) or name.casefold() in taken:
+            raise TableError(
+                f"{fence(name)} cannot be the name of a delivered file on every system.",
+                todo="Use up to 100 letters, digits and underscores, and names that differ in more than their case.",
+            )
+        if isinstance(frame, str | PathLike | Dataset):
+            raise TableError(
+                f"{fence(name)} is no frame.", todo="Give the frame itself, and not its file or dataset."
+            )
+        taken.add(name.casefold())
+
+
+def _folder_path(folder: object) -> Path:
+    if not isinstance(folder, str | PathLike):
+        raise ReceiptError("The first argument is the folder.", todo='Write zkp.deliver("out", train=train).')
+    target = Path(folder)
+    if Path.cwd().is_relative_to(target.resolve()):
+        raise ReceiptError("A delivery needs a folder of its own.", todo='Name a new one, such as "out".')
+    return target
+
+
+def _replaced_files(folder: Path) -> list[str]:
+    """Returns the files of an earlier delivery. Raises `ReceiptError` if the folder holds any other data."""
+    folder = current_folder(folder)
+    if not folder.exists():
+        return []
+    if not folder.is_dir():
+        raise ReceiptError(f"{folder} is a file.", todo="Name a folder that is new or empty.")
+    chain = read_chain(folder)
+    own = files_of(chain.last) if chain else []
+    if others := [fence(path.name) for path in other_files(folder, own) if not is_document(path)]:
+        raise ReceiptError(
+            f"{folder} holds {listed(first_few(others, 4))}, so nothing was written.",
+            why="A delivery replaces only an earlier one, and its reader takes every file for a part of it.",
+            todo="Name another folder, or move those files away.",
+        )
+    return own
+
+
+def _parquet(name: str, frame: object) -> bytes:
+    try:
+        return parquet_of(frame)
+    except TableError as error:
+        raise TableError(
+            f"{fence(name)} cannot be delivered. {error.what}", why=error.why, todo=error.todo
+        ) from None
+
+
+def _openings(records: Mapping[str, DatasetRecord], *, quiet: bool) -> dict[str, bytes]:
+    with session.watched(quiet) as progress:
+        project = session.project()
+        datasets = {name: project.workspace.recorder.dataset(record) for name, record in records.items()}
+        return {
+            name + OPENING_SUFFIX: project.opening(dataset, progress).to_bytes()
+            for name, dataset in datasets.items()
+        }
+
+
+def _checked(trail: TrailAudit, files: Mapping[str, bytes]) -> TrailAudit:
+    """Runs the reader's check on the files, so that no folder is written which it would refuse."""
+    with confidential_folder() as scratch:
+        for name, content in files.items():
+            (scratch / name).write_bytes(content)
+        checked = with_folder(trail, scratch)
+    if checked.status == "failed":
+        raise ReceiptError(
+            "A reader would refuse this delivery, so nothing was written.", why=checked.first_line
+        )
+    return checked
+
+
+def _setup(srs_id: str) -> dict[str, bytes]:
+    """The file of a setup that a signer made. Anyone can install the public one."""
+    file = signers_setups_folder(session.project().folder) / f"{srs_id}.bases"
+    return {SETUP_FILE: file.read_bytes()} if file.exists() else {}

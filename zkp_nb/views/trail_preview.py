@@ -1,0 +1,80 @@
+"""What an author sees of a trail before sending it: the reader's verdict, any remedies, and what it discloses."""
+
+from __future__ import annotations
+
+from collections.abc import Iterator, Sequence
+from dataclasses import dataclass
+from functools import cached_property
+from typing import Final
+
+from zkp_nb.util.text import printable
+from zkp_nb.verification.disclosure.plain_list import disclosure_of
+from zkp_nb.verification.disclosure.report import Disclosure
+from zkp_nb.verification.trails.verdict import TrailAudit
+from zkp_nb.views.cards import quiet, warnings
+from zkp_nb.views.markup import Element, element, folded, prose, table
+
+_SHOWN_AT_ONCE: Final = ("constants", "result", "published", "code")
+"""The rows of a disclosure that can hold values. The others name tables, columns and kinds of steps."""
+
+_DISCLOSED: Final = "The trail shows its reader the names, columns and row counts of all its tables"
+
+
+@dataclass(frozen=True)
+class TrailPreview:
+    """The lines for the author of a trail.
+
+    Attributes:
+        lead, next_step: sentences that stand before and after the rest; they may be empty.
+    """
+
+    trail: TrailAudit
+    remedies: Sequence[str]
+    lead: str = ""
+    next_step: str = ""
+
+    @cached_property
+    def _disclosure(self) -> Disclosure:
+        return disclosure_of(self.trail.trace)
+
+    @property
+    def _verdict(self) -> str:
+        reader = "A reader who trusts the signer" if self.trail.policy.trust.dataset_signers else "A reader"
+        return f"{self.lead} {reader} is told: {self.trail.first_line}".lstrip()
+
+    @property
+    def _values(self) -> list[tuple[str, str]]:
+        return [row for row in self._disclosure.rows() if row[0] in _SHOWN_AT_ONCE]
+
+    @property
+    def _disclosed(self) -> str:
+        return f"{_DISCLOSED}, and this:" if self._values else f"{_DISCLOSED}."
+
+    @property
+    def _privacy(self) -> list[str]:
+        return [f"Privacy: {warning}" for warning in self._disclosure.warnings]
+
+    def lines(self) -> Iterator[str]:
+        """Yields it as plain text."""
+        values = [f"  {label}: {text}" for label, text in self._values]
+        lines = [self._verdict, *self.remedies, self._disclosed, *values, *self._privacy, self.next_step]
+        return map(printable, filter(None, lines))
+
+    def view(self) -> Element:
+        """Returns it for a card."""
+        others = [row for row in self._disclosure.rows() if row[0] not in _SHOWN_AT_ONCE]
+        return element(
+            "div",
+            element("p", prose(self._verdict)),
+            warnings(self.remedies),
+            element("p", self._disclosed),
+            _rows_table(self._values) if self._values else None,
+            warnings(self._privacy),
+            folded("Tables and steps", _rows_table(others)),
+            quiet([self.next_step]) if self.next_step else None,
+        )
+
+
+def _rows_table(rows: Sequence[tuple[str, str]]) -> Element:
+    cells = [(label, element("span", text if label == "code" else prose(text))) for label, text in rows]
+    return table("", (), cells)
