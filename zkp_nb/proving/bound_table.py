@@ -39,7 +39,7 @@ class BoundTable:
         commit: commits a witness table under a name, and returns its bound table; a claim that is too large
             for one proof needs it.
         frame: the user's frame, if available: it holds the strings of which the table has only hashes.
-        _newest_format: the newest format version that the ledger and the prover of its project read, or 0.
+        newest_format: the newest format version that the ledger and the prover of its project read, or 0.
     """
 
     dataset_id: str
@@ -49,7 +49,7 @@ class BoundTable:
     resolve: Callable[[object], BoundTable] | None = field(default=None, repr=False)
     commit: Callable[[Table, str], BoundTable] | None = field(default=None, repr=False)
     frame: object = field(default=None, repr=False)
-    _newest_format: int = field(default=0, repr=False)
+    newest_format: int = field(default=0, repr=False)
 
     @property
     def name(self) -> str:

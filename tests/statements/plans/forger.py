@@ -33,12 +33,13 @@ class Forger(Circuit):
             allocates it, and by how many that function has allocated before: "subset 1".
     """
 
-    def __init__(self, plan, inputs, output, lies=(), choices=(), version=1, width=64):
+    def __init__(self, plan, inputs, output, lies=(), choices=(), version=1, width=64, sums_shuffles=False):
         self.inputs = {name: committed(each, name) for name, each in inputs.items()}
         self.output = committed(output, "result")
         named = [*self.inputs.values(), self.output]
         super().__init__(width, choices, {each.dataset_id: each.table for each in named}, version)
         self.proving = False  # The prover's own checks would stop at the first lie.
+        self.sums_shuffles = sums_shuffles
         self._lies, self._allocated = dict(lies), Counter()
         self.columns_by_name = {}
         builder = Builder(records_of(*named))

@@ -78,7 +78,7 @@ def filled(x):
 
 
 def source(columns, newest_format=SHORTCUTS_FORMAT, **declared):
-    return replace(committed(pd.DataFrame(columns), "t", **declared), _newest_format=newest_format)
+    return replace(committed(pd.DataFrame(columns), "t", **declared), newest_format=newest_format)
 
 
 def result(values):

@@ -31,7 +31,7 @@ def test_the_places_are_those_of_numpy(seed):
         generator = np.random.RandomState(seed)
         for draw in range(3):
             assert (
-                Shuffle(rows, seed, draw).inverse_permutation()
+                list(Shuffle(rows, seed, draw).inverse_permutation())
                 == np.argsort(generator.permutation(rows)).tolist()
             )
 
@@ -58,7 +58,7 @@ def test_the_work_of_the_verifier_is_limited(shuffles):
 @pytest.mark.parametrize(
     "args",
     [(P,), (P, number(5)), (P, number(5), X), (P, number(5), number(-1)), (P, number(5), number("0.5")),
-     (P, number(10**9), number(0)), (call("/", P, number(2)), number(5), number(0))],
+     (P, number(10**9), number(0)), (P, number(2**18 + 1), number(0)), (call("/", P, number(2)), number(5), number(0))],
 )  # fmt: skip
 def test_malformed_calls_are_refused(args):
     with pytest.raises(Unsupported):
@@ -196,9 +196,12 @@ def test_malformed_recipes_are_refused(recipe, rank):
 
 def test_a_recipe_binds_and_needs_version_3():
     shuffle = Shuffle(5, 0, generator="default_rng", skip=3)
-    plan, honest = select(ordered(T, P), place=shuffle.to_call(P)), table(place=shuffle.inverse_permutation())
+    plan, honest = (
+        select(ordered(T, P), place=shuffle.to_call(P)),
+        table(place=list(shuffle.inverse_permutation())),
+    )
     assert Forger(plan, ROWS, honest, version=3).violated() == []
-    other = shuffle.inverse_permutation()[::-1]
+    other = list(shuffle.inverse_permutation())[::-1]
     assert Forger(plan, ROWS, table(place=other), {"_shuffle_table 0": other}, version=3).violated() == [
         Balance
     ]
@@ -206,7 +209,7 @@ def test_a_recipe_binds_and_needs_version_3():
         Forger(plan, ROWS, honest, version=2)
 
 
-def stratified(classes, lies=()):
+def stratified(classes, lies=(), is_summed=False):
     """A plan that claims these class sizes of a table whose classes have 2 and 3 rows, and its witness."""
     shuffle = Shuffle(sum(classes), 0, test=2, train=3, classes=classes)
     measures = (
@@ -215,8 +218,9 @@ def stratified(classes, lies=()):
     )
     place = shuffle.to_call(call("-", Column(name="number"), number(1)), Column(name="rank"))
     plan = select(ordered(Window(input=T, measures=measures), P), place=place)
+    places = table(place=list(shuffle.inverse_permutation())[:5])
     return plan, Forger(
-        plan, {"t": table(k=[7, 7, 8, 8, 8])}, table(place=shuffle.inverse_permutation()[:5]), lies, version=3
+        plan, {"t": table(k=[7, 7, 8, 8, 8])}, places, lies, version=3, sums_shuffles=is_summed
     )
 
 

@@ -451,8 +451,8 @@ class Outline:
             )
 
     def _check_plan(self, claim: PlanStatement, proof: Proof, parts: Iterator[Statement]) -> None:
-        if claim.shortcuts:  # Their grade follows from a circuit, and a claim has none.
-            raise StatementError("A claim about partitions cannot take shortcuts.")
+        if claim.shortcuts or claim.shares:  # They are judged with a circuit, and a claim has none.
+            raise StatementError("A claim about partitions cannot have shortcuts or shares.")
         plain = plan_claim(claim.plan, self.tables, self._records[claim.outputs[0]], claim.version)
         if self.rest is None or proof.totals is None:
             _require_same(claim, plain, ties=self.settled_ties(()))

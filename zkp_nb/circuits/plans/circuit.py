@@ -134,6 +134,8 @@ class Circuit:
         """Whether it covers one partition. All share choices, so widths are fixed and windows have no unit or slack."""
         self.has_totals = False
         """Whether it takes a shortcut for totals, which gives the results in the space of one row more bits."""
+        self.sums_shuffles = False
+        """Whether its programs hold a weighted sum of each shuffle, and no list."""
         self.has_gates = False
         """Whether the constraints on single numbers become gates, which makes products cheaper than lookups."""
         self.held: Mapping[int, int] = {}

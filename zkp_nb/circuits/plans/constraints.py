@@ -2,13 +2,16 @@
 
 from __future__ import annotations
 
+from abc import ABC, abstractmethod
 from collections.abc import Callable, Collection, Iterable, Iterator, Mapping, Sequence
 from dataclasses import dataclass
 from functools import cache, cached_property, lru_cache
+from itertools import chain
 from typing import TYPE_CHECKING, Final, NamedTuple, TypeAlias
 
 from zkp_nb.circuits.plans import integers
 from zkp_nb.circuits.plans.integers import Integers
+from zkp_nb.circuits.plans.shuffle_sums import shuffle_sums
 from zkp_nb.circuits.plans.terms import ONE, Form, Term, Wire, evaluate, evaluate_words, lift
 from zkp_nb.circuits.programs.builder import Builder
 from zkp_nb.circuits.programs.expr import Entry, Expr
@@ -16,6 +19,7 @@ from zkp_nb.circuits.programs.pool import POOLED_ROWS
 from zkp_nb.circuits.programs.sources import Cell, Source
 from zkp_nb.circuits.programs.witness import words
 from zkp_nb.formats.cells.encoding import Cells
+from zkp_nb.formats.plan.shuffles import Shuffle
 from zkp_nb.srs import MAX_SMALL_ROWS
 from zkp_nb.util.arrays import np
 
@@ -80,31 +84,53 @@ class Side(NamedTuple):
         return all(each.constant is not None for each in (self.weight, *self.key, *self.amounts))
 
 
-class PublicRows(tuple[Side, ...]):
-    """The right sides of a public table, one for each row. There are thousands, so derived values are cached.
-
-    Attributes:
-        entries: their fractions.
-    """
-
-    entries: list[Entry]
+class PublicRows(ABC):
+    """The right sides of a public table, one for each row. There are thousands, so programs read only `entries`."""
 
     @staticmethod
     @lru_cache(maxsize=64)
     def of(table: tuple[tuple[int, ...], ...]) -> PublicRows:
         """The sides of a table of integers."""
-        return PublicRows.build(table)
+        lift(max(map(abs, chain.from_iterable(table)), default=0))  # It refuses a number that is too large.
+        return _ListedRows(table)
 
-    @staticmethod
-    def build(table: Sequence[tuple[int, ...]]) -> PublicRows:
-        """Like `of`, for a table that is too large to keep."""
-        lifted = cache(lift)
-        rows = PublicRows(Side(1, ONE, (*map(lifted, row),)) for row in table)
-        rows.entries = [((1,), row) for row in table]
-        return rows
+    @abstractmethod
+    def rows(self) -> Iterable[tuple[int, ...]]:
+        """The cells of each row."""
+
+    @cached_property
+    def entries(self) -> list[Entry]:
+        """The fraction of each row."""
+        return [((1,), row) for row in self.rows()]
+
+    def __iter__(self) -> Iterator[Side]:
+        return (Side(1, ONE, (*map(lift, row),)) for row in self.rows())
+
+
+@dataclass(frozen=True)
+class _ListedRows(PublicRows):
+    table: tuple[tuple[int, ...], ...]
+
+    def rows(self) -> Iterable[tuple[int, ...]]:
+        return self.table
 
     def __hash__(self) -> int:
-        return len(self)
+        return len(self.table)
+
+
+@dataclass(frozen=True)
+class ShuffleRows(PublicRows):
+    """Each row number with the `columns` of a shuffle. They are drawn only when a program is compiled.
+
+    Attributes:
+        is_summed: the program has a weighted sum of each column, and does not list them.
+    """
+
+    shuffle: Shuffle
+    is_summed: bool
+
+    def rows(self) -> Iterable[tuple[int, ...]]:
+        return zip(range(self.shuffle.rows), *self.shuffle.columns(), strict=True)
 
 
 @dataclass(frozen=True)
@@ -119,7 +145,7 @@ class Balance:
     """
 
     left: tuple[Side, ...]
-    right: tuple[Side, ...]
+    right: tuple[Side, ...] | PublicRows
     copies: tuple[Copy, ...] = ()
     is_wiring: bool = False
     is_product: bool = False
@@ -176,7 +202,7 @@ def term_groups(constraint: Constraint) -> Iterator[Sequence[Term]]:
             yield from ([table.weight], table.key, table.amounts)
             yield [term for side in constraint.right for term in side.amounts]
         case Balance(is_product=True):
-            for sides in (constraint.left, constraint.right):
+            for sides in (constraint.left, [*constraint.right]):
                 yield from ([side.weight for side in sides], sides[0].amounts)
         case Balance():
             yield from (
@@ -296,7 +322,10 @@ class Compiler:
 
     def _add_balance(self, balance: Balance) -> None:
         if balance.is_product:
-            self._builder.cancel(self._outer_product(balance.left) - self._outer_product(balance.right))
+            self._builder.cancel(self._outer_product(balance.left) - self._outer_product([*balance.right]))
+            return
+        if isinstance(balance.right, ShuffleRows) and balance.right.is_summed:
+            self._add_shuffle_sums(*balance.left, shuffle=balance.right.shuffle)
             return
         if self._plain is not None and not balance.split[1] and self._try_cheap_balance(balance):
             return
@@ -310,6 +339,14 @@ class Compiler:
             amount = folded(side.amounts, self._builder.challenge("plan/delta"))
             family.tally(self._source(side.rows), key, self._term_expr(side.weight) * amount, left=left)
         family.add_public(entries, self._builder.challenge("plan/delta"))
+
+    def _add_shuffle_sums(self, side: Side, shuffle: Shuffle) -> None:
+        """Adds the balance of a shuffle. Its side has all rows, and as its key their number and witness columns."""
+        weights, sums = shuffle_sums(shuffle, self._witnesses[side.rows])
+        for column, total in zip(side.key[1:], sums, strict=True):
+            self._builder.require_weighted_sum(
+                self._source(side.rows), self._term_expr(column), weights, total
+            )
 
     def _outer_product(self, sides: Sequence[Side]) -> Expr:
         weights = self._fold([side.weight for side in sides], self._builder.challenge("plan/alpha"))

@@ -1,9 +1,11 @@
-"""The function `shuffle_position`: a column of places that the verifier lists itself."""
+"""The function `shuffle_position`: a column of places that the verifier draws itself."""
 
 from __future__ import annotations
 
+from typing import Final
+
 from zkp_nb.circuits.plans.circuit import Circuit
-from zkp_nb.circuits.plans.constraints import Balance, PublicRows
+from zkp_nb.circuits.plans.constraints import Balance, ShuffleRows
 from zkp_nb.circuits.plans.integers import Places
 from zkp_nb.circuits.plans.keys import look_up
 from zkp_nb.circuits.plans.rows import Rows
@@ -14,6 +16,15 @@ from zkp_nb.formats.plan.expressions import Unsupported
 from zkp_nb.formats.plan.operators import Plan
 from zkp_nb.formats.plan.shuffles import Shuffle, check_limits, shuffles_of
 from zkp_nb.util.arrays import np
+from zkp_nb.util.reasons import Reason
+
+MAX_LISTED_ROWS: Final = 2**18
+"""Rows that one plan may shuffle unless its shuffles are summed. A program may have at most 16 MiB."""
+
+_TOO_MANY_TO_LIST: Final = Reason(
+    f"A shuffle of more than {MAX_LISTED_ROWS:,} rows needs a receipt of format 11.",
+    "Upgrade the server, and split again.",
+)
 
 
 def shuffle_position(rows: Rows, position: Value, *settings: Value) -> Value:
@@ -56,12 +67,13 @@ def _shuffle_table(circuit: Circuit, shuffle: Shuffle) -> tuple[Rows, list[Term]
     known = circuit.once("shuffles", dict[Shuffle, tuple[Rows, list[Term]]])
     if shuffle not in known:
         check_limits(*known, shuffle)
-        rows, lists = Rows(circuit.space(shuffle.rows)), [shuffle.inverse_permutation()]
-        columns = [rows.space.word(0, shuffle.rows - 1, lambda: np.array(lists[0]))]
+        if not circuit.sums_shuffles and sum(other.rows for other in (*known, shuffle)) > MAX_LISTED_ROWS:
+            raise Unsupported(_TOO_MANY_TO_LIST)
+        rows = Rows(circuit.space(shuffle.rows))
+        columns = [rows.space.word(0, shuffle.rows - 1, lambda: np.array(shuffle.columns()[0], np.int64))]
         if shuffle.classes:
-            lists.append(shuffle.class_ranks())
-            columns.append(rows.space.word(0, shuffle.rows, lambda: np.array(lists[1])))
-        public = PublicRows.build([*zip(range(shuffle.rows), *lists, strict=True)])
+            columns.append(rows.space.word(0, shuffle.rows, lambda: np.array(shuffle.columns()[1], np.int64)))
+        public = ShuffleRows(shuffle, circuit.sums_shuffles)
         circuit.add(Balance((rows.side([rows.space.index, *columns]),), public))
         rows.note_key(columns[:1])
         known[shuffle] = rows, columns

@@ -42,6 +42,7 @@ from zkp_nb.circuits.plans.freedoms import (
 from zkp_nb.circuits.plans.lowering import Lowering
 from zkp_nb.circuits.plans.quantizing import find_quantize_calls, settings_of
 from zkp_nb.circuits.plans.shortcuts import SHORTCUTS_FORMAT, shortcuts_of
+from zkp_nb.circuits.plans.shuffle_sums import SUMMED_SHUFFLES_FORMAT
 from zkp_nb.circuits.plans.split_balances import split_balance
 from zkp_nb.circuits.plans.terms import Wire
 from zkp_nb.circuits.programs.builder import Builder
@@ -57,6 +58,7 @@ from zkp_nb.formats.cells.types import MAX_SCALE
 from zkp_nb.formats.plan.expressions import Opaque, has_call
 from zkp_nb.formats.plan.operators import Plan, Project, Schemas, Sort, names_of, operators_of, tables_of
 from zkp_nb.formats.plan.positions import has_total_order, position_dependence, top_sort
+from zkp_nb.formats.plan.shares import Share, check_shares, share_notes, without_counts
 from zkp_nb.formats.plan.sharing import (
     check_limits,
     check_size,
@@ -65,7 +67,7 @@ from zkp_nb.formats.plan.sharing import (
     to_shared,
     tree_size,
 )
-from zkp_nb.formats.plan.shuffles import is_free_numbering, is_plain_split
+from zkp_nb.formats.plan.shuffles import is_free_numbering, is_plain_split, shuffles_of
 from zkp_nb.formats.plan.text import describe
 from zkp_nb.formats.plan.ties import number_tie_sites, ties_in_order
 from zkp_nb.util.reasons import Reason
@@ -131,6 +133,8 @@ class PlanStatement(Lowered):
         splits_balances: wide balances are split to fit `max_proof`; from version 4 on.
         tight_windows: as in `Circuit`; only if it is strict.
         shortcuts: the ascending numbers of the sites at which it takes one; from version 3 on.
+        sums_shuffles: its programs hold a weighted sum of each shuffle, and no list; from version 3 on.
+        shares: the bounds of a split or a sample that follow from a row count; from version 3 on.
     """
 
     kind: ClassVar[str] = "plan"
@@ -156,6 +160,8 @@ class PlanStatement(Lowered):
     splits_balances: bool = Field(default=False, exclude_if=lambda splits: not splits)
     tight_windows: bool = Field(default=False, exclude_if=lambda tight: not tight)
     shortcuts: tuple[int, ...] = Field(default=(), exclude_if=lambda sites: not sites)
+    sums_shuffles: bool = Field(default=False, exclude_if=lambda sums: not sums)
+    shares: tuple[tuple[int, str], ...] = Field(default=(), exclude_if=lambda shares: not shares)
 
     @field_validator("plan", mode="before")
     @classmethod
@@ -192,6 +198,10 @@ class PlanStatement(Lowered):
             raise StatementError(
                 "Shortcuts need version 3 of a plan whose prover is free to fit it to the data."
             )
+        if (self.sums_shuffles or self.shares) and self.version < 3:
+            raise StatementError("Summed shuffles and shares need version 3 of a plan.")
+        if self.sums_shuffles and not shuffles_of(self.plan):
+            raise StatementError("A plan without a shuffle has none to sum.")
         if self.tight_windows and not self.strict:
             raise StatementError("Only a strict plan has tight windows.")
         if self.strict and (
@@ -205,6 +215,8 @@ class PlanStatement(Lowered):
 
     @property
     def format_version(self) -> FormatVersion:
+        if self.sums_shuffles or self.shares:
+            return SUMMED_SHUFFLES_FORMAT
         if self.shortcuts:
             return SHORTCUTS_FORMAT
         if self.tight_windows or has_call([self.plan], "read_time"):
@@ -307,6 +319,15 @@ class PlanStatement(Lowered):
         tables = zip(tables_of(self.plan), self.scanned_ids, strict=True)
         return {name: [column.name for column in records[table].data_columns] for name, table in tables}
 
+    @property
+    def _shares(self) -> list[Share]:
+        return [Share(*share) for share in self.shares]
+
+    def plan_without_counts(self, records: Records) -> Plan:
+        """Its plan in a form that the same code gives for any number of rows; see `shares.without_counts`."""
+        row_counts = [records[table].n_rows for table in self.scanned_ids]
+        return without_counts(self.plan, self._shares, self._schemas(records), row_counts)
+
     def has_ties(self, records: Records, names: Mapping[str, str]) -> bool:
         """Whether tied rows can decide the result."""
         return any(freedom.cause in (Cause.TIES, Cause.SPLIT) for freedom in self.freedoms(records, names))
@@ -353,7 +374,7 @@ class PlanStatement(Lowered):
         if self.renamed:
             names = listed(map(quoted, self.renamed))
             notes.append(Reason(f"its columns are called {names}, in this order", code="about-columns"))
-        notes += [*shuffle_notes(self.plan), *position_notes(self.plan)]
+        notes += [*shuffle_notes(self.plan), *share_notes(self._shares), *position_notes(self.plan)]
         return [*notes, *self._rounding_notes(), *self._float_notes()]
 
     def _rounding_notes(self) -> Iterator[str]:
@@ -418,6 +439,7 @@ class PlanStatement(Lowered):
         circuit.hides_magnitudes, circuit.is_strict = self.hides_magnitudes, self.strict
         circuit.published_order, circuit.scans = self.published_order, self.scans
         circuit.has_tight_windows = self.tight_windows
+        circuit.sums_shuffles = self.sums_shuffles
         output = builder.table(self.outputs[0], may_be_empty=True)
         if self.withholds_choices:
             circuit.withhold_choices(output.extent.rows, len(output.columns))
@@ -441,6 +463,11 @@ class PlanStatement(Lowered):
             raise StatementError("The parameters of the statement do not fit its plan.")
         if tuple(shortcuts_of(circuit).taken) != self.shortcuts:
             raise StatementError("The shortcuts of the statement do not fit its plan.")
+        if self.shares:
+            schemas = {name: source.data_names for name, source in sources.items()}
+            check_shares(
+                self._shares, self.plan, schemas, [source.extent.rows for source in sources.values()]
+            )
         return circuit
 
 

@@ -83,6 +83,7 @@ class Assembly(Draft):
         # The fraction of a check of one row has a scalar denominator, so it fits any helper.
         fractions += 2 * has_pool + sum(check.rows > 1 for check in self._ranges.pooled.values())
         helpers = -(-(fractions + self.has_ranges) // 4) + sum(map(len, self._weighted))
+        helpers += 2 * len(self._in_place.weights)
         return 2 * (len(self._operands) + len(self._aux) + has_pool) + self.has_ranges + helpers
 
     def least_elements_with(self, other: Draft) -> int:
@@ -146,11 +147,8 @@ class Assembly(Draft):
         helpers: list[Helper] = []
         for weight in self._in_place.weights:
             # A zero fraction over the indices shows the prover how few distinct values the helper has.
-            few = (
-                self.constant(0),
-                self.challenge("place/gamma")
-                + self._public_column("index", Extent(self.depth, weight.numbers)),
-            )
+            indices = self._public_column("index", Extent(self.depth, weight.numbers))
+            few = (self.constant(0), weight.gamma + indices)
             helpers.append(Helper(f"place/{len(helpers)}", (weight.fraction, few)))
         alone = len(helpers)
         for at, group in enumerate(groups, alone):

@@ -16,7 +16,7 @@ from collections.abc import Callable
 from zkp_nb.circuits.programs.assembly import Assembly
 from zkp_nb.circuits.programs.expr import Expr
 from zkp_nb.circuits.programs.families import Family
-from zkp_nb.circuits.programs.positional import Side
+from zkp_nb.circuits.programs.positional import Side, Weights
 from zkp_nb.circuits.programs.ranges import Values
 from zkp_nb.circuits.programs.selectors import Selectors
 from zkp_nb.circuits.programs.sources import Placed, Source, SourceColumn
@@ -40,6 +40,12 @@ class Builder(Selectors, Assembly):
             self.check_extent(source, value)
         # Separate masks restrict it to the rows of the stretches.
         self._sums[None, self._in_place.difference(self, (left, right)), self.constant(0)] = None
+
+    def require_weighted_sum(self, source: Source, value: Expr, weights: Weights, total: int) -> None:
+        """Constrains the values of a table's rows to add up to a constant, each with the weight of its position."""
+        self.check_extent(source, value)
+        weighted = self._in_place.weigh_rows(self, source, value, weights)
+        self._sums[None, weighted, self.constant(total)] = None
 
     def family(self, alpha: str | None = None) -> Family:
         """A new equation between two multisets."""

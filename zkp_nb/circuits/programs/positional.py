@@ -14,6 +14,7 @@ from typing import TYPE_CHECKING, Final, NamedTuple
 from zkp_nb.circuits.programs.expr import Expr
 from zkp_nb.circuits.programs.program import Extent
 from zkp_nb.circuits.programs.sources import Source
+from zkp_nb.formats.cells.encoding import FIELD_MODULUS
 
 if TYPE_CHECKING:
     from zkp_nb.circuits.programs.builder import Builder
@@ -52,6 +53,17 @@ class Piece(NamedTuple):
     block: int
 
 
+class Weights(NamedTuple):
+    """Constants in place of the two challenges. They must be hashed from the commitments of all that they weigh."""
+
+    gamma: int
+    rho: int
+
+    def powers(self, blocks: int) -> list[int]:
+        """The factor of each block."""
+        return [pow(self.rho, block, FIELD_MODULUS) for block in range(blocks)]
+
+
 class Weight(NamedTuple):
     """The helper of some pieces of a table: 1 / (gamma + offset in the block), and 0 on all other rows."""
 
@@ -59,6 +71,7 @@ class Weight(NamedTuple):
     depth: int
     pieces: Sequence[Piece]
     fraction: tuple[Expr, Expr]
+    gamma: Expr
 
     @property
     def numbers(self) -> int:
@@ -99,24 +112,32 @@ class InPlace:
         left, right = (self._weigh_side(builder, side, bits) for side in sides)
         return left - right
 
+    def weigh_rows(self, builder: Builder, source: Source, value: Expr, weights: Weights) -> Expr:
+        """The value of each row of a table, times the weight of its row number."""
+        rows = source.extent.rows
+        pieces = list(_split_at_blocks([Stretch(0, rows, 0)], block_bits(rows)))
+        helper = self._helper(builder, source, pieces, builder.constant(weights.gamma))
+        powers = map(builder.constant, weights.powers(len(pieces)))
+        return _piecewise_constant(builder, source, zip(pieces, powers, strict=True)) * value * helper
+
     def _weigh_side(self, builder: Builder, side: Side, bits: int) -> Expr:
         source, pieces = side.source, list(_split_at_blocks(side.stretches, bits))
-        helper = self._helper(builder, source, pieces)
+        helper = self._helper(builder, source, pieces, builder.challenge("place/gamma"))
         powers = builder.powers(builder.challenge("place/rho"), 1 + max(piece.block for piece in pieces))
         blocks = _piecewise_constant(builder, source, [(piece, powers[piece.block]) for piece in pieces])
         return blocks * side.value * helper
 
-    def _helper(self, builder: Builder, source: Source, pieces: Sequence[Piece]) -> Expr:
+    def _helper(self, builder: Builder, source: Source, pieces: Sequence[Piece], gamma: Expr) -> Expr:
         depth = source.extent.depth
         for weight in self.weights:
-            if weight.covers(depth, pieces):
+            if weight.gamma is gamma and weight.covers(depth, pieces):
                 return weight.helper
         there = _piecewise_constant(builder, source, [(piece, builder.constant(1)) for piece in pieces])
         before = _piecewise_constant(
             builder, source, [(piece, builder.constant(piece.before)) for piece in pieces]
         )
-        fraction = there, builder.challenge("place/gamma") + (builder.index(source) - before)
-        new = Weight(builder.helper(len(self.weights), *fraction), depth, tuple(pieces), fraction)
+        fraction = there, gamma + (builder.index(source) - before)
+        new = Weight(builder.helper(len(self.weights), *fraction), depth, tuple(pieces), fraction, gamma)
         self.weights.append(new)
         return new.helper
 

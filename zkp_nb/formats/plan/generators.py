@@ -2,6 +2,7 @@
 
 from __future__ import annotations
 
+from array import array
 from collections.abc import Callable, Iterable, Iterator, Sequence
 from functools import partial
 from itertools import accumulate, pairwise, permutations
@@ -57,19 +58,23 @@ def _hasher(constant: int, multiplier: int) -> Callable[[int], int]:
     return hash_word
 
 
-def permute(words: Words | None, items: Iterable[int]) -> list[int]:
+def permute(words: Words | None, items: Iterable[int]) -> array[int]:
     """numpy's `permutation`. Without a generator, the items keep their order."""
-    order = [*items]
-    if words is not None:
-        for last in reversed(range(1, len(order))):
-            mask = (1 << last.bit_length()) - 1
-            while (other := next(words) & mask) > last:
-                pass
-            order[last], order[other] = order[other], order[last]
+    order = array("I", items)  # A list would take ten times the memory.
+    last = len(order) - 1
+    while words is not None and last > 0:
+        mask = (1 << last.bit_length()) - 1
+        half = mask >> 1
+        for word in words:
+            if (other := word & mask) <= last:
+                order[last], order[other] = order[other], order[last]
+                last -= 1
+                if last == half:
+                    break
     return order
 
 
-def sample_rows(words: Words, rows: int, size: int) -> list[int]:
+def sample_rows(words: Words, rows: int, size: int) -> array[int]:
     """`Generator.choice(rows, size, replace=False)`: a partial shuffle for large samples, or Floyd's algorithm."""
 
     def random_below(bound: int) -> int:
@@ -79,13 +84,13 @@ def sample_rows(words: Words, rows: int, size: int) -> list[int]:
         return product >> 32
 
     if rows > 10_000 and size > rows // 50:
-        order = [*range(rows)]
+        order = array("I", range(rows))
     else:
         taken = dict[int, None]()
         for last in range(rows - size, rows):
             row = random_below(last + 1)
             taken[last if row in taken else row] = None
-        order = [*taken]
+        order = array("I", taken)
     for last in reversed(range(len(order) - size, len(order))):
         other = random_below(last + 1)
         order[last], order[other] = order[other], order[last]
@@ -97,11 +102,11 @@ def class_ranges(sizes: Sequence[int]) -> list[range]:
     return [range(*bounds) for bounds in pairwise(accumulate(sizes, initial=0))]
 
 
-def stratified_split(words: Words | None, sizes: Sequence[int], test: int, train: int) -> list[int]:
+def stratified_split(words: Words | None, sizes: Sequence[int], test: int, train: int) -> array[int]:
     """The test rows and then the training rows of `StratifiedShuffleSplit`."""
     in_train = _apportion(words, sizes, train)
     in_test = _apportion(words, [size - taken for size, taken in zip(sizes, in_train, strict=True)], test)
-    train_rows, test_rows = list[int](), list[int]()
+    train_rows, test_rows = array("I"), array("I")
     for members, first, second in zip(class_ranges(sizes), in_train, in_test, strict=True):
         order = permute(words, members)
         train_rows += order[:first]

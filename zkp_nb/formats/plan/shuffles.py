@@ -3,21 +3,25 @@
 from __future__ import annotations
 
 import re
+from array import array
+from collections.abc import Sequence
+from functools import lru_cache
 from itertools import islice
 from typing import TYPE_CHECKING, Final, NamedTuple
 
 from zkp_nb.formats.plan import operators as op
 from zkp_nb.formats.plan.expressions import Call, Column, Expr, Literal, Unsupported, call, columns_of
 from zkp_nb.formats.plan.operators import Plan, expressions_of, operators_of, parts_of
+from zkp_nb.util.reasons import Reason
 from zkp_nb.util.shared_work import shared_by
 
 if TYPE_CHECKING:  # Imported where it is used, so that only a plan with a shuffle loads it.
     from zkp_nb.formats.plan import generators
 
-MAX_ROWS: Final = 2**18
-"""Rows that one plan may shuffle. Its program lists a place for each, and may have at most 16 MiB."""
+MAX_ROWS: Final = 2**24
+"""Rows that one plan may shuffle, which is more than a table can have."""
 
-MAX_DRAWN: Final = 2**22
+MAX_DRAWN: Final = 2**25
 """Rows that the verifier may have to shuffle for one plan, including the earlier draws that it discards."""
 
 MAX_CLASSES: Final = 100
@@ -103,7 +107,7 @@ class Shuffle(NamedTuple):
         start = generators.pcg64 if self.generator == "default_rng" else generators.mt19937
         return islice(start(self.seed), self.skip, None)
 
-    def draw_row_order(self, words: generators.Words) -> list[int]:
+    def draw_row_order(self, words: generators.Words) -> Sequence[int]:
         """The rows that one draw takes, in their order."""
         from zkp_nb.formats.plan import generators
 
@@ -117,21 +121,40 @@ class Shuffle(NamedTuple):
             return generators.sample_rows(words, self.rows, self.choice)
         return generators.permute(words, range(self.rows))
 
-    def inverse_permutation(self) -> list[int]:
+    def inverse_permutation(self) -> Sequence[int]:
         """The place of each row, which is the inverse of the permutation. Rows that are not drawn come last."""
         words = self.random_words()
         for _ in range(self.draw):
             self.draw_row_order(words)
-        order = [*dict.fromkeys([*self.draw_row_order(words), *range(self.rows)])]
-        return sorted(range(self.rows), key=order.__getitem__)
+        order = self.draw_row_order(words)
+        places = array("I", [self.rows]) * self.rows
+        for place, row in enumerate(order):
+            places[row] = place
+        if len(order) < self.rows:
+            left_out = (row for row, place in enumerate(places) if place == self.rows)
+            for place, row in enumerate(left_out, len(order)):
+                places[row] = place
+        return places
 
-    def class_ranks(self) -> list[int]:
+    def class_ranks(self) -> Sequence[int]:
         """For rows that are sorted by class, `rank() OVER (ORDER BY class DESC)`. It determines every class size."""
         from zkp_nb.formats.plan import generators
 
-        return [
-            self.rows - members.stop + 1 for members in generators.class_ranges(self.classes) for _ in members
-        ]
+        ranks = array("I")
+        for members in generators.class_ranges(self.classes):
+            ranks += array("I", [self.rows - members.stop + 1]) * len(members)
+        return ranks
+
+    def columns(self) -> Sequence[Sequence[int]]:
+        """The place of each row and, if it is stratified, the rank of its class. Callers must not change them."""
+        return _columns_of(self)
+
+
+@lru_cache(maxsize=2)
+def _columns_of(shuffle: Shuffle) -> Sequence[Sequence[int]]:
+    """Cached, because all parts of a split draw the same, for their witnesses and for their programs."""
+    places = shuffle.inverse_permutation()
+    return (places, shuffle.class_ranks()) if shuffle.classes else (places,)
 
 
 def _is_consistent(shuffle: Shuffle) -> bool:
@@ -157,16 +180,19 @@ def check_limits(*shuffles: Shuffle) -> None:
     if any(shuffle.rows < 1 or not 0 <= shuffle.seed < 2**32 for shuffle in shuffles):
         raise Unsupported("A shuffle needs at least one row, and a seed from 0 to 2^32 - 1.")
     if sum(shuffle.rows for shuffle in shuffles) > MAX_ROWS:
-        raise Unsupported(f"A step can prove the shuffles of at most {MAX_ROWS:,} rows.")
+        cause = f"A step can prove the shuffles of at most {MAX_ROWS:,} rows."
+        raise Unsupported(Reason(cause, "Assign each sample or split to a variable, in a cell of its own."))
     if any(
         (shuffle.test or shuffle.folds) and not 2 <= len(shuffle.classes) <= MAX_CLASSES
         for shuffle in shuffles
     ):
-        raise Unsupported(f"An exact stratified split needs 2 to {MAX_CLASSES} classes.")
+        cause = f"An exact stratified split needs 2 to {MAX_CLASSES} classes."
+        raise Unsupported(Reason(cause, "Stratify by a column with so many values, or not at all."))
     if not all(map(_is_consistent, shuffles)):
         raise Unsupported("The recipe of a shuffle does not fit its rows or its generator.")
     if sum(map(_verifier_cost, shuffles)) > MAX_DRAWN:
-        raise Unsupported(f"Repeated shuffles can be proven up to {MAX_DRAWN:,} rows in all.")
+        cause = f"Repeated shuffles can be proven up to {MAX_DRAWN:,} rows in all."
+        raise Unsupported(Reason(cause, "Give each draw an integer seed of its own."))
 
 
 @shared_by()

@@ -16,7 +16,7 @@ from zkp_nb.frontends.pandas.reductions import across
 from zkp_nb.frontends.pandas.series import Series
 from zkp_nb.frontends.pandas.table import Level, Table, is_columns, listed, sort_keys
 from zkp_nb.frontends.pandas.values import invoked, labels_index, method
-from zkp_nb.frontends.relations.drawing import count_of, draw_sample
+from zkp_nb.frontends.relations.drawing import count_of, draw_sample, fraction_of
 from zkp_nb.frontends.symbolic import Symbolic
 
 
@@ -190,8 +190,8 @@ def sample(
         raise Unsupported("Which rows a sample with replacement has cannot be proven.")
     try:
         total = count_of(self)
-        size = round(frac * total) if frac is not None else 1 if n is None else n
-        rows = draw_sample(total, random_state, operator.index(size)).of(self.rows)
+        size = operator.index(1 if n is None else n) if frac is None else fraction_of(total, frac, "round")
+        rows = draw_sample(total, random_state, size).of(self.rows)
     except Unsupported as error:
         if frac != 1:
             raise

@@ -160,6 +160,7 @@ class _Run:
             if not isinstance(value, Symbolic):
                 raise Unsupported("The code does not compute it from a committed table.")
             result = replace(value.as_result(), objectives=context.objectives)
+            result = replace(result, bound_formulas=frozenset(context.bound_formulas))
             codes, places, disclosed = map(frozenset, (context.codes, context.places, context.disclosed))
             masked = partial(_masked, self._code, self._guesses, expression, labels, added)
             spreads = context.spreads.all if context.spreads else ()

@@ -2,10 +2,11 @@
 
 from __future__ import annotations
 
+import operator
 from collections import Counter
 from collections.abc import Iterator, Mapping
 from dataclasses import dataclass, replace
-from math import ceil, floor
+from fractions import Fraction
 from numbers import Integral
 from typing import Any, Final
 
@@ -14,10 +15,15 @@ import pandas as pd
 
 from zkp_nb.formats.plan.expressions import Column, Expr, Unsupported, all_of, call
 from zkp_nb.formats.plan.operators import Project, Scan, SortKey, tables_of
+from zkp_nb.formats.plan.shares import ALL, ROUNDINGS, bound_of
 from zkp_nb.formats.plan.shuffles import Shuffle, check_limits
 from zkp_nb.frontends.relations.rows import Rows, ascending
 from zkp_nb.frontends.symbolic import CONTEXT, SPLIT_OF, Symbolic, literal, refusal
 from zkp_nb.util.reasons import Reason
+
+_MAX_DENOMINATOR: Final = 1000
+_FLOAT_NOISE: Final = 1e-15
+"""How far a fraction such as `1 - 0.7` may be from a simple one."""
 
 _FOLLOWED: Final = "draws are followed"
 _UNSEEDED: Final = Reason(
@@ -29,6 +35,36 @@ _PRIVATE_CLASS_SIZES: Final = Reason(
     "A stratified split is exact only if its class sizes are public.",
     "Call zkp.set_disclosure(publish=['class-sizes']) or set ZKP_NB_PUBLISH=class-sizes, and split again.",
 )
+
+
+class Size(int):
+    """A number of rows that follows from the length of a table, with the formula of its share."""
+
+    formula: str
+
+    @staticmethod
+    def of(formula: str, total: int) -> Size:
+        """The value of a formula for so many rows."""
+        size = Size(bound_of(formula, total))
+        size.formula = formula
+        return size
+
+
+def fraction_of(total: int, fraction: Any, rounding: str) -> int:
+    """The rows that a fraction takes. It is a `Size` only for a fraction such as 0.25 or 1 / 3.
+
+    Any other could have been calculated from the data, and would tell more than the count does.
+    """
+    rows = operator.index(ROUNDINGS[rounding](fraction * total))
+    if not isinstance(fraction, float) or not 1 / _MAX_DENOMINATOR <= fraction <= 1:
+        return rows
+    if abs(Fraction(fraction).limit_denominator(_MAX_DENOMINATOR) - fraction) > _FLOAT_NOISE:
+        return rows
+    return Size.of(f"{rounding} {float(fraction)}", total)
+
+
+def _formula_of(size: int) -> str:
+    return size.formula if isinstance(size, Size) else str(size)
 
 
 @dataclass(frozen=True)
@@ -68,6 +104,8 @@ class Draw(Symbolic):
     def condition(self, rows: Rows) -> Expr:
         """Whether a row is drawn."""
         CONTEXT.get().places.update(map(literal, (self.total, self.start, self.stop)))
+        sizes = (bound for bound in (self.start, self.stop) if isinstance(bound, Size))
+        CONTEXT.get().bound_formulas.update((self.total, size.formula) for size in sizes)
         place = self._place(rows)
         # Without a shuffle, the verifier tells a split from `head` and `tail` by its two bounds.
         has_both = self.shuffle is None
@@ -244,20 +282,24 @@ def split_sizes(total: int, train_size: Any, test_size: Any, default: float) -> 
     if isinstance(train_size, Symbolic) or isinstance(test_size, Symbolic):
         raise Unsupported("The size of a split depends on the data.")
 
-    def rows(size: Any, rounded: Any) -> int:
-        return int(size if isinstance(size, Integral) else rounded(size * total))
+    def rows(size: Any, rounding: str) -> int:
+        return int(size) if isinstance(size, Integral) else fraction_of(total, size, rounding)
+
+    def rest(size: int) -> Size:
+        return Size.of(f"{ALL} - {_formula_of(size)}", total)
 
     if train_size is None:
-        test = rows(default if test_size is None else test_size, ceil)
-        return total - test, test
-    train = rows(train_size, floor)
-    return train, total - train if test_size is None else rows(test_size, ceil)
+        test = rows(default if test_size is None else test_size, "ceil")
+        return rest(test), test
+    train = rows(train_size, "floor")
+    return train, rest(train) if test_size is None else rows(test_size, "ceil")
 
 
 def split_draws(
     total: int, order: Shuffle | None, train: int, test: int, strata: Strata | None = None
 ) -> tuple[Draw, Draw]:
     """The training and the test rows. The test rows come first in a shuffle, and last without one."""
+    end = Size.of(ALL if train + test == total else f"{_formula_of(train)} + {_formula_of(test)}", total)
     if order is None:
-        return Draw(total, None, 0, train), Draw(total, None, train, train + test)
-    return Draw(total, order, test, test + train, strata=strata), Draw(total, order, 0, test, strata=strata)
+        return Draw(total, None, 0, train), Draw(total, None, train, end)
+    return Draw(total, order, test, end, strata=strata), Draw(total, order, 0, test, strata=strata)

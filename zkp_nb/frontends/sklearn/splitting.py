@@ -20,6 +20,7 @@ from zkp_nb.formats.plan.shuffles import Shuffle
 from zkp_nb.frontends.pandas.table import Table
 from zkp_nb.frontends.relations.drawing import (
     Draw,
+    Size,
     Strata,
     chosen,
     count_of,
@@ -168,9 +169,7 @@ def _folds(
     total: int, count: int, strata: Strata | None, draw: Callable[..., Shuffle | None]
 ) -> Iterator[tuple[Draw, Draw]]:
     order = draw(folds=count, classes=tuple(strata.sizes.values())) if strata else draw()
-    for start, stop in pairwise(
-        fold * (total // count) + min(fold, total % count) for fold in range(count + 1)
-    ):
+    for start, stop in pairwise(Size.of(f"fold {fold} of {count}", total) for fold in range(count + 1)):
         test = Draw(total, order, start, stop, is_sorted=False, strata=strata)
         yield replace(test, is_rest=True), test
 

@@ -17,11 +17,17 @@ from zkp_nb.table import Table
 
 @dataclass(frozen=True)
 class Planned:
-    """A plan and the tables that it scans. One that shares a circuit comes with its `evaluation`."""
+    """A plan and the tables that it scans.
+
+    Attributes:
+        evaluation: that of a plan that shares a circuit.
+        bound_formulas: as in `Result`.
+    """
 
     plan: Plan
     tables: Mapping[str, BoundTable]
     evaluation: Evaluation | None = field(default=None, kw_only=True)
+    bound_formulas: frozenset[tuple[int, str]] = field(default=frozenset(), kw_only=True)
 
     @cached_property
     def expressions(self) -> list[Expr]:
@@ -69,4 +75,4 @@ class Planned:
 
     def statement(self, result: BoundTable) -> PlanStatement:
         """States that a table is the plan's result, and commits the witness tables. Raises as `fitted`."""
-        return state_plan(self.plan, self.tables, result, self.evaluation)
+        return state_plan(self.plan, self.tables, result, self.evaluation, self.bound_formulas)

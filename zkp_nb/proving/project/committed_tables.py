@@ -213,7 +213,7 @@ class CommittedTables:
         held = self._held[dataset_id]
         # Only a server can be older than this program, so only its clients have a format of their own.
         formats = (getattr(reader, "_newest_format", VERSION) for reader in (self._ledger, self.setups.usual))
-        return BoundTable(dataset_id, held.record, held.table, _newest_format=min(formats))
+        return BoundTable(dataset_id, held.record, held.table, newest_format=min(formats))
 
     def bound_tables(self) -> list[BoundTable]:
         """The same for each of the user's own loaded tables, newest first."""

@@ -444,7 +444,8 @@ class Planning:
 
         result, tables = reading.result, self.inputs.tables
         if isinstance(result, Result):
-            return Search(result, tables, table, partial=partial, names=names, fitted=fit_cached).run()
+            fit = Search(result, tables, table, partial=partial, names=names, fitted=fit_cached).run()
+            return replace(fit, planned=replace(fit.planned, bound_formulas=result.bound_formulas))
         return Fit(fit_cached(Planned(result, {it: tables[it] for it in tables_of(result)}), table))
 
     def _hide_private(

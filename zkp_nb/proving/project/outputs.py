@@ -401,7 +401,7 @@ class OutputStep:
             )
             table = self._workspace.tables.bound_table(record.id)
             # A method of version 1 is not strict, and must keep its circuits too.
-            self._committed[name] = replace(table, _newest_format=0) if self._method else table
+            self._committed[name] = replace(table, newest_format=0) if self._method else table
         return {name: self._committed[name] for name in op.tables_of(plan)}
 
     def _output_content(self, tables: Mapping[str, BoundTable]) -> Content:

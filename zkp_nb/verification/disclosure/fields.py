@@ -60,7 +60,8 @@ _FIELDS: Final = {
         Replace.keep_others Root.digits RowsChecksum.copied RowsChecksum.factors RowsChecksum.types Rule.nullable
         Rule.type RunningExtreme.greatest RunningSum.whole Sample.size Scaled.digits SemiJoin.anti Shift.difference
         SortKey.descending SortKey.nulls_first Sorted.descending Taken.input TotalsChecksum.extremes
-        TotalsChecksum.fractions TotalsChecksum.keys Variances.ddof Shape.bias SortKey.breaks_ties""",
+        TotalsChecksum.fractions TotalsChecksum.keys Variances.ddof Shape.bias SortKey.breaks_ties
+        PlanStatement.shares PlanStatement.sums_shuffles""",
     Role.NAME: """Auc.score ColumnTypes.null_flags Dependency.dependents GroupExtremes.values Grouped.values
         Melt.kept Melt.value Melt.variable PlaceLag.place PlanStatement.renamed Quotient.left Quotient.right
         Predict.model

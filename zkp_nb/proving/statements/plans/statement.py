@@ -2,7 +2,7 @@
 
 from __future__ import annotations
 
-from collections.abc import Mapping, Sequence
+from collections.abc import Collection, Mapping, Sequence
 from contextlib import suppress
 from itertools import chain
 from typing import Any, Final, NamedTuple
@@ -26,6 +26,7 @@ from zkp_nb.circuits.plans.floats.relative import TIGHT
 from zkp_nb.circuits.plans.lowering import Lowering, has_groups
 from zkp_nb.circuits.plans.ordering import OrderNotShown
 from zkp_nb.circuits.plans.shortcuts import SHORTCUTS_FORMAT, shortcuts_of
+from zkp_nb.circuits.plans.shuffle_sums import SUMMED_SHUFFLES_FORMAT
 from zkp_nb.circuits.plans.split_balances import split_balance
 from zkp_nb.circuits.plans.statement import PlanStatement, rounded_columns, table_fields
 from zkp_nb.circuits.programs.builder import Builder
@@ -35,7 +36,9 @@ from zkp_nb.errors import StatementError, StatementFalse
 from zkp_nb.formats.plan.conditions import has_checks
 from zkp_nb.formats.plan.expressions import Literal, Unsupported, distinct_nodes
 from zkp_nb.formats.plan.operators import Plan, Regress, operators_of, tables_of
+from zkp_nb.formats.plan.shares import fitting_shares
 from zkp_nb.formats.plan.sharing import check_extent, check_limits, check_size
+from zkp_nb.formats.plan.shuffles import shuffles_of
 from zkp_nb.formats.plan.tie_breaks import without_tie_breaks
 from zkp_nb.proving.bound_table import BoundTable, records_of
 from zkp_nb.proving.statements.plans import settings
@@ -148,8 +151,12 @@ def _allows_shortcuts(tables: Mapping[str, BoundTable]) -> bool:
     They add choices that depend on the data and on the plan's constants, so a method and an answer never take one.
     """
     is_free = not (settings.is_strict() or settings.hides_magnitudes() or settings.is_over_partitions())
-    is_readable = any(table._newest_format >= SHORTCUTS_FORMAT for table in tables.values())
-    return is_free and is_readable and settings.max_proof() == MAX_LARGE_PROOF
+    return is_free and _newest_format(tables) >= SHORTCUTS_FORMAT and settings.max_proof() == MAX_LARGE_PROOF
+
+
+def _newest_format(tables: Mapping[str, BoundTable]) -> int:
+    """The newest format that the ledger and the prover of these tables read."""
+    return max((table.newest_format for table in tables.values()), default=0)
 
 
 def _is_loose(circuit: Circuit) -> bool:
@@ -169,6 +176,9 @@ def _evaluated(
     circuit: Circuit
     assumes_float32 = False
     is_large = not withholds and any(each.n_rows >= compact.LARGE for each in data.values())
+    sums_shuffles = (
+        version > 2 and _newest_format(tables) >= SUMMED_SHUFFLES_FORMAT and bool(shuffles_of(plan))
+    )
 
     def lowered(
         width: int, arithmetic: Arithmetic | None, *, allows_compact: bool, allows_shortcuts: bool
@@ -179,6 +189,7 @@ def _evaluated(
         circuit.is_strict = settings.is_strict()
         circuit.has_tight_windows = circuit.is_strict and needs_tight_windows(plan, tables)
         circuit.published_order, circuit.scans = published_order, scans if version > 3 else "all"
+        circuit.sums_shuffles = sums_shuffles
         if withholds:
             circuit.withhold_choices(output.table.n_rows, len(output.table.columns))
         shortcuts_of(circuit).are_allowed = allows_shortcuts
@@ -267,6 +278,8 @@ class Evaluation(NamedTuple):
         }  # fmt: skip
         if taken := shortcuts_of(circuit).taken:
             fields["shortcuts"] = tuple(taken)
+        if circuit.sums_shuffles:
+            fields["sums_shuffles"] = True
         if circuit.has_tight_windows:
             fields["tight_windows"] = True
         if circuit.version > 3 and max_proof < MAX_LARGE_PROOF:
@@ -294,7 +307,7 @@ def evaluation_of(plan: Plan, tables: Mapping[str, BoundTable], output: BoundTab
         settings.is_over_partitions(),
         settings.shares_proofs(),
         settings.max_proof(),
-        _allows_shortcuts(tables),
+        _newest_format(tables),
     )
     asked = plan, inputs, [*map(ids.index, ids)], options
     known = _EVALUATED.get(output.table)
@@ -311,12 +324,17 @@ def evaluation_of(plan: Plan, tables: Mapping[str, BoundTable], output: BoundTab
 
 
 def state_plan(
-    plan: Plan, tables: Mapping[str, BoundTable], output: BoundTable, found: Evaluation | None = None
+    plan: Plan,
+    tables: Mapping[str, BoundTable],
+    output: BoundTable,
+    found: Evaluation | None = None,
+    bound_formulas: Collection[tuple[int, str]] = (),
 ) -> PlanStatement:
     """States that the output is the result of the plan, and commits the witness tables. Raises as `evaluated`.
 
     Args:
         found: its evaluation, if that was made elsewhere.
+        bound_formulas: as in `Result`. Those that give a bound of the plan are stated as its shares.
     """
     found, witnesses = found or evaluation_of(plan, tables, output), WitnessTables(output)
     for number, table in enumerate(found.witnesses, 1):
@@ -326,7 +344,18 @@ def state_plan(
         outputs=(output.dataset_id,),
         witnesses=witnesses.ids,
         plan=plan,
+        shares=_shares_of(plan, tables, bound_formulas),
         **table_fields(plan, {name: tables[name].source for name in tables_of(plan)}, output.source)
         | found.fields,
     )
     return witnesses.committed(statement, *tables.values(), checks_fit=not settings.shares_proofs())
+
+
+def _shares_of(
+    plan: Plan, tables: Mapping[str, BoundTable], bound_formulas: Collection[tuple[int, str]]
+) -> tuple[tuple[int, str], ...]:
+    if not bound_formulas or _newest_format(tables) < SUMMED_SHUFFLES_FORMAT:
+        return ()
+    schemas = {name: tables[name].data_names for name in tables_of(plan)}
+    shares = fitting_shares(bound_formulas, plan, schemas, [tables[name].record.n_rows for name in schemas])
+    return tuple((share.table, share.formula) for share in shares)
