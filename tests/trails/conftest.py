@@ -88,7 +88,7 @@ def parts_of(path):
 
 
 def write_trail(manifest, receipts, path="forged.html"):
-    """The least that a forger must write."""
+    """The least that a forger must write, given a manifest or those of a chain."""
 
     def encoded(data):
         return base64.b64encode(data).decode()
@@ -97,7 +97,9 @@ def write_trail(manifest, receipts, path="forged.html"):
         f'<a data-receipt="{number}.zkp" href="data:,{encoded(receipt.to_bytes())}"></a>'
         for number, receipt in enumerate(receipts)
     )
-    html = f'{"".join(links)}<span data-trail="{encoded(manifest.canonical())}"></span>\n'
+    stretches = manifest[::-1] if isinstance(manifest, list) else [manifest]
+    spans = (f'<span data-trail="{encoded(stretch.canonical())}"></span>' for stretch in stretches)
+    html = "".join([*links, *spans, "\n"])
     Path(path).write_bytes(with_checksum(html.encode()))
     return path
 

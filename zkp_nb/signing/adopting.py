@@ -23,6 +23,7 @@ from zkp_nb.formats.signed_datasets import SignerStatement
 from zkp_nb.progress import Progress, stage, with_progress_bar
 from zkp_nb.proving import LocalProver, ceremony
 from zkp_nb.proving.project import project_folder
+from zkp_nb.proving.project.committing import has_commitments
 from zkp_nb.proving.project.kept_datasets import KeptDataset, keep_dataset
 from zkp_nb.proving.project.signatures import KeptSignature, request_folder, signers_setups_folder
 from zkp_nb.proving.project.source_files import ReadTable
@@ -244,9 +245,7 @@ def _other_commitment(table: SignedTable, values: ReadTable, bases: Path, progre
     record = table.record
     with srs.using(record.srs_id, held_lanes(bases)):
         cells = cast_to_record(values.cells, record)
-        points = LocalProver().commit(cells, record.depth, bytes.fromhex(table.seed), progress)
-    own = [{part: point.hex() for part, point in column.items()} for column in points]
-    is_same = own == [dict(column.commitments) for column in record.columns]
+        is_same = has_commitments(LocalProver(), cells, record, bytes.fromhex(table.seed), progress)
     return "" if is_same else "is a commitment to other values than yours"
 
 

@@ -145,6 +145,10 @@ class Gate:
         """How the columns of a committed table differ from those of its frame."""
         return Naming(**json.loads(self._vault.note(dataset_id) or "{}"))
 
+    def keep_naming(self, dataset_id: str, naming: Naming) -> None:
+        """Stores what `naming_of` returns."""
+        self._vault.put_note(dataset_id, dataset_id, json.dumps(asdict(naming)))
+
     # -- statements ---------------------------------------------------------------------------
 
     def clear_claims(self, statements: Iterable[Statement]) -> None:
@@ -363,7 +367,7 @@ class Gate:
             if isinstance(entry, DatasetEntry):
                 record = entry.record
                 if chosen := self._namings.get(tuple(each.name for each in record.columns)):
-                    self._vault.put_note(record.id, record.id, json.dumps(asdict(chosen)))
+                    self.keep_naming(record.id, chosen)
                 continue
             named = entry.named()
             for key, notes in self._decisions(entry):

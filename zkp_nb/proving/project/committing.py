@@ -45,3 +45,12 @@ def commit_table(
     return CommittedTable(
         record.compacted() if is_witness or record.made_for_a_proof else record, table, seed
     )
+
+
+def has_commitments(
+    prover: Prover, table: Table, record: DatasetRecord, seed: bytes, progress: Progress | None = None
+) -> bool:
+    """Whether a record that somebody else made commits to a table. The maker of the setup could forge an opening."""
+    points = prover.commit(table, record.depth, seed, progress)
+    own = [{part: point.hex() for part, point in column.items()} for column in points]
+    return own == [dict(column.commitments) for column in record.columns]

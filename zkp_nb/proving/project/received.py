@@ -75,6 +75,10 @@ class ReceivedFrame(Frozen):
             project / "signatures" / f"{self.dataset[:24]}.received", self.model_dump_json(indent=2)
         )
 
+    def has_trail(self, project: Path) -> bool:
+        """Whether the project still has the file of its trail."""
+        return _trail_file(project, self.trail).is_file()
+
     def earlier_trail(self, project: Path) -> EarlierTrail:
         """Returns the trail that came with it. Raises `VaultError` if the project has lost that."""
         try:

@@ -22,6 +22,7 @@ from zkp_nb.formats.signed_datasets import MAX_SIGNERS, SignerStatement
 from zkp_nb.ledger.keys import own_signer
 from zkp_nb.progress import Progress
 from zkp_nb.proving import CommittedTable, LocalProver, Prover, Task, ceremony
+from zkp_nb.proving.project.committing import has_commitments
 from zkp_nb.proving.project.kept_datasets import noted_record
 from zkp_nb.proving.project.received import EarlierTrail, ReceivedFrame, read_received
 from zkp_nb.proving.project.signatures import read_signatures, signatures_revision, signers_setups_folder
@@ -408,9 +409,7 @@ class _ServerProofs:
 
     def _check_commitments(self, held: CommittedTable) -> None:
         """The server may have committed a table earlier, if the signer's setup is its own."""
-        points = self._local.commit(held.table, held.record.depth, held.seed)
-        own = [{part: point.hex() for part, point in column.items()} for column in points]
-        if own != [dict(column.commitments) for column in held.record.columns]:
+        if not has_commitments(self._local, held.table, held.record, held.seed):
             raise ProofRejected(
                 f"The server's commitment to {fence(held.record.name)} is to other values than yours.",
                 todo="Tell its operator, and go on in a new project folder.",
