@@ -18,6 +18,7 @@ from zkp_nb.util.files import save
 from zkp_nb.verification.disclosure.report import Disclosure, Notes
 from zkp_nb.verification.outcome import why_no_proof
 from zkp_nb.verification.published import PublishedTable, published_tables
+from zkp_nb.verification.reservations import Allow
 from zkp_nb.verification.results import Results
 from zkp_nb.verification.trust import Origin, setup_origin
 from zkp_nb.verification.verdict import (
@@ -187,6 +188,7 @@ class Receipt:
         ledger_keys: Collection[str] = (),
         pinned: Mapping[str, str] | None = None,
         query: str | None = None,
+        allow: Allow = (),
     ) -> Verdict:
         """Verifies the receipt as a third party would, and returns the verdict; see `zkp_nb.verify`.
 
@@ -195,7 +197,9 @@ class Receipt:
             >>> loans.zkp.prove(zkp.sum("age")).verify().ok
             True
         """
-        return verify(self.file, verifier=verifier, ledger_keys=ledger_keys, pinned=pinned, query=query)
+        return verify(
+            self.file, verifier=verifier, ledger_keys=ledger_keys, pinned=pinned, query=query, allow=allow
+        )
 
 
 @dataclass(frozen=True)

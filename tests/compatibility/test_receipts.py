@@ -35,7 +35,7 @@ def test_a_released_receipt_verifies(name: str, receipts: dict[str, bytes]) -> N
         "fail like forgeries. Restore it and add a new kind instead: see docs/compatibility.md."
     )
     verdict = verify(receipt, verifier="both", ledger_keys=[read_receipt(receipt).ledger_key])
-    assert verdict.ok, verdict.failure
+    assert verdict.valid, verdict.failure
     assert verdict.status == "proven"
 
 

@@ -43,7 +43,7 @@ def old_project(stored: Path) -> Iterator[Project]:
 
 def assert_proven_about(receipt: Receipt, dataset_id: str, ledger_key: str) -> None:
     verdict = receipt.verify(verifier="both", ledger_keys=[ledger_key])
-    assert verdict.ok, verdict.failure
+    assert verdict.valid, verdict.failure
     assert verdict.status == "proven"
     assert receipt.file.entry.statement["inputs"] == [dataset_id]
 
@@ -96,7 +96,7 @@ def test_a_project_can_be_proven_on(old_project: Project, stored: Path) -> None:
 def test_an_opening_tells_its_table_from_another(stored: Path) -> None:
     loans, receipt, opening = fixtures.loans(), stored / "loans.zkp", stored / "loans.opening"
     verdict = verify(receipt, table=loans, opening=opening, verifier="both")
-    assert verdict.ok, verdict.failure
+    assert verdict.valid, verdict.failure
     refused = verify(receipt, table=loans.assign(age=loans.age + 1), opening=opening)
     assert [check.name for check in refused.checks if not check.ok] == ["table"]
 

@@ -39,4 +39,4 @@ def test_an_opening_checks_its_table() -> None:
     opening = Opening.read(FOLDER / "loans.opening")
     assert opening.version == 2
     verdict = verify(FOLDER / "numbers.zkp", table=fixtures.loans(), opening=opening, verifier="both")
-    assert verdict.ok, verdict.failure
+    assert verdict.valid, verdict.failure

@@ -10,7 +10,7 @@ from typing import TYPE_CHECKING
 import click
 
 from zkp_nb.cli.output import data_file, say
-from zkp_nb.cli.verify import verifier_option
+from zkp_nb.cli.verify import allow_option, verifier_option
 from zkp_nb.errors import MethodError
 from zkp_nb.util.files import save
 
@@ -35,6 +35,7 @@ if TYPE_CHECKING:
 )
 @click.option("--junit", type=data_file, metavar="FILE", help="Also write the findings as JUnit XML.")
 @click.option("--markdown", type=data_file, metavar="FILE", help="Also write the findings as Markdown.")
+@allow_option
 @verifier_option
 @click.option("--json", "as_json", is_flag=True, help="Print a JSON object.")
 def audit(
@@ -44,22 +45,24 @@ def audit(
     report: Path | None,
     junit: Path | None,
     markdown: Path | None,
+    allow: Sequence[str],
     verifier: Verifier,
     as_json: bool,
 ) -> int:
     """Decide whether to believe a set of receipts.
 
     PATH is a result, receipt, folder or report. The exit code is 0 only if every receipt verifies under a setup that
-    you trust, no column type is assumed, every step is proven exactly, and the policy is met.
+    you trust or own, every step is proven exactly, the policy is met, and nothing is left to trust but what
+    you --allow.
     """
     from zkp_nb.verification import auditing
     from zkp_nb.verification.result_check import check_result, needs_result_check
 
     try:
         if needs_result_check(paths, method):
-            result = check_result(paths, method, policy, verifier=verifier)
+            result = check_result(paths, method, policy, verifier=verifier, allow=allow)
         else:
-            result = auditing.audit(paths, policy, method=method, verifier=verifier)
+            result = auditing.audit(paths, policy, method=method, verifier=verifier, allow=allow)
     except (auditing.PolicyError, MethodError) as error:
         say(f"Error: {error}", err=True)
         return click.UsageError.exit_code

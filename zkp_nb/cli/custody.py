@@ -16,6 +16,8 @@ from zkp_nb.cli.output import data_file, details_option, project_option, quiet_o
 from zkp_nb.cli.parties import unpublish_earlier, withdraw
 from zkp_nb.cli.reading import FileOptions, Source, file_options, table_source
 from zkp_nb.cli.signing import adopt_reply
+from zkp_nb.cli.verify import allow_option
+from zkp_nb.verification.reservations import OWN_DRAFT
 
 if TYPE_CHECKING:
     from zkp_nb.cli.handover_output import HandoverPrinter
@@ -355,13 +357,23 @@ def make(
     type=data_file,
     help="A receipt, folder or report that must be computed from the table. May be repeated.",
 )
-def check(file: Path, custodian: str | None, receipts: Sequence[Path]) -> None:
-    """Check the slip in FILE, and show its row."""
+@allow_option
+def check(file: Path, custodian: str | None, receipts: Sequence[Path], allow: Sequence[str]) -> int:
+    """Check the slip in FILE, and show its row.
+
+    The exit code is 0 only if you gave its --custodian, and nothing is left to trust but what you --allow.
+    """
     from zkp_nb.verification.auditing.verdicts import unconfirmed_sentence
     from zkp_nb.verification.slips import check_slip
 
-    checked = check_slip(file, custodian=custodian, receipts=receipts or None)
+    checked = check_slip(file, custodian=custodian, receipts=receipts or None, allow=allow)
     tell("?" if checked.unconfirmed else "✓", str(checked))
-    say(unconfirmed_sentence(checked.unconfirmed) if checked.unconfirmed else "Confirmed.")
+    if checked.ok:
+        say(OWN_DRAFT if checked.is_own_draft else "Confirmed.")
+        return 0
+    say(unconfirmed_sentence(checked.unconfirmed))
     for missing in checked.unconfirmed:
         say(f"Next: {missing}")
+    for reservation in checked.reservations:
+        say(str(reservation))
+    return 1

@@ -267,7 +267,7 @@ def _valid_receipts(paths: Sequence[Path]) -> dict[Path, ReceiptFile]:
             files[path] = read_receipt(path)
         except ReceiptError as error:
             raise ReceiptError(f"{path}: {error.what}", why=error.why, todo=error.todo) from None
-        if not (verdict := verify(files[path])):
+        if not (verdict := verify(files[path])).valid:
             raise ReceiptError(f"{path} does not verify.", why=verdict.failure)
     return files
 

@@ -11,6 +11,7 @@ import click
 
 from zkp_nb.cli.common import open_project
 from zkp_nb.cli.output import data_file, project_option, say
+from zkp_nb.cli.verify import allow_option
 from zkp_nb.errors import ZkpError
 from zkp_nb.util.files import save
 
@@ -35,32 +36,35 @@ def _out(default: str) -> Callable[[Command], Command]:
 def export() -> None:
     """Export receipts to MLflow, OpenLineage, Croissant, in-toto or a dataset card.
 
-    PATH is a receipt or a folder of receipts. All are verified first; if one fails, nothing is exported.
+    PATH is a receipt or a folder of receipts. All are verified first. Nothing is exported if one fails, or if
+    something is left to trust that you do not --allow.
     """
 
 
 @export.command()
 @_receipts
+@allow_option
 @click.option("--run-id", help="Log to this run. Default: a new run, or that of MLFLOW_RUN_ID.")
-def mlflow(receipts: Sequence[Path], run_id: str | None) -> None:
+def mlflow(receipts: Sequence[Path], allow: Sequence[str], run_id: str | None) -> None:
     """Log datasets, receipts and proven metrics to an MLflow run."""
     from zkp_nb.integrations import log_mlflow
 
-    say(f"Logged to the run {log_mlflow(*receipts, run_id=run_id)}.")
+    say(f"Logged to the run {log_mlflow(*receipts, allow=allow, run_id=run_id)}.")
 
 
 @export.command()
 @_receipts
+@allow_option
 @click.option("--namespace", default="zkp-nb", show_default=True, help="The namespace of jobs and datasets.")
 @click.option("--out", type=data_file, help="Write JSON lines instead of using the configured transport.")
-def openlineage(receipts: Sequence[Path], namespace: str, out: Path | None) -> None:
+def openlineage(receipts: Sequence[Path], allow: Sequence[str], namespace: str, out: Path | None) -> None:
     """Send OpenLineage events with column-level lineage."""
     from zkp_nb.integrations import emit_openlineage, openlineage_events
 
     if out is None:
-        say(f"Sent {len(emit_openlineage(*receipts, namespace=namespace))} events.")
+        say(f"Sent {len(emit_openlineage(*receipts, allow=allow, namespace=namespace))} events.")
         return
-    events = openlineage_events(*receipts, namespace=namespace)
+    events = openlineage_events(*receipts, allow=allow, namespace=namespace)
     from openlineage.client.serde import Serde
 
     say(str(save(out, ".jsonl", "".join(f"{Serde.to_json(it)}\n" for it in events).encode(), "The events")))
@@ -68,6 +72,7 @@ def openlineage(receipts: Sequence[Path], namespace: str, out: Path | None) -> N
 
 @export.command()
 @_receipts
+@allow_option
 @_out("croissant.json")
 @_table
 @_file
@@ -87,37 +92,54 @@ def croissant(receipts: Sequence[Path], out: Path, creator_person: Sequence[str]
 
 @export.command()
 @_receipts
+@allow_option
 @_out("README.md")
-def card(receipts: Sequence[Path], out: Path) -> None:
+def card(receipts: Sequence[Path], allow: Sequence[str], out: Path) -> None:
     """Add a provenance section to a Hugging Face dataset card."""
     from zkp_nb.integrations import write_dataset_card
 
-    say(str(write_dataset_card(*receipts, path=out)))
+    say(str(write_dataset_card(*receipts, allow=allow, path=out)))
 
 
 @export.command("in-toto")
 @_receipts
+@allow_option
 @_out("receipts.intoto.jsonl")
 @_table
 @_file
 @click.option("--unsigned", is_flag=True, help="Write the bare statement, for another tool to sign.")
 def in_toto(
-    receipts: Sequence[Path], out: Path, table: str | None, file: Path | None, unsigned: bool
+    receipts: Sequence[Path],
+    allow: Sequence[str],
+    out: Path,
+    table: str | None,
+    file: Path | None,
+    unsigned: bool,
 ) -> None:
     """Write an in-toto attestation, signed with your key."""
     from zkp_nb.integrations import write_attestation
 
-    say(str(write_attestation(*receipts, path=out, table=table, file=file, sign=not unsigned)))
+    say(str(write_attestation(*receipts, allow=allow, path=out, table=table, file=file, sign=not unsigned)))
 
 
 @export.command()
 @_receipts
+@allow_option
 @_out("metrics.json")
-def metrics(receipts: Sequence[Path], out: Path) -> None:
+def metrics(receipts: Sequence[Path], allow: Sequence[str], out: Path) -> None:
     """Write the proven numbers as a flat JSON object, which DVC reads as metrics."""
     from zkp_nb.integrations import metrics
 
-    say(str(save(out, ".json", json.dumps(metrics(*receipts), indent=2).encode() + b"\n", "The metrics")))
+    say(
+        str(
+            save(
+                out,
+                ".json",
+                json.dumps(metrics(*receipts, allow=allow), indent=2).encode() + b"\n",
+                "The metrics",
+            )
+        )
+    )
 
 
 @export.command()

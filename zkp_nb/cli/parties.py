@@ -24,7 +24,7 @@ _OF_MAKE: Final = (
     "name", "custodians", "organisation", "period", "rule", "publish", "variables", "renames", "no_check", "force",
     "quiet", "example", "public", "shown", "with_code", "with_rows", "without",
 )  # fmt: skip
-_OF_AUDIT: Final = ("policy", "report", "verifier", "as_json")
+_OF_AUDIT: Final = ("allow", "policy", "report", "verifier", "as_json")
 
 
 @click.command(params=[option for option in make.params if option.name in _OF_MAKE])
@@ -203,8 +203,8 @@ def write_result(
 @click.option(
     "--online/--offline",
     default=None,
-    help="Require an answer from the agreement's ledger, or do not ask it. Default: ask, and without an answer "
-    "use the history in the result.",
+    help="With --offline, do not ask the agreement's ledger, and use the history in the result. By default, a result "
+    "whose ledger does not answer is not confirmed. --online also requires that it has a ledger.",
 )
 @click.option(
     "--notebook",
@@ -234,6 +234,7 @@ def check(
     opening: Path | None,
     policy: Path | None,
     report: Path | None,
+    allow: Sequence[str],
     verifier: Verifier,
     as_json: bool,
 ) -> int:
@@ -266,6 +267,7 @@ def check(
         authors=authors,
         table=table,
         opening=opening,
+        allow=allow,
     )
     try:
         if is_link(result):

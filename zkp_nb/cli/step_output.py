@@ -208,7 +208,9 @@ def _figure_lines(audit: Audit) -> Iterator[str]:
         yield from notebook_lines(audit._shown, audit._mark)
         return
     heading = (
-        "{} (draft):" if audit.status == "confirmed" and is_draft(audit) else _TABLE_VERDICTS[audit.status]
+        "{} (draft):"
+        if audit.checks_status == "confirmed" and is_draft(audit)
+        else _TABLE_VERDICTS[audit.status]
     )
     for table in audit._shown_tables.values():
         name = fence(audit._shown_names[table.id])
@@ -254,7 +256,7 @@ def _limits_of_trust(audit: Audit) -> Iterator[str]:
         if finding.rule == "setup" and finding.ok and not (finding.waived or audit._signed.setup_maker):
             yield as_reason(finding.detail).summary
     # The findings cover the setup, the method and the files. Who sent a result does not affect its figures.
-    for risk in risks(audit) if audit.status == "confirmed" else audit.custody_risks:
+    for risk in risks(audit) if audit.checks_status == "confirmed" else audit.custody_risks:
         if risk.is_open and risk.topic not in ("Setup", "Method", "Files", "Sender"):
             yield risk.sentence
     for outcome in outcomes(audit.trace):
@@ -273,7 +275,11 @@ def next_step_after_check(audit: Audit, *, details: bool, has_report: bool) -> s
             "Next: do not use these figures. Check that you gave the right agreement, "
             "then show the sender the lines marked ✗."
         )
-    if audit.status == "confirmed" and audit._signed.unknown_signers and not audit._signed.signed_results:
+    if (
+        audit.checks_status == "confirmed"
+        and audit._signed.unknown_signers
+        and not audit._signed.signed_results
+    ):
         claimed = (
             f" The author names {listed(domains)}." if (domains := audit._signed.claimed_domains) else ""
         )

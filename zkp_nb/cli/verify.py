@@ -17,6 +17,7 @@ from zkp_nb.cli.output import data_file, say, tell
 from zkp_nb.cli.reading import FileOptions, Source, file_options, table_source
 from zkp_nb.errors import ReceiptError
 from zkp_nb.util.commands import shell_word
+from zkp_nb.verification.reservations import NAMES, OWN_DRAFT, Reservation, unconfirmed_line
 from zkp_nb.views.words import SHAPES, grade_of_verdict, grade_words, limits
 
 if TYPE_CHECKING:
@@ -83,9 +84,16 @@ _ledger_keys = click.option(
 )
 
 
-_allow_asserted = click.option(
-    "--allow-asserted", is_flag=True, help="Accept asserted steps, which have no proof."
+allow_option = click.option(
+    "--allow",
+    multiple=True,
+    type=click.Choice(NAMES),
+    metavar="WHAT",
+    help=f"Accept this reservation: {', '.join(NAMES)}. May be repeated.",
 )
+
+
+_allow_asserted = click.option("--allow-asserted", is_flag=True, help="The same as --allow asserted.")
 
 
 @click.command()
@@ -120,13 +128,9 @@ _allow_asserted = click.option(
     callback=_read_query,
     help="Also check that the receipt proves the SQL query in this file.",
 )
+@allow_option
 @_allow_asserted
-@click.option(
-    "--json",
-    "as_json",
-    is_flag=True,
-    help="Print a JSON array. Its `unchecked_file` names a file beside a receipt that was not compared.",
-)
+@click.option("--json", "as_json", is_flag=True, help="Print a JSON array.")
 def verify(
     paths: Sequence[Path],
     verifier: Verifier,
@@ -136,15 +140,16 @@ def verify(
     reading: FileOptions,
     pins: Mapping[str, str],
     query: str | None,
+    allow: Sequence[str],
     allow_asserted: bool,
     as_json: bool,
 ) -> int:
     """Verify receipts offline, without the data.
 
-    PATH is a receipt, a folder of receipts or an HTML report. The exit code is 0 only if all of them verify. A
-    receipt that only asserts a step, or some of its columns, fails unless you pass --allow-asserted.
+    PATH is a receipt, a folder of receipts or an HTML report. The exit code is 0 only if all of them verify, each
+    table file among them holds its proven table, and nothing is left to trust but what you --allow.
 
-    A valid receipt is not necessarily one to believe: `zkp audit` decides that. Names alone prove nothing, so --pin
+    To require certain steps, sources or signers, use `zkp audit`. Names alone prove nothing, so --pin
     takes all 64 digits of an id. With --query, --table must be the query's result. Of a .result file,
     --table verifies only the receipts about that table.
 
@@ -154,6 +159,7 @@ def verify(
     from zkp_nb.circuits.naming import fence
     from zkp_nb.formats.bundles import bundle_kind
     from zkp_nb.formats.embedded import is_html
+    from zkp_nb.verification.files_beside import check_files_beside
     from zkp_nb.verification.openings import SUFFIX
     from zkp_nb.verification.provenance.reading import receipts_at
     from zkp_nb.verification.verdict import name_clashes, verify_together, with_pins
@@ -168,34 +174,53 @@ def verify(
     given = [each for path in paths for each in receipts_at(path).items()]
     if opening and len(paths) == 1 and bundle_kind(paths[0]):
         given = _about_table(given, opening)
-    files, receipts = [name for name, _ in given], [receipt for _, receipt in given]
+    allowed = [*allow, "asserted"] if allow_asserted else allow
     found = verify_together(
-        receipts, verifier=verifier, ledger_keys=keys, table=held, opening=opening, query=query
+        [receipt for _, receipt in given], verifier=verifier, ledger_keys=keys, table=held, opening=opening,
+        query=query, allow=allowed,
+    )  # fmt: skip
+    named = dict(zip((name for name, _ in given), with_pins(found, pins), strict=True))
+    files = check_files_beside(
+        dict(given), named, paths, verifier, compared=table if isinstance(table, Path) else None
     )
-    verdicts = list(zip(files, with_pins(found, pins), strict=True))
+    verdicts = list(files.verdicts.items())
     if as_json:
-        documents = [
-            _verdict_document(file, verdict) | {"unchecked_file": _unchecked_file(file, table)}
-            for file, verdict in verdicts
-        ]
-        click.echo(json.dumps(documents, indent=2))
+        click.echo(json.dumps([_verdict_document(file, verdict) for file, verdict in verdicts], indent=2))
     else:
         for file, verdict in verdicts:
             _print_verdict(file, verdict)
+        for finding in files.findings:
+            if finding.ok:
+                say(finding.detail)
         for name, about in name_clashes(verdict for _, verdict in verdicts).items():
             say(
                 f"Note: what {len(about)} receipts call {fence(name)} is not one table; the ids tell which is meant."
             )
-        _print_unchecked(verdicts, table)
+        if not all(verdict.log_known for _, verdict in verdicts if verdict.valid):
+            say(
+                "Note: the log key identifies the ledger that recorded a receipt. To check whose ledger it is, "
+                "ask its owner for the key that zkp log prints, and add --ledger-key KEY."
+            )
         if any(map(is_html, paths)):
             say(
                 "Note: the receipts in the HTML file were verified, not its text. `zkp audit` checks its values."
             )
-    complaints = [(file, _complaint(file, verdict, allow_asserted)) for file, verdict in verdicts]
-    for file, complaint in complaints:
-        if complaint:
-            say(f"Error: {file} is not accepted. {complaint}", err=True)
-    return 1 if any(complaint for _, complaint in complaints) else 0
+    for file, verdict in verdicts:
+        if not verdict.valid:
+            say(f"Error: {file} is not accepted. {_complaint(file, verdict)}", err=True)
+    if not all(verdict.valid for _, verdict in verdicts):
+        return 1
+    reservations = [reservation for _, verdict in verdicts for reservation in verdict.reservations]
+    return _conclude(reservations, any(verdict.is_own_draft for _, verdict in verdicts), as_json=as_json)
+
+
+def _conclude(reservations: Sequence[Reservation], is_own_draft: bool, *, as_json: bool) -> int:
+    """Prints what is left to trust of valid receipts, and returns the exit code."""
+    for reservation in dict.fromkeys(reservations):
+        say(unconfirmed_line(reservation), err=True)
+    if is_own_draft and not reservations and not as_json:
+        say(OWN_DRAFT)
+    return 1 if reservations else 0
 
 
 @click.command()
@@ -268,6 +293,7 @@ def _id_of_article(path: Path) -> str:
 )
 @verifier_option
 @_ledger_keys
+@allow_option
 @_allow_asserted
 @click.option("--json", "as_json", is_flag=True, help="Print a JSON object.")
 def trace(
@@ -276,36 +302,42 @@ def trace(
     sources: Sequence[str],
     verifier: Verifier,
     keys: Sequence[str],
+    allow: Sequence[str],
     allow_asserted: bool,
     as_json: bool,
 ) -> int:
     """Report where tables came from, using many receipts.
 
-    PATH is a receipt or a folder of receipts. The exit code is 0 only if every receipt verifies and every step is
-    proven. With --to, it is 0 only if that table came from the --from tables alone, by proven steps.
+    PATH is a receipt or a folder of receipts. The exit code is 0 only if every receipt verifies, and nothing is left
+    to trust but what you --allow. With --to, that table must also have come from the --from tables alone.
 
-    TABLE is an unambiguous name, or at least 16 digits of an id. A joined table is a source too. --allow-asserted
-    also accepts appended rows of unknown origin.
+    TABLE is an unambiguous name, or at least 16 digits of an id. A joined table is a source too.
+    --allow asserted also accepts appended rows of unknown origin.
     """
     if sources and table is None:
         raise click.UsageError("--from asks where a table came from; name that one with --to.")
     from zkp_nb.verification.provenance import trace
     from zkp_nb.verification.provenance.words import report_lines, why_unproven
 
-    found = trace(receipts, verifier=verifier, ledger_keys=keys)
-    answer = None if table is None else found.came_from(table, *sources, allow_asserted=allow_asserted)
+    allowed = [*allow, "asserted"] if allow_asserted else allow
+    found = trace(receipts, verifier=verifier, ledger_keys=keys, allow=allowed)
+    answer = None if table is None else found.came_from(table, *sources)
     if answer is None:
-        trouble = why_unproven(found, allow_asserted=allow_asserted)
+        trouble, reservations = why_unproven(found, allow_asserted=True), found.reservations
     else:
-        trouble = "" if answer else "That is not proven."
+        trouble, reservations = (
+            "" if answer or answer.reservations else "That is not proven.",
+            answer.reservations,
+        )
     if as_json:
-        click.echo(json.dumps(_trace_document(found, answer, ok=not trouble), indent=2))
+        click.echo(json.dumps(_trace_document(found, answer, ok=not (trouble or reservations)), indent=2))
     else:
         for line in report_lines(found, answer):
             _say_within(line.indent, line.text)
     if trouble:
         say(f"Error: {trouble}", err=True)
-    return 1 if trouble else 0
+        return 1
+    return _conclude(reservations, found.is_own_draft, as_json=as_json)
 
 
 def _say_within(indent: int, text: str) -> None:
@@ -327,14 +359,14 @@ def _print_verdict(file: str, verdict: Verdict) -> None:
     from zkp_nb.verification.wording import source_version_note
 
     grade = grade_of_verdict(verdict)
-    if not verdict.ok or not verdict.status:
+    if not verdict.valid or not verdict.status:
         say(f"{SHAPES[grade]} {file}: {grade_words(grade).upper()}")  # why is said on stderr
         return
     for table in verdict.published_tables:
         say(f"{file} publishes {fence(table.name)}:")
         for line in table.lines():
             say(f"    {line}")
-    text, records = str(verdict), verdict.results.records
+    text, records = verdict.statement_text(), verdict.results.records
     steps = [step for statement in verdict.results.statements for step in statement.parts]
     if lines := outline_lines(steps, records, names_of(records)):
         status = text.removeprefix(verdict.sentence)
@@ -366,48 +398,19 @@ def _about_table(
     return about or list(receipts)
 
 
-def _unchecked_file(receipt_file: str, table: Source | None) -> str | None:
-    """The file that a receipt is named after, if it exists and was not compared with it."""
+def _complaint(file: str, verdict: Verdict) -> str:
+    """Why a receipt is not valid."""
     from zkp_nb.formats.receipt import SUFFIX
 
-    beside = receipt_file.removesuffix(SUFFIX)
-    is_checked = table is not None and os.path.realpath(beside) == os.path.realpath(table)
-    return beside if beside != receipt_file and os.path.isfile(beside) and not is_checked else None
-
-
-def _print_unchecked(verdicts: Sequence[tuple[str, Verdict]], table: Source | None) -> None:
-    """Prints what a reader could take for verified: the file that a receipt is named after, and the log's owner."""
-    accepted = {file: verdict for file, verdict in verdicts if verdict.ok}
-    for file in accepted:
-        if beside := _unchecked_file(file, table):
-            say(
-                f"Note: {beside} was NOT checked, and may differ from its receipt. "
-                f"For a line that compares them, among other checks, run: zkp audit {shell_word(file)}"
-            )
-    if not all(verdict.log_known for verdict in accepted.values()):
-        say(
-            "Note: the log key identifies the ledger that recorded a receipt. To check whose ledger it is, "
-            "ask its owner for the key that zkp log prints, and add --ledger-key KEY."
-        )
-
-
-def _complaint(file: str, verdict: Verdict, allow_asserted: bool) -> str:
-    """Why a receipt is not accepted; empty where it is."""
-    from zkp_nb.formats.receipt import SUFFIX
-
-    if not verdict.ok and not file.endswith(SUFFIX) and os.path.isfile(file + SUFFIX):
+    if not file.endswith(SUFFIX) and os.path.isfile(file + SUFFIX):
         return (
             f"If it is a data file, run `zkp verify {shell_word(file + SUFFIX)}` instead. {verdict.failure}"
         )
-    if verdict.status == "asserted" and verdict.ok and not allow_asserted:
-        return "It holds no proof; --allow-asserted accepts it."
-    if verdict.unproven and verdict.ok and not allow_asserted:
-        return "It only asserts some of its columns; --allow-asserted accepts it."
     return verdict.failure
 
 
 def _trace_document(trace: Trace, answer: Answer | None, *, ok: bool) -> dict[str, Any]:
-    from zkp_nb.verification.provenance.words import bounds_document, remarks, result_origins
+    from zkp_nb.verification.provenance.words import bounds_document, remarks
 
     def written(said: ProvenanceEdge) -> dict[str, Any]:
         return {name: getattr(said, name) for name in _SAID}
@@ -429,7 +432,9 @@ def _trace_document(trace: Trace, answer: Answer | None, *, ok: bool) -> dict[st
         "answers": [
             {"ok": each.ok, "exact": each.exact, "assumptions": each.assumptions, "sentence": each.sentence}
             | {"bounds": bounds_document(each.bounds)}
-            for each in (result_origins(trace) if answer is None else [answer])
+            for each in (
+                [trace.came_from(result.id) for result in trace.results] if answer is None else [answer]
+            )
         ],
         "tables": tables,
         "remarks": [*remarks(trace)],
@@ -441,6 +446,8 @@ def _verdict_document(file: str, verdict: Verdict) -> dict[str, Any]:
     return {
         "file": file,
         "ok": verdict.ok,
+        "valid": verdict.valid,
+        "reservations": [reservation.to_json() for reservation in verdict.reservations],
         "trusted": verdict.trusted,
         "status": verdict.status,
         "unsupported": verdict.unsupported,

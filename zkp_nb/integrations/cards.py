@@ -15,6 +15,7 @@ from zkp_nb.integrations.summary import status_of
 from zkp_nb.util.files import save
 from zkp_nb.util.text import printable
 from zkp_nb.verification.provenance.tables import Table
+from zkp_nb.verification.reservations import Allow
 from zkp_nb.verification.verdict import shape_of
 
 _START: Final = "<!-- zkp-nb: start -->"
@@ -23,19 +24,20 @@ _SECTION: Final = re.compile(rf"^{_START}\r?$.*?^{_END}(?=\r?$)", re.M | re.S)
 _CODE_OR_MARKUP: Final = re.compile(r"(?<!`)(`+)(?!`).+?(?<!`)\1(?!`)|([\\`*_\[\]<>&~|$#])")
 
 
-def write_dataset_card(*sources: object, path: AnyPath = "README.md") -> Path:
+def write_dataset_card(*sources: object, path: AnyPath = "README.md", allow: Allow = ()) -> Path:
     """Verifies receipts, adds a section about them to a dataset card, and saves them in `receipts/` beside it.
 
     A section from an earlier call is replaced. The rest of the card, including its metadata, stays as it is.
 
     Args:
         sources: as in `save_receipts`.
+        allow: as in `zkp_nb.verify`. With an open reservation, nothing is exported.
         path: the card. It is created if it does not exist.
 
     Raises:
         ReceiptError: a receipt does not verify, or a file cannot be read or written.
     """
-    evidence, card = Evidence.of(sources), Path(path)
+    evidence, card = Evidence.of(sources, allow=allow), Path(path)
     try:
         text = card.read_bytes().decode() if os.path.lexists(card) else ""
     except (OSError, UnicodeDecodeError):

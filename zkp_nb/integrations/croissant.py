@@ -15,6 +15,7 @@ from zkp_nb.integrations.extras import IntegrationError, needs
 from zkp_nb.integrations.summary import line_of, type_of
 from zkp_nb.util.files import path_from, save
 from zkp_nb.verification.provenance.tables import Table
+from zkp_nb.verification.reservations import Allow
 from zkp_nb.verification.verdict import shape_of
 
 _FORMATS: Final = {
@@ -48,11 +49,13 @@ def write_croissant(
     cite_as: str | None = None,
     creator: str | Mapping[str, str] | Sequence[str | Mapping[str, str]] = (),
     date_published: str | date | None = None,
+    allow: Allow = (),
 ) -> Path:
     """Verifies receipts, writes Croissant metadata for a table, and saves the receipts in `receipts/` beside it.
 
     Args:
         sources: as in `save_receipts`.
+        allow: as in `zkp_nb.verify`. With an open reservation, nothing is exported.
         path: of the JSON-LD file.
         table: the name or id of the table, if the receipts lead to several.
         file: the table as a Parquet, CSV, TSV or JSON lines file, if it is published. It is checked against the
@@ -71,7 +74,7 @@ def write_croissant(
 
     creators = [creator] if isinstance(creator, (str, Mapping)) else creator
     published = None if date_published is None else _moment(date_published)
-    evidence, target = Evidence.of(sources), Path(path)
+    evidence, target = Evidence.of(sources, allow=allow), Path(path)
     subject = evidence.subject(table)
     above = evidence.trace.above(subject.id)
     lineage = [each for each in evidence.trace.tables if each.id in above]

@@ -19,6 +19,7 @@ from zkp_nb.verification.openings import SUFFIX as OPENING_SUFFIX
 from zkp_nb.verification.provenance import Trace, trace
 from zkp_nb.verification.provenance.tables import Table
 from zkp_nb.verification.provenance.words import remarks, why_unproven
+from zkp_nb.verification.reservations import NAMES, Allow
 from zkp_nb.verification.verdict import output_ids, verify
 
 AnyPath: TypeAlias = str | PathLike[str]
@@ -36,14 +37,14 @@ class Evidence:
     frames: Mapping[str, object]
 
     @classmethod
-    def of(cls, sources: Sequence[object], *, all_facts: bool = False) -> Evidence:
+    def of(cls, sources: Sequence[object], *, all_facts: bool = False, allow: Allow = ()) -> Evidence:
         """Verifies receipts, files and folders of them, and the session's receipts of frames' facts and derivations.
 
         Args:
             all_facts: as in `lineage_receipts`.
 
         Raises:
-            ReceiptError: there is none, or one does not verify.
+            ReceiptError: there is none, one does not verify, or a reservation is open.
             StatementError: a frame was never committed.
         """
         receipts: list[Any] = []
@@ -59,12 +60,19 @@ class Evidence:
             raise ReceiptError(
                 "No receipt is given.", todo="Name a frame, a receipt or a folder of receipts."
             )
-        found_trace = trace(receipts)
+        found_trace = trace(receipts, allow=allow)
         for each in found_trace.receipts:
-            if not each.verdict.ok:
+            if not each.verdict.valid:
                 raise ReceiptError(
                     f"{each.name} does not verify, so nothing was exported.", why=each.verdict.failure
                 )
+        if reservations := found_trace.reservations:
+            names = [reservation.name for reservation in reservations]
+            raise ReceiptError(
+                "The receipts are not confirmed, so nothing was exported.",
+                why=" ".join(reservation.sentence for reservation in reservations),
+                todo=f"To accept that, add `{' '.join(f'--allow {name}' for name in names)}`, or `allow={names}`.",
+            )
         return cls(found_trace, frames)
 
     @cached_property
@@ -122,7 +130,7 @@ class Evidence:
         elif _opened(opening) != table.id:
             raise ReceiptError(f"{opening} is not the opening of `{table.name}`.", todo="Name its own table.")
         receipt = next(each for each in self.files.values() if table.id in each.spoken_of)
-        if not (verdict := verify(receipt, table=file, opening=opening)):
+        if not (verdict := verify(receipt, table=file, opening=opening)).valid:
             raise ReceiptError(f"{file} is not the table `{table.name}`.", why=verdict.failure)
         with file.open("rb") as stream:
             return hashlib.file_digest(stream, "sha256").hexdigest()
@@ -147,7 +155,8 @@ def save_receipts(*sources: object, folder: AnyPath = "receipts") -> list[Path]:
     Raises:
         ReceiptError: a receipt does not verify, or cannot be written.
     """
-    return Evidence.of(sources).save(Path(folder))
+    # It only copies them. Their reader decides what to accept.
+    return Evidence.of(sources, allow=NAMES).save(Path(folder))
 
 
 def slug(name: str) -> str:

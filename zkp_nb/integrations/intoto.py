@@ -16,6 +16,7 @@ from zkp_nb.integrations.extras import needs
 from zkp_nb.integrations.summary import table_document
 from zkp_nb.ledger.keys import required_signer
 from zkp_nb.util.files import beginning, save
+from zkp_nb.verification.reservations import Allow
 
 STATEMENT_TYPE: Final = "https://in-toto.io/Statement/v1"
 PAYLOAD_TYPE: Final = "application/vnd.in-toto+json"
@@ -25,12 +26,18 @@ _MAX_BYTES: Final = 2**28
 
 
 def write_attestation(
-    *sources: object, path: AnyPath, table: str | None = None, file: AnyPath | None = None, sign: bool = True
+    *sources: object,
+    path: AnyPath,
+    table: str | None = None,
+    file: AnyPath | None = None,
+    sign: bool = True,
+    allow: Allow = (),
 ) -> Path:
     """Verifies receipts, and writes an in-toto attestation about a table that contains them.
 
     Args:
         sources: as in `save_receipts`.
+        allow: as in `zkp_nb.verify`. With an open reservation, nothing is exported.
         path: by convention, its name ends in `.intoto.jsonl`.
         table: the name or id of the table, if the receipts lead to several.
         file: the table's data file. It is checked against the commitment, and its SHA-256 becomes a second subject.
@@ -42,7 +49,7 @@ def write_attestation(
         ReceiptError: a receipt does not verify, or `file` is another table.
         LedgerError: there is no signing key.
     """
-    evidence = Evidence.of(sources)
+    evidence = Evidence.of(sources, allow=allow)
     subject = evidence.subject(table)
     # A dataset id is the SHA-256 of the dataset's record.
     subjects = [{"name": subject.name, "digest": {"sha256": subject.id}}]

@@ -13,6 +13,7 @@ from zkp_nb.integrations.cards import section
 from zkp_nb.integrations.evidence import Evidence
 from zkp_nb.integrations.extras import IntegrationError, needs
 from zkp_nb.integrations.summary import metrics_of, type_of
+from zkp_nb.verification.reservations import Allow
 
 _DIGEST: Final = 32
 """Digits of a dataset id in MLflow's digest, which has at most 36 characters. The tags have the whole id."""
@@ -31,7 +32,9 @@ _TYPES: Final = {
 }
 
 
-def log_mlflow(*sources: object, contexts: Mapping[str, str] | None = None, run_id: str | None = None) -> str:
+def log_mlflow(
+    *sources: object, contexts: Mapping[str, str] | None = None, run_id: str | None = None, allow: Allow = ()
+) -> str:
     """Verifies receipts, logs them to an MLflow run and returns the id of the run.
 
     Each table becomes an input dataset, each receipt an artifact in `zkp/receipts`, and each proven number a metric
@@ -39,6 +42,7 @@ def log_mlflow(*sources: object, contexts: Mapping[str, str] | None = None, run_
 
     Args:
         sources: as in `save_receipts`.
+        allow: as in `zkp_nb.verify`. With an open reservation, nothing is exported.
         contexts: MLflow's context for tables, by name, such as `{"train": "training", "test": "eval"}`.
         run_id: by default the active run. If there is none, a new run is started and ended.
 
@@ -53,7 +57,7 @@ def log_mlflow(*sources: object, contexts: Mapping[str, str] | None = None, run_
         from mlflow.exceptions import MlflowException
         from mlflow.types import ColSpec, Schema
 
-    evidence = Evidence.of(sources)
+    evidence = Evidence.of(sources, allow=allow)
     trace = evidence.trace
     context_of = {trace.table(name).id: each for name, each in (contexts or {}).items()}
     numbers = {f"proven/{key}": value for key, value in metrics_of(evidence).items()}

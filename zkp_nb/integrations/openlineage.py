@@ -7,6 +7,7 @@ from typing import TYPE_CHECKING
 
 from zkp_nb.integrations.evidence import Evidence
 from zkp_nb.integrations.extras import IntegrationError, needs
+from zkp_nb.verification.reservations import Allow
 
 if TYPE_CHECKING:
     from openlineage.client.client import OpenLineageClient
@@ -14,7 +15,10 @@ if TYPE_CHECKING:
 
 
 def openlineage_events(
-    *sources: object, namespace: str = "zkp-nb", datasets: Mapping[str, tuple[str, str]] | None = None
+    *sources: object,
+    namespace: str = "zkp-nb",
+    datasets: Mapping[str, tuple[str, str]] | None = None,
+    allow: Allow = (),
 ) -> list[RunEvent]:
     """Verifies receipts, and returns a START and a COMPLETE event for each derivation and for each table's facts.
 
@@ -22,6 +26,7 @@ def openlineage_events(
 
     Args:
         sources: as in `save_receipts`.
+        allow: as in `zkp_nb.verify`. With an open reservation, nothing is exported.
         namespace: of the jobs and datasets.
         datasets: the OpenLineage namespace and name of tables that your catalogue knows already, such as
             `{"loans": ("s3://lake", "loans.parquet")}`.
@@ -32,7 +37,7 @@ def openlineage_events(
     with needs("openlineage"):
         from zkp_nb.integrations.run_events import RunEvents
 
-    return [*RunEvents(Evidence.of(sources), namespace, datasets or {})]
+    return [*RunEvents(Evidence.of(sources, allow=allow), namespace, datasets or {})]
 
 
 def emit_openlineage(
@@ -40,6 +45,7 @@ def emit_openlineage(
     client: OpenLineageClient | None = None,
     namespace: str = "zkp-nb",
     datasets: Mapping[str, tuple[str, str]] | None = None,
+    allow: Allow = (),
 ) -> list[RunEvent]:
     """Sends the events of `openlineage_events`, and returns them.
 
@@ -50,7 +56,7 @@ def emit_openlineage(
         ReceiptError: a receipt does not verify. Nothing is sent then.
         IntegrationError: no transport is configured, or it failed. It is safe to send again.
     """
-    events = openlineage_events(*sources, namespace=namespace, datasets=datasets)
+    events = openlineage_events(*sources, namespace=namespace, datasets=datasets, allow=allow)
     from openlineage.client.client import OpenLineageClient
 
     try:

@@ -13,6 +13,7 @@ from zkp_nb.formats.records import ColumnRecord, sha256_hex
 from zkp_nb.integrations.evidence import Evidence
 from zkp_nb.verification.edges import ProvenanceEdge
 from zkp_nb.verification.provenance.tables import Table
+from zkp_nb.verification.reservations import Allow
 from zkp_nb.verification.results.readers import results_of
 from zkp_nb.verification.results.result import Result, json_value
 
@@ -53,7 +54,7 @@ def table_document(table: Table) -> dict[str, Any]:
     }
 
 
-def metrics(*sources: object) -> dict[str, float]:
+def metrics(*sources: object, allow: Allow = ()) -> dict[str, float]:
     """Verifies receipts and returns their proven numbers, under keys such as `test.accuracy.label.guess`.
 
     Keys consist of ASCII letters, digits and `_-.`, which experiment trackers accept. A name that these cannot tell
@@ -62,8 +63,9 @@ def metrics(*sources: object) -> dict[str, float]:
 
     Args:
         sources: as in `save_receipts`. Nothing is sent, so a frame also brings the results about its ancestors.
+        allow: as in `zkp_nb.verify`. With an open reservation, nothing is exported.
     """
-    return metrics_of(Evidence.of(sources, all_facts=True))
+    return metrics_of(Evidence.of(sources, all_facts=True, allow=allow))
 
 
 def metrics_of(evidence: Evidence) -> dict[str, float]:

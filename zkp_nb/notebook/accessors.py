@@ -22,6 +22,7 @@ if TYPE_CHECKING:
     from zkp_nb.proving.claim import Claim
     from zkp_nb.receipt import Dataset, Receipt
     from zkp_nb.verification.disclosure.report import Disclosure
+    from zkp_nb.verification.reservations import Allow
     from zkp_nb.verification.verdict import AnyReceipt, Verdict, Verifier
     from zkp_nb.views.graphview import GraphView
 
@@ -152,13 +153,14 @@ class ZkpAccessor:
         opening: str | PathLike[str] | None = None,
         verifier: Verifier = "auto",
         quiet: bool = False,
+        allow: Allow = (),
     ) -> Verdict:
         """Verifies a receipt, checks that it is about this very frame, and returns the verdict.
 
         Args:
             receipt: by default the newest one about this frame in the session's project.
             opening: the `.opening` file that came with someone else's table; by default the project's own.
-            verifier: as in `zkp_nb.verify`.
+            verifier, allow: as in `zkp_nb.verify`.
             quiet: hide the progress bar.
 
         Raises:
@@ -182,7 +184,7 @@ class ZkpAccessor:
             receipt = next(
                 (each for each in reversed(history) if dataset and _is_about(each, dataset)), history[0]
             )
-        return verify(receipt, verifier=verifier, table=self._frame, opening=held)
+        return verify(receipt, verifier=verifier, table=self._frame, opening=held, allow=allow)
 
     def publish(
         self,

@@ -220,6 +220,13 @@ class ZkpMagics(Magics):
         "receipt", help="a variable with a receipt or a frame, or the path of a receipt, a result or a report"
     )
     @argument(
+        "--allow",
+        action="append",
+        default=[],
+        metavar="WHAT",
+        help="Accept this reservation, such as asserted.",
+    )
+    @argument(
         "--verifier", choices=("auto", "native", "reference", "both"), default="auto", help="who checks"
     )
     @line_magic
@@ -238,7 +245,7 @@ class ZkpMagics(Magics):
         given = read_arguments(self.zkp_verify, line)
         found = self._shell.user_ns.get(given.receipt)
         if is_followed(found):
-            return self._shown(ZkpAccessor(found).verify(verifier=given.verifier))
+            return self._shown(ZkpAccessor(found).verify(verifier=given.verifier, allow=given.allow))
         receipt = found.receipt if isinstance(found, Dataset) else found
         if not isinstance(receipt, Receipt):
             path = Path(unquoted(given.receipt)).expanduser()
@@ -250,9 +257,9 @@ class ZkpMagics(Magics):
             if path.is_file() and (bundle_kind(path) or is_html(path)):
                 from zkp_nb.verification.result_check import check_result
 
-                return self._shown(check_result(path, verifier=given.verifier))
+                return self._shown(check_result(path, verifier=given.verifier, allow=given.allow))
             receipt = path
-        verdict = verify(receipt, verifier=given.verifier)
+        verdict = verify(receipt, verifier=given.verifier, allow=given.allow)
         return self._shown(verdict)
 
     @no_var_expand

@@ -204,10 +204,10 @@ def _write_result(
         )
         checked = audit(scratch / FILES, {"method": {"file": method, "id": method.agreement_id}})
         checked = without_standing(checked)
-        if checked.ok:
+        if not checked.failures:
             write_bundle(target, "result", members)
     finished.remove()
-    if not checked.ok:
+    if checked.failures:
         raise MethodError(_WOULD_FAIL, why=checked.failures[0].detail)
     tables = {table.name: table for table in checked.trace.published.values()}
     statements = tuple(checked.handovers.values())

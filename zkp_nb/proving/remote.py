@@ -42,6 +42,7 @@ from zkp_nb.proving.upload import Source, send_upload
 from zkp_nb.srs import SetupOverride, known_key, most_rows, other_setup, override, srs_id_of
 from zkp_nb.table import Table
 from zkp_nb.verification.openings import opened_table
+from zkp_nb.verification.own_setups import remember_servers_setup
 from zkp_nb.verification.verifiers import check_table
 
 
@@ -173,7 +174,13 @@ class RemoteProver:
         wanted = [{part.label for part in column.parts} for column in table.columns]
         if not isinstance(shown, list) or [set(each) for each in shown] != wanted:
             raise nonsense()
+        self._remember_setup()
         return [{part: _point(text) for part, text in each.items()} for each in shown]
+
+    def _remember_setup(self) -> None:
+        """A server that has the user's rows is trusted anyway. An agreement's setup is not the server's."""
+        if self._agreed is None:
+            remember_servers_setup(srs_id_of(self.verification_key()))
 
     def prove(self, task: Task, progress: Progress | None = None) -> tuple[bytes, ...]:
         """One proof for each program of the statement, each verified here; see `Prover`.
@@ -192,6 +199,7 @@ class RemoteProver:
         if not isinstance(shown, list):
             raise nonsense()
         self._believe(task, shown)
+        self._remember_setup()
         return tuple(map(_decoded, shown))
 
     def open(self, held: CommittedTable, progress: Progress | None = None) -> bytes:

@@ -6,7 +6,7 @@ from collections.abc import Iterator
 from contextlib import contextmanager, suppress
 from dataclasses import dataclass
 from pathlib import Path
-from typing import Final, Literal, TypeAlias
+from typing import Literal, TypeAlias
 
 from zkp_nb import srs
 from zkp_nb.errors import MethodError, SetupError
@@ -21,12 +21,10 @@ from zkp_nb.proving.public_setup import installed_public, offline_advice, usable
 from zkp_nb.proving.setup_headers import key_of_bases
 from zkp_nb.proving.setup_size import bases_with_room, installed_has_room, key_grids
 from zkp_nb.verification.agreed_setup import describe_setup
+from zkp_nb.verification.own_setups import DRAFT_CONTRIBUTOR
 from zkp_nb.verification.trust import setup_origin, setup_trust
 
 SetupChoice: TypeAlias = Literal["public", "draft"]
-
-_CONTRIBUTOR: Final = "the author"
-"""A setup outlives its publication, and the next one may appear under another name."""
 
 
 @dataclass(frozen=True)
@@ -113,7 +111,7 @@ def new_setup(choice: SetupChoice, rows: int, scratch: Path, progress: Progress 
     """Installs the public setup, or makes one for drafts in the scratch folder."""
     if choice == "draft":
         file = scratch / BASES
-        ceremony.write_new_bases(file, _CONTRIBUTOR, rows, stage(progress, "contribute"), _installs=True)
+        ceremony.write_new_bases(file, DRAFT_CONTRIBUTOR, rows, stage(progress, "contribute"), _installs=True)
         return UsableSetup(srs.srs_id_of(key_of_bases(file)), file=file)
     try:
         return UsableSetup(usable_public(rows, progress))

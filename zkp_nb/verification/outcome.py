@@ -9,6 +9,7 @@ from typing import TYPE_CHECKING, Final, Literal
 
 from zkp_nb.verification.actions import receipt_actions
 from zkp_nb.verification.known import Head
+from zkp_nb.verification.reservations import Reservation, is_own_draft, open_reservations, unconfirmed_line
 from zkp_nb.verification.results import Results
 from zkp_nb.verification.trust import FORGEABLE, TRUSTED, Origin
 
@@ -35,7 +36,7 @@ class Verdict:
     """The result of verifying a receipt. It is truthy if `ok` is.
 
     Attributes:
-        ok: all checks passed. For an "asserted" or "committed" receipt this means only that the entry is in the log.
+        valid: all checks passed. For an "asserted" or "committed" receipt this means only that the entry is in the log.
         status: "proven", "asserted" or "committed"; "" if the receipt cannot be read.
         sentence: the claim in plain English, one line per step; "" if it cannot be determined.
         checks: in the order they ran. If one failed, it is the last.
@@ -49,6 +50,8 @@ class Verdict:
         weaknesses: why proven steps are weak, one sentence per step; see `zkp_nb.circuits.exactness`.
         unproven: the columns that a proven step only asserts.
         reason: why an asserted step has no proof, in its owner's words, which nothing checks.
+        found_reservations: all that is left to trust, whether or not the reader accepts it.
+        allow: the names of the reservations that the reader accepts.
 
     Examples:
         >>> loans = pd.DataFrame({"age": [17, 40, 65]})
@@ -59,7 +62,7 @@ class Verdict:
         (False, 'dev')
     """
 
-    ok: bool
+    valid: bool
     status: Status | Literal[""]
     sentence: str
     checks: tuple[Check, ...] = field(repr=False)
@@ -74,14 +77,36 @@ class Verdict:
     _query_tables: Mapping[str, str] = field(default_factory=dict, repr=False, compare=False)
     reason: str = ""
     _published: tuple[PublishedTable, ...] = field(default=(), repr=False)
+    found_reservations: tuple[Reservation, ...] = field(default=(), repr=False)
+    allow: frozenset[str] = field(default=frozenset(), repr=False)
 
     def __bool__(self) -> bool:
         return self.ok
 
     @property
+    def ok(self) -> bool:
+        """Whether it is `valid`, and nothing is left to trust but what the reader allowed."""
+        return self.valid and not self.reservations
+
+    @property
+    def reservations(self) -> tuple[Reservation, ...]:
+        """What keeps a valid receipt from being `ok`. The reader can accept each by its `name`."""
+        return open_reservations(self.found_reservations, self.allow) if self.valid else ()
+
+    @property
+    def is_own_draft(self) -> bool:
+        """Whether it relies on the reader's own setup, and so convinces nobody else."""
+        return self.valid and is_own_draft(self.found_reservations)
+
+    @property
+    def relies_on_setup(self) -> bool:
+        """Whether it has a proof, or a table was compared with its commitment."""
+        return self.status == "proven" or any(check.name == "table" for check in self.checks)
+
+    @property
     def exact(self) -> bool:
         """Whether it is proven, and no step leaves the prover a choice of rows or values."""
-        return self.ok and self.status == "proven" and not self.weaknesses
+        return self.valid and self.status == "proven" and not self.weaknesses
 
     @property
     def trusted(self) -> bool:
@@ -93,8 +118,8 @@ class Verdict:
 
     @property
     def results(self) -> Results:
-        """The proven values, typed; empty unless `ok`."""
-        return self._results if self.ok else Results()
+        """The proven values, typed; empty unless `valid`."""
+        return self._results if self.valid else Results()
 
     @property
     def published(self) -> PublishedTable | None:
@@ -103,16 +128,16 @@ class Verdict:
 
     @property
     def published_tables(self) -> tuple[PublishedTable, ...]:
-        """The values of its outputs, checked against their commitments; empty unless `ok`."""
-        return self._published if self.ok else ()
+        """The values of its outputs, checked against their commitments; empty unless `valid`."""
+        return self._published if self.valid else ()
 
     @cached_property
     def actions(self) -> tuple[str, ...]:
-        """What its steps do, as a short list of sentences; empty unless `ok`.
+        """What its steps do, as a short list of sentences; empty unless `valid`.
 
         A step that is not a plan has its sentence as the one item. `sentence` has the whole query of a plan.
         """
-        if not self.ok:
+        if not self.valid:
             return ()
         return tuple(receipt_actions(self._results.statements, self._results.records)) or (self.sentence,)
 
@@ -123,17 +148,20 @@ class Verdict:
 
     @property
     def failure(self) -> str:
-        """Why the receipt was rejected, in one sentence; "" if it was accepted."""
+        """Why the receipt was rejected, in one sentence; "" if it is `valid`."""
         return next((check.detail for check in self.checks if not check.ok), "")
 
     def __str__(self) -> str:
-        if not self.ok:
+        return "\n".join([self.statement_text(), *map(unconfirmed_line, self.reservations)])
+
+    def statement_text(self) -> str:
+        """Returns what the receipt states and how well, or why it was refused."""
+        if not self.valid:
             return f"{'NOT CHECKED' if self.unsupported else 'REFUSED'}: {self.failure}"
         notes = ["weak"] if self.weaknesses else []
         if self.assumptions:
             notes.append("assumes column types")
-        relies = self.status == "proven" or any(check.name == "table" for check in self.checks)
-        if relies and self.origin in FORGEABLE:
+        if self.relies_on_setup and self.origin in FORGEABLE:
             notes.append(FORGEABLE[self.origin])
         if not self.log_known:
             notes.append("log key not known to you")

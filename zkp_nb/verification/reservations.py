@@ -70,6 +70,11 @@ def draft(*, is_own: bool) -> Reservation:
     return Reservation("draft", "Whoever made the trusted setup could have forged the proofs.", is_own)
 
 
+def unconfirmed_line(reservation: Reservation) -> str:
+    """Returns the verdict of a check that lacks only the reader's acceptance of this."""
+    return f"Not confirmed. {reservation}"
+
+
 def read_allow(allow: Allow) -> frozenset[str]:
     """Returns the names that a reader gave. Raises `ZkpError` for an unknown one."""
     names = frozenset([allow] if isinstance(allow, str) else allow)

@@ -47,6 +47,7 @@ from zkp_nb.verification.editions.previous import with_changes
 from zkp_nb.verification.openings import AnyOpening
 from zkp_nb.verification.register.carried import carried_history
 from zkp_nb.verification.register.standing import with_standing
+from zkp_nb.verification.reservations import Allow
 from zkp_nb.verification.signed_datasets import FetchList, fetch_list, with_signers
 from zkp_nb.verification.trails.chain import parse_author, read_chain, trail_file
 from zkp_nb.verification.trails.checking import HAS_NO_METHOD, check_trail
@@ -80,6 +81,7 @@ def check_result(
     authors: str | Sequence[str] = (),
     table: str | os.PathLike[str] | None = None,
     opening: AnyOpening | None = None,
+    allow: Allow = (),
     _fetch_list: FetchList | None = None,
 ) -> Audit:
     """Returns the audit of a result. It needs no data, and runs no code of the sender.
@@ -91,10 +93,10 @@ def check_result(
             of `zkp.deliver` and the file of `df.zkp.save_trail` need no method, and are confirmed by their `signers`.
         method: what you have confirmed: an agreement, a method, or the id of either. Only an agreement id also
             confirms a private setup to which you did not contribute. Without it, no result is confirmed.
-        policy, verifier: as in `zkp_nb.audit`.
+        policy, verifier, allow: as in `zkp_nb.audit`.
         online: if your agreement names a ledger, it is asked whether the result is current. Without an answer, the
-            verdict is as of the history that the result carries, or a newer one that an earlier check saved in
-            your data folder. True requires an answer, and False never asks.
+            result is not confirmed. False never asks: the verdict is then as of the history that the result carries,
+            or a newer one that an earlier check saved in your data folder. True also requires that there is a ledger.
         question: if the result answers a question about an article, your question or its id. `method` is then the
             article's id.
         signers: the public keys or the web domains of those whom you trust to sign an author's tables. The check then
@@ -128,7 +130,9 @@ def check_result(
 
     # 1. input
     demanded = AuditPolicy() if policy is None else AuditPolicy.read(policy)
-    demanded = demanded._with_dataset_signers([signers] if isinstance(signers, str) else signers)
+    demanded = demanded._with_dataset_signers([signers] if isinstance(signers, str) else signers).allowing(
+        allow
+    )
     paths = _paths_of(result)
     fetch = _fetch_list or (None if online is False else fetch_list)
     if (table is None) != (opening is None):
@@ -186,9 +190,9 @@ def check_result(
         return with_changes(checked, partial(check_result, verifier=verifier, online=False))
 
     # 8. completeness
-    if online and checked.status == "confirmed":
+    if online and checked.checks_status == "confirmed":
         raise MethodError("The method names no ledger that could be asked.", todo="Leave out --online.")
-    if checked.ok and checked.unconfirmed:
+    if not checked.failures and checked.unconfirmed:
         missing = Finding("method", False, "No method was given.", unconfirmed=checked.unconfirmed[0])
         return replace(checked, findings=(missing, *checked.findings))
     return checked

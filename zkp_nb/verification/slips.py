@@ -23,8 +23,17 @@ from zkp_nb.verification.auditing.findings import Unconfirmed
 from zkp_nb.verification.auditing.setups import unconfirmed_setup
 from zkp_nb.verification.entries import verify_entry
 from zkp_nb.verification.handovers import PLAIN_SIGNATURE, handover_sentence, newest_first
+from zkp_nb.verification.own_setups import is_own_setup
 from zkp_nb.verification.provenance import Trace, trace
-from zkp_nb.verification.trust import Trust, setup_trust
+from zkp_nb.verification.reservations import (
+    Allow,
+    Reservation,
+    draft,
+    is_own_draft,
+    open_reservations,
+    read_allow,
+)
+from zkp_nb.verification.trust import TRUSTED, Trust, setup_trust
 from zkp_nb.verification.verdict import UNFORESEEN, AnyReceipt, Verifier
 
 _ASK_AGAIN: Final = "Ask the custodian for it again."
@@ -35,7 +44,7 @@ _UNKNOWN_SIGNER: Final = Unconfirmed(
 
 @dataclass(frozen=True)
 class Slip:
-    """What a valid slip shows.
+    """What a valid slip shows. It is truthy if `ok` is.
 
     Attributes:
         record: of the table.
@@ -47,6 +56,8 @@ class Slip:
         trust: in the trusted setup.
         other_sources: the names of the receipts' other sources. A result may rest on those alone.
         handover: the statement of one of the signers; None if the table was signed without one.
+        reservations: what is left to trust, and the reader has not allowed.
+        is_own_draft: it relies on the reader's own setup, and so convinces nobody else.
     """
 
     record: DatasetRecord = field(repr=False)
@@ -58,12 +69,25 @@ class Slip:
     trust: Trust
     other_sources: tuple[str, ...] = ()
     handover: HandoverStatement | None = None
+    reservations: tuple[Reservation, ...] = ()
+    is_own_draft: bool = False
+
+    def __bool__(self) -> bool:
+        return self.ok
+
+    @property
+    def ok(self) -> bool:
+        """Whether it is confirmed: the reader knows its signer, and no reservation is open."""
+        return self.is_signer_known and not self.reservations
 
     @property
     def unconfirmed(self) -> tuple[Unconfirmed, ...]:
-        """What the reader has yet to confirm. The slip is confirmed if this is empty."""
-        missing = None if self.is_signer_known else _UNKNOWN_SIGNER, unconfirmed_setup(self.trust)
-        return tuple(filter(None, missing))
+        """What the reader has yet to confirm."""
+        missing = [] if self.is_signer_known else [_UNKNOWN_SIGNER]
+        for reservation in self.reservations:
+            on_setup = unconfirmed_setup(self.trust) if reservation.name == "draft" else None
+            missing.append(on_setup or Unconfirmed("the receipts", reservation.sentence))
+        return tuple(missing)
 
     def __str__(self) -> str:
         record = self.record
@@ -95,6 +119,7 @@ def check_slip(
     custodian: str | None = None,
     receipts: AnyReceipt | Iterable[AnyReceipt] | Trace | None = None,
     verifier: Verifier = "auto",
+    allow: Allow = (),
 ) -> Slip:
     """Checks offline that the row on a slip is in a signed table, and returns what the slip shows.
 
@@ -102,7 +127,7 @@ def check_slip(
         slip: a `.slip` file, or its bytes.
         custodian: the public key that must have signed the table.
         receipts: published receipts, folders or reports, or their trace. Each result must be computed from that table.
-        verifier: as in `zkp_nb.verify`.
+        verifier, allow: as in `zkp_nb.verify`.
 
     Raises:
         ZkpError: a check failed; the message says which.
@@ -114,6 +139,7 @@ def check_slip(
         >>> zkp.check_slip("slips/7.slip").values
         {'id': 7, 'pay': 3100}
     """
+    allowed = read_allow(allow)
     file = SlipFile.read(slip)
     record, key = file.record, decode_base64(file.verification_key, "the verification key")
     try:
@@ -141,9 +167,13 @@ def check_slip(
     except UNFORESEEN:
         raise ReceiptError("The slip is malformed.", todo=_ASK_AGAIN) from None
     results = others = tuple[str, ...]()
+    found = [] if trust.origin in TRUSTED else [draft(is_own=is_own_setup(record.srs_id))]
     if receipts is not None:
         traced = receipts if isinstance(receipts, Trace) else trace(receipts, verifier=verifier)
         results = _checked_result_names(record, traced)
+        found += (
+            reservation for receipt in traced.receipts for reservation in receipt.verdict.found_reservations
+        )
         if handover:
             _check_same_coverage(handover, traced)
         others = tuple(table.name for table in traced.sources if table.id != record.id)
@@ -151,7 +181,19 @@ def check_slip(
     values = dict(zip(statement.columns, row.values, strict=True))
     if record.is_padded:
         del values[PRESENT]
-    return Slip(record, row.row, values, signers, custodian is not None, results, trust, others, handover)
+    return Slip(
+        record,
+        row.row,
+        values,
+        signers,
+        custodian is not None,
+        results,
+        trust,
+        others,
+        handover,
+        open_reservations(found, allowed),
+        is_own_draft(found),
+    )
 
 
 def check_signer(
@@ -205,7 +247,7 @@ def _sources_of_partial_results(traced: Trace) -> set[str]:
 def _checked_result_names(record: DatasetRecord, traced: Trace) -> tuple[str, ...]:
     """The names of the final and published tables. Each must descend from the record, or one could be a decoy."""
     for receipt in traced.receipts:
-        if not receipt.verdict.ok:
+        if not receipt.verdict.valid:
             raise ReceiptError(f"{receipt.name} does not verify.", why=receipt.verdict.failure)
     names = {table.id: table.name for table in traced.tables}
     changes, reached = traced.order.changes, {record.id}

@@ -7,9 +7,9 @@ keys the reader knows. The proofs are checked by `zkp_nb.verification.entries`, 
 from __future__ import annotations
 
 import base64
-from collections.abc import Collection, Iterable, Mapping, Sequence
+from collections.abc import Collection, Iterable, Iterator, Mapping, Sequence
 from dataclasses import dataclass, field, replace
-from os import PathLike
+from os import PathLike, fspath
 from os.path import isdir
 from pathlib import Path
 from typing import TYPE_CHECKING, Literal, Protocol, TypeAlias
@@ -30,9 +30,11 @@ from zkp_nb.verification.edges import asserted_sentence
 from zkp_nb.verification.entries import check_ranges, verify_entry, verify_steps
 from zkp_nb.verification.known import Head, KnownLogs, forked
 from zkp_nb.verification.outcome import VERSION_CHECK, Check, Status, Verdict
+from zkp_nb.verification.own_setups import is_own_setup
 from zkp_nb.verification.pins import check_pins
+from zkp_nb.verification.reservations import ASSERTED, ASSUMED_TYPES, Allow, Reservation, draft, read_allow
 from zkp_nb.verification.results import Results
-from zkp_nb.verification.trust import Origin, setup_origin, setup_trust
+from zkp_nb.verification.trust import TRUSTED, Origin, setup_origin, setup_trust
 from zkp_nb.verification.verifiers import Verifier
 from zkp_nb.verification.wording import (
     AnyEntry,
@@ -102,10 +104,13 @@ def verify(
     opening: AnyOpening | None = None,
     pinned: Mapping[str, str] | None = None,
     query: str | None = None,
+    allow: Allow = (),
 ) -> Verdict:
     """Returns the verdict on a receipt, checked offline and without the data.
 
-    A missing, damaged or forged receipt gives a verdict that is not ok, never an exception.
+    A missing, damaged or forged receipt gives a verdict that is not ok, never an exception. A valid receipt is ok
+    only if nothing is left to trust but what you `allow`. Given a path such as `adults.csv.zkp`, the table file beside
+    it is checked too.
 
     Args:
         receipt: the path of a `.zkp` file, its bytes, or a receipt object.
@@ -117,6 +122,8 @@ def verify(
         pinned: expected dataset ids by table name. A receipt that lacks such a table, or has another under that name,
             is rejected. A name that `query` reads means the table that the query reads.
         query: the text of a SQL query that the receipt must prove. `table` must then be its result.
+        allow: the reservations that you accept: "draft", "authors-numbers", "prepared-data", "assumed-types",
+            "unchecked-files" or "asserted". A draft under your own setup needs none.
 
     Examples:
         >>> loans = pd.DataFrame({"age": [17, 40, 65]})
@@ -126,12 +133,36 @@ def verify(
         >>> zkp.verify("missing.zkp").ok
         False
     """
-    # A receipt is accepted only if all of these checks pass, in this order:
+    verdict = _verify_alone(
+        receipt, verifier, ledger_keys, table, opening, pinned or {}, query, read_allow(allow)
+    )
+    if verdict.valid and isinstance(receipt, str | PathLike) and Path(receipt).with_suffix("").is_file():
+        from zkp_nb.verification.files_beside import check_files_beside  # It imports this module.
+
+        path, name = Path(receipt), fspath(receipt)
+        compared = Path(table) if isinstance(table, str | PathLike) else None
+        return check_files_beside(
+            {name: path}, {name: verdict}, [path], verifier, compared=compared
+        ).verdicts[name]
+    return verdict
+
+
+def _verify_alone(
+    receipt: AnyReceipt,
+    verifier: Verifier,
+    ledger_keys: Collection[str],
+    table: object,
+    opening: AnyOpening | None,
+    pinned: Mapping[str, str],
+    query: str | None,
+    allow: frozenset[str],
+) -> Verdict:
+    # A receipt is valid only if all of these checks pass, in this order:
     #
     # 1. file: it is a well-formed receipt of a format version that this release reads.
     # 2. log: its entries and records are in the log's signed checkpoint, and its endorsements are valid. If the
     #    caller names log keys, one of them signed the checkpoint.
-    # 3. set-up: its verification key is a valid one. How far the reader trusts it is reported, not required.
+    # 3. set-up: its verification key is a valid one. One that the reader does not trust is a reservation.
     # 4. proof: each step's proofs verify for the circuits compiled here from its statement, as do the type proofs.
     # 5. ranges: range analysis shows that no step can have overflowed the field.
     # 6. published: the values that it holds, if any, open the commitments of its entry's outputs.
@@ -223,7 +254,7 @@ def verify(
         return state.reject(error)
 
     verdict = replace(
-        state.verdict(ok=True),
+        state.verdict(valid=True),
         tables={
             name: dataset for dataset, name in names_of(records).items() if dataset in document.spoken_of
         },
@@ -234,9 +265,21 @@ def verify(
         _results=Results.of(document.entries, records),
         _query_tables=query_tables,
         _published=published,
+        allow=allow,
     )
+    verdict = replace(verdict, found_reservations=tuple(_reservations(verdict, document)))
     # 9. pin
-    return with_pins([verdict], pinned or {})[0]
+    return with_pins([verdict], pinned)[0]
+
+
+def _reservations(verdict: Verdict, document: ReceiptFile) -> Iterator[Reservation]:
+    """Yields what a valid receipt leaves to trust."""
+    if verdict.relies_on_setup and verdict.origin not in TRUSTED:
+        yield draft(is_own=all(map(is_own_setup, document.setups)))
+    if verdict.assumptions:
+        yield ASSUMED_TYPES
+    if verdict.status == "asserted" or verdict.unproven:
+        yield ASSERTED
 
 
 @dataclass
@@ -254,9 +297,9 @@ class _Findings:
     def record_pass(self, name: str, detail: str) -> None:
         self.checks.append(Check(name, True, detail))
 
-    def verdict(self, *, ok: bool) -> Verdict:
+    def verdict(self, *, valid: bool) -> Verdict:
         return Verdict(
-            ok, self.status, self.sentence, tuple(self.checks), self.origin, self.log_known, self.head
+            valid, self.status, self.sentence, tuple(self.checks), self.origin, self.log_known, self.head
         )
 
     def reject(self, error: Exception) -> Verdict:
@@ -274,7 +317,7 @@ class _Findings:
                 else "The receipt is malformed."
             )
         self.checks.append(Check(self.step, False, detail))
-        return self.verdict(ok=False)
+        return self.verdict(valid=False)
 
 
 def with_pins(verdicts: Sequence[Verdict], pinned: Mapping[str, str]) -> list[Verdict]:
@@ -283,10 +326,10 @@ def with_pins(verdicts: Sequence[Verdict], pinned: Mapping[str, str]) -> list[Ve
     return [
         replace(
             verdict,
-            ok=all(ok for ok, _ in pins),
+            valid=all(ok for ok, _ in pins),
             checks=(*verdict.checks, *(Check("pin", *it) for it in pins)),
         )
-        if verdict.ok and pins
+        if verdict.valid and pins
         else verdict
         for verdict, pins in zip(verdicts, checks, strict=True)
     ]
@@ -300,15 +343,19 @@ def verify_together(
     table: object = None,
     opening: AnyOpening | None = None,
     query: str | None = None,
+    allow: Allow = (),
 ) -> list[Verdict]:
     """Verifies each receipt. If their checkpoints show that a log forked, all receipts of that log are rejected."""
+    allowed = read_allow(allow)
     verdicts = [
-        verify(receipt, verifier=verifier, ledger_keys=ledger_keys, table=table, opening=opening, query=query)
+        _verify_alone(receipt, verifier, ledger_keys, table, opening, {}, query, allowed)
         for receipt in receipts
     ]
     forks = forked(each.head for each in verdicts if each.head)
     return [
-        replace(verdict, ok=False, checks=(*verdict.checks, Check("log", False, str(forks[verdict.head[0]]))))
+        replace(
+            verdict, valid=False, checks=(*verdict.checks, Check("log", False, str(forks[verdict.head[0]])))
+        )
         if verdict.head and verdict.head[0] in forks
         else verdict
         for verdict in verdicts

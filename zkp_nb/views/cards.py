@@ -26,6 +26,7 @@ from zkp_nb.receipt import Dataset, Receipt, Timings
 from zkp_nb.util.text import printable
 from zkp_nb.verification.entries import assumes_types
 from zkp_nb.verification.outcome import why_no_proof
+from zkp_nb.verification.reservations import unconfirmed_line
 from zkp_nb.verification.verdict import Verdict, output_ids, shape_of
 from zkp_nb.views.markup import Content, Element, element, folded, minified, prose, table, to_html
 from zkp_nb.views.published import receipt_summary
@@ -233,7 +234,7 @@ def dataset_bundle(dataset: Dataset) -> Bundle:
 
 def verdict_bundle(verdict: Verdict) -> Bundle:
     """A verdict's card, with each check."""
-    sentence = verdict.sentence if verdict.ok else printable(verdict.failure)
+    sentence = verdict.sentence if verdict.valid else printable(verdict.failure)
     summary = receipt_summary(verdict.results, sentence, verdict.published)
     checks = [(each.name, "✓ holds" if each.ok else "✗ fails", prose(each.detail)) for each in verdict.checks]
     details = [
@@ -247,12 +248,17 @@ def verdict_bundle(verdict: Verdict) -> Bundle:
         head(grade_of_verdict(verdict), verdict.origin, summary.headline),
         summary.body,
         [
-            warnings(limits(verdict.weaknesses, verdict.assumptions)),
+            warnings(
+                [
+                    *limits(verdict.weaknesses, verdict.assumptions),
+                    *map(unconfirmed_line, verdict.reservations),
+                ]
+            ),
             quiet(why_no_proof(verdict.reason) + asked + setup),
         ]
-        if verdict.ok
+        if verdict.valid
         else (),
-        folded("Details", details) if verdict.ok else details,
+        folded("Details", details) if verdict.valid else details,
     )
     return {"text/plain": str(verdict), "text/html": html}
 

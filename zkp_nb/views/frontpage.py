@@ -30,6 +30,7 @@ from zkp_nb.verification.auditing.findings import Status, Unconfirmed
 from zkp_nb.verification.auditing.verdicts import SHAPES, Medium, Words, verdict_words
 from zkp_nb.verification.auditing.versions import split_version
 from zkp_nb.verification.provenance import Table, Trace
+from zkp_nb.verification.reservations import Reservation
 from zkp_nb.verification.signed_terms import term_differences
 from zkp_nb.views.cards import quiet, warnings
 from zkp_nb.views.editions import changes_view
@@ -86,6 +87,18 @@ def next_steps(missing: Sequence[Unconfirmed], medium: Medium) -> Content:
     return [element("p", element("strong", "Next: "), prose(step)) for step in dict.fromkeys(steps)]
 
 
+def reservations_view(reservations: Sequence[Reservation], medium: Medium) -> Content:
+    """Returns what is left to trust, and how the reader accepts it in this medium."""
+    lines = []
+    for reservation in reservations:
+        advice = f'pass `allow=["{reservation.name}"]`'
+        if medium != "card":
+            key = reservation.name.replace("-", "_")
+            advice = f"check it with a policy that has `allow.{key} = true`"
+        lines.append(element("p", prose(f"{reservation.sentence} To accept that, {advice}.")))
+    return lines
+
+
 def verdict_banner(
     audit: Audit,
     medium: Medium = "card",
@@ -108,21 +121,23 @@ def verdict_banner(
     if audit.standing and audit.status != "failed":  # The headline says it.
         reasons = [finding for finding in reasons if finding.rule != "ledger"]
     lines: list[Content] = [_reasons(reasons)] if reasons and has_reasons else []
-    if audit.status == "unconfirmed" and medium != "report":
+    if audit.status == "unconfirmed" and medium not in ("report", "register"):
         lines.append(next_steps(audit.unconfirmed, medium))
-    if audit.status == "confirmed" and (audit.method or medium in _WHERE_TO_CONFIRM):
+        lines.append(reservations_view(audit.reservations, medium))
+    if audit.checks_status == "confirmed" and (audit.method or medium in _WHERE_TO_CONFIRM):
         lines += (element("p", prose(sentence), class_="zkp-trust") for sentence in _trusted(audit))
     if audit.standing and audit.standing.page:
         link = element("a", "Open its page in the register", href=audit.standing.page, rel="noreferrer")
         lines.append(element("p", link))
-    is_open = audit.status != "confirmed" or medium == "report"
+    is_open = audit.checks_status != "confirmed" or medium == "report"
     words = audit._words(medium)
     if is_plain:
         words = calm_words(audit, words)
         lines.insert(0, proven_view(audit))
     if not has_count:
         words = words._replace(checks=tuple(note for note in words.checks if note.label))
-    return words_banner(audit.status, words, lines, is_open=is_open)
+    status = audit.checks_status if medium == "register" else audit.status
+    return words_banner(status, words, lines, is_open=is_open)
 
 
 def _trusted(audit: Audit) -> Iterator[str]:
@@ -364,7 +379,7 @@ def audit_answer(audit: Audit, *, has_reasons: bool = True) -> Content:
     values = published_values(audit) if audit.trace.published else None
     return [
         subject_line(audit),
-        [values, verdict] if audit.status == "confirmed" and not audit._shown else [verdict, values],
+        [values, verdict] if audit.checks_status == "confirmed" and not audit._shown else [verdict, values],
         changes_view(audit),
         warnings([risk.sentence for risk in audit.unaccounted]),
         proven_results(audit.trace),

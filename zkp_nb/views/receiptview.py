@@ -60,7 +60,7 @@ def receipt_view(data: bytes, where: str, ledger_keys: Collection[str] = ()) -> 
     began = time.perf_counter()
     verdict = verify(data, ledger_keys=ledger_keys)
     spent = time.perf_counter() - began
-    file = ReceiptFile.parse(data) if verdict.ok else None
+    file = ReceiptFile.parse(data) if verdict.valid else None
     return verdict_view(verdict, file, f"{where}, offline, in {seconds(spent)}", is_in_jupyter=True)
 
 
@@ -68,11 +68,11 @@ def verdict_view(
     verdict: Verdict, file: ReceiptFile | None, where: str, *, is_in_jupyter: bool = False
 ) -> View:
     """As `receipt_view`, for a receipt that was verified. `file` is None if it was refused."""
-    status = verdict.status if verdict.ok and verdict.status else "refused"
+    status = verdict.status if verdict.valid and verdict.status else "refused"
     grade = grade_of_verdict(verdict)
     origin = card_origin(file, verdict.origin) if file and is_in_jupyter else verdict.origin
     label, tone = badge_words(grade, origin)
-    sentence = verdict.sentence if verdict.ok else printable(verdict.failure)
+    sentence = verdict.sentence if verdict.valid else printable(verdict.failure)
     view: View = {
         "ok": verdict.ok,
         "status": status,

@@ -166,7 +166,7 @@ def _answer(audit: Audit) -> str:
     banner = to_html(verdict_banner(audit, "report"))
     tables = to_html(published_values(audit)) if audit.trace.published else ""
     values = _sections({"Published values": tables}, _CAVEATS[audit.status])
-    return values + banner if audit.status == "confirmed" and not audit._shown else banner + values
+    return values + banner if audit.checks_status == "confirmed" and not audit._shown else banner + values
 
 
 def _how_to_check(audit: Audit) -> Content:
@@ -195,7 +195,9 @@ def all_published(audit: Audit) -> Content:
         origin = ", from prepared data" if name in audit.prepared else ""
         tables.append([element("h3", name, origin), all_values(audit._shown_tables[output.id])])
     return [
-        warnings([] if audit.status == "confirmed" else [f"These values are{_CAVEATS[audit.status][1:]}."]),
+        warnings(
+            [] if audit.checks_status == "confirmed" else [f"These values are{_CAVEATS[audit.status][1:]}."]
+        ),
         tables,
     ]
 
@@ -222,7 +224,7 @@ _NO_ASSESSMENT: Final = (
 def audit_bundle(audit: Audit) -> Bundle:
     """An audit's card: the verdict, the results and the checks."""
     checks = checks_table(audit)
-    if audit._shown and audit.status == "confirmed":
+    if audit._shown and audit.checks_status == "confirmed":
         checks = folded("Checks", checks)
     html = card(audit_answer(audit, has_reasons=False), checks)
     return {"text/plain": str(audit), "text/html": html}

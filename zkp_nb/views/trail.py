@@ -20,7 +20,7 @@ from zkp_nb.verification.trails.course import step_title
 from zkp_nb.verification.trails.verdict import TrailAudit
 from zkp_nb.views import report
 from zkp_nb.views.cards import Bundle, card, quiet, warnings
-from zkp_nb.views.frontpage import next_steps, words_banner
+from zkp_nb.views.frontpage import next_steps, reservations_view, words_banner
 from zkp_nb.views.markup import Content, bullets, element, folded, prose, table, to_html
 from zkp_nb.views.published import all_values, key_line
 from zkp_nb.views.signatures import signatures_view
@@ -78,7 +78,9 @@ def trail_report(audit: TrailAudit, *, is_readers: bool = False) -> bytes:
 def trail_view(audit: TrailAudit, medium: Medium = "page", *, can_ask: bool = False) -> Content:
     """Returns the verdict on a trail, with its steps. The checks are folded."""
     is_open = audit.status != "confirmed"
-    advice = next_steps(audit.unconfirmed, medium) if audit.status == "unconfirmed" else None
+    advice: Content = None
+    if audit.status == "unconfirmed":
+        advice = [next_steps(audit.unconfirmed, medium), reservations_view(audit.reservations, medium)]
     course: Content = None
     if audit.status != "failed":
         figures = _figures(audit, has_marks=True)

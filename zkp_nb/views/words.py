@@ -39,9 +39,9 @@ def grade_of(receipt: Receipt) -> str:
 
 def grade_of_verdict(verdict: Verdict) -> str:
     """The key of `SHAPES` for a verdict; "unchecked" for a receipt of a newer format."""
-    if not verdict.ok or not verdict.status:
+    if not verdict.valid or not verdict.status:
         return "unchecked" if verdict.unsupported else "refused"
-    return "weak" if verdict.weaknesses else verdict.status
+    return "weak" if verdict.weaknesses or verdict.assumptions else verdict.status
 
 
 def grade_of_line(line: LogLine) -> str:
@@ -55,12 +55,10 @@ def grade_words(grade: str) -> str:
 
 
 def shown_origin(origin: str, setups: Iterable[str]) -> str:
-    """The origin of some setups, or `OWN_SETUP` if they are this user's development setup. Only that makes a draft."""
-    from zkp_nb.srs import known_key, setups_folder
+    """The origin of some setups, or `OWN_SETUP` if they are development setups of this user's."""
+    from zkp_nb.verification.own_setups import is_own_setup
 
-    # An installed setup is known too, but it came from somebody else.
-    is_own = all(known_key(setup) and not (setups_folder() / setup).exists() for setup in setups)
-    return OWN_SETUP if origin == "dev" and is_own else origin
+    return OWN_SETUP if origin == "dev" and all(map(is_own_setup, setups)) else origin
 
 
 def badge_words(grade: str, origin: str) -> tuple[str, str]:

@@ -232,7 +232,7 @@ def _verified(receipt: Receipt, name: str) -> float:
     started = time.perf_counter()
     verdict = verify(data, verifier="native")
     taken = time.perf_counter() - started
-    if not verdict:
+    if not verdict.valid:
         raise ZkpError(f"The proof of {name} was refused.", why=verdict.failure)
     return taken
 

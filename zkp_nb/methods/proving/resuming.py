@@ -45,7 +45,7 @@ class FinishedReceipts:
                 file = ReceiptFile.parse(path.read_bytes())
             except (OSError, ZkpError):
                 continue
-            if not (isinstance(file.entry, ProofEntry) and file.values_by_table() and verify(file).ok):
+            if not (isinstance(file.entry, ProofEntry) and file.values_by_table() and verify(file).valid):
                 continue
             claims = parse(file.entry.statement).parts
             names = [file.records()[table].name for table in file.values_by_table()]

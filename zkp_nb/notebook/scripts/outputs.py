@@ -102,7 +102,7 @@ def saved_steps(file: Path, table: str, steps: list[Receipt], place: Path) -> Ou
     dataset = Dataset(steps[0].file.records()[table], steps[0])
     try:
         paths = _save(steps, place)
-        answer = trace(paths).came_from(table)
+        answer = trace(paths).derivation(table)
     except (ZkpError, OSError) as error:
         return Output(file, "failed", reasons=(str(error),))
     opening, remark = _opening(file, dataset, steps[0])

@@ -113,7 +113,7 @@ def verified_record(frame: object, receipt: ReceiptFile, opening: Opening, prove
             todo="Check your copy with zkp.verify(receipt, table=..., opening=...), and commit it yourself.",
         )
     verdict = verify(receipt, table=frame, opening=opening)
-    if not verdict:
+    if not verdict.valid:
         raise ReceiptError("The table cannot be imported.", why=verdict.failure, todo=_ASK_AGAIN)
     record, ours = opened_record(receipt, opening), srs_id_of(prover.verification_key())
     if record.srs_id != ours:

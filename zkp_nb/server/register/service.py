@@ -244,9 +244,9 @@ class Register(Filings):
 
 
 def audit_result(content: bytes, method: Method) -> Audit:
-    """The audit that a reader with the agreement id would make. Raises `ZkpError` unless it passes."""
+    """The audit that a reader with the agreement id would make. Raises `ZkpError` unless its checks pass."""
     audit = without_standing(check_result(content, method.agreement_id, online=False))
-    if not audit.ok:
+    if audit.failures:
         raise RegisterError("The result does not pass its check.", todo="`zkp check` shows why.")
     return audit
 

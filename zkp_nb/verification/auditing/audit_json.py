@@ -21,13 +21,14 @@ def audit_json(audit: Audit) -> dict[str, Any]:
     typed = _typed_columns(audit)
     prepared_ids = {audit._outputs[name].id for name in prepared}
     counts_id = audit.method_tables.get(audit.method.row_counts) if audit.method else None
-    flow = audit._shown.flow if audit.ok and audit._shown else None
+    flow = audit._shown.flow if not audit.failures and audit._shown else None
     return {
         "ok": audit.ok,
         "status": audit.status,
         "verdict": audit.verdict,
         **({"draft": True} if is_draft(audit) else {}),
         "unconfirmed": [*map(asdict, audit.unconfirmed)],
+        "reservations": [reservation.to_json() for reservation in audit.reservations],
         "policy": audit.policy_name,
         "made_with": audit.trace._provers,
         **({"method": {"name": audit.method.name, "id": audit.method.id}} if audit.method else {}),
@@ -66,7 +67,7 @@ def audit_json(audit: Audit) -> dict[str, Any]:
         "receipts": [
             {
                 "file": receipt.name,
-                "ok": receipt.verdict.ok,
+                "ok": receipt.verdict.valid,
                 "endorsements": _endorsements_json(audit.endorsements, receipt.name),
             }
             for receipt in audit.trace.receipts

@@ -76,7 +76,7 @@ def origin_and_caveat(trace: Trace, table: Table) -> tuple[str, str]:
     size = f"A {NOUNS[table.model]}" if table.model else rows_text(table.record)
     if not table.steps:
         return f"{size}, as committed.", ""
-    answer = trace.came_from(table.id)
+    answer = trace.derivation(table.id)
     above = [other for other in answer.tables if other.id != table.id]
     sources = [
         f"{fence(other.name)} ({rows_text(other.record)})"
@@ -151,7 +151,7 @@ def is_authors_draft(method: Method | None) -> bool:
 
 def is_draft(audit: Audit) -> bool:
     """Whether the reader cannot rule out that the author made the setup. A signer whom they know rules that out."""
-    return is_authors_draft(audit.method) and not audit._signed.setup_maker
+    return bool(audit.advice) or (is_authors_draft(audit.method) and not audit._signed.setup_maker)
 
 
 def marks_authors_word(audit: Audit) -> bool:
@@ -206,7 +206,7 @@ def follows_method(audit: Audit) -> bool:
 def proof_gaps(audit: Audit) -> list[str]:
     """What the receipts do not prove, the gravest first."""
     trace, gaps = audit.trace, []
-    if invalid := [fence(receipt.name) for receipt in trace.receipts if not receipt.verdict.ok]:
+    if invalid := [fence(receipt.name) for receipt in trace.receipts if not receipt.verdict.valid]:
         gaps.append(f"Anything in {_short_list(invalid)}, which did not verify.")
     edges = (*trace.order.changes, *trace.order.facts)
     gaps += (f"{edge.sentence} {edge.doubt}".strip() for edge in edges if not edge.proven)
@@ -481,7 +481,7 @@ def _sender_risk(audit: Audit) -> Risk:
         return Risk(
             "Sender", False, f"The receipts are signed by {_short_list(signers)}, whom the policy trusts."
         )
-    if audit.method and audit.method.setup and audit.status == "confirmed":
+    if audit.method and audit.method.setup and audit.checks_status == "confirmed":
         fixed = "the agreement fixes the steps, the custodians and the setup"
         if is_publication(audit.method):
             fixed = "the id fixes the steps, the author's key and the setup"

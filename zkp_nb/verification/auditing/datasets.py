@@ -17,7 +17,7 @@ def dataset_sentence(audit: Audit, dataset_id: str) -> str:
         return ""
     sentence = f"Its dataset id is {dataset_id}."
     # Until the reader has confirmed the method, the sender may have chosen the ledger's key.
-    if audit.status != "confirmed":
+    if audit.checks_status != "confirmed":
         return sentence
     stamps = audit.table_endorsements.get(dataset_id, ())
     if stamped := Endorsements(audit.policy).earliest_trusted_time(stamps):

@@ -92,7 +92,7 @@ def draft_policy(trace: Trace, method: Method | None = None, method_path: str = 
         ReceiptError: a receipt does not verify.
     """
     for receipt in trace.receipts:
-        if not receipt.verdict.ok:
+        if not receipt.verdict.valid:
             raise ReceiptError(
                 f"{receipt.name} does not verify.",
                 why=str(receipt.verdict.failure),

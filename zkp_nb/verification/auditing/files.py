@@ -23,6 +23,7 @@ from zkp_nb.verification.auditing.versions import split_version
 from zkp_nb.verification.openings import READ_AS_BEFORE, Opening
 from zkp_nb.verification.openings import SUFFIX as OPENING
 from zkp_nb.verification.provenance import Trace
+from zkp_nb.verification.reservations import UNCHECKED_FILES
 from zkp_nb.verification.table_files import check_file, is_plain_csv
 from zkp_nb.verification.verdict import Verifier, output_ids
 from zkp_nb.verification.wording import rounding_note
@@ -41,7 +42,7 @@ _MAYBE_TABLE: Final = (".txt", ".json", ".dat")
 _OWN_SUFFIXES: Final = (SUFFIX, OPENING, ".method", ".toml")
 
 _STRICT_VERSION: Final = 6
-"""From this receipt format on, a table file needs an opening or published values. Older ones passed without."""
+"""From this receipt format on, the file of an output must match as files are read today."""
 
 
 class FileCheck:
@@ -89,23 +90,30 @@ class FileCheck:
 
             self._outputs = output_files.OutputFiles(trace, method, agreed or {}, self._values, result_folder)
 
-    def findings(self, paths: Sequence[Path]) -> Iterator[Finding]:
-        """One for each file that belongs to a receipt, and one for each kind of the rest."""
+    def findings(self, paths: Sequence[Path], *, skipped: Path | None = None) -> Iterator[Finding]:
+        """One for each file that belongs to a receipt, and one for each kind of the rest.
+
+        Args:
+            skipped: a file that the caller has compared with its table.
+        """
         strays, others, covered = list[Path](), list[Path](), set[Path]()
         outputs, folders = self._outputs, [path for path in paths if path.is_dir()]
         files = [file for path in paths for file in _companion_files(path)]
         files += [file for path in paths for file in outputs.files_beside(path)] if outputs else []
         for file in dict.fromkeys(files):
+            if skipped and file.resolve() == skipped.resolve():
+                covered.add(file)
+                continue
             if self._agreed is None and not covered.isdisjoint(file.parents):
                 continue
             if finding := self._check_as_recorded(file):
                 covered.add(file)
-                yield finding
+                yield replace(finding, files=(file,))
             elif not self._is_table(file):
                 others += [file] if file.is_file() and not file.name.startswith(".") else []
             elif finding := self._check_against_receipts(file):
                 covered.add(file)
-                yield finding
+                yield replace(finding, files=(file,))
             else:
                 strays.append(file)
         if outputs:
@@ -125,7 +133,7 @@ class FileCheck:
                 strays, "No receipt accounts for that.", advice, self._agreed is not None
             )
         if others and self._agreed is not None:
-            yield self._unchecked_finding(others, "Only tables are checked.", "", False)
+            yield Finding("unchecked", True, _not_checked(others, "Only tables are checked."))
         yield from self._check_stale_receipts()
 
     def _check_as_recorded(self, file: Path) -> Finding | None:
@@ -182,7 +190,7 @@ class FileCheck:
             [file],
             "It has no opening, and its receipt holds no values.",
             "Ask for its opening, or for a receipt from `zkp run --publish`.",
-            self._agreed is not None or receipt.version >= _STRICT_VERSION,
+            self._agreed is not None,
         )
 
     def _check_content(
@@ -230,7 +238,11 @@ class FileCheck:
         if as_reason(note).code == "loads-otherwise":
             detail = f"{file} may load with other values than those of {called}. {note}"
             is_refused = bool(versions) and note != READ_AS_BEFORE
-            return Finding("file", False, detail) if is_refused else Finding("unchecked", True, detail)
+            return (
+                Finding("file", False, detail)
+                if is_refused
+                else Finding("unchecked", True, detail, reservation=UNCHECKED_FILES)
+            )
         is_opaque = bool(versions) and self._agreed is not None and not is_plain_csv(file)
         if outputs and (is_opaque or table in outputs.hiding or table in outputs.strict):
             note = f"Its values match.{rounding_note(record)} {note}"
@@ -300,12 +312,19 @@ class FileCheck:
     def _unchecked_finding(
         self, files: Sequence[Path], reason: str, advice: str, is_required: bool
     ) -> Finding:
-        detail = f"NOT checked: {listed(first_few([*map(str, files)], 6))}. {reason}"
+        """A reservation, unless a method or an output rule requires that every table file is accounted for."""
+        detail = _not_checked(files, reason)
         if is_required and not self._allows_unchecked:
             return Finding(
                 "file", False, f"{detail} {advice} If you will not rely on it, set allow.unchecked_files."
             )
-        return Finding("unchecked", True, detail, waived=is_required)
+        if not is_required:
+            detail = f"{detail} {advice}"
+        return Finding("unchecked", True, detail, waived=is_required, reservation=UNCHECKED_FILES)
+
+
+def _not_checked(files: Sequence[Path], reason: str) -> str:
+    return f"NOT checked: {listed(first_few([*map(str, files)], 6))}. {reason}"
 
 
 def _companion_files(path: Path) -> list[Path]:

@@ -2,9 +2,10 @@
 
 from __future__ import annotations
 
-from collections.abc import Iterator, Mapping, Sequence
-from dataclasses import dataclass, field
+from collections.abc import Collection, Iterator, Mapping, Sequence
+from dataclasses import dataclass, field, replace
 from functools import cached_property
+from pathlib import Path
 from typing import TYPE_CHECKING, Any, Final, Literal, TypeAlias
 
 from zkp_nb.circuits.naming import fence
@@ -18,9 +19,11 @@ from zkp_nb.verification.auditing.conclusions import METHOD_SUBJECT, Risk, is_dr
 from zkp_nb.verification.auditing.endorsements import Endorsement
 from zkp_nb.verification.auditing.policy import AuditPolicy
 from zkp_nb.verification.auditing.signed_data import SignedData
+from zkp_nb.verification.auditing.story_reservations import story_reservations
 from zkp_nb.verification.auditing.verdicts import Conclusion, Medium, Verdict, Words, conclude, verdict_words
 from zkp_nb.verification.handovers import coverage_sentence
 from zkp_nb.verification.provenance import Trace
+from zkp_nb.verification.reservations import Reservation, open_reservations
 from zkp_nb.verification.standard.description import CUSTOM, StandardMethod
 from zkp_nb.verification.standard.recognition import recognise
 
@@ -112,6 +115,8 @@ class Finding:
         table: for a check that a table has no test rows or meets an output rule, its id.
         unconfirmed: set if the check found nothing wrong, and lacks only the reader's confirmation.
         for_others: replaces `detail` in a report, if that is true only for whoever ran the audit.
+        reservation: what it leaves to trust, if the reader can accept that by name. It stays once it is accepted.
+        files: the table files that it is about.
     """
 
     rule: Rule
@@ -122,6 +127,8 @@ class Finding:
     table: str | None = None
     unconfirmed: Unconfirmed | None = None
     for_others: str = field(default="", repr=False)
+    reservation: Reservation | None = field(default=None, repr=False)
+    files: tuple[Path, ...] = field(default=(), repr=False, compare=False)
 
     @property
     def status(self) -> Status:
@@ -133,6 +140,24 @@ class Finding:
         return printable(
             f"{mark} {self.rule:<9}  {'Allowed by the policy: ' if self.waived else ''}{self.detail}"
         )
+
+
+def with_accepted(findings: Sequence[Finding], allow: Collection[str]) -> tuple[Finding, ...]:
+    """Returns the findings, of which those pass that lacked only a reservation which is accepted."""
+    found = [finding.reservation for finding in findings if finding.reservation]
+    open_names = {reservation.name for reservation in open_reservations(found, allow)}
+    settled = []
+    for finding in findings:
+        reservation = finding.reservation
+        if (
+            reservation
+            and finding.status == "unconfirmed"
+            and (reservation.is_own or reservation.name not in open_names)
+        ):
+            settled.append(replace(finding, ok=True, waived=reservation.name in allow, unconfirmed=None))
+        else:
+            settled.append(finding)
+    return tuple(settled)
 
 
 @dataclass(frozen=True)
@@ -172,7 +197,7 @@ class Audit:
         endorsements: of each valid receipt's entry, by the receipt's name.
         table_endorsements: of each table's commitment, by the table's id.
         fixed: ids of the tables that the policy pins, and of the models that it dates.
-        advice: what the author should run, if the audit fails on this machine's own development setup; otherwise "".
+        advice: what the author should run, if the proofs are under this user's own setup; otherwise "".
         fixed_seeds: the seeds of the policy that are shown to draw rows from a table that it pins.
         method_endorsements: the signatures and timestamps on its `method`.
         required_signers: the keys of which one must have signed a table, by the table's id.
@@ -187,10 +212,9 @@ class Audit:
 
     Examples:
         >>> receipt = pd.DataFrame({"age": [17, 40, 65]}).zkp.prove(zkp.sum("age"))
-        >>> [each.rule for each in zkp.audit(receipt).failures]
-        ['setup']
-        >>> zkp.audit(receipt).status
-        'unconfirmed'
+        >>> audit = zkp.audit(receipt)
+        >>> audit.ok, audit.is_draft
+        (True, True)
     """
 
     findings: tuple[Finding, ...]
@@ -220,20 +244,40 @@ class Audit:
 
     @property
     def ok(self) -> bool:
-        """Whether every check passed."""
-        return not self.failures
+        """Whether every check passed, and no reservation is open."""
+        return not self.failures and not self.reservations
 
     @property
     def status(self) -> Status:
-        """The verdict: "confirmed", "failed", or "unconfirmed" if all is valid but `unconfirmed` is not empty."""
+        """The verdict: "confirmed", "failed", or "unconfirmed" if it has `unconfirmed` or `reservations`."""
+        return (
+            "unconfirmed" if self.checks_status == "confirmed" and self.reservations else self.checks_status
+        )
+
+    @property
+    def checks_status(self) -> Status:
+        """As `status`, for the findings alone. It serves those who show or store a result, and do not rely on it."""
         if any(finding.status == "failed" for finding in self.findings):
             return "failed"
         return "unconfirmed" if self.unconfirmed else "confirmed"
 
+    @cached_property
+    def reservations(self) -> tuple[Reservation, ...]:
+        """What is left to trust, and the reader has not allowed. A failed audit has none."""
+        if self.checks_status == "failed":
+            return ()
+        return open_reservations(self.found_reservations(), self.policy.allow.reservations)
+
+    def found_reservations(self) -> list[Reservation]:
+        """Returns all that is left to trust, whether or not the reader accepts it."""
+        of_findings = [finding.reservation for finding in self.findings if finding.reservation]
+        return [*of_findings, *story_reservations(self)]
+
     @property
     def verdict(self) -> Verdict:
         """As `status`, but "confirmed" only for figures that their author cannot have forged."""
-        return self._conclusion.verdict
+        verdict = self._conclusion.verdict
+        return "unconfirmed" if verdict == "confirmed" and self.reservations else verdict
 
     @cached_property
     def _conclusion(self) -> Conclusion:
@@ -316,7 +360,7 @@ class Audit:
         """The mark of each shown result that has proofs."""
         from zkp_nb.verification.shown_text import CONFIRMED, DRAFT, UNCONFIRMED
 
-        if self.status != "confirmed":
+        if self.checks_status != "confirmed":
             return UNCONFIRMED
         return DRAFT if is_draft(self) else CONFIRMED
 
@@ -325,9 +369,9 @@ class Audit:
         """Whether its author made the trusted setup, and so could have forged the proofs.
 
         That holds for an author's own publication without the public setup or that of a signer whom you gave, and
-        if this machine's development setup is the only reason that the audit fails.
+        for proofs under your own setup.
         """
-        return is_draft(self) or (bool(self.advice) and len(self.failures) == 1)
+        return is_draft(self)
 
     @property
     def policy_name(self) -> str:
@@ -351,6 +395,13 @@ class Audit:
         yield printable(self.summary)
         if self.status == "unconfirmed":
             yield from dict.fromkeys(printable(f"Next: {missing}") for missing in self.unconfirmed)
+        yield from self.reservation_lines()
+
+    def reservation_lines(self) -> Iterator[str]:
+        """Yields how to accept each open reservation, or how the author of a draft convinces others."""
+        yield from map(str, self.reservations)
+        if self.advice and self.status != "failed":
+            yield f"Next: {self.advice}"
 
     def _result_lines(self) -> Iterator[str]:
         """Yields each table with proven facts and each final result, with its origin, followed by its facts."""

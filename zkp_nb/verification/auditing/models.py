@@ -67,7 +67,7 @@ def check_training(
     """Whether a model is proven to be trained on some tables alone. Tables are given by id."""
     called, origin = name_of(trace.names, model), listed(name_of(trace.names, table) for table in sources)
     # No other model is accepted: the targets could be the predictions of one that saw the test rows.
-    answer = trace.came_from(model, *sources)
+    answer = trace.derivation(model, *sources)
     steps = steps_of(answer)
     training = next((step for step in steps if step.kind == "trained" and model in step.outputs), None)
     if training is None or training.statement is None:

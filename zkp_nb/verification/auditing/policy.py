@@ -37,6 +37,7 @@ from zkp_nb.formats.parsing import FailFastModel
 from zkp_nb.formats.signed_datasets import parse_signer
 from zkp_nb.util.encoding import decode_text
 from zkp_nb.verification.auditing.claim_names import STATED_AS
+from zkp_nb.verification.reservations import NAMES, Allow, read_allow
 
 if TYPE_CHECKING:
     from cryptography import x509
@@ -302,7 +303,10 @@ class Required(ErrorLimits):
 class Allowed(_Section):
     """`[allow]`: exceptions from the strict default."""
 
+    draft: bool = False
     untrusted_setup: bool = False
+    authors_numbers: bool = False
+    prepared_data: bool = False
     assumed_types: bool = False
     weak: bool = False
     asserted: bool = False
@@ -314,6 +318,12 @@ class Allowed(_Section):
     unbound_sources: bool = False
     unchecked_files: bool = False
     formulas: Names = ()
+
+    @property
+    def reservations(self) -> frozenset[str]:
+        """The names of the reservations that it accepts. `untrusted_setup` means `draft`."""
+        names = frozenset(name for name in NAMES if getattr(self, name.replace("-", "_")))
+        return names | {"draft"} if self.untrusted_setup else names
 
     def accepts(self, freedoms: Iterable[Freedom]) -> bool:
         """Whether a proven step may leave these choices to its prover."""
@@ -533,6 +543,11 @@ class AuditPolicy(_Section):
         return self.model_copy(
             update={"output_rule": self.output_rule or rule.file.rule, "method": rule, "tables": tables}
         )
+
+    def allowing(self, allow: Allow) -> AuditPolicy:
+        """The policy that also accepts these reservations. Raises `ZkpError` for an unknown name."""
+        allowed = {name.replace("-", "_"): True for name in read_allow(allow)}
+        return self.model_copy(update={"allow": self.allow.model_copy(update=allowed)})
 
     def _with_dataset_signers(self, signers: Iterable[str]) -> AuditPolicy:
         """The policy that also trusts these keys and domains. Raises `PolicyError` for one that is neither."""

@@ -36,7 +36,7 @@ def worst_bounds(table: str, starts: Iterable[Sequence[str]], trace: Trace) -> M
     """
     bounds: dict[str, Bound] = {}
     for sources in ((), *starts):
-        answer = trace.came_from(table, *sources, allow_asserted=True, models=used_model_kinds(trace))
+        answer = trace.derivation(table, *sources, allow_asserted=True, models=used_model_kinds(trace))
         if answer or not sources:
             steps = map(_without_split_freedom, steps_of(answer))
             for name, bound in Accumulation(steps, trace.order.facts, trace.records).bounds_of(table).items():

@@ -24,8 +24,6 @@ from zkp_nb.formats.embedded import is_html
 from zkp_nb.formats.methods.document import AnyMethod
 from zkp_nb.formats.methods.left_out import narrowed
 from zkp_nb.formats.receipt import ReceiptFile
-from zkp_nb.srs import known_key
-from zkp_nb.util.reasons import as_reason
 from zkp_nb.util.shared_work import sharing_work
 from zkp_nb.verification.auditing.claims import check_claim
 from zkp_nb.verification.auditing.conclusions import Risk, is_authors_draft, setup_advice, shuffle_seeds
@@ -33,7 +31,7 @@ from zkp_nb.verification.auditing.custody import check_custody
 from zkp_nb.verification.auditing.endorsements import Endorsement, Endorsements, cosign_times, time_text
 from zkp_nb.verification.auditing.evaluations import check_evaluations
 from zkp_nb.verification.auditing.files import FileCheck
-from zkp_nb.verification.auditing.findings import Audit, Finding, Rule, Unconfirmed
+from zkp_nb.verification.auditing.findings import Audit, Finding, Rule, Unconfirmed, with_accepted
 from zkp_nb.verification.auditing.flow.graph import FlowGraph
 from zkp_nb.verification.auditing.independence import ALWAYS_CHECKED, Independence
 from zkp_nb.verification.auditing.models import (
@@ -53,7 +51,7 @@ from zkp_nb.verification.auditing.policy import (
 )
 from zkp_nb.verification.auditing.precision import check_precision, strings_in_fact, worst_bounds
 from zkp_nb.verification.auditing.reports import check_report
-from zkp_nb.verification.auditing.setups import check_setup
+from zkp_nb.verification.auditing.setups import check_setup, with_draft
 from zkp_nb.verification.auditing.tables import check_query, check_unchanged, steps_of
 from zkp_nb.verification.auditing.versions import resolve_version, split_version, version_notes
 from zkp_nb.verification.edges import ProvenanceEdge
@@ -61,6 +59,7 @@ from zkp_nb.verification.entries import legacy_steps
 from zkp_nb.verification.handovers import signer_name
 from zkp_nb.verification.provenance import Table, Trace, trace
 from zkp_nb.verification.provenance.words import why_unproven
+from zkp_nb.verification.reservations import ASSERTED, ASSUMED_TYPES, Allow
 from zkp_nb.verification.verdict import AnyReceipt, Verifier
 
 _NO_LISTS: Final = (str, bytes, ReceiptFile, Mapping)
@@ -68,6 +67,8 @@ _NO_LISTS: Final = (str, bytes, ReceiptFile, Mapping)
 _SHOWN: Final = 4
 """The maximum number of names that a finding lists."""
 
+_PROVEN_TYPES: Final = Unconfirmed("the column types", "Ask the sender to prove the claims again.")
+_PROVEN_STEPS: Final = Unconfirmed("the asserted steps", "Ask the sender for a proof of every step.")
 
 SIGNERS_NOT_CHECKED: Final = Finding(
     "signer",
@@ -92,11 +93,12 @@ def audit(
     *,
     method: AnyMethod | None = None,
     verifier: Verifier = "auto",
+    allow: Allow = (),
 ) -> Audit:
     """Returns whether you should believe a set of receipts. It works offline and without the data.
 
-    The audit passes only if every receipt verifies under a setup that you trust, no column type is assumed, and every
-    step is proven exactly. Table files beside the receipts must hold the proven tables.
+    The audit passes only if every receipt verifies under a setup that you trust or own, no column type is assumed,
+    and every step is proven exactly. Table files beside the receipts must hold the proven tables.
     A policy can demand more, or allow less.
 
     Args:
@@ -104,7 +106,7 @@ def audit(
         policy: the path of a TOML file, or a dict of the same shape.
         method: the path of a method file. Each of its outputs must be exactly that computation on its sources, and
             the receipts may state nothing else. No code is run.
-        verifier: as in `zkp_nb.verify`.
+        verifier, allow: as in `zkp_nb.verify`.
 
     Raises:
         PolicyError: the policy is unreadable or invalid.
@@ -114,10 +116,8 @@ def audit(
     Examples:
         >>> loans = pd.DataFrame({"age": [17, 40, 63]})
         >>> receipt = loans.zkp.prove(zkp.mean("age"))
-        >>> zkp.audit(receipt).ok  # the maker of a development setup could forge
-        False
         >>> claim = {"tables": ["loans"], "columns": ["age"], "results": {"mean": {"min": 18}}}
-        >>> zkp.audit(receipt, {"allow": {"untrusted_setup": True}, "claims": [claim]}).ok
+        >>> zkp.audit(receipt, {"claims": [claim]}).ok
         True
     """
     # Receipts are believed only if none of these checks fails. `_Auditor.audit` runs them in this order, and goes
@@ -144,7 +144,7 @@ def audit(
     # 19. evaluations: the receipts leave out no more of the log's evaluations than the policy allows.
     #
     # 2 to 7 are skipped if no receipt verifies. Later checks rely on what earlier ones approved, so keep the order.
-    read = (AuditPolicy() if policy is None else AuditPolicy.read(policy)).with_method(method)
+    read = (AuditPolicy() if policy is None else AuditPolicy.read(policy)).with_method(method).allowing(allow)
     if isinstance(receipts, Iterator):
         receipts = [*receipts]
     given = (
@@ -155,7 +155,7 @@ def audit(
         raise ReceiptError(
             "A result file is checked as a whole.", todo="Use `zkp check`, or `zkp.check_result`."
         )
-    provenance = trace(receipts, verifier=verifier)
+    provenance = trace(receipts, verifier=verifier, allow=read.allow.reservations)
     if not provenance.receipts:
         raise ReceiptError("There are no receipts to audit.")
     return _Auditor(provenance, read, verifier).audit(paths)
@@ -163,7 +163,8 @@ def audit(
 
 def audit_unpacked_result(folder: Path, policy: AuditPolicy, verifier: Verifier) -> Audit:
     """As `audit`, for the files of a result. These must be exactly as `zkp prove` writes them."""
-    return _Auditor(trace(folder, verifier=verifier), policy, verifier, folder).audit([folder])
+    provenance = trace(folder, verifier=verifier, allow=policy.allow.reservations)
+    return _Auditor(provenance, policy, verifier, folder).audit([folder])
 
 
 class _Auditor:
@@ -278,10 +279,10 @@ class _Auditor:
         if self._policy.evaluations:
             findings.append(check_evaluations(self._policy.evaluations, self._policy, self._files.values()))
 
-        advice = "" if self._policy.allow.untrusted_setup else self._advice
+        settled = with_accepted(findings, demanded.allow.reservations)
         return Audit(
-            tuple(findings), self._trace, demanded, self._of_receipt, self._of_table,
-            frozenset(self._fixed), advice, frozenset(self._fixed_seeds), self._of_method,
+            settled, self._trace, demanded, self._of_receipt, self._of_table,
+            frozenset(self._fixed), self._advice, frozenset(self._fixed_seeds), self._of_method,
             required_signers=self._required_signers, unaccounted=unaccounted, earlier_models=earlier,
             handovers=custody.handovers, custody_risks=custody.risks, method_tables=self._method_tables,
             left_out=custody.left_out,
@@ -420,7 +421,7 @@ class _Auditor:
 
     def _check_receipts(self) -> Iterator[Finding]:
         for receipt in self._trace.receipts:
-            if not receipt.verdict.ok:
+            if not receipt.verdict.valid:
                 yield Finding("receipt", False, f"{receipt.name}: {receipt.verdict.failure}")
         if valid := len(self._files):
             yield Finding(
@@ -434,13 +435,12 @@ class _Auditor:
                 keys[setup] = keys.get(setup) or file.verification_key
         for setup, key in keys.items():
             finding = check_setup(setup, key, self._policy.trust, self._verifier, self._policy.method)
-            is_development = as_reason(finding.detail).code == "development-setup"
-            if is_development and known_key(setup):  # The reader is the author.
+            finding = with_draft(finding, setup, key, self._verifier, self._policy.method)
+            if "draft" in self._policy.allow.reservations and not finding.ok:
+                finding = replace(finding, ok=True, waived=True, unconfirmed=None)
+            elif finding.reservation and finding.reservation.is_own and finding.unconfirmed:
                 self._advice = setup_advice(self._trace)
-                if finding.unconfirmed:
-                    finding = replace(finding, unconfirmed=Unconfirmed("the setup", self._advice))
-            is_waived = self._policy.allow.untrusted_setup and not finding.ok
-            yield replace(finding, ok=True, waived=True, unconfirmed=None) if is_waived else finding
+            yield finding
 
     def _check_no_assumed_types(self) -> Iterator[Finding]:
         assuming = [each for each in self._trace.receipts if each.verdict.assumptions]
@@ -448,7 +448,7 @@ class _Auditor:
             first, *others = receipt.verdict.assumptions
             more = f" It has {count_of(len(others), 'more assumption')}." if others else ""
             detail = f"{receipt.name} assumes, and does not prove: {first}{more}"
-            yield _waivable_finding("types", False, detail, self._policy.allow.assumed_types)
+            yield Finding("types", False, detail, unconfirmed=_PROVEN_TYPES, reservation=ASSUMED_TYPES)
         if not assuming:
             yield Finding("types", True, "No column type is assumed.")
 
@@ -477,8 +477,10 @@ class _Auditor:
         on_the_way = {id(step) for table in self._trace.tables for step in table.steps}
         others = [each for each in edges if not each.proven and id(each) not in on_the_way]
         for edge in others:
-            allowed = self._policy.allow.asserted and not edge.doubt
-            yield _waivable_finding("lineage", False, f"{edge.sentence} {edge.doubt}".strip(), allowed)
+            if edge.doubt:
+                yield Finding("lineage", False, f"{edge.sentence} {edge.doubt}")
+            else:
+                yield self._asserted_finding(edge.sentence)
         # Also where the column is dropped later: a claim may be about the table that has it.
         incomplete = [each for each in edges if each.proven and each.unproven]
         reported = {
@@ -488,7 +490,7 @@ class _Auditor:
         }
         for edge in incomplete:
             if reported.isdisjoint(edge.outputs):
-                yield _waivable_finding("lineage", False, edge.weakness, self._policy.allow.asserted)
+                yield self._asserted_finding(edge.weakness)
         if (
             others
             or incomplete
@@ -501,19 +503,29 @@ class _Auditor:
         elif not findings:
             yield Finding("lineage", True, "No step is asserted. No receipt says where a table came from.")
 
+    def _asserted_finding(self, detail: str, steps: tuple[str, ...] = ()) -> Finding:
+        """A reservation, unless a method demands a proof of every step."""
+        if self._policy.method:
+            is_allowed = self._policy.allow.asserted
+            return Finding("lineage", is_allowed, detail, waived=is_allowed, steps=steps)
+        return Finding("lineage", False, detail, steps=steps, unconfirmed=_PROVEN_STEPS, reservation=ASSERTED)
+
     def _check_origin(self, rule: Rule, table: str, *sources: str) -> Finding:
-        came_from = partial(self._trace.came_from, table, *sources, models=self._accepted_models)
+        came_from = partial(self._trace.derivation, table, *sources, models=self._accepted_models)
         strict, allow = came_from(), self._policy.allow
         is_exact = strict.ok and strict.exact
         described = () if is_exact and self._policy.method else steps_of(strict)
         steps = tuple(dict.fromkeys(step.description for step in described))
         if is_exact:
             return Finding(rule, True, strict.sentence, steps=steps)
-        lenient = came_from(allow_asserted=allow.asserted)
+        # The rule "table" is the policy's demand for a derivation, which an asserted step fails.
+        lenient = came_from(allow_asserted=allow.asserted or rule == "lineage")
         # Appended rows and unproven columns count as asserted, which `lenient` has judged.
         proven = (step for step in steps_of(lenient) if step.proven and not step.grows)
         freedoms = [it for step in proven for it in step.freedoms if it.cause is not Cause.ASSERTED]
         allowed = lenient.ok and allow.accepts(freedoms)
+        if allowed and not strict.ok and rule == "lineage":
+            return self._asserted_finding(strict.sentence, steps)
         only_splits = lenient.ok and not allowed and all(it.cause is Cause.SPLIT for it in freedoms)
         hint = " To accept that, set allow.chosen_splits." if only_splits else ""
         if sources and not self._accepted_models.issuperset(lenient.models):
@@ -530,7 +542,7 @@ class _Auditor:
         pinned = [table.id for table in trace.tables if table.id in self._pinned]
         trained = (model.id for model in trace.models if model.steps and pinned)
         for model in trained:
-            answer = trace.came_from(model, *pinned)
+            answer = trace.derivation(model, *pinned)
             causes = {freedom.cause for step in steps_of(answer) for freedom in step.freedoms}
             if answer.exact or (answer.ok and causes == {Cause.SLACK}):
                 accepted.add(model)
@@ -697,10 +709,6 @@ class _Auditor:
         else:
             detail = f"{name} was first seen at {time_text(time)}, which is not before {time_text(deadline)}."
         return Finding("timestamp", time < deadline, detail)
-
-
-def _waivable_finding(rule: Rule, ok: bool, detail: str, allowed: bool) -> Finding:
-    return Finding(rule, ok or allowed, detail, waived=allowed and not ok)
 
 
 def _is_signed(endorsements: Iterable[Endorsement], signers: Collection[str]) -> bool:

@@ -3,6 +3,7 @@
 from __future__ import annotations
 
 import base64
+from dataclasses import replace
 from typing import Final
 
 from zkp_nb.circuits.naming import fence
@@ -12,13 +13,21 @@ from zkp_nb.formats.methods.document import Method
 from zkp_nb.util.reason_kinds import join_sentences
 from zkp_nb.util.reasons import Reason, as_reason
 from zkp_nb.verification.agreed_setup import accepts_setup
+from zkp_nb.verification.auditing.conclusions import is_authors_draft
 from zkp_nb.verification.auditing.findings import Finding, Unconfirmed
 from zkp_nb.verification.auditing.policy import PUBLIC, MethodRule, Trusted
+from zkp_nb.verification.own_setups import is_own_setup
+from zkp_nb.verification.reservations import draft
 from zkp_nb.verification.trust import TRUSTED, Trust, setup_trust
 from zkp_nb.verification.verdict import Verifier
 
 DEVELOPMENT: Final = Reason(
     "This is a development setup: its maker could forge every proof.", code="development-setup"
+)
+_BY_POLICY: Final = "setup-in-policy"
+_POLICY_SETUP: Final = Reason("The policy trusts this setup.", code=_BY_POLICY)
+_POLICY_CONTRIBUTION: Final = Reason(
+    "The setup includes a contribution that the policy trusts.", code=_BY_POLICY
 )
 _ASK_FOR_ANOTHER: Final = "Ask for receipts made after `zkp setup public`, or after a ceremony with you."
 
@@ -54,7 +63,7 @@ def check_setup(
 
     required = agreed.file.setup if agreed else None
     if setup in named.setups and not required:
-        return finding(True, "The policy trusts this setup.")
+        return finding(True, _POLICY_SETUP)
     if key is None:
         return finding(False, "No receipt carries the setup's verification key, so its makers are unknown.")
     try:
@@ -66,9 +75,9 @@ def check_setup(
             False, "This is not the setup that the method names, so the sender may be able to forge."
         )
     if setup in named.setups:
-        return finding(True, "The policy trusts this setup.")
+        return finding(True, _POLICY_SETUP)
     if any(contribution.id in named.contributions for contribution in trust.contributions):
-        return finding(True, "The setup includes a contribution that the policy trusts.")
+        return finding(True, _POLICY_CONTRIBUTION)
     if (named.setups or named.contributions) and not (trust.origin == "ptau" and PUBLIC in named.setups):
         reason = "The policy trusts neither this setup nor any contribution to it."
         return finding(False, join_sentences([DEVELOPMENT, reason]) if trust.origin == "dev" else reason)
@@ -89,6 +98,23 @@ def check_setup(
         reason = f"{required.sentence()} The sender could have made it under any name."
         return finding(False, reason, request_for_id("the setup", agreed.file), for_others)
     return finding(trust.origin in TRUSTED, str(trust), unconfirmed_setup(trust), for_others)
+
+
+def with_draft(
+    finding: Finding, setup: str, key: str | None, verifier: Verifier, agreed: MethodRule | None
+) -> Finding:
+    """Adds the reservation `draft` to the finding on a valid setup, if its maker could have forged the proofs."""
+    if finding.status == "failed" or key is None or as_reason(finding.detail).code == _BY_POLICY:
+        return finding
+    # An author's id confirms the setup that they made alone, but not that they cannot forge.
+    is_authors = agreed is not None and is_authors_draft(agreed.file)
+    if finding.ok and not is_authors:
+        return finding
+    trust = setup_trust(base64.b64decode(key), verifier)
+    is_own = is_own_setup(setup, trust)
+    if trust.known and not is_own:
+        return finding
+    return replace(finding, reservation=draft(is_own=is_own))
 
 
 def unconfirmed_setup(trust: Trust) -> Unconfirmed | None:

@@ -13,7 +13,7 @@ Each status word has one meaning:
     Proven         Someone else's check passed, such as a register's.
     Draft          The check passed, but the author may have made the trusted setup.
     No figures     The check passed, but no result remains.
-    Not confirmed  The proofs are valid, but something is open that no proof can settle.
+    Not confirmed  The proofs are valid, but something is open that no proof can settle, or a reservation is.
     Failed         A proof is invalid, or something is not as required.
 """
 
@@ -35,6 +35,7 @@ from zkp_nb.verification.editions.words import edition_label
 from zkp_nb.verification.handovers import accepted_sentence
 from zkp_nb.verification.prepared import prepared_sentence
 from zkp_nb.verification.register.wording import minute_text
+from zkp_nb.verification.reservations import Reservation
 
 if TYPE_CHECKING:
     from zkp_nb.verification.auditing.findings import Audit, Standing, Unconfirmed
@@ -83,6 +84,8 @@ class Conclusion:
 
     Attributes:
         missing: what the reader has yet to confirm.
+        reservations: what the reader has yet to accept.
+        is_own_draft: the proofs are under the reader's own setup.
         standing: what its register says, if it names one.
         is_publication: an author published alone, so there is no custodian, handover or agreement to speak of.
         author_vouches: no other party signed or pinned the data.
@@ -100,6 +103,8 @@ class Conclusion:
     checks: Checks
     policy_name: str = ""
     missing: tuple[Unconfirmed, ...] = ()
+    reservations: tuple[Reservation, ...] = ()
+    is_own_draft: bool = False
     standing: Standing | None = None
     is_publication: bool = False
     author_vouches: bool = False
@@ -166,6 +171,8 @@ def conclude(audit: Audit) -> Conclusion:
         checks,
         audit.policy_name,
         missing=audit.unconfirmed,
+        reservations=audit.reservations,
+        is_own_draft=bool(audit.advice),
         standing=audit.standing,
         is_publication=is_publication(method),
         author_vouches=author_vouches(audit),
@@ -204,8 +211,10 @@ def _answer_sentence(audit: Audit) -> str:
 
 def _verdict_of(audit: Audit) -> Verdict:
     method = audit.method
-    if audit.status != "confirmed" or method is None:
-        return audit.status
+    if audit.checks_status != "confirmed":
+        return audit.checks_status
+    if method is None:
+        return "draft" if is_draft(audit) else "confirmed"
     # Imported on first use: building the classes of plans takes time.
     from zkp_nb.formats.methods.placeholders import is_empty_method
 
@@ -220,8 +229,8 @@ def verdict_words(conclusion: Conclusion, medium: Medium = "terminal", *, who_ha
     if conclusion.verdict == "failed":
         failed = f"{conclusion.checks.failed:,} of {count_of(conclusion.checks.total, 'check')}"
         return Words("failed", SHAPES["failed"], f"The audit FAILED{under}: {failed} did not pass.")
-    if medium == "register":  # Its page says what is left out, which depends on who reads it.
-        conclusion = replace(conclusion, coverage="")
+    if medium == "register":  # What is left out, and what is accepted, depends on who reads its page.
+        conclusion = replace(conclusion, coverage="", reservations=())
     who_has = who_has or ("the report's writer has" if medium == "report" else "you have")
     tone = _tone(conclusion)
     words = Words(
@@ -272,6 +281,8 @@ def _tone(conclusion: Conclusion) -> Tone:
         return "waived"
     if conclusion.verdict != "confirmed":
         return conclusion.verdict
+    if conclusion.reservations:
+        return "unconfirmed"
     if conclusion.author_vouches or conclusion.signed.typed_results or conclusion.signed.differences:
         return "vouched"
     is_offline = conclusion.standing is not None and not conclusion.standing.is_online
@@ -285,6 +296,10 @@ def _line(conclusion: Conclusion, medium: Medium, who_has: str) -> str:
         line = standing.verdict
     elif conclusion.missing:
         line = unconfirmed_sentence(conclusion.missing, who_has)
+        if conclusion.is_own_draft:
+            line = f"Draft. {line}"
+    elif conclusion.verdict == "confirmed" and conclusion.reservations:
+        line = "Not confirmed."
     else:
         line = f"{_status_word(conclusion.verdict, medium)}{_as_of(standing)}."
     if conclusion.verdict == "draft":

@@ -144,6 +144,6 @@ def fetch_state(address: str, method: Method, download: Download) -> AgreementSt
 def _audit_filed(content: bytes, method: Method, state: AgreementState, check: CheckOffline) -> Audit:
     audit = without_standing(check(content, method.agreement_id))
     filed = state.last_result.event if state.last_result else None
-    if not (audit.ok and isinstance(filed, ResultEvent) and filed.values == values_digest(audit)):
+    if not (not audit.failures and isinstance(filed, ResultEvent) and filed.values == values_digest(audit)):
         raise LedgerError("The previous edition's result does not pass its check.")
     return audit

@@ -16,7 +16,8 @@ from zkp_nb.formats.records import DatasetRecord
 from zkp_nb.util.files import beginning, is_apple_double
 from zkp_nb.verification.edges import order_edges, read_edges
 from zkp_nb.verification.provenance.tables import Checked, Trace
-from zkp_nb.verification.verdict import AnyReceipt, Verifier, read_receipt, verify_together
+from zkp_nb.verification.reservations import Allow
+from zkp_nb.verification.verdict import AnyReceipt, Verdict, Verifier, read_receipt, verify_together
 
 
 def trace(
@@ -24,13 +25,14 @@ def trace(
     *,
     verifier: Verifier = "auto",
     ledger_keys: Collection[str] = (),
+    allow: Allow = (),
 ) -> Trace:
     """Verifies receipts, offline and without the data, and returns the provenance of their tables.
 
     Args:
         receipts: one or several receipt objects, paths of receipts, folders or HTML reports; or a mapping from
             display names to receipts.
-        verifier, ledger_keys: as in `zkp_nb.verify`.
+        verifier, ledger_keys, allow: as in `zkp_nb.verify`.
 
     Raises:
         ReceiptError: a folder contains no receipts.
@@ -47,9 +49,14 @@ def trace(
     else:
         one = isinstance(receipts, (str, bytes, ReceiptFile)) or not isinstance(receipts, Iterable)
         given = dict(_name_receipts(cast(Iterable[AnyReceipt], [receipts] if one else receipts)))
-    verdicts = verify_together(given.values(), verifier=verifier, ledger_keys=ledger_keys)
+    verdicts = verify_together(given.values(), verifier=verifier, ledger_keys=ledger_keys, allow=allow)
+    return link_receipts(given, verdicts)
+
+
+def link_receipts(given: Mapping[str, AnyReceipt], verdicts: Iterable[Verdict]) -> Trace:
+    """Returns the provenance that some receipts establish, given them by name and the verdict on each."""
     checked = tuple(
-        Checked(name, verdict, read_receipt(receipt) if verdict.ok else None)
+        Checked(name, verdict, read_receipt(receipt) if verdict.valid else None)
         for (name, receipt), verdict in zip(given.items(), verdicts, strict=True)
     )
     files = [(each.name, each.file) for each in checked if each.file]

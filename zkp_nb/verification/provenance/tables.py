@@ -9,7 +9,7 @@ from __future__ import annotations
 import re
 from collections import Counter
 from collections.abc import Callable, Iterable, Mapping
-from dataclasses import dataclass, field
+from dataclasses import dataclass, field, replace
 from functools import cached_property
 from typing import Final, Literal
 
@@ -25,6 +25,7 @@ from zkp_nb.verification.edges import Order, ProvenanceEdge, order_edges
 from zkp_nb.verification.provenance import words
 from zkp_nb.verification.provenance.accumulation import Accumulation
 from zkp_nb.verification.published import PublishedTable
+from zkp_nb.verification.reservations import Reservation, unconfirmed_line
 from zkp_nb.verification.verdict import Verdict
 
 _OWN_PROVER: Final = re.compile(r"zkp-nb/[0-9]{1,3}(\.[0-9]{1,3}){2}")
@@ -88,16 +89,17 @@ class Answer:
 
     Attributes:
         ok: the table was derived from the sources alone, every step is proven, and no column of the
-            table depends on one that a step only asserts.
+            table depends on one that a step only asserts. No reservation is open either.
         sentence: the answer in plain English.
         tables: the tables along the derivation, parents first.
         begins: ids of the sources that were named; their own origin is not examined.
-        exact: `ok`, and no step left the prover a choice of rows or values.
+        exact: the derivation is proven, and no step left the prover a choice of rows or values.
         assumptions: column types that these steps rely on without proving them; see `Verdict`.
         unbroken: the table's columns whose own chain from the sources is proven and exact.
         bounds: for each column that the sources do not determine exactly, how far off it can be; see `Trace.bounds`.
         models: ids of the models that the steps use, and whose own origin is not part of the answer. If some of
             them were not accepted, only those.
+        reservations: what keeps a proven derivation from being `ok`; see `Trace.reservations`.
 
     Examples:
         >>> loans = pd.DataFrame({"age": [17, 40, 65]})
@@ -116,12 +118,13 @@ class Answer:
     unbroken: tuple[str, ...] = ()
     bounds: Mapping[str, Bound] = field(default_factory=dict, hash=False)
     models: tuple[str, ...] = ()
+    reservations: tuple[Reservation, ...] = ()
 
     def __bool__(self) -> bool:
         return self.ok
 
     def __str__(self) -> str:
-        return self.sentence
+        return "\n".join([self.sentence, *map(unconfirmed_line, self.reservations)])
 
 
 @dataclass(frozen=True, eq=False)
@@ -151,12 +154,26 @@ class Trace:
         return self.ok
 
     def __str__(self) -> str:
-        return "\n".join(" " * line.indent + line.text for line in words.report_lines(self))
+        lines = [" " * line.indent + line.text for line in words.report_lines(self)]
+        return "\n".join([*lines, *map(unconfirmed_line, self.reservations)])
 
     @property
     def ok(self) -> bool:
-        """Whether every receipt verifies, and every step is proven and uncontested."""
-        return not words.why_unproven(self)
+        """Whether every receipt verifies, no step is in doubt, and no reservation is open."""
+        return not words.why_unproven(self, allow_asserted=True) and not self.reservations
+
+    @property
+    def reservations(self) -> tuple[Reservation, ...]:
+        """What the reader has yet to accept of the valid receipts."""
+        still_open = (
+            reservation for receipt in self.receipts for reservation in receipt.verdict.reservations
+        )
+        return tuple(dict.fromkeys(still_open))
+
+    @property
+    def is_own_draft(self) -> bool:
+        """Whether a receipt relies on the reader's own setup, and so convinces nobody else."""
+        return any(receipt.verdict.is_own_draft for receipt in self.receipts)
 
     @property
     def _provers(self) -> list[str]:
@@ -242,7 +259,7 @@ class Trace:
         Args:
             table: its name or id.
             sources: names or ids; by default the sources that the receipts lead back to.
-            allow_asserted: accept asserted steps and appended rows.
+            allow_asserted: accept asserted steps and appended rows, as `zkp.trace(..., allow="asserted")` does.
             models: names or ids of further tables that the steps may use, but only as models.
 
         Raises:
@@ -255,6 +272,18 @@ class Trace:
             >>> trace.came_from("first", "loans").ok, trace.came_from("loans", "first").ok
             (True, False)
         """
+        allow_asserted |= any("asserted" in receipt.verdict.allow for receipt in self.receipts)
+        answer = self.derivation(table, *sources, allow_asserted=allow_asserted, models=models)
+        # The derivation has judged its own asserted steps. Others do not concern this table.
+        reservations = tuple(
+            reservation for reservation in self.reservations if reservation.name != "asserted"
+        )
+        return replace(answer, ok=False, reservations=reservations) if answer.ok and reservations else answer
+
+    def derivation(
+        self, table: str, *sources: str, allow_asserted: bool = False, models: Iterable[str] = ()
+    ) -> Answer:
+        """As `came_from`, but returns what the proofs state, whether or not the reader can rely on them."""
         wanted, named = self.table(table).id, tuple(self.table(each).id for each in sources)
         order = self._order_with_models(wanted, named)
         tables = self._with_ancestors(order, [wanted])

@@ -53,7 +53,7 @@ def report_lines(trace: Trace, about: Answer | None = None) -> Iterator[Line]:
 
 def result_origins(trace: Trace) -> list[Answer]:
     """The provenance of each final result of the trace."""
-    return [trace.came_from(each.id) for each in trace.results]
+    return [trace.derivation(each.id) for each in trace.results]
 
 
 def table_lines(trace: Trace, table: Table, *, begins: bool = False) -> Iterator[Line]:
@@ -246,7 +246,7 @@ def remarks(trace: Trace) -> Iterator[str]:
     for receipt in trace.receipts:
         if receipt.verdict.unsupported:
             yield printable(f"? {receipt.name} is not checked, and links nothing: {receipt.verdict.failure}")
-        elif not receipt.verdict.ok:
+        elif not receipt.verdict.valid:
             yield printable(f"✗ {receipt.name} does not verify, and links nothing: {receipt.verdict.failure}")
     valid = [each for each in trace.receipts if each.file]
     if assuming := [each.name for each in valid if each.verdict.assumptions]:
@@ -266,7 +266,7 @@ def why_unproven(trace: Trace, *, allow_asserted: bool = False) -> str:
     """Why the trace is not fully proven; empty if it is."""
     edges = [*trace.order.changes, *trace.order.facts]
     newer = sum(each.verdict.unsupported for each in trace.receipts)
-    refused = sum(not each.verdict.ok for each in trace.receipts) - newer
+    refused = sum(not each.verdict.valid for each in trace.receipts) - newer
     asserted = 0 if allow_asserted else sum(each.status == "asserted" for each in edges)
     partial = 0 if allow_asserted else sum(bool(each.unproven) for each in edges)
     doubtful = sum(bool(each.doubt) for each in edges)

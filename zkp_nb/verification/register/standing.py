@@ -89,7 +89,7 @@ def with_standing(
 ) -> Audit:
     """Adds whether the result is current. `carried` is the history that came with it."""
     audit = _with_own_standing(audit, carried, online, fetch)
-    if audit._article and audit.standing and audit.status == "confirmed":
+    if audit._article and audit.standing and audit.checks_status == "confirmed":
         return _with_article_standing(audit, audit._article, audit.standing, fetch, download)
     return audit
 
@@ -181,7 +181,7 @@ def _with_own_standing(
     except ZkpError as error:
         return _with(audit, Finding("ledger", False, f"The history in the result is invalid. {error}"))
 
-    if audit.status == "confirmed":
+    if audit.checks_status == "confirmed":
         remembered = remembered_history(method)
         if remembered and (history is None or is_newer(remembered, history)):
             history = remembered
@@ -199,7 +199,7 @@ def _with_own_standing(
 
     why_offline = "The ledger was not asked."
     # Until the reader has confirmed the agreement, its address is only the sender's word.
-    if online is not False and audit.status == "confirmed":
+    if online is not False and audit.checks_status == "confirmed":
         try:
             answer = ask_ledger(method, fetch)
         except _PrivateLedger:
@@ -219,9 +219,13 @@ def _with_own_standing(
             why_offline = str(error)
         else:
             return _judge_answer(audit, method, answer, history)
-        if online:
-            verdict = f"Not confirmed: an answer of the ledger is required. {why_offline}"
-            return _not_confirmed(audit, Standing("unknown", verdict), "Try again when the ledger answers.")
+        # What is already known against the result says more than the ledger's silence.
+        if state is None or state.has_result(statement_ids(audit.handovers.values()), values_digest(audit)):
+            verdict = f"Not confirmed: the result may since have been corrected or withdrawn. {why_offline}"
+            next_step = (
+                "Try again when the ledger answers, or add `--offline`, which cannot show a later correction."
+            )
+            return _not_confirmed(audit, Standing("unknown", verdict, history), next_step)
     if history is None or state is None:
         verdict = f"Not confirmed: the result carries no history from its ledger. {why_offline}"
         return _not_confirmed(audit, Standing("unknown", verdict), f"Get the result from {_page(audit)}")
@@ -323,7 +327,7 @@ def _judge(audit: Audit, history: History, state: AgreementState, why_offline: s
     is_online = not why_offline
     when = minute_text(history.time)
     if state.has_result(handovers, values_digest(audit)):
-        if audit.status != "confirmed":  # The sender may have chosen the ledger's key.
+        if audit.checks_status != "confirmed":  # The sender may have chosen the ledger's key.
             return replace(audit, standing=Standing("unknown", "", history))
         verdict = "Confirmed."
         if not is_online:
@@ -360,12 +364,12 @@ def _why_not_current(state: AgreementState, handovers: Collection[str], *, is_au
 
 def _page(audit: Audit) -> str:
     assert audit.method
-    return audit.method.page if audit.status == "confirmed" else "the agreement's page."
+    return audit.method.page if audit.checks_status == "confirmed" else "the agreement's page."
 
 
 def _link(audit: Audit) -> str:
     assert audit.method
-    return verdict_link(audit.method) if audit.status == "confirmed" else "the publication's link."
+    return verdict_link(audit.method) if audit.checks_status == "confirmed" else "the publication's link."
 
 
 def _not_confirmed(audit: Audit, standing: Standing, next_step: str) -> Audit:
@@ -374,6 +378,6 @@ def _not_confirmed(audit: Audit, standing: Standing, next_step: str) -> Audit:
 
 
 def _with(audit: Audit, finding: Finding, standing: Standing | None = None) -> Audit:
-    if standing and audit.method and audit.status == "confirmed":
+    if standing and audit.method and audit.checks_status == "confirmed":
         standing = replace(standing, page=audit.method.page)
     return replace(audit, findings=(*audit.findings, finding), standing=standing)

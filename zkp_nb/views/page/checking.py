@@ -22,6 +22,7 @@ from zkp_nb.formats.slips import SUFFIX as SLIP
 from zkp_nb.formats.slips import SlipFile
 from zkp_nb.verification.auditing import Audit, AuditPolicy, PolicyError
 from zkp_nb.verification.auditing.conclusions import trace_as_trusted
+from zkp_nb.verification.auditing.findings import Unconfirmed
 from zkp_nb.verification.auditing.verdicts import Medium
 from zkp_nb.verification.editions.following import id_of_edition
 from zkp_nb.verification.editions.previous import with_changes
@@ -226,10 +227,18 @@ def slip_verdict(
         signed = [signature.key for signature in file.signatures if signature.key in agreed]
         # A result ties the slip to its very table, whose signer the audit has checked.
         required = custodian or (next(iter(signed or agreed), None) if valid is None else None)
-        slip = check_slip(data, custodian=required, receipts=None if valid is None else valid.trace)
+        slip = check_slip(
+            data,
+            custodian=required,
+            receipts=None if valid is None else valid.trace,
+            allow=policy.allow.reservations,
+        )
     except ZkpError as error:
         return [heading, failure_banner("The slip", error)]
-    missing = valid.unconfirmed if valid is not None and valid.method else slip.unconfirmed
+    missing = slip.unconfirmed
+    if valid is not None and valid.method:
+        on_result = (Unconfirmed("the result", reservation.sentence) for reservation in valid.reservations)
+        missing = valid.unconfirmed or tuple(on_result)
     return [heading, slip_view(slip, missing, medium)]
 
 
