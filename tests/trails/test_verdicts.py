@@ -85,13 +85,13 @@ def test_the_first_line_names_the_authors_numbers_and_a_reader_can_refuse_them(s
     with kernel("%zkp_track on", READ, *STEPS, step, facts, 'monthly.zkp.save_trail("monthly")'):
         pass
     audit = check("monthly.html", signed.editor)
-    assert audit.verdict == "confirmed"
+    assert (audit.verdict, audit.reservations[0].name) == ("unconfirmed", "authors-numbers")
     assert first_line(audit).endswith("The author's own numbers or text are in `month`.")
     assert "calculate, rename or repeat the values of `pay`." in audit.summary
     lines = [*audit.lines()]
     assert any(line.startswith("◐ With the author's numbers: The sum of month") for line in lines)
     assert any(line.startswith("○ Proven after the steps: The sum of age") for line in lines)
-    required = ["--signer", signed.editor, "--require", "all-signed"]
+    required = ["--signer", signed.editor, "--allow", "authors-numbers", "--require", "all-signed"]
     assert run_check("monthly.html", *required).return_value == 1
     assert run_check("older.html", *required).return_value == 0
     assert run_check("older.html", *required, "--require", "public-setup").return_value == 1

@@ -24,6 +24,7 @@ from zkp_nb.util.commands import shell_command
 from zkp_nb.util.files import save
 from zkp_nb.util.shared_work import sharing_work
 from zkp_nb.verification.auditing import AuditPolicy, audit
+from zkp_nb.verification.auditing.setups import as_for_others
 from zkp_nb.verification.trails.chain import Chain
 from zkp_nb.verification.trails.checking import check_trail
 from zkp_nb.verification.trails.grading import sources_of
@@ -110,7 +111,7 @@ def collect_trail(frames: DatasetRecord | Mapping[str, DatasetRecord]) -> TrailA
     if vouched.issuperset(sources):
         signers = [*dict.fromkeys(statement.key for statement in chain.statements)]
         checked = replace(checked, policy=AuditPolicy()._with_dataset_signers(signers))
-    return check_trail(checked, chain)
+    return check_trail(as_for_others(checked), chain)
 
 
 def _check_one_setup(frames: Mapping[str, DatasetRecord]) -> None:

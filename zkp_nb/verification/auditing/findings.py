@@ -395,10 +395,6 @@ class Audit:
         yield printable(self.summary)
         if self.status == "unconfirmed":
             yield from dict.fromkeys(printable(f"Next: {missing}") for missing in self.unconfirmed)
-        yield from self.reservation_lines()
-
-    def reservation_lines(self) -> Iterator[str]:
-        """Yields how to accept each open reservation, or how the author of a draft convinces others."""
         yield from map(str, self.reservations)
         if self.advice and self.status != "failed":
             yield f"Next: {self.advice}"

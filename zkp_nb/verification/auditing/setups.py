@@ -14,7 +14,7 @@ from zkp_nb.util.reason_kinds import join_sentences
 from zkp_nb.util.reasons import Reason, as_reason
 from zkp_nb.verification.agreed_setup import accepts_setup
 from zkp_nb.verification.auditing.conclusions import is_authors_draft
-from zkp_nb.verification.auditing.findings import Finding, Unconfirmed
+from zkp_nb.verification.auditing.findings import Audit, Finding, Unconfirmed
 from zkp_nb.verification.auditing.policy import PUBLIC, MethodRule, Trusted
 from zkp_nb.verification.own_setups import is_own_setup
 from zkp_nb.verification.reservations import draft
@@ -115,6 +115,18 @@ def with_draft(
     if trust.known and not is_own:
         return finding
     return replace(finding, reservation=draft(is_own=is_own))
+
+
+def as_for_others(audit: Audit) -> Audit:
+    """Returns the audit as a reader gets it, to whom the writer's own setup is a stranger's."""
+    missing = Unconfirmed("the setup", _ASK_FOR_ANOTHER)
+    findings = (
+        replace(finding, ok=False, unconfirmed=missing, reservation=draft(is_own=False))
+        if finding.reservation and finding.reservation.is_own
+        else finding
+        for finding in audit.findings
+    )
+    return replace(audit, findings=tuple(findings))
 
 
 def unconfirmed_setup(trust: Trust) -> Unconfirmed | None:

@@ -17,6 +17,7 @@ from zkp_nb.verification.auditing.findings import Audit, Finding, Unconfirmed
 from zkp_nb.verification.auditing.rules import SIGNERS_NOT_CHECKED
 from zkp_nb.verification.auditing.signed_data import SignedData
 from zkp_nb.verification.provenance import Trace
+from zkp_nb.verification.reservations import AUTHORS_NUMBERS, Reservation, is_own_draft
 from zkp_nb.verification.signed_datasets import (
     FetchList,
     _as_known,
@@ -38,6 +39,7 @@ HAS_NO_METHOD: Final = Finding(
 )
 
 _EXACT_STEPS: Final = Unconfirmed("the steps", "Ask the author for a trail in which every step is exact.")
+_INEXACT: Final = Reservation("asserted", "A step has no proof, or one that leaves the author a choice.")
 _NO_TYPED_ROWS: Final = Unconfirmed("the rows", "Ask the author for a trail without typed rows.")
 _UNSIGNED: Final = Unconfirmed(
     "the data", "Ask the author to have every source signed by someone whom you trust."
@@ -124,12 +126,12 @@ def _check_statements(chain: Chain, key: bytes, trace: Trace, verifier: Verifier
 
 def _check_steps(course: Course) -> Iterator[Finding]:
     if course.gap:
-        yield Finding("lineage", False, course.gap, unconfirmed=_EXACT_STEPS)
+        yield Finding("lineage", False, course.gap, unconfirmed=_EXACT_STEPS, reservation=_INEXACT)
     else:
         yield Finding("lineage", True, course.origin)
     if course.typed_rows:
         detail = f"Rows that the author typed enter {fence(course.typed_rows)}."
-        yield Finding("lineage", False, detail, unconfirmed=_NO_TYPED_ROWS)
+        yield Finding("lineage", False, detail, unconfirmed=_NO_TYPED_ROWS, reservation=AUTHORS_NUMBERS)
 
 
 def _with_signers(trail: TrailAudit, course: Course, fetch: FetchList | None) -> TrailAudit:
@@ -151,7 +153,7 @@ def _with_signers(trail: TrailAudit, course: Course, fetch: FetchList | None) ->
         on_signers += missing_lists(lists)
     next_step = next((finding.unconfirmed for finding in on_signers), None)
     findings = (_with_maker(finding, signed, next_step) for finding in trail.findings)
-    return replace(trail, findings=(*findings, *on_signers))
+    return replace(trail, findings=tuple(findings)).with_findings(*on_signers)
 
 
 def _check_sources(trail: TrailAudit, course: Course) -> Iterator[Finding]:
@@ -168,19 +170,23 @@ def _check_sources(trail: TrailAudit, course: Course) -> Iterator[Finding]:
         )
         yield Finding("signer", False, f"No signer whom you gave vouches for {names}.")
         return
+    is_own = is_own_draft(trail.found_reservations())
+    draft = Reservation("draft", "The author could have made up the data.", is_own)
     enclosed = {signature.statement.dataset for signature in signatures}
     if bare := [fence(source.name) for source in course.sources if source.id not in enclosed]:
-        yield Finding("signer", False, f"Nobody has signed {listed(bare)}.", unconfirmed=_UNSIGNED)
+        yield Finding(
+            "signer", False, f"Nobody has signed {listed(bare)}.", unconfirmed=_UNSIGNED, reservation=draft
+        )
     else:
         detail = f"No signer whom you know vouches for {names}."
-        yield Finding("signer", False, detail, unconfirmed=_UNKNOWN_SIGNER)
+        yield Finding("signer", False, detail, unconfirmed=_UNKNOWN_SIGNER, reservation=draft)
 
 
 def _with_maker(finding: Finding, signed: SignedData, next_step: Unconfirmed | None) -> Finding:
     """Whoever trusts a signer about the data can trust them about the setup, unless a policy refuses that setup."""
-    if finding.rule != "setup" or finding.status != "unconfirmed":
+    if finding.rule != "setup" or finding.reservation is None:
         return finding
     if signed.setup_maker:
         return Finding("setup", True, f"{fence(signed.setup_maker)} made the trusted setup.")
     # A signature settles the setup too.
-    return replace(finding, unconfirmed=next_step or finding.unconfirmed)
+    return replace(finding, unconfirmed=finding.unconfirmed and (next_step or finding.unconfirmed))

@@ -15,6 +15,7 @@ from zkp_nb.util.files import is_apple_double
 from zkp_nb.verification.auditing.findings import Finding, Unconfirmed
 from zkp_nb.verification.openings import SUFFIX as OPENING_SUFFIX
 from zkp_nb.verification.openings import AnyOpening, Opening
+from zkp_nb.verification.reservations import UNCHECKED_FILES
 from zkp_nb.verification.trails.files import compare_file
 from zkp_nb.verification.trails.verdict import CheckedFile, TrailAudit
 from zkp_nb.verification.verdict import Verifier
@@ -103,7 +104,9 @@ def _with_comparison(
             f"the file {file.name}", "Check it with `zkp check` of the full zkp-nb package."
         )
         detail = f"{fence(file.name)} was not checked. {comparison.cause}"
-        return trail.with_findings(Finding("file", False, detail, unconfirmed=missing))
+        return trail.with_findings(
+            Finding("file", False, detail, unconfirmed=missing, reservation=UNCHECKED_FILES)
+        )
     if comparison.outcome == "differs":
         detail = f"{fence(file.name)} is not shown to be {frame}. {comparison.cause}"
         return trail.with_findings(Finding("file", False, detail))
@@ -127,4 +130,4 @@ def _on_other_files(paths: list[Path]) -> Iterator[Finding]:
         missing = Unconfirmed(
             "the other files", "Move the other files out of the folder, and do not rely on them."
         )
-        yield Finding("file", False, detail, unconfirmed=missing)
+        yield Finding("file", False, detail, unconfirmed=missing, reservation=UNCHECKED_FILES)

@@ -95,7 +95,7 @@ class TrailGrade:
 
 def grade_trail(trace: Trace, frames: Sequence[str], sources: Sequence[str]) -> TrailGrade:
     """Grades the way from some sources to some frames, given ids. Raises `ZkpError` if the trace lacks one."""
-    answers = [trace.came_from(frame, *sources) for frame in frames]
+    answers = [trace.derivation(frame, *sources) for frame in frames]
     tables = {table.id: table for answer in answers for table in answer.tables}
     flaws = table_flaws(trace, [*tables.values()])
     gaps = (_gap(answer, flaws, trace.records) for answer in answers)

@@ -15,10 +15,11 @@ from zkp_nb.circuits.naming import fence
 from zkp_nb.circuits.wording import first_few, listed, rows_text
 from zkp_nb.formats.trails import DATA_SUFFIX, DeliveredFile
 from zkp_nb.util.text import printable
-from zkp_nb.verification.auditing.findings import Audit, Finding, Unconfirmed, _bullet_lines
+from zkp_nb.verification.auditing.findings import Audit, Finding, Unconfirmed, _bullet_lines, with_accepted
 from zkp_nb.verification.auditing.signed_data import DatasetSignature
 from zkp_nb.verification.auditing.verdicts import SHAPES, Medium, Note, Tone, Verdict, Words
 from zkp_nb.verification.provenance import Table
+from zkp_nb.verification.reservations import AUTHORS_NUMBERS, Reservation
 from zkp_nb.verification.trails.chain import Chain
 from zkp_nb.verification.trails.course import Course, Figure, step_title
 
@@ -55,8 +56,15 @@ class TrailAudit(Audit):
     _is_public: bool = False
 
     def with_findings(self, *findings: Finding) -> TrailAudit:
-        """Returns the audit with further findings."""
-        return replace(self, findings=(*self.findings, *findings))
+        """Returns the audit with further findings. Those pass whose reservation the reader accepts."""
+        return replace(
+            self, findings=with_accepted((*self.findings, *findings), self.policy.allow.reservations)
+        )
+
+    def found_reservations(self) -> list[Reservation]:
+        """See `Audit`."""
+        typed = [AUTHORS_NUMBERS] if self.course and self.course.typed_columns else []
+        return super().found_reservations() + typed
 
     @property
     def unconfirmed(self) -> tuple[Unconfirmed, ...]:
@@ -66,9 +74,10 @@ class TrailAudit(Audit):
     @property
     def is_draft(self) -> bool:
         """Whether the steps are exact, but the reader gave no signer, and so the author may have made the setup."""
-        rules = {finding.rule for finding in self.failures}
-        is_unasked = self.status == "unconfirmed" and not self.policy.trust.dataset_signers
-        return is_unasked and "setup" in rules and rules <= {"setup", "signer"}
+        if self.policy.trust.dataset_signers or self.status == "failed":
+            return False
+        has_draft_setup = any(finding.rule == "setup" and finding.reservation for finding in self.findings)
+        return has_draft_setup and all(finding.rule in ("setup", "signer") for finding in self.failures)
 
     @property
     def verdict(self) -> Verdict:
@@ -81,15 +90,19 @@ class TrailAudit(Audit):
             return Words("failed", SHAPES["failed"], f"The check FAILED. {cause.detail}")
         course = self.course
         tone: Tone
-        if self.status == "confirmed":
-            tone = "vouched" if _reservations(course) else "confirmed"
+        if self.checks_status == "confirmed" and not self.is_draft:
+            has_exceptions = any(finding.waived for finding in self.findings)
+            tone = "vouched" if _reservations(course) or has_exceptions else "confirmed"
             status = "Confirmed by the report's writer." if medium == "report" else "Confirmed."
+            if self.reservations:
+                tone, status = "unconfirmed", "Not confirmed."
             basis = [_who_signed([signature for signature in self._signed.signatures if signature.counts])]
         else:
             tone = "draft" if self.is_draft else "unconfirmed"
             status = "Draft." if self.is_draft else "Not confirmed."
-            basis = [finding.detail for finding in self.failures if finding.rule != "setup"]
-            basis += [_COULD_FORGE] if any(finding.rule == "setup" for finding in self.failures) else []
+            doubts = [finding for finding in self.findings if not finding.ok or finding.reservation]
+            basis = [finding.detail for finding in doubts if finding.rule != "setup"]
+            basis += [_COULD_FORGE] if any(finding.rule == "setup" for finding in doubts) else []
         sentences = [status, course.origin, *basis, _replacements(course), *_reservations(course)]
         line = " ".join(filter(None, [*sentences, self._files_sentence(course)]))
         return Words(tone, SHAPES[tone], line, tuple(self._notes(course, medium)))
@@ -181,7 +194,12 @@ class TrailAudit(Audit):
 
     def _mark_of(self, figure: Figure) -> str:
         """The mark of a figure. Only on a source does its sentence say all that was done."""
-        if self.status != "confirmed" or self.course is None or not figure.is_on_trail:
+        if (
+            self.checks_status != "confirmed"
+            or self.is_draft
+            or self.course is None
+            or not figure.is_on_trail
+        ):
             return "? Not confirmed"
         if figure.is_typed:
             return "◐ With the author's numbers"
@@ -215,6 +233,7 @@ class TrailAudit(Audit):
         yield from (printable(f"  {note.sentence}") for note in words.notes)
         if self.status == "unconfirmed":
             yield from (printable(f"Next: {missing}") for missing in self.unconfirmed)
+        yield from map(str, self.reservations)
 
     def course_lines(self) -> Iterator[str]:
         """Yields the sources, the steps and the figures. Only a step's actions show whether it was fair."""

@@ -13,6 +13,7 @@ from tests.methods.marks.authoring import READ, run_notebook
 from tests.parties.conftest import members_of
 from tests.register.conftest import TOKEN, running_node
 from tests.strangers import stranger
+from tests.trails.conftest import kernel, staff
 from zkp_nb import cli, integrations, srs
 from zkp_nb.errors import ReceiptError
 from zkp_nb.formats.bundles import MANIFEST, write_bundle
@@ -22,7 +23,7 @@ from zkp_nb.verification.reservations import NAMES
 from zkp_nb.views.markup import to_html
 from zkp_nb.views.page.checking import Confirmations, check_files
 
-FORMAT_1 = Path(__file__).parents[1] / "compatibility/v1/receipts/sum.zkp"
+FORMAT_1 = Path(__file__).parent / "compatibility/v1/receipts/sum.zkp"
 LOANS = pd.DataFrame({"age": [17, 40, 65]})
 STORIES = {
     "story": "print(staff.pay.sum())",
@@ -238,7 +239,9 @@ def test_a_servers_setup_is_your_own_only_once_it_has_proven_for_you(tmp_path):
 def test_a_changed_file_beside_its_receipt_fails_and_one_without_an_opening_is_not_confirmed():
     LOANS.to_csv("loans.csv", index=False)
     assert cli.run(["prove", "loans.csv", "--claim", 'sum("age")', "--out", "loans.csv.zkp"]) == 0
-    assert [reservation.name for reservation in zkp.verify("loans.csv.zkp").reservations] == ["unchecked-files"]
+    assert [reservation.name for reservation in zkp.verify("loans.csv.zkp").reservations] == [
+        "unchecked-files"
+    ]
     assert cli.run(["open", "loans.csv"]) == 0
     assert zkp.verify("loans.csv.zkp").ok
     LOANS.assign(age=99).to_csv("loans.csv", index=False)
@@ -257,6 +260,24 @@ def test_a_slip_is_confirmed_only_with_its_custodian_and_a_setup_that_is_accepte
     assert cli.run([*command, "--custodian", key]) == 1
     assert cli.run([*command, "--allow", "draft"]) == 1
     assert cli.run([*command, "--custodian", key, "--allow", "draft"]) == 0
+
+
+def test_a_trail_is_a_success_for_its_author_and_with_each_reservation_that_a_reader_allows():
+    staff().to_csv("staff.csv", index=False)
+    typed = "train = staff.assign(age=staff.age.where(staff.team == 'north', 40))"
+    with kernel("%zkp_track on", READ, typed, "zkp.deliver('delivery', train=train)"):
+        own = zkp.check_result("delivery")
+    assert (own.ok, own.summary[:5]) == (True, "Draft")
+    Path("delivery/train_final.csv").write_text("age\n99\n")
+    needed = ["draft", "authors-numbers", "unchecked-files"]
+    with stranger():
+        assert zkp.check_result("delivery", allow=needed).ok
+        for name in needed:
+            audit = zkp.check_result("delivery", allow=[other for other in NAMES if other != name])
+            assert (audit.status, [reservation.name for reservation in audit.reservations]) == (
+                "unconfirmed",
+                [name],
+            )
 
 
 def test_an_unknown_name_is_refused(sent):
