@@ -31,7 +31,7 @@ def test_a_reading_is_never_applied_to_a_frame(signed):
     }
     manifest, receipts = parts_of("older.html")
     receipt = next(receipt for receipt in receipts if manifest.frame in receipt.spoken_of)
-    assert zkp.verify(receipt, table="older.csv", opening=forgeries["more.csv"]).ok
+    assert zkp.verify(receipt, table="older.csv", opening=forgeries["more.csv"]).valid
     for file, opening in forgeries.items():
         assert check("older.html", signed.editor, table=file, opening=opening).status == "failed"
         unsealed = opening.model_copy(update={"version": 2, "seal": None})
