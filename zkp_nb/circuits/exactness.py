@@ -115,6 +115,11 @@ class Chain:
     def add(self, step: Statement, unordered: Collection[str] = ()) -> tuple[Freedom, ...]:
         """Takes the next step, and gives its `freedoms`. Of the steps that make a table, the first exact one counts."""
         freedoms = self.freedoms(step, unordered)
+        self.add_examined(step, freedoms)
+        return freedoms
+
+    def add_examined(self, step: Statement, freedoms: Sequence[Freedom]) -> None:
+        """Takes the next step, given its present `freedoms`."""
         self._unique.add(step)
         for table in step.derived_ids:
             if table not in self._is_exact or not (self._is_exact[table] or freedoms):
@@ -123,7 +128,6 @@ class Chain:
                 if first := self._order_origin(step, table):
                     self._open[table] = first
                 self._coarse[table] = tuple(self._bound_freedoms(step)) if self._is_rounded_copy(step) else ()
-        return freedoms
 
     def _row_freedoms(self, step: Statement, declared: Collection[str]) -> Iterator[Freedom]:
         output, source = self._names_text(step.outputs), self._names_text(step.inputs)

@@ -32,16 +32,20 @@ def check_no_overflow(statement: Statement, records: Records) -> None:
 
 
 def overflow_warning(
-    statement: Statement, tables: Mapping[str, TableBounds], names: Mapping[str, str]
+    statement: Statement,
+    tables: Mapping[str, TableBounds],
+    names: Mapping[str, str],
+    wrapping: list[str | None],
 ) -> str:
     """Why a statement may be false although its proofs verify; empty if there is no such reason.
 
     Args:
         tables: the bounds of its inputs after the preceding steps, and the types of its outputs.
+        wrapping: the columns that `propagate` has found for these.
     """
     grown = [name_of(names, each) for each in statement.inputs if tables[each].exceeds_types]
     remedy = f" A receipt that {listed(grown)} conforms to its types would rule that out." if grown else ""
-    if wrapping := propagate(statement, tables)[1]:
+    if wrapping:
         why = "proofs tell numbers of up to 254 bits apart, and by such steps they can have more"
         return f"{_subject_text(wrapping)} may be false: {why}.{remedy}"
     table = tables[statement.inputs[0]]

@@ -19,7 +19,7 @@ from zkp_nb.proving.project.flaws import why_flawed
 from zkp_nb.proving.project.read_back import why_new_source
 from zkp_nb.util.graphs import reachable
 from zkp_nb.verification.disclosure.small_groups import is_parameter_table
-from zkp_nb.verification.edges import LoggedEdges, order_entries
+from zkp_nb.verification.logged_edges import EntryOrder, LoggedEdges
 from zkp_nb.verification.provenance import Table, Trace
 from zkp_nb.verification.trails.course import authors_share
 from zkp_nb.verification.trails.grading import Flaw, grade_trail, sources_of, table_flaws
@@ -116,8 +116,9 @@ def _read_trail(project: Project, subjects: Sequence[str]) -> _LedgerTrail:
     for index, entry in entries.items():
         named = {table: records[table] for tables in entry.named().values() for table in tables}
         logged.append(LoggedEdges(str(index), entry, named))
-    names = {table: record.name for table, record in records.items()}
-    return _LedgerTrail(Trace((), records, names, order_entries(logged, records, names)), signers, colleagues)
+    ordering = EntryOrder()
+    order = ordering.of(logged, records)
+    return _LedgerTrail(Trace((), records, ordering.names, order), signers, colleagues)
 
 
 def _outputs(entry: ProofEntry | AssertedEntry) -> list[str]:

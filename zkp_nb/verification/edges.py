@@ -27,7 +27,7 @@ from zkp_nb.circuits.programs.usage import Properties
 from zkp_nb.circuits.sentences import sentence_with_notes
 from zkp_nb.circuits.statement import Statement, parse
 from zkp_nb.circuits.type_safety import coverage, typed_columns
-from zkp_nb.circuits.wording import name_of, names_of
+from zkp_nb.circuits.wording import name_of
 from zkp_nb.formats.receipt import ReceiptFile
 from zkp_nb.formats.records import AssertedEntry, DatasetRecord, ProofEntry
 from zkp_nb.util.text import printable
@@ -228,47 +228,12 @@ def order_edges(
         sources: ids of tables; only what derives from these alone is considered. What other tables state
             about their own cells is no reason to trust a step, because a forger can commit any number of tables.
     """
-    return _Ordering(edges, records, names, sources).order
+    return Ordering(edges, records, names, sources).order
 
 
-@dataclass(frozen=True, eq=False)
-class LoggedEdges:
-    """The edges of an entry whose proofs need not be verified again, since it is in the user's own ledger.
+class Ordering:
+    """Does the work of `order_edges`, and can go on with further steps."""
 
-    Attributes:
-        label: stands in the `receipts` of each edge, by which a caller finds the entry again.
-        records: of the tables that it names.
-    """
-
-    label: str
-    entry: ProofEntry | AssertedEntry
-    records: Records
-
-    @cached_property
-    def brief(self) -> list[ProvenanceEdge]:
-        """Its edges without sentences and proven types."""
-        return self._edges(is_brief=True)
-
-    @cached_property
-    def whole(self) -> list[ProvenanceEdge]:
-        """Its edges as a reader gets them."""
-        return self._edges(is_brief=False)
-
-    def _edges(self, *, is_brief: bool) -> list[ProvenanceEdge]:
-        edges = entry_edges(self.entry, self.records, names_of(self.records), is_brief=is_brief)
-        return [replace(edge, receipts=(self.label,)) for _, edge in edges]
-
-
-def order_entries(entries: Sequence[LoggedEdges], records: Records, names: Names) -> Order:
-    """Returns what `order_edges` would for the receipts of some entries."""
-    order = order_edges([edge for entry in entries for edge in entry.brief], records, names)
-    # Finding the proven types compiles each circuit, and they only serve to rule out an overflow.
-    if any(step.doubt for step in order.changes):
-        return order_edges([edge for entry in entries for edge in entry.whole], records, names)
-    return order
-
-
-class _Ordering:
     def __init__(
         self, edges: Sequence[ProvenanceEdge], records: Records, names: Names, sources: Sequence[str] | None
     ) -> None:
@@ -285,14 +250,9 @@ class _Ordering:
         self._known: dict[str, TableBounds | None] = {}
         self._origins: dict[str, ProvenanceEdge] = {}
         self._changes: list[ProvenanceEdge] = []
-        waiting = hoist_order_proofs(
-            (edge for edge in edges if edge.outputs), lambda edge: edge.statement, records
-        )
-        derived = {each for change in waiting for each in change.outputs}
-        self._add_sources([each for each in records if each not in derived] if sources is None else sources)
-        size = -1
-        while waiting and len(waiting) != size:
-            size, waiting = len(waiting), self._follow_ready_edges(waiting)
+        self._propagated: dict[int, Mapping[str, TableBounds]] = {}
+        """By the `id` of its statement, the bounds of the outputs of each step when it was last examined."""
+        self._follow_all([edge for edge in edges if edge.outputs], sources)
         rederived = [
             table
             for change in self._changes
@@ -303,6 +263,29 @@ class _Ordering:
             self._widen_rederived_bounds(len(rederived))
         known = (each for each in facts if self._known.keys() >= {*each.inputs})
         self.order = Order(self._origins, self._changes, [self._with_doubt(each) for each in known])
+
+    def extend(self, edges: Sequence[ProvenanceEdge]) -> bool:
+        """Adds steps to new tables, whose records and names must be there by now.
+
+        Returns:
+            False, having done nothing, if an edge may bear on an earlier one.
+        """
+        outputs = [table for edge in edges for table in edge.outputs]
+        is_new = len({*outputs} - self._known.keys()) == len(outputs)
+        if not (self._whole and is_new and all(edge.outputs and not edge.types for edge in edges)):
+            return False
+        self._follow_all(edges, None)
+        self.order = Order(self._origins, self._changes, self.order.facts)
+        return True
+
+    def _follow_all(self, changes: Sequence[ProvenanceEdge], sources: Sequence[str] | None) -> None:
+        waiting = hoist_order_proofs(changes, lambda edge: edge.statement, self._records)
+        derived = {each for change in waiting for each in change.outputs}
+        underived = (table for table in self._records if table not in derived)
+        self._add_sources(underived if sources is None else sources)
+        size = -1
+        while waiting and len(waiting) != size:
+            size, waiting = len(waiting), self._follow_ready_edges(waiting)
 
     def _add_sources(self, tables: Iterable[str]) -> None:
         """Starts from these tables, with the bounds that their types imply."""
@@ -331,11 +314,10 @@ class _Ordering:
 
     def _follow_edge(self, change: ProvenanceEdge) -> None:
         self._changes.append(change)
+        bounds: Mapping[str, TableBounds] = {}
         if change.statement is not None:
-            self._chain.add(change.statement, self._unordered_inputs(change))
-        bounds = (
-            propagate(change.statement, self._table_bounds(change.statement))[0] if change.statement else {}
-        )
+            self._chain.add_examined(change.statement, change.freedoms)
+            bounds = self._propagated[id(change.statement)]
         for table in change.outputs:
             if table not in self._known:
                 self._origins[table] = change
@@ -389,9 +371,9 @@ class _Ordering:
         """The edge with its `doubt`."""
         if edge.statement is None:
             return edge
-        return replace(
-            edge, doubt=overflow_warning(edge.statement, self._table_bounds(edge.statement), self._names)
-        )
+        tables = self._table_bounds(edge.statement)
+        self._propagated[id(edge.statement)], wrapping = propagate(edge.statement, tables)
+        return replace(edge, doubt=overflow_warning(edge.statement, tables, self._names, wrapping))
 
     def _table_bounds(self, statement: Statement) -> dict[str, TableBounds]:
         """The bounds of a statement's tables: those known for its inputs, and those that the types of its

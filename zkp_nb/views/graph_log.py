@@ -7,36 +7,30 @@ also kept in the project's folder, for the next kernel.
 from __future__ import annotations
 
 import threading
-from collections.abc import Mapping, Sequence
+from collections import defaultdict
+from collections.abc import Collection, Hashable, Iterable, Mapping, Sequence
 from dataclasses import dataclass, field, replace
-from graphlib import CycleError, TopologicalSorter
-from itertools import chain
-from typing import TYPE_CHECKING, Final, NamedTuple
+from typing import TYPE_CHECKING, Final
 from weakref import WeakKeyDictionary
 
-from zkp_nb.circuits.exactness import (
-    Chain,
-    has_unasserted_freedom,
-    hoist_order_proofs,
-    picks_rows,
-    weakness_text,
-)
-from zkp_nb.circuits.freedom import Freedom
 from zkp_nb.circuits.lineage import Cell, Step, tainted_columns
 from zkp_nb.circuits.models.roles import model_kinds
-from zkp_nb.circuits.statement import Statement, parse
+from zkp_nb.circuits.statement import Records, parse
 from zkp_nb.circuits.wording import names_of
-from zkp_nb.formats.records import DatasetEntry, DatasetRecord, ProofEntry
+from zkp_nb.formats.records import AssertedEntry, DatasetEntry, DatasetRecord, ProofEntry
 from zkp_nb.ledger.lineage import MAX_DATASETS
 from zkp_nb.ledger.listing import Unreadable, described, listing
 from zkp_nb.util.reasons import Reason
 from zkp_nb.util.shared_work import sharing_work
 from zkp_nb.util.text import printable
 from zkp_nb.verification.actions import outline_lines
+from zkp_nb.verification.edges import Order
+from zkp_nb.verification.logged_edges import EntryOrder, LoggedEdges
 from zkp_nb.verification.outcome import why_no_proof
+from zkp_nb.verification.trails.grading import Flaw, step_flaws
 from zkp_nb.verification.verdict import asserted_reason, output_ids, sentence_of
 from zkp_nb.views.graph_cache import KeptGraph, StepWords, load_graph, save_graph
-from zkp_nb.views.graph_nodes import Graph, Node, State, columns_of, origin_words
+from zkp_nb.views.graph_nodes import Graph, Node, columns_of, origin_words
 from zkp_nb.views.graph_steps import operations_of, step_facts, with_freedoms
 
 if TYPE_CHECKING:
@@ -49,101 +43,50 @@ MAX_ENTRIES: Final = 500
 MAX_OWN: Final = 5_000
 """How many entries it shows of the project's own ledger, and how many of its own tables on a server."""
 
-_BEST_FIRST: Final = ("proven", "weak", "asserted")
-
 
 @dataclass(frozen=True, eq=False)
 class _Entry:
     """What the graph needs of an entry, whatever the others say.
 
     Attributes:
+        index: None for an entry of an earlier stretch, which is in a colleague's ledger.
         records: of the tables that it names.
+        edges: None for a commitment.
     """
 
-    index: int
+    index: int | None
     logged_at: str
     submitter: str
     records: Mapping[str, DatasetRecord] = field(default_factory=dict)
-    statement: Statement | None = None
-    unordered: tuple[str, ...] = ()
+    edges: LoggedEdges | None = None
     inputs: tuple[str, ...] = ()
     words: StepWords = field(default_factory=StepWords)
 
-    @property
-    def is_commitment(self) -> bool:
-        return not self.words.sentence
+    def sentence(self, weaknesses: Iterable[str]) -> str:
+        """Returns what it states, with what its steps leave to the prover."""
+        return " ".join(filter(None, [self.words.sentence, *weaknesses, *self.words.reason]))
 
 
-class _Graded(NamedTuple):
-    """An entry, and what each of its parts leaves to the prover after the steps before it."""
-
-    entry: _Entry
-    freedoms: tuple[tuple[Freedom, ...], ...]
-
-    @property
-    def state(self) -> State:
-        if self.entry.statement is None:
-            return "asserted"
-        return "weak" if any(self.freedoms) else "proven"
-
-    @property
-    def rank(self) -> tuple[int, bool]:
-        """Of several steps that make one table, the graph shows that of the lowest rank."""
-        return _BEST_FIRST.index(self.state), any(map(picks_rows, self.freedoms))
-
-    @property
-    def weaknesses(self) -> list[str]:
-        return [weakness_text(freedoms) for freedoms in self.freedoms if freedoms]
-
-    @property
-    def sentence(self) -> str:
-        return " ".join([self.entry.words.sentence, *self.weaknesses, *self.entry.words.reason])
-
-    def links(self) -> list[Step]:
-        """Its steps, for `tainted_columns`."""
-        if self.entry.statement is None:
-            return [Step(None, tuple(self.entry.words.made))]
-        return [
-            Step(None if has_unasserted_freedom(freedoms) else part, part.derived_ids)
-            for part, freedoms in zip(self.entry.statement.parts, self.freedoms, strict=True)
-            if part.derived_ids
-        ]
-
-
-class _Grader:
-    """Grades entries in their order. It goes on from its last call, unless a new entry bears on earlier ones."""
+class _Taints:
+    """Follows the columns without an exact chain from the sources. A step whose inputs are as before costs nothing."""
 
     def __init__(self) -> None:
-        self.records: dict[str, DatasetRecord] = {}
-        self._names: dict[str, str] = {}
-        self._graded: list[_Graded] = []
-        self._chain: Chain | None = None
-        self._tainted: dict[tuple[_Graded, str, frozenset[Cell]], frozenset[Cell]] = {}
+        self._known: dict[Hashable, frozenset[Cell]] = {}
 
-    def grade(self, entries: Sequence[_Entry]) -> list[_Graded]:
-        for entry in entries:
-            if not entry.records.keys() <= self._names.keys():
-                self._names |= names_of(entry.records)
-                self.records |= entry.records
-        claims = (entry for entry in entries if not entry.is_commitment)
-        ordered = hoist_order_proofs(claims, lambda entry: entry.statement, self.records)
-        done = [graded.entry for graded in self._graded]
-        has_new_facts = any(not part.outputs for part in _parts(ordered[len(done) :]))
-        if self._chain is None or has_new_facts or ordered[: len(done)] != done:
-            self._chain = Chain(_parts(ordered), self.records, self._names)
-            self._graded = []
-        for entry in ordered[len(self._graded) :]:
-            freedoms = tuple(self._chain.add(part, entry.unordered) for part in _parts([entry]))
-            self._graded.append(_Graded(entry, freedoms))
-        return self._graded
-
-    def tainted(self, step: _Graded, table: str, known: frozenset[Cell]) -> frozenset[Cell]:
-        """Returns the columns of a step's output without an exact chain, given those of its inputs."""
-        key = step, table, known
-        if key not in self._tainted:
-            cells = tainted_columns(step.links(), self.records, known=known)
-            self._tainted[key] = frozenset(cell for cell in cells if cell[0] == table)
-        return self._tainted[key]
+    def of(self, order: Order, flaws: Mapping[str, Flaw], records: Records) -> dict[str, frozenset[Cell]]:
+        """Returns those of each derived table."""
+        tainted: dict[str, frozenset[Cell]] = {}
+        for table, step in order.origins.items():
+            flaw = flaws.get(table)
+            is_cut = flaw is not None and flaw.opens_rows
+            inherited = frozenset[Cell]().union(*(tainted.get(parent, ()) for parent in step.inputs))
+            key = step.receipts, table, is_cut, inherited
+            if key not in self._known:
+                link = Step(None if is_cut else step.statement, step.outputs)
+                cells = tainted_columns([link], records, known=inherited)
+                self._known[key] = frozenset(cell for cell in cells if cell[0] == table)
+            tainted[table] = self._known[key].union((table, name) for name in (flaw.columns if flaw else ()))
+        return tainted
 
 
 class _Reader:
@@ -154,7 +97,9 @@ class _Reader:
         self._entries: dict[int, _Entry | Unreadable] = {}
         self._records: dict[str, DatasetRecord] = {}
         self._shown: set[int] = set()
-        self._grader = _Grader()
+        self._ordering = EntryOrder()
+        self._taints = _Taints()
+        self._earlier: dict[str, _Entry] = {}
         self._read_up_to = 0
         self.reasons: dict[int, Reason] = {}
         self._graph: tuple[int, Graph] | None = None
@@ -178,7 +123,9 @@ class _Reader:
             self._kept = None
         self._catch_up(project, size)
         entries = [self._entries[index] for index in sorted(self._shown)]
-        graph = _graph(entries, self._grader, complete=len(entries) >= size)
+        graph = _graph(
+            self._with_earlier(project, entries), self._ordering, self._taints, complete=len(entries) >= size
+        )
         words = {index: self._words[index] for index in self._shown & self._words.keys()}
         save_graph(project, size, graph, words)
         return graph
@@ -186,7 +133,26 @@ class _Reader:
     def around(self, project: Project, dataset: str) -> Graph:
         """Returns the graph of a dataset's lineage."""
         indices, complete = self._read_lineage(project, [dataset])
-        return _graph([self._entries[index] for index in indices], _Grader(), complete=complete)
+        entries = [self._entries[index] for index in indices]
+        return _graph(self._with_earlier(project, entries), EntryOrder(), self._taints, complete=complete)
+
+    def _with_earlier(
+        self, project: Project, entries: list[_Entry | Unreadable]
+    ) -> list[_Entry | Unreadable]:
+        """Puts first the steps of the colleagues who have delivered any of the tables, unless the ledger has them."""
+        own = [entry for entry in entries if isinstance(entry, _Entry)]
+        made = {table for entry in own for table in entry.words.made}
+        named = {table for entry in own for table in entry.records}
+        earlier = {}
+        for trail in project._setups.earlier_trails(sorted(named - made)):
+            for author, edges in trail.edges:
+                if edges.label not in self._earlier:
+                    words = _words_of(edges.entry, edges.records)
+                    self._earlier[edges.label] = _with_edges(
+                        _Entry(None, "", printable(author)), edges, words
+                    )
+                earlier[edges.label] = self._earlier[edges.label]
+        return [*earlier.values(), *entries]
 
     def _catch_up(self, project: Project, size: int) -> None:
         is_shared = bool(getattr(project.ledger, "url", ""))
@@ -232,24 +198,30 @@ class _Reader:
         named = entry.named()
         mentioned = (table for tables in named.values() for table in tables)
         records = {table: self._records.get(table) or project.ledger.dataset(table) for table in mentioned}
-        statement = parse(entry.statement) if isinstance(entry, ProofEntry) else None
-        made = statement.derived_ids if statement else output_ids(entry)
-        inputs = tuple(dict.fromkeys(table for table in named["inputs"] if table not in made))
         if logged.index not in self._words:
-            self._words[logged.index] = StepWords(
-                made={table: step_facts(statement, inputs, table, records) for table in made},
-                sentence=sentence_of(entry, records),
-                outline=tuple(outline_lines(statement.parts, records, names_of(records)))
-                if statement
-                else (),
-                kind=operations_of([statement]) if statement else "",
-                reason=tuple(why_no_proof(asserted_reason(entry))),
-            )
-        unordered = entry.unordered if isinstance(entry, ProofEntry) else ()
-        words = self._words[logged.index]
-        return replace(
-            bare, records=records, statement=statement, unordered=unordered, inputs=inputs, words=words
-        )
+            self._words[logged.index] = _words_of(entry, records)
+        return _with_edges(bare, LoggedEdges(str(logged.index), entry, records), self._words[logged.index])
+
+
+def _words_of(entry: ProofEntry | AssertedEntry, records: Records) -> StepWords:
+    statement = parse(entry.statement) if isinstance(entry, ProofEntry) else None
+    made = statement.derived_ids if statement else output_ids(entry)
+    return StepWords(
+        made={table: step_facts(statement, _inputs_of(entry, made), table, records) for table in made},
+        sentence=sentence_of(entry, records),
+        outline=tuple(outline_lines(statement.parts, records, names_of(records))) if statement else (),
+        kind=operations_of([statement]) if statement else "",
+        reason=tuple(why_no_proof(asserted_reason(entry))),
+    )
+
+
+def _inputs_of(entry: ProofEntry | AssertedEntry, made: Collection[str]) -> tuple[str, ...]:
+    return tuple(dict.fromkeys(table for table in entry.named()["inputs"] if table not in made))
+
+
+def _with_edges(bare: _Entry, edges: LoggedEdges, words: StepWords) -> _Entry:
+    inputs = _inputs_of(edges.entry, words.made)
+    return replace(bare, records=edges.records, edges=edges, inputs=inputs, words=words)
 
 
 _readers: Final = WeakKeyDictionary["Project", _Reader]()
@@ -271,27 +243,25 @@ def reason_of(project: Project, entry: int) -> Reason:
     return reasons[entry]
 
 
-def _parts(entries: Sequence[_Entry]) -> list[Statement]:
-    return [part for entry in entries if entry.statement for part in entry.statement.parts]
-
-
-def _graph(read: Sequence[_Entry | Unreadable], grader: _Grader, *, complete: bool) -> Graph:
+def _graph(
+    read: Sequence[_Entry | Unreadable], ordering: EntryOrder, taints: _Taints, *, complete: bool
+) -> Graph:
     entries = [entry for entry in read if isinstance(entry, _Entry)]
-    steps, facts = _steps_and_facts(grader.grade(entries))
-    records = grader.records
-    order = _parents_first({table: step.entry.inputs for table, step in steps.items()})
-    tainted: dict[str, frozenset[Cell]] = {}
-    for table in order:
-        known = frozenset[Cell]().union(*(tainted.get(parent, ()) for parent in steps[table].entry.inputs))
-        tainted[table] = grader.tainted(steps[table], table, known)
-    used = {parent for step in steps.values() for parent in step.entry.inputs}
-    models = model_kinds(_parts(entries), records)
-    commitments = {
-        table: entry for entry in reversed(entries) if entry.is_commitment for table in entry.records
-    }
+    records = {table: record for entry in entries for table, record in entry.records.items()}
+    by_label = {entry.edges.label: entry for entry in entries if entry.edges}
+    order = ordering.of([entry.edges for entry in entries if entry.edges], records)
+    steps = [*{id(step): step for step in order.origins.values()}.values()]
+    flaws = step_flaws(steps, order.facts, records, ordering.names)
+    tainted = taints.of(order, flaws, records)
+    facts = _facts(order, by_label)
+    used = {parent for step in steps for parent in step.inputs}
+    models = model_kinds(
+        [edge.statement for edge in (*order.changes, *order.facts) if edge.statement], records
+    )
+    commitments = {table: entry for entry in reversed(entries) if not entry.edges for table in entry.records}
     nodes = []
     for table, record in records.items():
-        step, commitment = steps.get(table), commitments.get(table)
+        step, commitment = order.origins.get(table), commitments.get(table)
         if step is None and table not in used and record.made_for_a_proof:
             continue  # a witness table
         node = Node(
@@ -308,8 +278,9 @@ def _graph(read: Sequence[_Entry | Unreadable], grader: _Grader, *, complete: bo
             ),
             model=models.get(table, ""),
         )
-        node = _with_step(node, step) if step else node
-        logged = step.entry if step else commitment
+        logged = by_label[step.receipts[0]] if step else commitment
+        if step and logged:
+            node = _with_step(node, logged, flaws.get(table))
         logged_facts = node._step._replace(
             is_intermediate=record.made_for_a_proof,
             record_index=commitment.index if commitment else None,
@@ -321,36 +292,30 @@ def _graph(read: Sequence[_Entry | Unreadable], grader: _Grader, *, complete: bo
     return Graph(tuple(nodes), len(read) - len(entries), complete, _setups=setups)
 
 
-def _steps_and_facts(graded: Sequence[_Graded]) -> tuple[dict[str, _Graded], dict[str, list[str]]]:
-    """The best step that made each table, and the sentences of all else that is said about it."""
-    steps: dict[str, _Graded] = {}
-    facts: dict[str, list[str]] = {}
-    for step in graded:
-        for table in step.entry.words.made or step.entry.inputs:
-            if step.entry.words.made and (table not in steps or step.rank < steps[table].rank):
-                steps[table] = step
-            else:
-                facts.setdefault(table, []).append(step.sentence)
-    return steps, facts
+def _facts(order: Order, by_label: Mapping[str, _Entry]) -> dict[str, list[str]]:
+    """The sentences of all that is said about each table, besides the step that made it."""
+    weaknesses = defaultdict[str, list[str]](list)
+    for step in order.changes:
+        weaknesses[step.receipts[0]].append(step.weakness)
+    facts = defaultdict[str, list[str]](list)
+    for label, entry in by_label.items():
+        for table in entry.words.made or entry.inputs:
+            origin = order.origins.get(table)
+            if origin is None or origin.receipts != (label,):
+                facts[table].append(entry.sentence(weaknesses[label]))
+    return facts
 
 
-def _with_step(node: Node, step: _Graded) -> Node:
-    entry = step.entry
-    weakness = " ".join([*step.weaknesses, *entry.words.reason])
+def _with_step(node: Node, entry: _Entry, flaw: Flaw | None) -> Node:
+    causes = [flaw.cause] if flaw and flaw.cause else []
+    weakness = " ".join([*causes, *entry.words.reason])
     return replace(
         node,
-        state=step.state,
-        sentence=step.sentence,
+        state=flaw.grade if flaw else "proven",
+        sentence=entry.sentence(causes),
         parents=entry.inputs,
         entry=entry.index,
-        outline=(*entry.words.outline, *step.weaknesses) if entry.words.outline else (),
+        outline=(*entry.words.outline, *causes) if entry.words.outline else (),
         kind=entry.words.kind,
-        _step=with_freedoms(entry.words.made[node.id], chain(*step.freedoms), weakness),
+        _step=with_freedoms(entry.words.made[node.id], flaw.step.freedoms if flaw else (), weakness),
     )
-
-
-def _parents_first(parents: Mapping[str, Sequence[str]]) -> list[str]:
-    try:
-        return [table for table in TopologicalSorter(parents).static_order() if table in parents]
-    except CycleError:  # a table that was changed and changed back
-        return [*parents]

@@ -21,7 +21,7 @@ from zkp_nb.formats.receipt import ReceiptFile
 from zkp_nb.formats.records import AssertedEntry, ProofEntry
 from zkp_nb.formats.signed_datasets import SignerStatement
 from zkp_nb.util.files import write_private
-from zkp_nb.verification.edges import LoggedEdges
+from zkp_nb.verification.logged_edges import LoggedEdges
 from zkp_nb.verification.trails.chain import Chain, read_chain
 
 

@@ -32,6 +32,7 @@ class Flaw(NamedTuple):
         table: the id of the step's result.
         cause: in sentences. It is empty if the step has no proof at all.
         opens_rows: it leaves the rows open, and not only the values of some columns.
+        columns: those that rounding leaves open, if it leaves the rows as they are.
     """
 
     table: str
@@ -39,6 +40,7 @@ class Flaw(NamedTuple):
     kind: Literal["unproven", "grows", "choice", "rounding"]
     cause: str
     opens_rows: bool = True
+    columns: tuple[str, ...] = ()
 
     @property
     def grade(self) -> Grade:
@@ -155,7 +157,9 @@ def step_flaws(
             return Flaw(table, step, "rounding", _chosen_rows(names[table]))
         if any(map(opened_by_rounding, step.inputs)):
             return None
-        return Flaw(table, step, "rounding", _chosen_values(columns), opens_rows=False)
+        return Flaw(
+            table, step, "rounding", _chosen_values(columns), opens_rows=False, columns=tuple(columns)
+        )
 
     flaws = (_own_flaw(table, step) or rounding_flaw(table, step) for step in steps for table in step.outputs)
     return {flaw.table: flaw for flaw in flaws if flaw}
