@@ -3,8 +3,11 @@
 import csv
 import random
 from datetime import date, datetime, time, timedelta
+from decimal import Decimal
+from math import inf
 from pathlib import Path
 
+import duckdb
 import openpyxl
 import pandas as pd
 import pytest
@@ -16,10 +19,11 @@ from tests.signing.conftest import STATEMENT
 from zkp_nb.cli.endorse import sign
 from zkp_nb.formats.methods.reading import SourceReading
 from zkp_nb.proving.project.source_files import ReadTable
-from zkp_nb.signing import saving
+from zkp_nb.signing import saving, values
 from zkp_nb.signing.inspecting import _read
 from zkp_nb.signing.messages import RequestedTable
 from zkp_nb.table import DataFile
+from zkp_nb.table.cell_texts import cell_texts
 from zkp_nb.table.readers.flags import file_with_flags
 from zkp_nb.table.recorded.stored import StoredReading
 
@@ -115,7 +119,10 @@ def test_exactly_the_planted_difference_is_found(write):
     draw = random.Random(write.__name__)
     signed = payroll()
     table = requested_frame(signed)
-    assert repr(table.compare(write(shuffled(signed, draw)))).startswith("All 40 rows match")
+    assert repr(table.compare(write(signed[signed.columns[::-1]]))).startswith("All 40 rows match")
+    reordered = table.compare(write(shuffled(signed, draw)))
+    assert (reordered.matches, reordered.differences) == (False, [])
+    assert reordered.causes[0].startswith("The rows are in another order")
 
     for column, change in CHANGES.items():
         own = signed.copy()
@@ -133,7 +140,7 @@ def test_exactly_the_planted_difference_is_found(write):
         str(100 + row),
     )
     (missing,) = table.compare(write(shuffled(pd.concat([signed, signed.iloc[[row]]]), draw))).differences
-    assert (missing.kind, missing.own["id"]) == ("missing", str(100 + row))
+    assert (missing.kind, missing.own["id"].lstrip("0")) == ("missing", str(100 + row))
 
 
 def test_a_change_names_its_row_and_an_invisible_letter():
@@ -186,7 +193,7 @@ def test_the_request_does_not_settle_an_ambiguous_spelling(own, signed, flags):
 @pytest.mark.parametrize(
     ("own", "signed"),
     [
-        ("50000", 49999.99999999999),
+        ("50000", 49999.9999999999),
         ("12345678901234567", 12345678901234568.0),
         ("007", "7"),
         ("12 apples", 12),
@@ -199,6 +206,139 @@ def test_a_small_difference_is_not_ignored(own, signed):
     assert [list(difference.own) for difference in comparison.differences] == [["value"]]
 
 
+NOON = pd.Series(pd.date_range("2024-01-13 12:00", periods=3, freq="90D"))
+PARIS = NOON.dt.tz_localize("Europe/Paris")
+
+
+def compared(own, signed, file="own.csv"):
+    """The comparison of two tables with one column of interest."""
+    frame = pd.DataFrame({"id": range(len(own)), "value": own})
+    frame.to_csv(file, index=False) if file.endswith(".csv") else frame.to_parquet(file)
+    return requested_frame(pd.DataFrame({"id": range(len(signed)), "value": signed})).compare(file)
+
+
+@pytest.mark.parametrize("file", ["own.csv", "own.parquet"])
+@pytest.mark.parametrize(
+    ("own", "signed", "cause"),
+    [
+        (PARIS, PARIS.dt.tz_convert("UTC"), "another time zone"),
+        (PARIS, PARIS.dt.tz_convert("Etc/GMT-1"), "another time zone"),
+        (PARIS, NOON, "another time zone"),
+        (NOON, PARIS, "another time zone"),
+        (PARIS, PARIS.dt.tz_convert("Asia/Tokyo").astype(str), "another time zone"),
+        ([9, 45, 3], ["9", "45", "3"], "signed as text, in which 9 comes after 45"),
+        ([True, False], ["True", "False"], "signed as text"),
+        (["a", None, None], ["a", "", ""], "2 cells missing in your file, and empty text in the request"),
+        (["a", None, "b"], ["a", "", None], "treats empty cells differently"),
+        ([0.3333333333, 0.6666666667], [1 / 3, 2 / 3], "only the later digits differ"),
+    ],
+)
+def test_a_difference_of_a_whole_column_has_its_cause(own, signed, cause, file):
+    comparison = compared(own, signed, file)
+    assert not comparison.matches
+    assert "DIFFER" in next(comparison.lines())
+    assert [cause in text for text in comparison.causes] == [True], comparison
+
+
+@pytest.mark.parametrize(
+    ("own", "signed", "note"),
+    [
+        (NOON, NOON.astype(str), "has your dates as text"),
+        (NOON, NOON.dt.strftime("%d/%m/%Y %H:%M"), "as text in the form %d/%m/%Y %H:%M"),
+        ([date(2024, 2, 1)], ["01/02/2024"], "as text in the form %d/%m/%Y"),
+        (["2024-01", "2024-02"], pd.to_datetime(["2024-01", "2024-02"]), "your file has text"),
+        ([20240113, 20240229], [date(2024, 1, 13), date(2024, 2, 29)], "your file has numbers"),
+        ([date(2024, 1, 13)], [datetime(2024, 1, 13)], "A date counts as midnight"),
+        (PARIS, PARIS, "time zone Europe/Paris, which your file does not name"),
+        (["007", "12"], [7, 12], "leading zeros are lost"),
+        ([1, 0], [True, False], "True counts as 1"),
+        ([0.3, 0.3, 0.333333333333333], [0.1 + 0.2, 0.3, 1 / 3], "agree only to 15 digits in 2 numbers"),
+        ([0.3, 0.1 + 0.2], [0.1 + 0.2, 0.3], "agree only to 15 digits"),
+        (["1 days 02:00:00", "08:30"], pd.to_timedelta(["26h", "8.5h"]), "signed as durations"),
+    ],
+)
+def test_another_spelling_matches_with_a_note(own, signed, note):
+    comparison = compared(own, signed)
+    assert comparison.matches, comparison
+    assert [note in text for text in comparison.notes] == [True], comparison
+
+
+@pytest.mark.parametrize(
+    "cells",
+    [
+        PARIS,
+        ["a", "", None],
+        [[1], [], None],
+        [b"a", b""],
+        [None, None],
+        [Decimal("1" * 30), None],
+        [1 / 3, inf, -inf],
+    ],
+)
+def test_the_same_values_match_without_a_note(cells):
+    comparison = compared(cells, cells, "own.parquet")
+    assert (comparison.matches, comparison.notes) == (True, [])
+
+
+def test_numbers_that_are_codes_match_with_the_option_that_is_named():
+    assert "add DataFile(path, types={'value': 'text'})" in repr(compared([10115, 80331], ["10115", "80331"]))
+    table = requested("author.parquet", "pandas.read_parquet")
+    assert table.compare(DataFile("own.csv", types={"value": "text"})).matches
+
+
+def test_the_types_of_the_request_settle_no_separator():
+    Path("own.csv").write_text("pay;rate\n40.100;1,5\n38.250;2,5\n")
+    table = requested_frame(pd.DataFrame({"pay": [40.1, 38.25], "rate": ["1,5", "2,5"]}))
+    assert "`pay` is 40100 for you, and 40.1 in the request" in repr(table.compare("own.csv"))
+
+
+def test_the_request_chooses_no_sheet():
+    with pd.ExcelWriter("staff.xlsx", engine="openpyxl") as writer:
+        payroll(5).to_excel(writer, sheet_name="Final", index=False)
+        payroll(4).to_excel(writer, sheet_name="Draft", index=False)
+    with pytest.raises(zkp.ZkpError, match="sheet='Final'"):
+        requested("staff.xlsx", "pandas.read_excel", sheet_name="Draft").compare("staff.xlsx")
+
+
+@pytest.mark.parametrize("name", ["store.duckdb", "store.db"])
+def test_a_table_of_a_duckdb_file_is_compared(name):
+    table = requested_frame(payroll())
+    with duckdb.connect(name) as store:
+        store.execute("CREATE SCHEMA hr; CREATE TABLE hr.staff AS FROM 'author.parquet'")
+        store.execute("CREATE TABLE old AS FROM hr.staff LIMIT 3; CREATE VIEW seen AS FROM hr.staff")
+        with pytest.raises(zkp.ZkpError, match="Close every connection"):
+            table.compare(name)
+    assert table.compare(DataFile(name, db_table="hr.staff")).matches
+    assert len(table.compare(DataFile(name, db_table="old")).differences) == 37
+    for chosen, refusal in (None, "db_table='hr.staff'"), ("seen", "is a view"):
+        with pytest.raises(zkp.ZkpError, match=refusal):
+            table.compare(DataFile(name, db_table=chosen))
+
+
+def test_lists_and_bytes_are_saved_and_compared():
+    table = requested_frame(
+        pd.DataFrame({"id": [1, 2], "skills": [["first aid"], []], "badge": [b"\x01", None]})
+    )
+    assert table.save(".").read_text().splitlines()[1:] == ['"1","[""first aid""]","0x01"', '"2","[]",']
+    assert table.save_workbook(".").exists()
+    pd.read_parquet("author.parquet").assign(skills=[["first aid"], ["SQL"]]).to_parquet("own.parquet")
+    assert '`skills` is ["SQL"] for you, and [] in the request' in repr(table.compare("own.parquet"))
+
+
+def test_only_the_cells_that_are_shown_become_text(monkeypatch):
+    signed = payroll(5_000)
+    table = requested_frame(signed)
+    signed.assign(pay=signed.pay + 1).to_csv("own.csv", index=False)
+    converted = []
+    monkeypatch.setattr(
+        values, "cell_texts", lambda column: converted.append(column.rows) or cell_texts(column)
+    )
+    assert "5,000 changed rows" in repr(table.compare("own.csv"))
+    assert table._grids()
+    assert table.warnings() == []
+    assert 0 < sum(converted) < 200
+
+
 def test_a_file_matches_what_pandas_reads_from_it():
     draw = random.Random(1)
     frame = pd.DataFrame({"share": [draw.random() / 10 ** (row % 7) for row in range(300)], "note": "NA"})
@@ -206,7 +346,7 @@ def test_a_file_matches_what_pandas_reads_from_it():
     frame.to_csv("staff.csv")
     comparison = requested("staff.csv", "pandas.read_csv").compare("staff.csv")
     assert comparison.matches, comparison
-    assert "words such as NA or None count as empty: 299 cells" in repr(comparison)
+    assert "words such as NA or None were read as null" in repr(comparison)
 
 
 def test_there_is_no_match_unless_every_signed_column_is_compared():
@@ -285,7 +425,7 @@ def run_sign(*words):
 def test_a_difference_stops_an_unattended_signature(story):
     Path("pay.signed").unlink()
     own = pd.read_csv("staff.csv")
-    own.iloc[::-1].to_excel("equal.xlsx", index=False)
+    own.to_excel("equal.xlsx", index=False)
     own.iloc[1:].to_excel("other.xlsx", index=False)
     code, said = run_sign()
     assert "The first 5 rows:" in said

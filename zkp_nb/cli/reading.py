@@ -51,7 +51,7 @@ _OPTIONS: Final = {
         "The workbook sheet to read, by name or by number (from 1). A pattern such as '*' reads several.",
     ),
     "source_column": ("NAME", "With a pattern, add a column that names the file or sheet of each row."),
-    "db_table": ("NAME", "The table of a SQLite database."),
+    "db_table": ("NAME", "The table of a SQLite or DuckDB database."),
     "fixed_width": ("FIELDS", "The fields of fixed-width text: 5,3 or 1-5,6-8 or id=1-5,pay=6-8."),
     "labels": ("text|codes", "Read the value labels of Stata, SPSS and SAS, or their codes."),
     "missing_codes": ("null|keep", "Read the missing codes of these programs as null, or keep them."),

@@ -26,7 +26,7 @@ from zkp_nb.signing.messages import (
 from zkp_nb.signing.overview import Grid, column_ranges, file_warnings, first_rows
 from zkp_nb.signing.saving import formula_warning, write_csv, write_workbook
 from zkp_nb.signing.sizes import unpacked_size
-from zkp_nb.signing.values import TableValues
+from zkp_nb.signing.values import ValueColumn
 from zkp_nb.table.files import data_file
 from zkp_nb.util.memory import available_memory
 from zkp_nb.util.scratch import confidential_folder
@@ -55,8 +55,8 @@ class InspectedTable:
         return self._requested.name
 
     @cached_property
-    def _values(self) -> TableValues:
-        return TableValues(self._read)
+    def _values(self) -> list[ValueColumn]:
+        return [ValueColumn(column, self._read.frame) for column in self._read.cells.columns]
 
     def warnings(self) -> list[str]:
         """Returns what your own program finds doubtful in its file and its cells."""
@@ -67,7 +67,7 @@ class InspectedTable:
         return [first_rows(self._values), column_ranges(self._values)]
 
     def compare(self, file: str | os.PathLike[str]) -> TableComparison:
-        """Compares its values with your own file, in any order of rows and columns.
+        """Compares its values with your own file, which is read without the request's help.
 
         Args:
             file: a path, or a `DataFile` if it needs reading options.
@@ -75,7 +75,7 @@ class InspectedTable:
         Raises:
             TableError: the file cannot be read, or is ambiguous.
         """
-        return compare_table(self.name, self._values, data_file(file), self._read.reading.part)
+        return compare_table(self.name, self._values, data_file(file))
 
     def _not_compared(self) -> str:
         return f"No comparison of {fence(self.name)} with a file of yours was made."
@@ -102,7 +102,7 @@ class InspectedTable:
         """Writes its exact values as CSV, and returns the path. An empty cell is null, and "" an empty string.
 
         Raises:
-            TableError: the file exists with other content, cannot be written, or a column has no text form.
+            TableError: the file exists with other content, cannot be written, or a date is outside the years 1 to 9999.
         """
         path = Path(folder) / f"{file_stem(self.name)}.values.csv"
         write_csv(self._values, path)

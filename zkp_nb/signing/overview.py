@@ -2,30 +2,30 @@
 
 from __future__ import annotations
 
-from collections.abc import Callable, Iterator, Mapping
+from collections.abc import Iterator, Sequence
 from dataclasses import replace
-from decimal import Decimal
 from pathlib import Path
 from typing import Final, NamedTuple
 
+import numpy as np
+import pyarrow as pa
+import pyarrow.compute as pc
+
 from zkp_nb.circuits.naming import fence
 from zkp_nb.circuits.wording import listed
+from zkp_nb.formats.cells.encoding import to_ints
 from zkp_nb.formats.methods.document import type_family
 from zkp_nb.proving.project.source_files import ReadTable
 from zkp_nb.signing.files.inspection import inspect_file
 from zkp_nb.signing.files.located import LocatedTable
 from zkp_nb.signing.files.values import LabelUse
-from zkp_nb.signing.values import NUMBER_KINDS, TIME_KINDS, TableValues, TextColumn
+from zkp_nb.signing.values import NUMBER_KINDS, OBJECT_KINDS, TIME_KINDS, ValueColumn
 from zkp_nb.table.files import data_file
 from zkp_nb.util.text import printable
 
 _FIRST_ROWS: Final = 5
 _LISTED_LABELS: Final = 6
 _CELL_WIDTH: Final = 40
-_ORDERS: Final[Mapping[str, Callable[[str], Decimal | str]]] = {
-    **dict.fromkeys(NUMBER_KINDS, Decimal),
-    **dict.fromkeys(TIME_KINDS, str),
-}
 
 
 class Grid(NamedTuple):
@@ -45,23 +45,21 @@ class Grid(NamedTuple):
             yield f"  {'  '.join(cells).rstrip()}"
 
 
-def first_rows(values: TableValues) -> Grid:
+def first_rows(columns: Sequence[ValueColumn]) -> Grid:
     """Returns the first rows of a table, with long cells shortened."""
-    count = min(_FIRST_ROWS, values.n_rows)
-    rows = []
-    for row in range(count):
-        texts = ("…" if column.texts is None else column.texts[row] for column in values.columns)
-        rows.append([shortened(text or "") for text in texts])
-    caption = "All rows" if count == values.n_rows else f"The first {count} rows"
-    return Grid(caption, [column.name for column in values.columns], rows)
+    size = columns[0].cells.rows if columns else 0
+    count = min(_FIRST_ROWS, size)
+    rows = [[shortened(column.shown(row) or "") for column in columns] for row in range(count)]
+    caption = "All rows" if count == size else f"The first {count} rows"
+    return Grid(caption, [column.name for column in columns], rows)
 
 
-def column_ranges(values: TableValues) -> Grid:
+def column_ranges(columns: Sequence[ValueColumn]) -> Grid:
     """Returns the range and the number of empty cells of each column."""
     rows = []
-    for column in values.columns:
-        empty = "" if column.texts is None else f"{sum(not text for text in column.texts):,}"
-        rows.append([column.name, _range_of(column), empty])
+    for column in columns:
+        empty = int((column.is_null | column.is_empty_text).sum())
+        rows.append([column.name, _range_of(column), f"{empty:,}"])
     return Grid("The columns", ["Column", "Values", "Empty cells"], rows)
 
 
@@ -70,19 +68,26 @@ def shortened(text: str) -> str:
     return text if len(text) <= _CELL_WIDTH else f"{text[: _CELL_WIDTH - 1]}…"
 
 
-def _range_of(column: TextColumn) -> str:
-    if column.texts is None:
-        return "cannot be shown"
-    distinct = {text for text in column.texts if text}
-    if not distinct:
+def _range_of(column: ValueColumn) -> str:
+    rows = np.flatnonzero(~column.is_null & ~column.is_empty_text)
+    if not len(rows):
         return "none"
-    if order := _ORDERS.get(column.kind):
-        return f"{min(distinct, key=order)} to {max(distinct, key=order)}"
+    if column.kind in NUMBER_KINDS | TIME_KINDS | {"duration"}:
+        cells = column.cells.data[0][rows]
+        ordered = np.array(to_ints(cells), object) if column.cells.type.wide else cells
+        return f"{column.shown(rows[ordered.argmin()])} to {column.shown(rows[ordered.argmax()])}"
+    if column.kind == "text":
+        labels = column.strings.dictionary.take(column.strings.indices.take(rows).unique())
+    elif column.kind in OBJECT_KINDS - {"mixed"}:
+        return f"{len(np.unique(column.cells.data[0][rows])):,} different"
+    else:
+        _, first = np.unique(column.cells.data[0][rows], return_index=True)
+        labels = pa.array([column.shown(row) for row in rows[first]], pa.large_string())
     # The quotes show a space at the end of a label.
-    labels = [repr(shortened(text)) for text in sorted(distinct)]
     if len(labels) <= _LISTED_LABELS:
-        return ", ".join(labels)
-    return f"{len(labels):,} different, from {labels[0]} to {labels[-1]}"
+        return ", ".join(repr(shortened(text)) for text in sorted(labels.to_pylist()))
+    lowest, highest = (repr(shortened(end(labels).as_py())) for end in (pc.min, pc.max))
+    return f"{len(labels):,} different, from {lowest} to {highest}"
 
 
 def file_warnings(file: Path, table: ReadTable) -> Iterator[str]:

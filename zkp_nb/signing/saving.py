@@ -5,16 +5,20 @@ from __future__ import annotations
 import io
 import re
 import zipfile
-from collections.abc import Callable, Iterator, Sequence
+from collections.abc import Callable, Mapping, Sequence
 from datetime import datetime
-from itertools import islice
+from itertools import chain, islice
 from pathlib import Path
-from typing import Final
+from typing import Any, Final
+
+import numpy as np
+import pyarrow as pa
+import pyarrow.compute as pc
 
 from zkp_nb.circuits.naming import fence
 from zkp_nb.circuits.wording import count_of, listed
 from zkp_nb.errors import TableError
-from zkp_nb.signing.values import NUMBER_KINDS, TableValues, Texts
+from zkp_nb.signing.values import Mask, Rows, Texts, ValueColumn
 from zkp_nb.util.files import write_private
 
 _SHEET_ROWS: Final = 1_048_575
@@ -25,22 +29,23 @@ _CELL_LENGTH: Final = 32_767
 _NEEDS_ESCAPE: Final = re.compile(r"[\x00-\x08\x0b-\x1f\ufffe\uffff]|_(?=x[0-9A-Fa-f]{4}_)")
 """What XML cannot hold or would change, and text that looks like the escape for it."""
 
-_FORMULA: Final = re.compile(r"\s*(?:=|[-+@](?![\d.,\s]*$))")
+_FORMULA: Final = r"(?s)^[\s\pZ\x0b\x1c-\x1f\x85]*(?:=|[-+@].*[^\pN.,\s\pZ])"
 """What a spreadsheet program evaluates in a CSV file, with or without quotes. A signed number is no formula."""
 
 _NAMED_CELLS: Final = 10
 
 
-def write_csv(values: TableValues, path: Path) -> None:
+def write_csv(values: Sequence[ValueColumn], path: Path) -> None:
     """Writes the values exactly. Each is quoted, so that null differs from an empty string."""
+    texts = _texts(values)
     lines = []
-    for row in _rows(values):
+    for row in chain([texts.keys()], zip(*texts.values(), strict=True)):
         cells = ("" if text is None else '"' + text.replace('"', '""') + '"' for text in row)
         lines.append(",".join(cells) + "\r\n")
     _write_once(path, "".join(lines).encode(), bytes)
 
 
-def write_workbook(values: TableValues, path: Path) -> None:
+def write_workbook(values: Sequence[ValueColumn], path: Path) -> None:
     """Writes the values as text cells, which no spreadsheet program converts or evaluates."""
     from openpyxl import Workbook
     from openpyxl.cell import WriteOnlyCell
@@ -52,16 +57,16 @@ def write_workbook(values: TableValues, path: Path) -> None:
         cell.number_format = "@"
         return cell
 
-    rows = _rows(values)
-    header = next(rows)
-    _check_fits_workbook(values)
+    texts = _texts(values)
+    _check_fits_workbook(texts)
+    rows, size = zip(*texts.values(), strict=True), values[0].cells.rows
     workbook = Workbook(write_only=True)
     # Without a time in it, a second call can recognise the file.
     workbook.properties.created = workbook.properties.modified = datetime(2000, 1, 1)
-    for number, _ in enumerate(range(0, values.n_rows or 1, _SHEET_ROWS), 1):
-        sheet = workbook.create_sheet(f"Values {number}" if values.n_rows > _SHEET_ROWS else "Values")
+    for number, _ in enumerate(range(0, size or 1, _SHEET_ROWS), 1):
+        sheet = workbook.create_sheet(f"Values {number}" if size > _SHEET_ROWS else "Values")
         sheet.freeze_panes = "A2"
-        sheet.append([text_cell(name or "") for name in header])
+        sheet.append([text_cell(name) for name in texts])
         for row in islice(rows, _SHEET_ROWS):
             sheet.append([text_cell(text) if text else None for text in row])
     content = io.BytesIO()
@@ -69,56 +74,69 @@ def write_workbook(values: TableValues, path: Path) -> None:
     _write_once(path, content.getvalue(), _members_of)
 
 
-def formula_warning(values: TableValues) -> str:
+def formula_warning(values: Sequence[ValueColumn]) -> str:
     """Returns a sentence that names the cells which a spreadsheet program would run as formulas, or ""."""
-    places = []
-    for column in values.columns:
-        if _FORMULA.match(column.name):
-            places.append(f"the heading {fence(column.name)}")
-        if column.texts is None or column.kind in NUMBER_KINDS or column.kind == "duration":
-            continue
-        for row, text in enumerate(column.texts, 1):
-            if text and _FORMULA.match(text):
-                places.append(f"{fence(column.name)} in data row {row:,}")
-    if not places:
+    count, named = 0, []
+    for column in values:
+        if _are_formulas(pa.array([column.name]))[0]:
+            count += 1
+            named.append(f"the heading {fence(column.name)}")
+        rows = _formula_rows(column)
+        count += len(rows)
+        named += [f"{fence(column.name)} in data row {row + 1:,}" for row in rows[:_NAMED_CELLS]]
+    if not count:
         return ""
-    named = places[:_NAMED_CELLS]
-    if len(places) > _NAMED_CELLS:
-        named.append(f"{len(places) - _NAMED_CELLS:,} more")
+    if count > _NAMED_CELLS:
+        named[_NAMED_CELLS:] = [f"{count - _NAMED_CELLS:,} more"]
     return (
-        f"In a CSV file, a spreadsheet program would run {count_of(len(places), 'cell')} as a formula, "
+        f"In a CSV file, a spreadsheet program would run {count_of(count, 'cell')} as a formula, "
         f"and show something else than what you sign: {listed(named)}."
     )
 
 
-def _rows(values: TableValues) -> Iterator[Sequence[str | None]]:
-    """Yields the header and the rows."""
-    columns: list[Texts] = []
-    for column in values.columns:
-        if column.texts is None:
+def _formula_rows(column: ValueColumn) -> Rows:
+    if column.kind == "text":
+        is_formula = pa.array(_are_formulas(column.strings.dictionary)).take(column.strings.indices)
+        return np.flatnonzero(is_formula.fill_null(False).to_numpy(zero_copy_only=False))
+    if column.kind != "mixed":
+        return []
+    strings = [value if isinstance(value, str) else "" for value in column.objects(range(column.cells.rows))]
+    return np.flatnonzero(_are_formulas(pa.array(strings)))
+
+
+def _are_formulas(texts: Any) -> Mask:
+    are_formulas: Mask = pc.match_substring_regex(texts, _FORMULA).to_numpy(zero_copy_only=False)
+    return are_formulas
+
+
+def _texts(values: Sequence[ValueColumn]) -> dict[str, Texts]:
+    """Returns the cells of each column."""
+    texts = {}
+    for column in values:
+        try:
+            texts[column.name] = column.texts()
+        except TableError:
             raise TableError(
                 f"The column {fence(column.name)} cannot be written as text.",
-                why=f"Its type is {column.kind}, or it has a date outside the years 1 to 9999.",
+                why="It has a date outside the years 1 to 9999.",
                 todo="Ask the author for a request without that column.",
-            )
-        columns.append(column.texts)
-    yield [column.name for column in values.columns]
-    yield from zip(*columns, strict=True)
+            ) from None
+    return texts
 
 
 def _escape(found: re.Match[str]) -> str:
     return f"_x{ord(found[0]):04X}_"
 
 
-def _check_fits_workbook(values: TableValues) -> None:
+def _check_fits_workbook(columns: Mapping[str, Texts]) -> None:
     advice = "Read the CSV file with another program, or compare the table with your own file."
-    if len(values.columns) > _SHEET_COLUMNS:
+    if len(columns) > _SHEET_COLUMNS:
         raise TableError(f"A workbook holds at most {_SHEET_COLUMNS:,} columns.", todo=advice)
-    for column in values.columns:
-        for text in filter(None, (column.name, *(column.texts or ()))):
+    for name, texts in columns.items():
+        for text in filter(None, (name, *texts)):
             if len(text) > _CELL_LENGTH // 7 and len(_NEEDS_ESCAPE.sub(_escape, text)) > _CELL_LENGTH:
                 raise TableError(
-                    f"A text in {fence(column.name[:100])} is too long for a workbook.",
+                    f"A text in {fence(name[:100])} is too long for a workbook.",
                     why=f"A cell holds at most {_CELL_LENGTH:,} characters.",
                     todo=advice,
                 )

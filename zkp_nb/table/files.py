@@ -22,11 +22,12 @@ from zkp_nb.table.sources.listings import Listing
 from zkp_nb.table.sources.patterns import is_pattern, matching_files
 from zkp_nb.table.sources.stores import Store, access_error
 from zkp_nb.util.addresses import CATALOG, is_iceberg_metadata, scheme_of
+from zkp_nb.util.files import beginning
 from zkp_nb.util.suggestions import column_advice
 
 _DELIMITED: Final = {"csv": ",", "txt": ",", "tsv": "\t", "tab": "\t", "psv": "|"}
 _FIXED_WIDTH: Final = ("fwf", "dat", "prn", "asc")
-_DATABASES: Final = ("sqlite", "sqlite3", "db", "db3")
+_DATABASES: Final = ("sqlite", "sqlite3", "db", "db3", "duckdb", "ddb")
 _RECORDS: Final = ("jsonl", "ndjson", "json")
 _WORKBOOKS: Final = ("xlsx", "xlsm", "xlsb", "xls", "ods")
 _DAMAGED: Final = (OSError, EOFError, ValueError, NotImplementedError)
@@ -72,6 +73,18 @@ def with_options(
 def has_types(file: DataFile) -> bool:
     """Whether the format stores the types of columns."""
     return os.path.isdir(file) or _suffix(file) not in (*_DELIMITED, *_FIXED_WIDTH, *_RECORDS, *_WORKBOOKS)
+
+
+def spells_times(file: DataFile) -> bool:
+    """Whether the format stores a time as text, with an offset from UTC in place of a zone."""
+    return not has_types(file) or (_suffix(file) in _DATABASES and not _is_duckdb(file))
+
+
+def _is_duckdb(file: DataFile) -> bool:
+    """DuckDB and SQLite both use the suffix .db."""
+    if _suffix(file) in ("duckdb", "ddb"):
+        return True
+    return os.path.isfile(file) and beginning(file, 11, "The file")[8:] == b"DUCK"
 
 
 @reporting_memory("read the file")
@@ -232,6 +245,10 @@ def _by_format(reading: Reading) -> pa.Table:
         return fixed_width.read_fixed_width(reading)
     if suffix in readstat.FORMATS:
         return readstat.read_statistical(reading, suffix)
+    if suffix in _DATABASES and _is_duckdb(file):
+        from zkp_nb.table.readers.duckdb_file import read_duckdb
+
+        return read_duckdb(reading)
     if suffix in _DATABASES:
         from zkp_nb.table.readers.sqlite import read_sqlite
 
@@ -249,5 +266,5 @@ def _by_format(reading: Reading) -> pa.Table:
     raise TableError(
         f"The format of {reading.file.name!r} is not known.",
         todo="Use a name that ends in .csv, .tsv, .xlsx, .xls, .ods, .jsonl, .parquet, .arrow, .feather, "
-        ".dta, .sav, .sas7bdat, .xpt, .sqlite or, for fixed-width text, .fwf.",
+        ".dta, .sav, .sas7bdat, .xpt, .sqlite, .duckdb or, for fixed-width text, .fwf.",
     )

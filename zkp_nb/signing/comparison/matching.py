@@ -1,99 +1,108 @@
-"""Pairs the rows of two tables, in any order and in time linear in their number."""
+"""Pairs the rows of two tables, in any order."""
 
 from __future__ import annotations
 
-from collections import defaultdict
 from collections.abc import Sequence
-from typing import NamedTuple, TypeAlias
+from typing import Any, NamedTuple, TypeAlias
 
 import numpy as np
 import numpy.typing as npt
+import pyarrow as pa
 
-from zkp_nb.signing.values import Texts
+Codes: TypeAlias = npt.NDArray[np.int32]
+"""A number from 0 up for each row of the signed table and then of the own one. It is equal where their values are."""
 
-Codes: TypeAlias = npt.NDArray[np.int64]
-"""A number for each row of both tables, which is equal where their values are."""
+Positions: TypeAlias = npt.NDArray[np.intp]
+
+
+class Pairs(NamedTuple):
+    """The positions of some signed rows, and of the own row that belongs to each."""
+
+    signed: Positions
+    own: Positions
 
 
 class RowMatching(NamedTuple):
-    """The positions of the rows that have no equal in the other table.
+    """What became of each row.
 
     Attributes:
-        changed: pairs of a signed row and an own row that seem to be one record.
+        changed: rows that differ, and seem to be one record.
     """
 
-    only_signed: list[int]
-    only_own: list[int]
-    changed: list[tuple[int, int]]
+    equal: Pairs
+    changed: Pairs
+    only_signed: Positions
+    only_own: Positions
 
 
-def match_rows(signed: Sequence[Texts], own: Sequence[Texts]) -> RowMatching:
+def codes_of(*parts: npt.NDArray[Any]) -> Codes:
+    """Returns codes that are equal where all of these vectors are."""
+    codes: Codes = pa.array(parts[0]).dictionary_encode().indices.to_numpy()
+    for part in parts[1:]:
+        if (part != part[:1]).any():
+            codes = codes_of(codes.astype(np.int64) * len(codes) + codes_of(part))
+    return codes
+
+
+def match_rows(columns: Sequence[Codes], size: int) -> RowMatching:
     """Matches the rows of two tables that have the same columns, at least one.
 
     Whether all rows are equal is decided exactly. Which of the others are one changed record is a guess: they share
     a value that occurs once in each table, or else all their cells but one.
+
+    Args:
+        size: the number of signed rows.
     """
-    size = len(signed[0])
-    columns = [_codes_of([*left, *right]) for left, right in zip(signed, own, strict=True)]
-    whole = columns[0]
-    for column in columns[1:]:
-        whole = _combined(whole, column)
-    rows = np.arange(len(whole))
-    _, rows = _pair(rows, whole, size)
+    total = len(columns[0])
+    common = min(size, total - size)
+    is_in_place = np.ones(common, np.bool_)
+    for column in columns:
+        is_in_place &= column[:common] == column[size : size + common]
+    in_place = np.flatnonzero(is_in_place)
+    rows = np.delete(np.arange(total), np.concatenate([in_place, in_place + size]))
+    moved, rows = _pair(rows, codes_of(*(column[rows] for column in columns)), size)
 
     changed = []
     for column in columns:
         if len(rows) and _is_identifier(column, size):
             pairs, rows = _pair(rows, column[rows], size)
-            changed += pairs
+            changed.append(pairs)
     # A row's hash is the sum of those of its cells, so leaving one cell out takes one subtraction.
     factors = np.random.default_rng().integers(2**64, size=len(columns), dtype=np.uint64) | np.uint64(1)
-    hashes = np.zeros(len(whole), np.uint64)
+    hashes = np.zeros(total, np.uint64)
     for column, factor in zip(columns, factors, strict=True):
-        hashes += column.astype(np.uint64) * factor
+        hashes[rows] += column[rows].astype(np.uint64) * factor
     for column, factor in zip(columns, factors, strict=True):
-        pairs, rows = _pair(rows, hashes[rows] - column[rows].astype(np.uint64) * factor, size)
-        changed += pairs
-    return RowMatching(
-        rows[rows < size].tolist(),
-        (rows[rows >= size] - size).tolist(),
-        sorted((left, right - size) for left, right in changed),
-    )
+        pairs, rows = _pair(rows, codes_of(hashes[rows] - column[rows].astype(np.uint64) * factor), size)
+        changed.append(pairs)
+    equal = joined([Pairs(in_place, in_place), moved])
+    return RowMatching(equal, joined(changed), rows[rows < size], rows[rows >= size] - size)
 
 
-def _codes_of(values: Sequence[object]) -> Codes:
-    numbers: dict[object, int] = {}
-    return np.array([numbers.setdefault(value, len(numbers)) for value in values], np.int64)
-
-
-def _combined(first: Codes, second: Codes) -> Codes:
-    import pandas as pd
-
-    codes, _ = pd.factorize(first * len(second) + second)
-    return codes.astype(np.int64)
+def joined(parts: Sequence[Pairs]) -> Pairs:
+    """Returns all pairs, in the order of their signed rows."""
+    signed = np.concatenate([part.signed for part in parts])
+    own = np.concatenate([part.own for part in parts])
+    order = np.argsort(signed, kind="stable")
+    return Pairs(signed[order], own[order])
 
 
 def _is_identifier(column: Codes, size: int) -> bool:
     return all(np.bincount(part).max(initial=0) <= 1 for part in (column[:size], column[size:]))
 
 
-def _pair(
-    rows: npt.NDArray[np.intp], labels: npt.NDArray[np.integer], size: int
-) -> tuple[list[tuple[int, int]], npt.NDArray[np.intp]]:
-    """Pairs each signed row with an own row of the same label, and returns the pairs and the remaining rows."""
-    waiting: defaultdict[int, list[int]] = defaultdict(list)
-    pairs = []
-    remaining = []
-    labelled = list(zip(rows.tolist(), labels.tolist(), strict=True))
-    for row, label in reversed(labelled):
-        if row < size:
-            waiting[label].append(row)
-    for row, label in labelled:
-        if row < size:
-            continue
-        if waiting[label]:
-            pairs.append((waiting[label].pop(), row))
-        else:
-            remaining.append(row)
-    unpaired = [row for rows_of_label in waiting.values() for row in rows_of_label]
-    return pairs, np.array(sorted(unpaired) + remaining, np.intp)
+def _pair(rows: Positions, labels: Codes, size: int) -> tuple[Pairs, Positions]:
+    """Pairs the n-th signed row of each label with its n-th own row, and returns the pairs and the remaining rows.
+
+    Args:
+        rows: ascending positions in both tables together.
+    """
+    counts = np.bincount(labels)
+    signed_counts = np.bincount(labels[rows < size], minlength=len(counts))
+    # In this order, each label has its signed rows and then its own rows.
+    order = np.argsort(labels, kind="stable")
+    label = labels[order]
+    rank = np.arange(len(rows)) - (np.cumsum(counts) - counts)[label]
+    places = np.flatnonzero(rank < np.minimum(signed_counts, counts - signed_counts)[label])
+    signed, own = order[places], order[places + signed_counts[label[places]]]
+    return Pairs(rows[signed], rows[own] - size), np.delete(rows, np.concatenate([signed, own]))

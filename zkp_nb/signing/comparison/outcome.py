@@ -6,15 +6,17 @@ import unicodedata
 from collections.abc import Iterator, Mapping, Sequence
 from dataclasses import dataclass
 from itertools import zip_longest
-from typing import Final, NamedTuple
+from typing import Final, NamedTuple, overload
+
+import numpy as np
 
 from zkp_nb.circuits.naming import fence
-from zkp_nb.circuits.wording import count_of, listed
-from zkp_nb.signing.comparison.keys import TEXT_MARK, keys_of, without_parser_errors
-from zkp_nb.signing.comparison.matching import RowMatching, match_rows
+from zkp_nb.circuits.wording import count_of, first_few, listed
+from zkp_nb.signing.comparison.columns import ColumnPair, NotComparable, Remark
+from zkp_nb.signing.comparison.matching import RowMatching, joined, match_rows
 from zkp_nb.signing.comparison.own_file import OwnFile
 from zkp_nb.signing.overview import shortened
-from zkp_nb.signing.values import NUMBER_KINDS, TableValues, Texts
+from zkp_nb.signing.values import ValueColumn
 from zkp_nb.table import DataFile
 from zkp_nb.util.text import UNSEEN, printable, seems_latin
 
@@ -37,44 +39,124 @@ class RowDifference(NamedTuple):
     own: Mapping[str, str | None]
 
 
+class RowDifferences(Sequence[RowDifference]):
+    """The changed, then the missing, then the added rows. The cells of one become text when it is asked for.
+
+    Attributes:
+        counts: the number of rows of each kind.
+    """
+
+    def __init__(self, columns: Sequence[ColumnPair], matching: RowMatching, file: OwnFile) -> None:
+        self._columns = columns
+        changed, missing, added = matching.changed, matching.only_own, matching.only_signed
+        self.counts = {"changed": len(changed.own), "missing": len(missing), "added": len(added)}
+        self._signed_rows = np.concatenate([changed.signed, np.full(len(missing), -1), added])
+        self._own_rows = np.concatenate([changed.own, missing, np.full(len(added), -1)])
+        # The file may be gone by the time that a row is shown.
+        if len(changed.own) or len(missing):
+            self._row_numbers = file.located.row_numbers
+            self._row_word = "data row" if file.located.grid_rows is None else "row"
+
+    def __len__(self) -> int:
+        return len(self._own_rows)
+
+    def __eq__(self, other: object) -> bool:
+        return isinstance(other, Sequence) and len(self) == len(other) and [*self] == [*other]
+
+    def __repr__(self) -> str:
+        return f"<{count_of(len(self), 'differing row')}>"
+
+    @overload
+    def __getitem__(self, position: int) -> RowDifference: ...
+    @overload
+    def __getitem__(self, position: slice) -> list[RowDifference]: ...
+    def __getitem__(self, position: int | slice) -> RowDifference | list[RowDifference]:
+        if isinstance(position, slice):
+            return [self[index] for index in range(len(self))[position]]
+        signed_row, own_row, columns = self._row(position)
+        requested = {pair.signed.name: _plain(pair.signed, signed_row) for pair in columns if signed_row >= 0}
+        own = {pair.signed.name: _plain(pair.own, own_row) for pair in columns if own_row >= 0}
+        kind = "added" if own_row < 0 else "missing" if signed_row < 0 else "changed"
+        return RowDifference(kind, self._place(signed_row, own_row), requested, own)
+
+    def _row(self, position: int) -> tuple[int, int, Sequence[ColumnPair]]:
+        """Returns the row in each table, or -1, and the columns in which they differ."""
+        signed_row, own_row = int(self._signed_rows[position]), int(self._own_rows[position])
+        if min(signed_row, own_row) < 0:
+            return signed_row, own_row, self._columns
+        return signed_row, own_row, [pair for pair in self._columns if pair.differs(signed_row, own_row)]
+
+    def _place(self, signed_row: int, own_row: int) -> str:
+        if own_row < 0:
+            return f"data row {signed_row + 1:,}"
+        return f"{self._row_word} {int(self._row_numbers[own_row]):,}"
+
+    def lines(self, max_rows: int | None) -> Iterator[str]:
+        """Yields a sentence for each of the first rows of each kind."""
+        start = 0
+        for kind, count in self.counts.items():
+            shown = range(start, start + count)[:max_rows]
+            yield from map(self._describe, shown)
+            if count > len(shown):
+                yield f"… and {count_of(count - len(shown), f'more {kind} row')}."
+            start += count
+
+    def _describe(self, position: int) -> str:
+        signed_row, own_row, columns = self._row(position)
+        place, first, more = (
+            self._place(signed_row, own_row),
+            columns[:_SHOWN_CELLS],
+            len(columns) - _SHOWN_CELLS,
+        )
+        rest = [f"and {more:,} more"] if more > 0 else []
+        if own_row < 0:
+            cells = [f"{fence(pair.signed.name)} {_quoted(pair.signed, signed_row)}" for pair in first]
+            return f"Added, as {place} of the request: {', '.join(cells + rest)}."
+        if signed_row < 0:
+            cells = [f"{fence(pair.signed.name)} {_quoted(pair.own, own_row)}" for pair in first]
+            return f"Missing from the request, {place} of your file: {', '.join(cells + rest)}."
+        cells = [_change(pair, signed_row, own_row) for pair in first]
+        return f"Changed, in {place} of your file: {'; '.join(cells + rest)}."
+
+
 @dataclass(frozen=True, repr=False)
 class TableComparison:
     """The outcome of comparing a requested table with the signer's own file.
+
+    The tables are the same if it `matches` without `notes`. With notes, they may spell the same values differently.
 
     Attributes:
         table, file: the names of both.
         rows: the number of rows in the request.
         differences: all rows that differ in a compared column.
+        causes: what differs in whole columns or in the order of the rows, such as a time zone.
         uncompared: why a signed column was not compared, by its name.
-        notes: what was left out or assumed in reading the file.
+        notes: what was left out or assumed in reading the file, and what a story could notice although the rows match.
     """
 
     table: str
     file: str
     rows: int
-    differences: Sequence[RowDifference]
+    differences: RowDifferences
+    causes: Sequence[str]
     uncompared: Mapping[str, str]
     notes: Sequence[str]
-    _text_columns: frozenset[str]
 
     @property
     def matches(self) -> bool:
-        """Whether every signed column was compared, and no row differs."""
-        return not self.differences and not self.uncompared
+        """Whether every signed column was compared, and both tables have the same values in the same order."""
+        return not (self.differences or self.causes or self.uncompared)
 
     def __repr__(self) -> str:
         return "\n".join(map(printable, self.lines()))
 
     def lines(self, max_rows: int | None = _SHOWN_ROWS) -> Iterator[str]:
-        """Yields the verdict, the first rows of each kind of difference, and the notes."""
+        """Yields the verdict, the causes, the first rows of each kind of difference, and the notes."""
         yield self._verdict()
+        yield from self.causes
         for name, why in self.uncompared.items():
             yield f"Not compared: {fence(name)}. {why}"
-        for kind in ("changed", "missing", "added"):
-            differences = [difference for difference in self.differences if difference.kind == kind]
-            yield from map(self._describe, differences[:max_rows])
-            if max_rows is not None and len(differences) > max_rows:
-                yield f"… and {count_of(len(differences) - max_rows, f'more {kind} row')}."
+        yield from self.differences.lines(max_rows)
         yield from (f"Note: {note}" for note in self.notes)
 
     def _verdict(self) -> str:
@@ -85,42 +167,31 @@ class TableComparison:
                 if self.rows != 1
                 else f"The one row matches in {subject}."
             )
-        kinds = [difference.kind for difference in self.differences]
-        counts = [
-            count_of(kinds.count(kind), f"{kind} row")
-            for kind in ("changed", "missing", "added")
-            if kind in kinds
-        ]
+        counts = [count_of(count, f"{kind} row") for kind, count in self.differences.counts.items() if count]
         if counts:
             return f"{subject} DIFFER. The request has {listed(counts)}."
+        if self.causes:
+            return f"{subject} DIFFER, and can give other figures."
         return f"{subject} could NOT be compared in {count_of(len(self.uncompared), 'signed column')}."
 
-    def _describe(self, difference: RowDifference) -> str:
-        if difference.kind == "changed":
-            cells = [self._change(name, difference) for name in difference.own]
-            return f"Changed, in {difference.place} of your file: {_first_cells(cells, '; ')}."
-        values = difference.own or difference.requested
-        cells = [f"{fence(name)} {self._shown(name, key)}" for name, key in values.items()]
-        if difference.kind == "missing":
-            return f"Missing from the request, {difference.place} of your file: {_first_cells(cells, ', ')}."
-        return f"Added, as {difference.place} of the request: {_first_cells(cells, ', ')}."
 
-    def _change(self, name: str, difference: RowDifference) -> str:
-        own, requested = difference.own[name], difference.requested[name]
-        words = f"{fence(name)} is {self._shown(name, own)} for you, and {self._shown(name, requested)} in the request"
-        return words + _hidden_difference(own or "", requested or "")
-
-    def _shown(self, name: str, key: str | None) -> str:
-        if key is None:
-            return "empty"
-        if name in self._text_columns:
-            return repr(shortened(key))
-        return repr(shortened(key.removeprefix(TEXT_MARK))) if key.startswith(TEXT_MARK) else key
+def _plain(column: ValueColumn, row: int) -> str | None:
+    """Returns the text of a cell, without the zeros that fill up a decimal."""
+    text = column.shown(row)
+    return text.rstrip("0").rstrip(".") if text and column.kind == "decimal" and "." in text else text
 
 
-def _first_cells(cells: Sequence[str], separator: str) -> str:
-    more = [f"and {len(cells) - _SHOWN_CELLS:,} more"] if len(cells) > _SHOWN_CELLS else []
-    return separator.join([*cells[:_SHOWN_CELLS], *more])
+def _quoted(column: ValueColumn, row: int) -> str:
+    text = _plain(column, row)
+    if text is None:
+        return "empty"
+    return repr(shortened(text)) if column.is_string(row) else shortened(text)
+
+
+def _change(pair: ColumnPair, signed_row: int, own_row: int) -> str:
+    own, signed = _quoted(pair.own, own_row), _quoted(pair.signed, signed_row)
+    hidden = _hidden_difference(_plain(pair.own, own_row) or "", _plain(pair.signed, signed_row) or "")
+    return f"{fence(pair.signed.name)} is {own} for you, and {signed} in the request{hidden}"
 
 
 def _hidden_difference(own: str, requested: str) -> str:
@@ -130,7 +201,8 @@ def _hidden_difference(own: str, requested: str) -> str:
     characters = own[start : start + 1], requested[start : start + 1]
     is_cut = shortened(own) == shortened(requested)
     is_same_form = unicodedata.normalize("NFKC", own) == unicodedata.normalize("NFKC", requested)
-    if not (own and requested and (is_cut or is_same_form or any(map(_is_hard_to_see, characters)))):
+    is_hidden = is_cut or is_same_form or any(map(_is_hard_to_see, characters))
+    if not (own and requested and own != requested and is_hidden):
         return ""
     own_name, requested_name = (
         unicodedata.name(text, f"U+{ord(text):04X}") if text else "nothing" for text in characters
@@ -144,60 +216,61 @@ def _is_hard_to_see(character: str) -> bool:
     return character in UNSEEN or seems_latin(character) or unicodedata.category(character)[0] in "CMPZ"
 
 
-def compare_table(name: str, values: TableValues, file: DataFile, part: str = "") -> TableComparison:
-    """Compares the values of a requested table with a file.
-
-    Args:
-        part: the sheet that the author read.
+def compare_table(name: str, columns: Sequence[ValueColumn], file: DataFile) -> TableComparison:
+    """Compares the columns of a requested table, at least one, with a file.
 
     Raises:
         TableError: the file cannot be read, or is ambiguous.
     """
-    columns = [column for column in values.columns if column.texts is not None]
-    own_file = OwnFile(file, columns, part)
-    notes = list(own_file.notes)
-    signed: dict[str, Texts] = {}
-    own: dict[str, Texts] = {}
+    own_file = OwnFile(file, [column.name for column in columns])
+    pairs, uncompared = [], {}
     for column in columns:
-        if column.name not in own_file.keys:
+        if column.name not in own_file.headings:
+            uncompared[column.name] = "Your file has no such column."
             continue
-        signed[column.name] = keys_of(column)
-        own[column.name] = own_file.keys[column.name]
-        if column.kind in NUMBER_KINDS:
-            own[column.name], rounded = without_parser_errors(own[column.name], signed[column.name])
-            if rounded:
-                numbers = count_of(rounded, "long number")
-                notes.append(
-                    f"In {fence(column.name)}, the last digits of {numbers} are rounded in the request."
-                )
+        try:
+            pairs.append(ColumnPair(column, own_file))
+        except NotComparable as cause:
+            uncompared[column.name] = str(cause)
 
-    uncompared = {
-        column.name: own_file.skipped.get(column.name, "Its values have no text.")
-        for column in values.columns
-        if column.name not in signed
-    }
-    differences = []
-    if signed:
-        matching = match_rows([*signed.values()], [*own.values()])
-        differences = list(_differences(matching, signed, own, own_file))
-    text_columns = frozenset(column.name for column in columns if column.kind == "text")
-    return TableComparison(name, file.name, values.n_rows, differences, uncompared, notes, text_columns)
+    size = columns[0].cells.rows
+    # Without a column in common, no row is known to differ.
+    matching = (
+        match_rows([pair.codes for pair in pairs], size) if pairs else match_rows([np.zeros(0, np.int32)], 0)
+    )
+    differences = RowDifferences(pairs, matching, own_file)
+    remarks = [] if differences else _other_order(matching)
+    paired_rows = joined([matching.equal, matching.changed])
+    for pair in pairs:
+        remarks += pair.remarks(paired_rows)
+    causes = [remark.text for remark in remarks if remark.is_difference]
+    notes = [
+        *_reading_notes(own_file, pairs),
+        *(remark.text for remark in remarks if not remark.is_difference),
+    ]
+    return TableComparison(name, file.name, size, differences, causes, uncompared, notes)
 
 
-def _differences(
-    matching: RowMatching, signed: Mapping[str, Texts], own: Mapping[str, Texts], file: OwnFile
-) -> Iterator[RowDifference]:
-    for signed_row, own_row in matching.changed:
-        names = [name for name in signed if signed[name][signed_row] != own[name][own_row]]
-        requested = {name: signed[name][signed_row] for name in names}
-        yield RowDifference(
-            "changed", file.place_of(own_row), requested, {name: own[name][own_row] for name in names}
-        )
-    for row in matching.only_own:
-        yield RowDifference(
-            "missing", file.place_of(row), {}, {name: keys[row] for name, keys in own.items()}
-        )
-    for row in matching.only_signed:
-        yield RowDifference(
-            "added", f"data row {row + 1:,}", {name: keys[row] for name, keys in signed.items()}, {}
-        )
+def _other_order(matching: RowMatching) -> list[Remark]:
+    signed, own = matching.equal
+    moved = np.flatnonzero(signed != own)
+    if not len(moved):
+        return []
+    text = (
+        f"The rows are in another order: data row {signed[moved[0]] + 1:,} of the request is data row "
+        f"{own[moved[0]] + 1:,} of your file. That changes first rows, the duplicates that are kept, and samples. "
+        "Export yours in the request's order if you know why it has that, or ask for the table as it was read."
+    )
+    return [Remark(text, is_difference=True)]
+
+
+def _reading_notes(file: OwnFile, pairs: Sequence[ColumnPair]) -> Iterator[str]:
+    # The reader's advice on a column of text is out of date once its values were read.
+    outdated = tuple(f"Column {pair.own.name!r} was read as text" for pair in pairs if pair.is_respelled)
+    yield from (note for note in file.notes if not note.startswith(outdated))
+    for pair in pairs:
+        if pair.own.name != pair.signed.name:
+            yield f"{fence(pair.signed.name)} is called {fence(pair.own.name)} in your file."
+    compared = {*file.headings.values()}
+    if unsigned := [fence(name) for name in file.table.column_names if name not in compared]:
+        yield f"These columns of your file are not in the request: {listed(first_few(unsigned, 20))}."

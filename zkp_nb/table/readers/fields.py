@@ -136,10 +136,10 @@ class _Parser:
         if self.marks:
             found = self._numbers(delimiter, evidence)
         elif self.fields.kind == "string":
-            found = _times(self.fields.text)
+            found = iso_times(self.fields.text)
         else:
             found = _bools(self.values, "true", "false")
-            found = _times(self.values) if found is None else found
+            found = iso_times(self.values) if found is None else found
         if found is None and not self.marks:
             if "duration" in (self.expected, self.fields.kind):
                 found = _durations(self.values)
@@ -315,7 +315,7 @@ def _bools(values: Any, true: str, false: str) -> Any:
     return pc.match_substring_regex(values, f"(?i)^(?:{true})$")
 
 
-def _times(values: Any) -> Any:
+def iso_times(values: Any) -> Any:
     """ISO 8601 dates or timestamps, else None."""
     if all_match(values, r"^\d{4}-\d\d-\d\d"):
         for type_ in _TIMES:
@@ -335,7 +335,7 @@ def _parsed(values: Any, format_: str) -> Any:
 
 
 def _declared_times(values: Any, kind: str, format_: str) -> Any:
-    found = _parsed(values, format_) if format_ else _times(values)
+    found = _parsed(values, format_) if format_ else iso_times(values)
     if found is None or (kind == "timestamp") == pa.types.is_timestamp(found.type):
         return found
     if kind == "timestamp":

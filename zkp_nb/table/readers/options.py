@@ -60,7 +60,7 @@ class DataFile:
         quote: the character that encloses fields.
         sheet: name of a worksheet, its number from 1, or a pattern such as `*` for the rows of several.
         source_column: the name of an added column that says which file or sheet of a pattern a row is from.
-        db_table: the table of a SQLite database.
+        db_table: the table of a SQLite or DuckDB database.
         fixed_width: the fields of fixed-width text: widths (`5,3`) or ranges (`1-5,6-8`), or with names (`id=1-5`).
         labels: read the `text` of the value labels of Stata, SPSS and SAS, or the `codes`.
         missing_codes: read the missing codes of these programs as `null`, or `keep` them.

@@ -4,9 +4,10 @@ from __future__ import annotations
 
 import re
 import sqlite3
-from collections.abc import Sequence
+from collections.abc import Mapping, Sequence
 from contextlib import closing, suppress
 from pathlib import Path
+from typing import Final
 
 import pyarrow as pa
 
@@ -16,6 +17,10 @@ from zkp_nb.table.readers.fields import Fields, marker_advice, typed_columns
 from zkp_nb.table.readers.options import Reading, name_list
 from zkp_nb.table.readers.stored import Array, Value, to_text, without_markers
 from zkp_nb.util.reason_kinds import join_sentences, skipped_content
+
+_CONTENTS: Final = """
+    SELECT name, rootpage > 0 FROM sqlite_master WHERE type IN ('table', 'view') AND name NOT GLOB 'sqlite_*'
+"""
 
 
 def read_sqlite(reading: Reading) -> pa.Table:
@@ -36,7 +41,8 @@ def read_sqlite(reading: Reading) -> pa.Table:
             database.text_factory = lambda data: data.decode(file.encoding or "utf-8")
             database.execute("PRAGMA trusted_schema = OFF")
             database.execute("BEGIN")  # one snapshot for all queries
-            table = _read_table(reading, database, _choose_table(reading, database))
+            is_stored = dict(database.execute(_CONTENTS))
+            table = _read_table(reading, database, choose_table(reading, is_stored))
     except UnicodeError:
         raise TableError(
             f"The text in {file.name!r} is not {file.encoding or 'UTF-8'}.",
@@ -58,18 +64,20 @@ def read_sqlite(reading: Reading) -> pa.Table:
     return table
 
 
-def _quote(name: str) -> str:
+def quote_name(name: str) -> str:
+    """Returns a name as an identifier of SQL."""
     return '"' + name.replace('"', '""') + '"'
 
 
-def _choose_table(reading: Reading, database: sqlite3.Connection) -> str:
-    """Only stored tables count: a view is code, which may never end or give other rows each time."""
+def choose_table(reading: Reading, is_stored: Mapping[str, bool]) -> str:
+    """Returns the table of a database that is asked for, or its only one.
+
+    Only stored tables count: a view is code, which may never end or give other rows each time.
+    """
     file = reading.file
-    query = "SELECT name, rootpage FROM sqlite_master WHERE type IN ('table', 'view') AND name NOT GLOB 'sqlite_*'"
-    root_pages: dict[str, int] = dict(database.execute(query))
-    tables = [name for name, page in root_pages.items() if page]
+    tables = [name for name in is_stored if is_stored[name]]
     options = " or ".join(file.option("db_table", name) for name in tables[:20])
-    if file.db_table in root_pages and file.db_table not in tables:
+    if file.db_table in is_stored and file.db_table not in tables:
         raise TableError(
             f"{file.db_table!r} in {file.name!r} is a view or a virtual table, whose rows are not stored.",
             todo="Store them with CREATE TABLE ... AS SELECT, and name that table.",
@@ -83,18 +91,18 @@ def _choose_table(reading: Reading, database: sqlite3.Connection) -> str:
     chosen = file.db_table or tables[0]
     if chosen not in tables:
         raise TableError(f"The database {file.name!r} has no table {chosen!r}.", todo=f"Use {options}.")
-    if others := [name for name in root_pages if name != chosen]:
+    if others := [name for name in is_stored if name != chosen]:
         skipped = skipped_content(f"{name_list(others)}.")
         reading.omitted.append(join_sentences([f"Read table {chosen!r}.", skipped]))
     return chosen
 
 
 def _read_table(reading: Reading, database: sqlite3.Connection, table: str) -> pa.Table:
-    quoted = _quote(table)
+    quoted = quote_name(table)
     check_row_count(reading.file.name, database.execute(f"SELECT count(*) FROM {quoted}").fetchone()[0])
     sql_types = {row[1]: row[2] for row in database.execute(f"PRAGMA table_xinfo({quoted})")}
     # This lists the key of a table WITHOUT ROWID. An index must not decide the order of the rows.
-    key = ", ".join(_quote(row[2]) for row in database.execute(f"PRAGMA index_info({quoted})"))
+    key = ", ".join(quote_name(row[2]) for row in database.execute(f"PRAGMA index_info({quoted})"))
     rows = database.execute(
         f"SELECT * FROM {quoted} {f'ORDER BY {key}' if key else 'NOT INDEXED'}"
     ).fetchall()
