@@ -84,17 +84,18 @@ def test_files_committed_by_the_first_release_still_verify(name: str, tmp_path: 
     file = FIRST_RELEASE / name
     receipt, opening = file.with_suffix(".zkp"), Opening.read(file.with_suffix(".opening"))
     verdict = verify(receipt, table=file, opening=opening)
-    assert verdict.ok, verdict.failure
+    assert verdict.valid, verdict.failure
     was_misread = name not in ("plain.csv", "heading.csv", "total.csv")
     assert (READ_AS_BEFORE in verdict.checks[-1].detail) is was_misread
     # An opening of today gets no such allowance.
     assert (
-        verify(receipt, table=file, opening=opening.model_copy(update={"version": 2})).ok is not was_misread
+        verify(receipt, table=file, opening=opening.model_copy(update={"version": 2})).valid
+        is not was_misread
     )
     if file.suffix != ".parquet":
         edited = tmp_path / name
         edited.write_bytes(file.read_bytes().replace(b"2", b"5").replace(b"1.0", b"1.1"))
-        assert not verify(receipt, table=edited, opening=opening).ok
+        assert not verify(receipt, table=edited, opening=opening).valid
 
 
 def test_a_file_committed_by_the_first_release_can_be_opened(zkp: Zkp) -> None:

@@ -173,7 +173,7 @@ def test_names_of_columns_write_nothing_else_on_a_terminal(project: Project, kin
 
 @pytest.mark.skipif(not Path("/dev/zero").exists(), reason="no file without an end")
 def test_a_file_without_an_end_is_no_opening(kinds: Any) -> None:
-    assert "damaged" in verify(kinds[0], table=KINDS, opening="/dev/zero").failure
+    assert "at most 256 KiB" in verify(kinds[0], table=KINDS, opening="/dev/zero").failure
 
 
 class Changing(os.PathLike[str]):

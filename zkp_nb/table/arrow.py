@@ -17,10 +17,10 @@ from zkp_nb.formats.cells.columns import MAX_CODES, MIN_CODED_ROWS, Column
 from zkp_nb.formats.cells.encoding import HASH_TAGS, Bytes, Cells, row_blocks
 from zkp_nb.formats.cells.types import MAX_SCALE, UNITS, ColumnType
 from zkp_nb.formats.cells.vectors import contains, hash_values
+from zkp_nb.formats.cells.zones import UTC_NAMES
 from zkp_nb.table import column_cache
 from zkp_nb.table.natural import empty, natural_decimals, natural_floats, natural_integers, natural_times
 from zkp_nb.table.texts import Texts
-from zkp_nb.table.zones import UTC_NAMES
 
 MAX_TEXTS: Final = 128
 """The maximum number of distinct strings that a column keeps."""

@@ -30,6 +30,7 @@ _FIXED_WIDTH: Final = ("fwf", "dat", "prn", "asc")
 _DATABASES: Final = ("sqlite", "sqlite3", "db", "db3", "duckdb", "ddb")
 _RECORDS: Final = ("jsonl", "ndjson", "json")
 _WORKBOOKS: Final = ("xlsx", "xlsm", "xlsb", "xls", "ods")
+_ARROW: Final = ("arrow", "arrows", "feather", "ipc")
 _DAMAGED: Final = (OSError, EOFError, ValueError, NotImplementedError)
 _BADLY_PACKED: Final = (lzma.LZMAError, zipfile.BadZipFile, zlib.error)
 
@@ -85,6 +86,12 @@ def _is_duckdb(file: DataFile) -> bool:
     if _suffix(file) in ("duckdb", "ddb"):
         return True
     return os.path.isfile(file) and beginning(file, 11, "The file")[8:] == b"DUCK"
+
+
+def format_of(file: DataFile) -> str:
+    """Returns CSV, JSON, workbook or Arrow, by the file's suffix; "" for the other formats."""
+    formats = {"CSV": _DELIMITED, "JSON": _RECORDS, "workbook": _WORKBOOKS, "Arrow": _ARROW}
+    return next((name for name, suffixes in formats.items() if _suffix(file) in suffixes), "")
 
 
 @reporting_memory("read the file")
@@ -261,7 +268,7 @@ def _by_format(reading: Reading) -> pa.Table:
         from zkp_nb.table.readers.sheets import read_workbook
 
         return read_workbook(reading)
-    if suffix in ("arrow", "arrows", "feather", "ipc"):
+    if suffix in _ARROW:
         return columnar.read_arrow(reading)
     raise TableError(
         f"The format of {reading.file.name!r} is not known.",

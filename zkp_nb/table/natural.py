@@ -29,10 +29,10 @@ from zkp_nb.formats.cells.encoding import (
 )
 from zkp_nb.formats.cells.rounding import rounding_advice
 from zkp_nb.formats.cells.types import MAX_SCALE, UNITS, ColumnType
+from zkp_nb.formats.cells.zones import zone_rules
 from zkp_nb.table.mixed import MIXED, as_mixed
 from zkp_nb.table.repacking import as_hashed, as_packed
 from zkp_nb.table.rounding import rounded
-from zkp_nb.table.zones import zone_rules
 
 _I64: Final = (-(2**63), 2**63 - 1)
 _PROBE: Final = 4096  # rows checked before the whole column, since most failures show early

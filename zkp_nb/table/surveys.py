@@ -13,9 +13,9 @@ import pyarrow as pa
 from zkp_nb.errors import TableError
 from zkp_nb.formats.cells.columns import Column
 from zkp_nb.formats.cells.types import UNITS, ColumnType
+from zkp_nb.formats.cells.zones import zone_rules
 from zkp_nb.table.mixed import MIXED
 from zkp_nb.table.natural import cast
-from zkp_nb.table.zones import zone_rules
 
 
 class ColumnSurvey(NamedTuple):

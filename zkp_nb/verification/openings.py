@@ -36,6 +36,7 @@ from zkp_nb.util.encoding import decode_text
 from zkp_nb.util.files import beginning, save
 from zkp_nb.util.reason_kinds import join_sentences
 from zkp_nb.util.reasons import Reason
+from zkp_nb.verification.loading.notes import FileMatch
 from zkp_nb.verification.verifiers import OpenedTable, Verifier, check_table
 
 if TYPE_CHECKING:
@@ -43,7 +44,7 @@ if TYPE_CHECKING:
     from zkp_nb.formats.cells.encoding import Cells
     from zkp_nb.formats.receipt import ReceiptFile
     from zkp_nb.table import Table
-    from zkp_nb.table.readers.options import Reading
+    from zkp_nb.table.readers.options import DataFile
 
 SUFFIX: Final = ".opening"
 """File name suffix of an opening."""
@@ -57,6 +58,9 @@ READ_AS_BEFORE: Final = Reason(
     code="loads-otherwise",
 )
 """The note for a file that matches its commitment only through the frozen reader."""
+
+STRICT_VERSION: Final = 6
+"""From this receipt format on, the file of an output must match as files are read today."""
 
 _READ_AS_SENT: Final = Reason(
     "It matches only if it is read as its opening says, which anyone who passed the opening on could have chosen.",
@@ -171,12 +175,18 @@ class Opening(Document):
             verification_key: the key of the trusted setup under which the record's columns are committed.
 
         Returns:
-            Sentences about what a file holds that the commitment does not cover; empty if there is nothing to say.
+            Sentences about what else a file holds, and how it loads; empty if there is nothing to say.
 
         Raises:
             ProofRejected: it is another table; the message says what differs, if that can be seen.
             StatementError, TableError: the record does not describe a valid table.
         """
+        return self.match(table, record, verification_key, verifier).note
+
+    def match(
+        self, table: object, record: DatasetRecord, verification_key: bytes, verifier: Verifier = "auto"
+    ) -> FileMatch:
+        """Checks a table as `check` does, and returns the notes one by one."""
         from zkp_nb.table.exports import is_stored
         from zkp_nb.table.files import data_file
 
@@ -194,19 +204,20 @@ class Opening(Document):
         if isinstance(table, (str, os.PathLike)):
             return self._check_file(table, record, verification_key, verifier)
         self._check_frame(table, record, verification_key, verifier)
-        return ""
+        return FileMatch()
 
     def _check_partitioned(
         self, table: object, record: DatasetRecord, verification_key: bytes, verifier: Verifier
-    ) -> str:
+    ) -> FileMatch:
         """Parquet and queries are read one partition at a time, wherever their files end."""
         from zkp_nb.table import Table, from_frame
         from zkp_nb.table.exports import is_streamed
         from zkp_nb.table.files import data_file
         from zkp_nb.table.natural import empty
         from zkp_nb.table.streams import Files, Stream, opened
+        from zkp_nb.verification.loading.received import ReceivedFile, candidate_readings
 
-        sizes, omitted = [partition.n_rows for partition in record.partitions], list[str]()
+        sizes = [partition.n_rows for partition in record.partitions]
         stream = Stream(table.source if isinstance(table, Stream) else table, partition_rows=max(sizes))
         source = stream.source
         rows: object
@@ -218,11 +229,12 @@ class Opening(Document):
                 rows = opened(stream, Path(folder)) if is_streamed(source) else source
             if not isinstance(rows, Files):
                 self._check_frame(rows, record, verification_key, verifier)
-                return ""
-            _check_row_count(rows.n_rows, record)
+                return FileMatch()
+            check_row_count(rows.n_rows, record)
+            received = ReceivedFile(candidate_readings(rows.file, record)[0], record, rows.listing)
             unseen = {column.name for column in record.columns}
             for at, piece in enumerate(rows.cut(sizes)):
-                chunk = from_frame(piece.read(omitted))
+                chunk = from_frame(received.comparable(piece.read(received.reading.omitted)))
                 unseen -= {*chunk.names}
                 # A column that the files of a partition lack is null there.
                 missing = (it.name for it in record.columns if it.nullable and it.name not in chunk.names)
@@ -231,11 +243,11 @@ class Opening(Document):
                 )
                 chunk = Table(chunk.n_rows, (*chunk.columns, *nulls))
                 self._check_partition(chunk, record, at, verification_key, verifier)
-        if unseen:
-            raise ProofRejected(
-                f"Your table is not {_table_name(record)}.", why=f"It has no column {min(unseen)!r}."
-            )
-        return join_sentences(dict.fromkeys(omitted))
+            if unseen:
+                raise ProofRejected(
+                    f"Your table is not {_table_name(record)}.", why=f"It has no column {min(unseen)!r}."
+                )
+            return FileMatch() if rows.spool else received.match()
 
     def _check_partition(
         self, frame: object, whole: DatasetRecord, at: int, verification_key: bytes, verifier: Verifier
@@ -253,43 +265,53 @@ class Opening(Document):
 
     def _check_file(
         self, path: str | os.PathLike[str], record: DatasetRecord, verification_key: bytes, verifier: Verifier
-    ) -> str:
-        """Tries each faithful reading of a file. If none fits, the first one's failure is reported."""
-        from zkp_nb.table.files import data_file, has_types, read
+    ) -> FileMatch:
+        """Tries the default readings of a file, and then those that the opening names."""
+        from zkp_nb.table.files import data_file
         from zkp_nb.table.readers.legacy import read_as_first_release
         from zkp_nb.table.recorded.stored import StoredReading
 
-        stored = StoredReading.parse(self.reading)
-        readings = _candidate_readings(path, record)
+        file, stored = data_file(path), StoredReading.parse(self.reading)
+        try:
+            return self._check_by_default(file, record, verification_key, verifier)
+        except (ProofRejected, TableError):
+            if stored and stored.applies_to(file):
+                frame, notes = stored.read(file, is_stored=True)
+                self._check_frame(frame, record, verification_key, verifier)
+                return FileMatch((_READ_AS_SENT, stored.sentence(), *notes))
+            texts = [column.name for column in record.columns if column.type.get("kind") == "text"]
+            if self.version == 1 and (earlier := read_as_first_release(Path(path), texts)) is not None:
+                with suppress(ProofRejected):
+                    self._check_frame(earlier, record, verification_key, verifier)
+                    return FileMatch((READ_AS_BEFORE,))
+            raise
+
+    def _check_by_default(
+        self, file: DataFile, record: DatasetRecord, verification_key: bytes, verifier: Verifier
+    ) -> FileMatch:
+        """Tries each faithful reading of a file. If none fits, the first one's failure is reported."""
+        from zkp_nb.verification.loading.received import ReceivedFile, candidate_readings
+
+        candidates = [ReceivedFile(reading, record) for reading in candidate_readings(file, record)]
+        first = candidates[0]
+        if (n_rows := first.declared_rows()) is not None:
+            check_row_count(n_rows, record)
         failures: list[ProofRejected | TableError] = []
-        for reading in readings:
+        for candidate in filter(None, [*candidates, first.in_numeric_order()]):
             try:
-                self._check_frame(read(reading), record, verification_key, verifier)
+                self._check_frame(candidate.read(), record, verification_key, verifier)
             except (ProofRejected, TableError) as error:
                 failures.append(error)
             else:
-                return join_sentences(reading.omitted)
-        if stored and stored.applies_to(data_file(path)):
-            frame, notes = stored.read(data_file(path), is_stored=True)
-            self._check_frame(frame, record, verification_key, verifier)
-            return join_sentences([_READ_AS_SENT, stored.sentence(), *notes])
-        texts = [each.name for each in record.columns if each.type.get("kind") == "text"]
-        if self.version == 1 and (earlier := read_as_first_release(Path(path), texts)) is not None:
-            with suppress(ProofRejected):
-                self._check_frame(earlier, record, verification_key, verifier)
-                return READ_AS_BEFORE
-        first, failure = readings[0], failures[0]
+                return candidate.match()
+        failure = failures[0]
         if isinstance(failure, TableError):
             raise failure
-        hints = [*first.omitted, *first.notes]
-        if not has_types(first.file) and _needs_typed_format(record):
-            hints.append(
-                "CSV and spreadsheets cannot hold bytes, lists or mixed columns, nor tell an empty string from null. "
-                "If the table has these, ask for it as Parquet."
-            )
-        raise ProofRejected(failure.what, why=failure.why, todo=" ".join(hints))
+        hints = [*first.reading.omitted, *first.reading.notes]
+        why = join_sentences([failure.why, first.likely_cause()])
+        raise ProofRejected(failure.what, why=why, todo=" ".join(hints))
 
-    def _check_seal(self, opened: OpenedTable) -> None:
+    def check_seal(self, opened: OpenedTable) -> None:
         """Raises `ProofRejected` if it has a seal for other cells."""
         if self.seal and not self.seal.covers(self.dataset, opened.columns):
             raise ProofRejected("The author has signed other values.")
@@ -306,7 +328,7 @@ class Opening(Document):
         opened = opened_table(table, record, bytes.fromhex(self.seed))
         try:
             check_table(verification_key, opened, bytes.fromhex(self.proof), verifier=verifier)
-            self._check_seal(opened)
+            self.check_seal(opened)
         except ProofRejected:
             raise ProofRejected(
                 f"Your table is not {_table_name(record)}.",
@@ -322,17 +344,18 @@ def cast_to_record(frame: object, record: DatasetRecord) -> Table:
         TableError: the file cannot be read.
     """
     from zkp_nb.table import Table, from_frame
-    from zkp_nb.table.files import read
+    from zkp_nb.table.files import data_file, read
     from zkp_nb.table.hidden_names import as_recorded
     from zkp_nb.table.padding import pad
+    from zkp_nb.verification.loading.received import candidate_readings
 
     if isinstance(frame, (str, os.PathLike)):
-        frame = read(_candidate_readings(frame, record)[0])
+        frame = read(candidate_readings(data_file(frame), record)[0])
     names = [column.name for column in record.data_columns]
     different = f"Your table is not {_table_name(record)}."
     try:
         source = as_recorded(frame if isinstance(frame, Table) else from_frame(frame), names)
-        _check_row_count(source.n_rows, record)
+        check_row_count(source.n_rows, record)
         if sorted(source.names) != sorted(names):
             raise ProofRejected(different, why=f"Its columns are not {listed(map(quoted, names))}.")
         columns = (_cast_column(source.column(column.name), column) for column in record.data_columns)
@@ -342,37 +365,13 @@ def cast_to_record(frame: object, record: DatasetRecord) -> Table:
         raise ProofRejected(different, why=error.what) from None
 
 
-def _check_row_count(rows: int, record: DatasetRecord) -> None:
+def check_row_count(rows: int, record: DatasetRecord) -> None:
+    """Raises `ProofRejected` unless a record's table can have that many rows."""
     if rows > record.n_rows or (rows < record.n_rows and not record.is_padded):
         expected = "at most " * record.is_padded + f"{record.n_rows:,}"
         raise ProofRejected(
             f"Your table is not {_table_name(record)}.", why=f"It has {rows:,} rows, and not {expected}."
         )
-
-
-def _candidate_readings(path: str | os.PathLike[str], record: DatasetRecord) -> list[Reading]:
-    """The ways to read a file as the table of a record.
-
-    In a string column with nulls, NA is null if the file was committed, but a string if a frame was committed
-    and then written to the file.
-    """
-    from zkp_nb.table.files import data_file, has_types
-    from zkp_nb.table.readers.options import Expected, Reading
-
-    file = data_file(path)
-    types = {each.name: ColumnType.from_json(each.type) for each in record.data_columns}
-    texts = frozenset(name for name, type_ in types.items() if type_.kind == "text")
-    dense = texts - {each.name for each in record.columns if each.nullable}
-    literal = [dense] if dense == texts or has_types(file) else [dense, texts]
-    return [Reading(file, Expected(types, record.n_rows, each, dense, is_stored=True)) for each in literal]
-
-
-def _needs_typed_format(record: DatasetRecord) -> bool:
-    """Whether the table may have values that do not survive a file without types."""
-    kinds = [(each.type.get("kind"), each.nullable) for each in record.columns]
-    return any(
-        kind in ("bytes", "nested", "mixed") or (kind == "text" and nullable) for kind, nullable in kinds
-    )
 
 
 def _cast_column(column: Column, recorded: ColumnRecord) -> Column:

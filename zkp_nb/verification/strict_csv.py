@@ -32,6 +32,10 @@ _SHIFTED: Final = re.compile(r"-?(\d\d|0\.0*[1-9])[\d.]*[eE]")  # 3000e-2 would 
 _NULLS: Final = ("", "NA", "N/A", "NaN", "nan", "NaT", "<NA>", "null", "NULL")
 
 
+class OtherRows(TableError):
+    """A file has the table's header, but a number of rows that no blank lines explain."""
+
+
 class _Layout(NamedTuple):
     """The rows of the header, and the leading columns: either labels, or one of row numbers."""
 
@@ -54,7 +58,9 @@ def read_rows(file: Path, record: DatasetRecord) -> tuple[Rows, str]:
     while len(body) > record.n_rows and body[-1] == [""]:
         body.pop()
     if len(body) != record.n_rows:
-        raise TableError(f"It has {count_of(len(body), 'row')}, and not {record.n_rows:,}.")
+        n_filled = sum(any(map(str.strip, line)) for line in body)
+        error_class = TableError if n_filled <= record.n_rows < len(body) else OtherRows
+        raise error_class(f"It has {count_of(len(body), 'row')}, and not {record.n_rows:,}.")
     types, rows = [ColumnType.from_json(column.type) for column in record.columns], []
     for number, line in enumerate(body, 1):
         if len(line) != len(lines[0]) or (layout.numbers and not re.fullmatch("-?[0-9]+", line[0])):

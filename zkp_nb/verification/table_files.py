@@ -7,7 +7,6 @@ Each check returns a note on what else the file holds, and raises `ZkpError` if 
 from __future__ import annotations
 
 import re
-from contextlib import suppress
 from pathlib import Path
 from typing import Final
 
@@ -15,9 +14,13 @@ from zkp_nb.circuits.wording import quoted
 from zkp_nb.errors import ProofRejected, TableError
 from zkp_nb.formats.published import MAX_CELLS, PublishedValues, Rows
 from zkp_nb.formats.records import DatasetRecord
+from zkp_nb.util.encoding import decode_text
+from zkp_nb.util.reasons import as_reason
+from zkp_nb.verification.loading.csv_files import csv_match
+from zkp_nb.verification.loading.notes import FileMatch
 from zkp_nb.verification.openings import Opening
 from zkp_nb.verification.published import check_values
-from zkp_nb.verification.strict_csv import read_rows
+from zkp_nb.verification.strict_csv import OtherRows, read_rows
 from zkp_nb.verification.verifiers import Verifier
 
 _NOT_CSV: Final = re.compile(
@@ -48,25 +51,44 @@ def check_file(
         if is_plain_csv(file):
             return check_rows(file, record, evidence.rows)
         evidence = Opening(dataset=record.id, seed=evidence.seed, proof=evidence.proof)
+    return match_file(file, record, evidence, key, verifier).note
+
+
+def match_file(
+    file: Path, record: DatasetRecord, opening: Opening, key: bytes, verifier: Verifier
+) -> FileMatch:
+    """Checks a file against the record's opening, and returns the notes one by one."""
     mismatch = None
     is_small = (
         not (record.partitions or record.is_padded) and 0 < record.n_rows * len(record.columns) <= MAX_CELLS
     )
-    if is_small and evidence.version in (2, 4) and is_plain_csv(file):
-        with suppress(TableError):  # The full reader knows more dialects.
-            rows, note = read_rows(file, record)
-            values = PublishedValues(rows=rows, labels=0, seed=evidence.seed, proof=evidence.proof)
-            try:
-                evidence._check_seal(check_values(values, record, key, verifier))
-                return note
-            except ProofRejected:
+    if is_small and opening.version in (2, 4) and is_plain_csv(file):
+        try:
+            return _match_small_csv(file, record, opening, key, verifier)
+        except OtherRows as error:
+            mismatch = ProofRejected(error.what)
+        except TableError:
+            pass  # The full reader knows more dialects.
+        except ProofRejected:
+            # The full reader may take a string such as NA for null.
+            if not any(column.nullable and "head" in column.commitments for column in record.columns):
                 mismatch = ProofRejected("At least one value differs, or stands in another row.")
     try:
-        return evidence.check(file, record, key, verifier)
+        return opening.match(file, record, key, verifier)
     except ImportError:
-        # The full reader may take a string such as NA for null.
-        if mismatch and not any(
-            column.nullable and "head" in column.commitments for column in record.columns
-        ):
+        if mismatch:
             raise mismatch from None
         raise
+
+
+def _match_small_csv(
+    file: Path, record: DatasetRecord, opening: Opening, key: bytes, verifier: Verifier
+) -> FileMatch:
+    rows, note = read_rows(file, record)
+    values = PublishedValues(rows=rows, labels=0, seed=opening.seed, proof=opening.proof)
+    opening.check_seal(check_values(values, record, key, verifier))
+    data = file.read_bytes()
+    found = csv_match(data, decode_text(data).encode(), record, record.n_rows)
+    if not note or any(as_reason(other).code == "row-numbers" for other in found.notes):
+        return found
+    return found._replace(notes=(note, *found.notes))

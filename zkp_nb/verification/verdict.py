@@ -438,7 +438,7 @@ def _check_table(
     Raises:
         ReceiptError, ProofRejected: the receipt is not about this table, or the opening is missing.
     """
-    from zkp_nb.verification.openings import Opening
+    from zkp_nb.verification.openings import READ_AS_BEFORE, STRICT_VERSION, Opening
 
     if table is None or opening is None:
         raise ReceiptError(
@@ -453,6 +453,10 @@ def _check_table(
     name = name_of(names_of(records), record.id)
     claim = f"Your table is {name}"
     if as_reason(note).code == "loads-otherwise":
+        # A source may have been committed from such a file. No program writes a result that way.
+        is_derived = any(record.id in output_ids(entry) for entry in document.entries)
+        if is_derived and not (note == READ_AS_BEFORE and document.version < STRICT_VERSION):
+            raise ProofRejected(f"Your file may load with other values than those of {name}.", why=note)
         claim = f"Your file may load with other values, but one way of reading it gives {name}"
     return f"{claim}: {shape_of(record)}.{rounding_note(record)} {note}".rstrip()
 

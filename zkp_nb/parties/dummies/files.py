@@ -29,6 +29,7 @@ from zkp_nb.parties.dummies.headers import continues_its_rows, is_like_its_rows,
 from zkp_nb.table.files import reading_errors
 from zkp_nb.table.readers import delimited, encoding, layout
 from zkp_nb.table.readers.options import DataFile, Reading
+from zkp_nb.util.csv_fields import long_fields
 
 Cells: TypeAlias = list[Hashable]
 
@@ -90,7 +91,7 @@ def _open_text(file: DataFile) -> OpenedFile:
     reading = Reading(file)
     data = encoding.utf8_content(reading)
     usual = "\t" if ".tsv" in file.name.lower() else ","
-    with delimited._long_fields():
+    with long_fields():
         delimiter = file.delimiter or delimited._delimiter(reading, data, usual, 0)
         rows = [
             *csv.reader(

@@ -12,6 +12,7 @@ import pyarrow.compute as pc
 from zkp_nb.circuits.naming import fence
 from zkp_nb.circuits.wording import count_of
 from zkp_nb.errors import TableError
+from zkp_nb.formats.cells.zones import zone_rules
 from zkp_nb.signing.comparison import spellings
 from zkp_nb.signing.comparison.codes import (
     Moments,
@@ -26,7 +27,6 @@ from zkp_nb.signing.comparison.matching import Codes, Pairs
 from zkp_nb.signing.comparison.own_file import OwnFile
 from zkp_nb.signing.values import NUMBER_KINDS, TIME_KINDS, Mask, ValueColumn
 from zkp_nb.table import DataFile
-from zkp_nb.table.zones import zone_rules
 
 _FAMILIES: Final = {
     **dict.fromkeys(NUMBER_KINDS, "numbers"),

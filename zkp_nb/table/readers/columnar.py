@@ -30,6 +30,7 @@ from zkp_nb.table.sources.stores import READ_THREADS, Store
 from zkp_nb.util.addresses import base_name
 from zkp_nb.util.reason_kinds import skipped_content
 
+_IPC_MAGIC: Final = b"ARROW1"
 _HIVE_NULL: Final = "__HIVE_DEFAULT_PARTITION__"
 
 
@@ -56,12 +57,33 @@ def ipc_rows(path: Path) -> pa.Table:
     """An Arrow file or stream as it is stored."""
     try:
         table = pf.read_table(path)
+    except TypeError:  # raised by the interval type of pandas, once that is registered
+        raise TableError(
+            f"Arrow cannot read the categories of intervals in {path.name!r}, such as those of pd.cut.",
+            todo='Write them as strings: df["band"].astype(str).',
+        ) from None
     except pa.ArrowInvalid:  # not the file format: the stream format
         with pa.OSFile(str(path), "rb") as file, pa.ipc.open_stream(file) as stream:
             table = stream.read_all()
     # Arrow trusts the offsets and dictionary indices in a file.
     table.validate(full=True)
     return table
+
+
+def ipc_schema(path: Path) -> pa.Schema:
+    """Returns the schema of an Arrow file or stream."""
+    with pa.OSFile(str(path), "rb") as file:
+        is_file_format = file.read(len(_IPC_MAGIC)) == _IPC_MAGIC
+        return pa.ipc.open_file(file).schema if is_file_format else ipc_rows(path).schema
+
+
+def ipc_row_count(path: Path) -> int | None:
+    """Returns the number of rows of an Arrow file without reading them; None for a stream, or if it cannot be read."""
+    import pyarrow.dataset
+
+    with suppress(pa.ArrowInvalid, TypeError):
+        return int(pyarrow.dataset.dataset(path, format="ipc").count_rows())
+    return None
 
 
 def read_listing(reading: Reading, listing: Listing) -> pa.Table:

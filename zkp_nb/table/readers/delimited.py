@@ -11,7 +11,7 @@ import io
 import re
 from collections import Counter
 from collections.abc import Iterator
-from contextlib import contextmanager, suppress
+from contextlib import suppress
 from dataclasses import dataclass
 from itertools import islice
 from typing import Final
@@ -33,6 +33,7 @@ from zkp_nb.table.readers.layout import (
 )
 from zkp_nb.table.readers.options import WORDS, Reading
 from zkp_nb.table.readers.positions import aligned_spans, format_spans
+from zkp_nb.util.csv_fields import long_fields
 
 _DELIMITERS: Final = (",", ";", "\t", "|")
 _LINE: Final = re.compile(rb"[^\r\n]*(?:\r\n|\r|\n|$)")
@@ -79,7 +80,7 @@ def read_delimited(reading: Reading, usual: str) -> pa.Table:
     announced = _SEP_LINE.match(data)
     skipped = max(file.skip_rows or 0, 1 if announced else 0)
     data = _after_lines(data, skipped)
-    with _long_fields():
+    with long_fields():
         given = file.delimiter or (announced[1].decode() if announced else None)
         dialect = _dialect(reading, data, given or _delimiter(reading, data, usual, skipped))
         head = list(islice(dialect.rows(data), HEAD_ROWS))
@@ -92,28 +93,18 @@ def read_delimited(reading: Reading, usual: str) -> pa.Table:
 
 def first_rows(reading: Reading, data: bytes, delimiter: str) -> list[tuple[int, Row]]:
     """The rows in which the header is looked for, each with the number of lines before it."""
-    with _long_fields():
+    with long_fields():
         return list(islice(_dialect(reading, data, delimiter).rows(data), HEAD_ROWS))
 
 
 def split_grid(reading: Reading, data: bytes, delimiter: str, skipped: int) -> Grid:
     """The fields of a text whose header follows the `skipped` lines. Raises `TableError` if it is malformed."""
     data = _after_lines(data, skipped)
-    with _long_fields():
+    with long_fields():
         dialect = _dialect(reading, data, delimiter)
         _check_quotes(reading, data, dialect, skipped)
         _, header = next(dialect.rows(data))
         return Grid(_split(reading, data, dialect, len(header), skipped), skipped, delimiter)
-
-
-@contextmanager
-def _long_fields() -> Iterator[None]:
-    """Lifts the `csv` module's limit of 128 KiB a field."""
-    before = csv.field_size_limit(2**31 - 1)
-    try:
-        yield
-    finally:
-        csv.field_size_limit(before)
 
 
 def _after_lines(data: bytes, count: int) -> bytes:

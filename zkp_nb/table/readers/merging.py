@@ -9,11 +9,11 @@ from typing import Any
 import pyarrow as pa
 
 from zkp_nb.errors import TableError
+from zkp_nb.formats.cells.zones import zone_rules
 from zkp_nb.table.arrow import is_binary, is_text, plain
 from zkp_nb.table.extensions import converted
 from zkp_nb.table.readers import numbers
 from zkp_nb.table.readers.options import DataFile
-from zkp_nb.table.zones import zone_rules
 
 
 def merged(file: DataFile, parts: Sequence[pa.Table], subject: str = "The files in the folder") -> pa.Table:

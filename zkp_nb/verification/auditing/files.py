@@ -20,7 +20,7 @@ from zkp_nb.util.files import is_apple_double
 from zkp_nb.util.reasons import as_reason
 from zkp_nb.verification.auditing.findings import Finding, Unconfirmed
 from zkp_nb.verification.auditing.versions import split_version
-from zkp_nb.verification.openings import READ_AS_BEFORE, Opening
+from zkp_nb.verification.openings import READ_AS_BEFORE, STRICT_VERSION, Opening
 from zkp_nb.verification.openings import SUFFIX as OPENING
 from zkp_nb.verification.provenance import Trace
 from zkp_nb.verification.reservations import UNCHECKED_FILES
@@ -40,9 +40,6 @@ _TABLE: Final = re.compile(
 _TYPED: Final = re.compile(r"\.(parquet|pq|arrows?|feather|ipc)$", re.IGNORECASE)
 _MAYBE_TABLE: Final = (".txt", ".json", ".dat")
 _OWN_SUFFIXES: Final = (SUFFIX, OPENING, ".method", ".toml")
-
-_STRICT_VERSION: Final = 6
-"""From this receipt format on, the file of an output must match as files are read today."""
 
 
 class FileCheck:
@@ -232,7 +229,7 @@ class FileCheck:
         # A source may have been committed from a file with a title. No program writes an output that way.
         if versions and (
             as_reason(note).code == "skipped-content"
-            or (note == READ_AS_BEFORE and max(versions) >= _STRICT_VERSION)
+            or (note == READ_AS_BEFORE and max(versions) >= STRICT_VERSION)
         ):
             return Finding("file", False, f"{file} holds more than {called}. {note}")
         if as_reason(note).code == "loads-otherwise":

@@ -97,6 +97,7 @@ def _with_comparison(
         trail.trace.records[dataset],
         trail.verification_key,
         sealed_by=(chain.last.author or "") if chain.is_under_signers_setup else None,
+        known_names={column.name for record in trail.trace.records.values() for column in record.columns},
         verifier=verifier,
     )
     if comparison.outcome == "unchecked":

@@ -2,16 +2,23 @@
 
 from __future__ import annotations
 
+from collections.abc import Collection
 from dataclasses import dataclass
 from pathlib import Path
-from typing import Literal
+from typing import Final, Literal
 
-from zkp_nb.errors import ProofRejected, ZkpError
+from zkp_nb.circuits.naming import fence
+from zkp_nb.errors import ProofRejected, TableError, ZkpError
 from zkp_nb.formats.records import DatasetRecord
+from zkp_nb.util.reason_kinds import join_sentences
 from zkp_nb.util.reasons import as_reason
+from zkp_nb.verification.loading.notes import FileMatch
 from zkp_nb.verification.openings import AnyOpening, Opening
-from zkp_nb.verification.table_files import check_file
+from zkp_nb.verification.table_files import match_file
 from zkp_nb.verification.verifiers import Verifier
+from zkp_nb.verification.wording import rounding_note
+
+_ASK_FOR_PARQUET: Final = "Ask for the frame as one Parquet file."
 
 
 @dataclass(frozen=True)
@@ -39,12 +46,14 @@ def compare_file(
     verification_key: bytes,
     *,
     sealed_by: str | None,
+    known_names: Collection[str] = (),
     verifier: Verifier = "auto",
 ) -> FileComparison:
     """Compares a file, or a folder of shards, with the frame of a record. Bad input is an outcome, not an error.
 
     Args:
         sealed_by: the key of the author who must have sealed the opening; None if no signer made the setup.
+        known_names: of the columns of all tables of the trail. The file must not give one to a hidden column.
     """
     try:
         parsed = Opening.read(opening).with_default_reading()
@@ -54,13 +63,34 @@ def compare_file(
             raise ProofRejected(
                 "The author has not signed the opening, so the maker of the setup could have forged it."
             )
-        note = check_file(file, record, parsed, verification_key, verifier)
-        if as_reason(note).code == "skipped-content":
-            raise ProofRejected(f"It holds more than that table. {note}")
+        found = match_file(file, record, parsed, verification_key, verifier)
     except ImportError:
         return FileComparison("unchecked", "Only small CSV files can be read here.")
+    except ProofRejected as error:
+        return FileComparison("differs", error.why or error.what)
+    except TableError as error:  # Its advice is on reading options, which the check of a trail does not take.
+        return FileComparison("differs", join_sentences([error.what, error.why, _ASK_FOR_PARQUET]))
     except ZkpError as error:
-        why = error.why if isinstance(error, ProofRejected) and error.why else str(error)
-        return FileComparison("differs", why)
-    has_row_numbers = as_reason(note).code == "row-numbers"
-    return FileComparison("matches", notes=(note,) if note else (), loads_in_order=not has_row_numbers)
+        return FileComparison("differs", str(error))
+    if cause := _refusal(found, known_names):
+        return FileComparison("differs", cause)
+    notes = [*found.notes, rounding_note(record).strip()]
+    is_in_order = not any(as_reason(note).code in ("row-numbers", "other-order") for note in found.notes)
+    return FileComparison("matches", notes=tuple(filter(None, notes)), loads_in_order=is_in_order)
+
+
+def _refusal(found: FileMatch, known_names: Collection[str]) -> str:
+    """Returns why a file whose values match is still not the frame, or ""."""
+    for note in map(as_reason, found.notes):
+        if note.code == "skipped-content":
+            return f"It holds more than that table. {note}"
+        if note.code == "loads-otherwise":
+            return f"{note} {_ASK_FOR_PARQUET}"
+    # DuckDB ignores case, and a person overlooks spaces.
+    taken = {name.strip().casefold() for name in known_names}
+    for name in found.own_names:
+        if name.strip().casefold() in taken:
+            return (
+                f"It calls a hidden column {fence(name)}, which is the name of another column in the trail."
+            )
+    return ""

@@ -21,6 +21,7 @@ from zkp_nb.table.readers.layout import HEAD_ROWS, Row, extent
 from zkp_nb.table.readers.merged_cells import load_sheet
 from zkp_nb.table.readers.options import WORDS, DataFile, Expected, Reading, name_list
 from zkp_nb.table.readers.sheet_xml import is_xlsx
+from zkp_nb.util.csv_fields import long_fields
 from zkp_nb.util.suggestions import did_you_mean
 
 UNCALCULATED: Final = "#a formula without a stored result"
@@ -54,7 +55,7 @@ def locate_in_text(path: Path, rules: HeadingRules) -> LocatedTable:
     ):
         data = utf8_content(reading)
     notes = tuple(reading.notes)
-    with delimited._long_fields():
+    with long_fields():
         heads = {
             separator: [*islice(delimited._Dialect(separator, '"', padded=True).rows(data), HEAD_ROWS)]
             for separator in delimited._DELIMITERS

@@ -1,0 +1,74 @@
+"""A CSV file that a library loads otherwise is refused, or the verdict says so."""
+
+import polars as pl
+import pytest
+
+from tests.loading.conftest import PATIENTS, ROWS, VISITS, columns_of, loaded_columns
+
+TEXT = PATIENTS.to_csv(index=False, lineterminator="\n")
+HEADER, *LINES = TEXT.splitlines()
+
+
+@pytest.fixture
+def path(tmp_path):
+    return tmp_path / "train.csv"
+
+
+@pytest.mark.parametrize(
+    "text",
+    [TEXT, TEXT.replace("\n", "\r\n"), f"\ufeff{TEXT}", pl.from_pandas(PATIENTS).write_csv()],
+    ids=["pandas", "Windows", "byte-order mark", "polars"],
+)
+def test_a_plain_file_needs_no_note(patients, path, text):
+    path.write_bytes(text.encode())
+    comparison = patients.compare(path)
+    assert (comparison.outcome, comparison.notes, comparison.loads_in_order) == ("matches", (), True)
+    assert list(loaded_columns(path).values()) == [columns_of(PATIENTS)] * 4
+
+
+@pytest.mark.parametrize(
+    ("text", "cause"),
+    [
+        ("\n".join([HEADER, *(f"{line}," for line in LINES)]), "another number of fields than its header"),
+        (TEXT + ",,,,,\n" * 50, "A library loads 74 rows from it, and not 24."),
+    ],
+    ids=["trailing commas", "empty rows"],
+)
+def test_a_file_that_silently_loads_otherwise_is_not_the_table(patients, path, text, cause):
+    path.write_bytes(text.encode())
+    assert cause in patients.compare(path).cause
+    detail = patients.verify(path).checks[-1].detail
+    assert cause in detail
+    assert "Your table is" not in detail
+
+
+@pytest.mark.parametrize(
+    ("data", "note", "is_in_order"),
+    [
+        (TEXT.replace(",", ";").encode(), "Its delimiter is the semicolon.", True),
+        (TEXT.encode("utf-16"), "not in UTF-8", True),
+        (TEXT.replace("\n", "\n\n", 3).encode(), "3 blank lines", False),
+        (PATIENTS.to_csv(index=False, na_rep="NA").encode(), "other types or values of `bmi`", True),
+        (PATIENTS.to_csv().encode(), "row numbers in its first column", True),
+        (PATIENTS.set_axis(ROWS[::-1]).to_csv().encode(), "row numbers in its first column", False),
+    ],
+    ids=["semicolons", "UTF-16", "blank lines", "NA", "positions", "row numbers"],
+)
+def test_a_difference_is_named(patients, path, data, note, is_in_order):
+    path.write_bytes(data)
+    comparison = patients.compare(path)
+    (sentence,) = comparison.notes
+    assert note in sentence
+    assert comparison.loads_in_order is is_in_order
+
+
+def test_the_columns_whose_types_a_library_guesses(visits, path):
+    VISITS.to_csv(path, index=False)
+    assert "values of `seen`, `born`, `share` and `code`." in visits.compare(path).notes[0]
+
+
+def test_no_reading_option_is_advised(patients, path):
+    path.write_bytes(f"{TEXT}Source: a hospital\n".encode())
+    cause = patients.compare(path).cause
+    assert "Parquet" in cause
+    assert "DataFile" not in cause
