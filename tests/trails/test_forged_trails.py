@@ -24,6 +24,7 @@ from zkp_nb.ledger.keys import required_signer
 from zkp_nb.ledger.remote import RemoteLedger
 from zkp_nb.notebook import session
 from zkp_nb.proving import LocalProver, ceremony
+from zkp_nb.proving.project.strategies import RecalculatedPlan
 from zkp_nb.proving.remote import RemoteProver
 from zkp_nb.server import create_app
 from zkp_nb.signing.messages import CONTRIBUTOR
@@ -167,7 +168,13 @@ def test_facts_about_a_table_outside_the_trail_are_shown_nowhere(signed):
         assert "77,777" not in shown
 
 
-def test_a_rounding_error_that_a_later_step_magnifies(signed):
+@pytest.fixture
+def no_recalculation(monkeypatch):
+    """The author's program proves each step from its parent, although that may have a rounding error."""
+    monkeypatch.setattr(RecalculatedPlan, "propose", lambda *_: "")
+
+
+def test_a_rounding_error_that_a_later_step_magnifies(signed, no_recalculation):
     root = "rooted = staff.assign(root=staff.age**0.5)"
     trails_of(root, "out = rooted.assign(pay=rooted.pay.where(rooted.root > 5.5))", names=["out"])
     audit = check("out.html", signed.editor)
@@ -175,7 +182,7 @@ def test_a_rounding_error_that_a_later_step_magnifies(signed):
     assert "let the author choose the values of `pay`." in first_line(audit)
 
 
-def test_rows_chosen_by_a_rounding_error(signed):
+def test_rows_chosen_by_a_rounding_error(signed, no_recalculation):
     cells = ["a = staff.assign(r=staff.age**0.5)", "b = a.assign(n=a.r * a.r - a.age)", "out = b[b.n >= 0]"]
     trails_of(*cells, "marked = out.assign(one=1)", names=["out", "marked"])
     for name in ("out.html", "marked.html"):

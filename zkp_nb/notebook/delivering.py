@@ -2,7 +2,7 @@
 
 from __future__ import annotations
 
-from collections.abc import Mapping
+from collections.abc import Iterable, Mapping
 from os import PathLike
 from pathlib import Path
 
@@ -14,6 +14,7 @@ from zkp_nb.formats.trails import DATA_SUFFIX, MAX_FILES, SETUP_FILE, TRAIL_FILE
 from zkp_nb.notebook import session
 from zkp_nb.notebook.trails import SavedTrail, collect_trail, record_of
 from zkp_nb.proving.project.signatures import signers_setups_folder
+from zkp_nb.proving.project.step import prove_row_order
 from zkp_nb.receipt import Dataset
 from zkp_nb.table.delivered import parquet_of
 from zkp_nb.util.git import keep_from_git
@@ -59,6 +60,7 @@ def deliver(
     replaced = _replaced_files(target)
     files = {name + DATA_SUFFIX: _parquet(name, frame) for name, frame in frames.items()}
     records = {name: record_of(frame, quiet=quiet) for name, frame in frames.items()}
+    _prove_row_orders(records.values(), quiet=quiet)
     trail = collect_trail(records)
     files |= _openings(records, quiet=quiet)
     files[TRAIL_FILE] = trail_report(trail)
@@ -131,6 +133,14 @@ def _parquet(name: str, frame: object) -> bytes:
         raise TableError(
             f"{fence(name)} cannot be delivered. {error.what}", why=error.why, todo=error.todo
         ) from None
+
+
+def _prove_row_orders(records: Iterable[DatasetRecord], *, quiet: bool) -> None:
+    """A reader pairs files by their row orders, and a colleague may split one."""
+    with session.watched(quiet) as progress:
+        workspace = session.project().workspace
+        for record in records:
+            prove_row_order(workspace, workspace.recorder.dataset(record), progress)
 
 
 def _openings(records: Mapping[str, DatasetRecord], *, quiet: bool) -> dict[str, bytes]:

@@ -66,16 +66,26 @@ def is_matrix(obj: Any) -> bool:
     return is_array and obj.ndim == 2
 
 
-def as_frame(obj: Any) -> Any:
-    """The frame of a Series or a matrix; anything else unchanged.
+def is_vector(obj: Any) -> bool:
+    """Whether it is an array of one dimension, such as the labels of a training set."""
+    return is_of(obj, "numpy", "ndarray") and obj.ndim == 1 and obj.dtype.names is None
 
-    An unnamed Series gives the column `0`, as in pandas. A matrix gives `x0`, `x1` and so on, as in scikit-learn.
+
+def as_frame(obj: Any) -> Any:
+    """The frame of a Series or an array; anything else unchanged.
+
+    A vector or an unnamed Series gives the column `0`, as in pandas.
+    A matrix gives `x0`, `x1` and so on, as in scikit-learn.
     """
     if is_matrix(obj):
         import pandas as pd
 
         cells = obj if is_of(obj, "numpy", "ndarray") else obj.toarray()
         return pd.DataFrame(cells).add_prefix("x").infer_objects()
+    if is_vector(obj):
+        import pandas as pd
+
+        return pd.DataFrame({"0": obj}).infer_objects()
     if not is_series(obj):
         return obj
     return obj.to_frame("0") if isinstance(obj.name, str) and not obj.name else obj.to_frame()

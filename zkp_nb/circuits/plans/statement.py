@@ -323,6 +323,10 @@ class PlanStatement(Lowered):
     def _shares(self) -> list[Share]:
         return [Share(*share) for share in self.shares]
 
+    def bound_formulas(self, records: Records) -> frozenset[tuple[int, str]]:
+        """The formula of each share after the row count of its table, for a prover that states the plan again."""
+        return frozenset((records[self.scanned_ids[table]].n_rows, formula) for table, formula in self.shares)
+
     def plan_without_counts(self, records: Records) -> Plan:
         """Its plan in a form that the same code gives for any number of rows; see `shares.without_counts`."""
         row_counts = [records[table].n_rows for table in self.scanned_ids]

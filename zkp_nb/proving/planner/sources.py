@@ -10,7 +10,7 @@ import numpy as np
 
 from zkp_nb.table import Table
 from zkp_nb.table.exports import is_of
-from zkp_nb.table.frames import is_matrix
+from zkp_nb.table.frames import is_matrix, is_vector
 from zkp_nb.table.hidden_names import is_hidden
 from zkp_nb.table.index import has_row_labels, name_text
 
@@ -43,8 +43,8 @@ class Layout:
             numbered = index.dtype.kind in "iu" and np.array_equal(index, np.arange(len(index)))
             keeps_labels = not numbered and has_row_labels(frame) and len(index) <= _MAX_LABELS
             return cls(frame.iloc[:0].copy(), numbered, index if keeps_labels else None)
-        if is_matrix(frame):
-            return cls(np.empty((0, frame.shape[1]), frame.dtype))
+        if is_matrix(frame) or is_vector(frame):
+            return cls(np.empty((0, *frame.shape[1:]), frame.dtype))
         if is_of(frame, "datasets", "Dataset"):
             return cls(type(frame)(frame.data.table.schema.empty_table()))
         return cls(frame.clear() if is_of(frame, "polars", "DataFrame", "Series") else None)

@@ -15,8 +15,8 @@ if TYPE_CHECKING:
 
 
 _AVOID_ROUNDED_VALUES: Final = (
-    "It tests or groups values that an earlier step may round. "
-    "Use the columns that those were calculated from."
+    "It tests, groups or scales values that an earlier step may round. "
+    "Round those where they are calculated, as with `.round(6)`."
 )
 
 

@@ -166,6 +166,7 @@ def restate(
     # Imported on first use: building the classes of plans takes time.
     from zkp_nb.circuits.models.objectives import Objective
     from zkp_nb.circuits.operations.operation import Operation
+    from zkp_nb.circuits.plans.statement import PlanStatement
     from zkp_nb.proving.statements.models.training import state_training
     from zkp_nb.proving.statements.operations import state_operation
     from zkp_nb.proving.statements.plans.statement import state_plan
@@ -176,5 +177,7 @@ def restate(
         return state_operation(statement.claimed, inputs, output)
     if isinstance(objective := statement.claimed, Objective):
         return state_training(objective, dict(zip(tables_of(objective.rows), inputs, strict=True)), output)
-    plan = dict(statement)["plan"]
-    return state_plan(plan, dict(zip(tables_of(plan), inputs, strict=True)), output)
+    assert isinstance(statement, PlanStatement)
+    tables = dict(zip(tables_of(statement.plan), inputs, strict=True))
+    records = {old_id: table.record for old_id, table in zip(statement.inputs, inputs, strict=True)}
+    return state_plan(statement.plan, tables, output, bound_formulas=statement.bound_formulas(records))

@@ -118,7 +118,7 @@ class Step:
         parts = [part for statement in statements for part in statement.parts]
         steps = [part for part in parts if any(map(self._is_intermediate, part.outputs))]
         for part in parts:
-            self._prove_deferred_row_orders(order_sensitive_inputs(part, self._workspace.records_of(part)))
+            self.prove_deferred_row_orders(order_sensitive_inputs(part, self._workspace.records_of(part)))
         receipt = self._recorder.prove_all(
             [*steps, conjunction([part for part in parts if part not in steps])], self._progress
         )
@@ -198,6 +198,7 @@ class Step:
             written=self._written,
             search=cache(partial(self._search_origin, subject, code, chosen, made_from=bool(origins))),
             state_fit=partial(self._proposal_from_fit, subject),
+            prove_as_plan=self._prove_deferred_plan,
         )
 
     def _prove_origin(self, evidence: Evidence) -> Receipt | Found:
@@ -215,7 +216,7 @@ class Step:
             return self._recorder.dataset(subject.record).receipt
         for earlier in proposal.earlier:
             self._recorder.prove(earlier, self._progress)
-        self._prove_deferred_row_orders(
+        self.prove_deferred_row_orders(
             order_sensitive_inputs(statement, self._workspace.records_of(statement))
         )
         receipt = self._recorder.prove(statement, self._progress)
@@ -223,7 +224,7 @@ class Step:
             self._defer_order_proof(proposal.order_plan, subject.dataset_id)
         return receipt
 
-    def _prove_deferred_row_orders(self, tables: Collection[str]) -> None:
+    def prove_deferred_row_orders(self, tables: Collection[str]) -> None:
         """Proves the plans of the earlier steps that left the row order of these tables open."""
         deferred = self._workspace.deferred
         while tables and deferred:
@@ -231,19 +232,22 @@ class Step:
             dataset_id = next((table for table in deferred if table in unordered), None)
             if dataset_id is None or unordered.isdisjoint(tables):
                 return
-            step = deferred.pop(dataset_id)
-            if all(table in self._tables for table in (dataset_id, *step.tables.values())):
-                subject = self._workspace.bind_with_parents(dataset_id, [*step.tables.values()], None)
-                planning = self._workspace.start_planning(step, subject, step.written)
-                # Without this proof the step that reads the order is still proven, though weak.
-                with suppress(EntryTooLarge, ReceiptError, OutOfMemory):
-                    names = self._workspace.committed_names(dataset_id, step.columns)
-                    fit = planning.fit(subject.table, subject.name, names)
-                    proposal = (
-                        fit and fit.planned.is_sorted and self._proposal_from_fit(subject, planning, fit)
-                    )
-                    if isinstance(proposal, Proposal):
-                        self._prove_proposal(proposal, subject)
+            self._prove_deferred_plan(dataset_id)
+
+    def _prove_deferred_plan(self, dataset_id: str) -> None:
+        """Proves the plan of an earlier step whose statement left the row order open, if that plan is still at hand."""
+        step = self._workspace.deferred.pop(dataset_id, None)
+        if step is None or not all(table in self._tables for table in (dataset_id, *step.tables.values())):
+            return
+        subject = self._workspace.bind_with_parents(dataset_id, [*step.tables.values()], None)
+        planning = self._workspace.start_planning(step, subject, step.written)
+        # Without this proof the step that reads the order is still proven, though weak.
+        with suppress(EntryTooLarge, ReceiptError, OutOfMemory):
+            names = self._workspace.committed_names(dataset_id, step.columns)
+            fit = planning.fit(subject.table, subject.name, names)
+            proposal = fit and fit.planned.is_sorted and self._proposal_from_fit(subject, planning, fit)
+            if isinstance(proposal, Proposal):
+                self._prove_proposal(proposal, subject)
 
     def _log_asserted(self, subject: BoundTable, origins: Sequence[str], code: str, search: Found) -> Receipt:
         entry = self._gate.asserted(subject, origins, code, search, self._written, self._hints)
@@ -261,7 +265,7 @@ class Step:
         if not fit:
             return (planning and planning.why) or "Its code could not be followed."
         read = {table for table in fit.planned.reads_order_of() if table in self._tables}
-        self._prove_deferred_row_orders(read)
+        self.prove_deferred_row_orders(read)
         depends = not read.isdisjoint(tables_with_unproven_order(self._workspace.ledger, read, {}))
         return "It depends on a row order that is not proven." if depends else ""
 
@@ -322,6 +326,9 @@ class Step:
         statement = planning.statement(fit, subject, commit) if fit else None
         if statement is None:
             return planning.why
+        # The step to the places of a chosen split is the weak one.
+        for numbering in planning.earlier if planning.weakness else ():
+            note_weakness(self._workspace, numbering.outputs[0], planning.weakness)
         for note in filter(None, notes):
             self._gate.explain(statement, note)
         return Proposal(statement, planning.earlier)
@@ -355,6 +362,19 @@ class Step:
 
     def _is_intermediate(self, dataset_id: str) -> bool:
         return self._tables[dataset_id].record.made_for_a_proof
+
+
+def prove_row_order(workspace: Workspace, dataset: Dataset, progress: Progress | None = None) -> None:
+    """Proves the row order of a table that leaves this session, where earlier steps have put that off.
+
+    Only this session has the tables that it came from. Without the proof, a later split of it would be weak.
+    """
+    if not workspace.deferred or dataset.id not in workspace.tables:
+        return
+    with workspace.tables.step_scope():
+        Step(workspace, dataset, None, (), (), (), Written(), progress).prove_deferred_row_orders(
+            [dataset.id]
+        )
 
 
 def _state_claim(claim: Claim, subject: BoundTable) -> list[Statement]:

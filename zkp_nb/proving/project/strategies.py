@@ -8,6 +8,7 @@ from typing import TYPE_CHECKING, Final, NamedTuple, Protocol
 
 from zkp_nb.circuits.exactness import Chain
 from zkp_nb.circuits.statement import Statement
+from zkp_nb.errors import StatementError
 from zkp_nb.proving.bound_table import BoundTable, uncommitted
 from zkp_nb.proving.claim import Claim
 from zkp_nb.proving.claims import cast, conforms
@@ -15,6 +16,7 @@ from zkp_nb.proving.claims.predicting import predictions
 from zkp_nb.proving.disclosure.search import Found
 from zkp_nb.proving.disclosure.written import Written
 from zkp_nb.proving.project.workspace import Workspace
+from zkp_nb.proving.setup_size import key_grids
 from zkp_nb.proving.statements.columns.flags import one_hot_claims
 from zkp_nb.table import Table
 from zkp_nb.util.interruption import interruptible
@@ -48,6 +50,7 @@ class Evidence:
         code: the plans of its code; None without code, or if the code changed nothing.
         search: looks for one operation in the data. It is slow, and cached.
         state_fit: states a plan that fits, and commits its models and constants; or says why it cannot.
+        prove_as_plan: logs the deferred plan of an earlier table, given its id.
     """
 
     workspace: Workspace
@@ -60,6 +63,7 @@ class Evidence:
     written: Written
     search: Callable[[], Found]
     state_fit: Callable[[Planning, Fit | None], Proposal | str]
+    prove_as_plan: Callable[[str], None]
 
     @property
     def names(self) -> dict[str, str]:
@@ -71,12 +75,43 @@ class Evidence:
         records = self.workspace.records_of(statement)
         return not any(Chain((), records, {}).freedoms(part) for part in statement.parts if part.outputs)
 
+    def fits_setup(self, statement: Statement) -> bool:
+        """Whether the setup has the lanes for its programs. Even on a small table, 16-bit limbs take 1,075."""
+        tables = self.workspace.tables
+        named = (*statement.inputs, *statement.outputs, *statement.witnesses)
+        programs = statement.programs({table: tables[table].record for table in named})
+        lanes, _ = key_grids(tables.setups.verification_key())
+        return all(column.extent.lanes <= lanes for program in programs for column in program.aux)
+
 
 class Strategy(Protocol):
     """One way to state where a table came from."""
 
     def propose(self, step: Evidence) -> Proposal | str:
         """A statement that holds, or else the reason why none does; "" if the strategy does not apply."""
+
+
+class RecalculatedPlan:
+    """The plan of the code with those of earlier steps, if their rounding would leave its rows or values open."""
+
+    def propose(self, step: Evidence) -> Proposal | str:
+        if not ((code := step.code) and code.readings):
+            return ""
+        # The planner is slow to import.
+        from zkp_nb.proving.project.recalculation import Recalculation, plan_that_floats_decide
+
+        if not (planned := plan_that_floats_decide(code.readings[0].result, code.inputs.tables)):
+            return ""
+        recalculation = Recalculation(step.workspace, planned.tables, step.prove_as_plan)
+        if not (recalculation.is_needed(planned) and (fit := code.fit(step.subject.table, names=step.names))):
+            return ""
+        try:
+            planned = recalculation.recalculate(fit.planned).fitted(step.subject.table)
+        except (StatementError, RecursionError):
+            return ""
+        proposal = step.state_fit(code, replace(fit, planned=planned))
+        is_exact = isinstance(proposal, Proposal) and proposal.statement and step.is_exact(proposal.statement)
+        return proposal if is_exact else ""
 
 
 class NamedOperator:
@@ -88,9 +123,11 @@ class NamedOperator:
             return ""
         statement = step.search().statement
         # A join that also drops columns is two operations, and their plan proves the row order too.
-        if statement and step.is_exact(statement) and not getattr(statement.claimed, "reduced", False):
-            return Proposal(statement, order_plan=step.code)
-        return "No single operation gives exactly this table."
+        if not statement or not step.is_exact(statement) or getattr(statement.claimed, "reduced", False):
+            return "No single operation gives exactly this table."
+        if step.code and not step.fits_setup(statement):
+            return ""  # A plan has larger proofs, which have room for narrower limbs.
+        return Proposal(statement, order_plan=step.code)
 
 
 class CodePlan:
@@ -99,7 +136,13 @@ class CodePlan:
     def propose(self, step: Evidence) -> Proposal | str:
         if not (code := step.code):
             return ""
-        return step.state_fit(code, code.fit(step.subject.table, names=step.names))
+        if fit := code.fit(step.subject.table, names=step.names):
+            from zkp_nb.proving.project.lost_orders import (
+                without_lost_orders,  # The planner is slow to import.
+            )
+
+            fit = replace(fit, planned=without_lost_orders(step.workspace, fit.planned, step.subject))
+        return step.state_fit(code, fit)
 
 
 class SourceSchema:
@@ -180,6 +223,7 @@ class CopiedColumnsPlan:
 
 
 STRATEGIES: Final[Sequence[Strategy]] = (
+    RecalculatedPlan(),
     NamedOperator(),
     CodePlan(),
     SourceSchema(),

@@ -3,6 +3,7 @@
 from __future__ import annotations
 
 from collections.abc import Iterable, Mapping, Sequence
+from typing import TYPE_CHECKING
 
 from zkp_nb.circuits.bound_arithmetic import EXACT, compose, hull
 from zkp_nb.circuits.freedom import UNLIMITED, Bound, Cause
@@ -11,6 +12,9 @@ from zkp_nb.circuits.statement import Records, Statement
 from zkp_nb.circuits.traits import Copying
 from zkp_nb.verification.edges import ProvenanceEdge
 from zkp_nb.verification.provenance.copies import flow_of
+
+if TYPE_CHECKING:
+    from zkp_nb.circuits.plans.sensitivity import Deviation
 
 
 class Accumulation:
@@ -44,6 +48,13 @@ class Accumulation:
         """The bounds of the columns that are not exact."""
         return self._bounds.get(table, {})
 
+    def deviation_of(self, table: str) -> Deviation:
+        """How a table can differ from the exact result of its steps."""
+        from zkp_nb.circuits.plans.sensitivity import Deviation  # On first use, as in `_propagate_plan`.
+
+        bounds = {name: self._bound((table, name)) for name in self._columns(table)}
+        return Deviation(bounds, self._records[table].n_rows, same_order=table not in self._reordered)
+
     def _add_step(self, step: ProvenanceEdge) -> None:
         statement = step.statement
         is_free = any(freedom.cause not in (Cause.TOLERANCE, Cause.ASSERTED) for freedom in step.freedoms)
@@ -72,18 +83,14 @@ class Accumulation:
     def _propagate_plan(self, step: Statement) -> tuple[Mapping[Cell, Bound], bool]:
         """The bounds that the output inherits, and whether its order is that of the exact result."""
         # Imported here: building the classes of plans takes time, and most receipts have none.
-        from zkp_nb.circuits.plans.sensitivity import Deviation, deviation_of
+        from zkp_nb.circuits.plans.sensitivity import deviation_of
         from zkp_nb.circuits.plans.statement import PlanStatement
         from zkp_nb.formats.plan.operators import tables_of
 
         assert isinstance(step, PlanStatement)
         plan, output = step.traced_plan, step.outputs[0]
         tables = {
-            scanned: Deviation(
-                {name: self._bound((table, name)) for name in self._columns(table)},
-                self._records[table].n_rows,
-                same_order=table not in self._reordered,
-            )
+            scanned: self.deviation_of(table)
             for scanned, table in zip(tables_of(plan), step.inputs, strict=True)
         }
         result = deviation_of(plan, tables)

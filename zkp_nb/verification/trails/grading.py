@@ -69,7 +69,7 @@ class TrailGrade:
     @property
     def steps(self) -> list[ProvenanceEdge]:
         """All steps, parents first."""
-        return _steps_of(self.tables)
+        return steps_of(self.tables)
 
     @property
     def counts(self) -> Counter[str]:
@@ -118,7 +118,7 @@ def sources_of(trace: Trace, frames: Iterable[str], signed: Collection[str]) -> 
 def table_flaws(trace: Trace, tables: Sequence[Table]) -> dict[str, Flaw]:
     """Returns the flaw of the step to each table that has one, by id. The tables must be given parents first."""
     facts = [fact for table in tables for fact in table.facts]
-    by_result = step_flaws(_steps_of(tables), facts, trace.records, trace.names)
+    by_result = step_flaws(steps_of(tables), facts, trace.records, trace.names)
     flaws = {}
     for table in tables:
         # The steps before a table's last one make tables that only a proof needs.
@@ -195,7 +195,7 @@ def _gap(answer: Answer, flaws: Mapping[str, Flaw], records: Records) -> str:
 def _rounding_gap(answer: Answer, records: Records) -> str:
     """Open rows are looked for in every table, since a later step could hide them by counting them."""
     facts = [fact for table in answer.tables for fact in table.facts]
-    accumulation = Accumulation(_steps_of(answer.tables), facts, records)
+    accumulation = Accumulation(steps_of(answer.tables), facts, records)
     for table in answer.tables:
         if _has_open_rows(accumulation, records, table.id):
             return _chosen_rows(table.name)
@@ -223,5 +223,6 @@ def _chosen_values(columns: Iterable[str]) -> str:
     return f"Rounding errors may let the author choose the values of {listed(map(fence, columns))}."
 
 
-def _steps_of(tables: Iterable[Table]) -> list[ProvenanceEdge]:
+def steps_of(tables: Iterable[Table]) -> list[ProvenanceEdge]:
+    """Returns the steps to some tables, in their order and each once."""
     return [*{id(step): step for table in tables for step in table.steps}.values()]
