@@ -163,7 +163,8 @@ def test_an_asserted_receipt_is_no_proof(here: Path, capsys: pytest.CaptureFixtu
     assert run(["verify", "other.zkp"]) == 1
     said = capsys.readouterr()
     assert said.out.startswith("~ other.zkp: ")
-    assert said.err == "Error: other.zkp is not accepted. It holds no proof; --allow-asserted accepts it.\n"
+    assert said.err.startswith("Not confirmed.")
+    assert "--allow asserted" in said.err
     assert run(["verify", "other.zkp", "--allow-asserted"]) == 0
     assert not capsys.readouterr().err
 
@@ -330,7 +331,7 @@ def test_receipts_need_no_compiled_module_and_no_frames_libraries(here: Path, co
     assert run(["prove", "loans.csv", "--claim", 'sum("income")']) == 0
     missing = ["pandas", "polars", "IPython", "zkp_nb._core"]
     modules = f"sys.modules.update(dict.fromkeys({missing!r}))"
-    code = f"import sys; {modules}; from zkp_nb.cli import main; main([{command!r}, 'loans.zkp'])"
+    code = f"import sys; {modules}; from zkp_nb.cli import main; main([{command!r}, 'loans.zkp', '--allow', 'draft'])"
     environment = {name: value for name, value in os.environ.items() if not name.startswith("ZKP_")}
     done = subprocess.run(
         [sys.executable, "-c", code], cwd=here, env=environment, capture_output=True, text=True, check=False

@@ -94,7 +94,7 @@ def test_each_table_with_where_it_came_from(said: Said, receipts: Path) -> None:
 
 def test_an_asserted_step_is_no_proof(said: Said) -> None:
     code, out, err = said()
-    assert (code, err) == (1, "Error: Not all of this is proven: 1 statement is only asserted.\n")
+    assert (code, "--allow asserted" in err) == (1, True)
     assert "~ `scored`, 10 rows" in out
     assert (
         "`scored` is said to have come from `loans` and `grades` by 4 steps, of which one is only asserted: "
@@ -219,7 +219,7 @@ def test_json_says_the_same(said: Said) -> None:
     assert tables["adults"]["parents"] == [tables["loans"]["id"]]
     assert tables["adults"]["steps"][0]["receipts"] == [str(Path("receipts/adults.zkp"))]
     assert tables["scored"]["steps"][0]["status"] == "asserted"
-    assert {receipt["ok"] for receipt in document["receipts"]} == {True}
+    assert {receipt["valid"] for receipt in document["receipts"]} == {True}
 
 
 def test_a_log_that_the_reader_does_not_know(

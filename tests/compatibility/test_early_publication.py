@@ -18,12 +18,12 @@ EXPECTED = json.loads(FILES["expected.json"])
 
 
 def test_its_link_is_confirmed_until_it_is_withdrawn(linked_server, capsys):
-    assert run(["check", EXPECTED["link"]]) == 0
+    assert run(["check", "--allow", "draft", EXPECTED["link"]]) == 0
     assert str(pd.read_csv("staff.csv").pay.sum()) in capsys.readouterr().out
     with member_of(linked_server, "author"):
         assert run(["publish", "pay.ipynb", "--withdraw", "Bonuses were missing", "--yes"]) == 0
     capsys.readouterr()
-    assert run(["check", EXPECTED["link"]]) == 1
+    assert run(["check", "--allow", "draft", EXPECTED["link"]]) == 1
     assert "Bonuses were missing" in "".join(capsys.readouterr())
 
 
@@ -31,6 +31,6 @@ def test_its_link_leads_to_an_edition_on_the_dataset_of_its_project(linked_serve
     with member_of(linked_server, "author"):
         assert run(["publish", "pay.ipynb", "--setup", "draft", "--yes", "--edition", "Adds row counts"]) == 0
     capsys.readouterr()
-    assert run(["check", EXPECTED["link"], "--json"]) == 0
+    assert run(["check", "--allow", "draft", EXPECTED["link"], "--json"]) == 0
     assert json.loads(capsys.readouterr().out)["edition"]["number"] == 2
     assert zkp.check_result("pay.result").method.sources["staff"].dataset == EXPECTED["dataset"]

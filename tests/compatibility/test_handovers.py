@@ -16,7 +16,7 @@ POLICY = {"allow": {"untrusted_setup": True}}
 
 
 @pytest.mark.parametrize("job", OPTIONS)
-def test_a_released_method_runs_on_a_released_handover(job, released_setup, tmp_path, monkeypatch):
+def test_a_released_handover_is_adopted_and_proven_on(job, released_setup, tmp_path, monkeypatch):
     folder = fixtures.unpack(FILES, tmp_path) / job
     monkeypatch.chdir(folder)
     monkeypatch.setenv("ZKP_NB_CACHE", str(released_setup))
@@ -29,7 +29,7 @@ def test_a_released_method_runs_on_a_released_handover(job, released_setup, tmp_
     output.unlink()
 
     zkp_in(folder, "adopt", "staff.csv", "--custodian", custodian)
-    zkp_in(folder, "run", *OPTIONS[job], "--method", "job.method", "job.py")
+    zkp_in(folder, "run", *OPTIONS[job], "--publish", f"sent/{output.name}", "job.py")
 
     pd.testing.assert_frame_equal(pd.read_csv(output), expected, check_dtype=False)
     assert not zkp.audit(sent, POLICY, method="job.method").failures

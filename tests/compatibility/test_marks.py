@@ -12,12 +12,13 @@ from zkp_nb.cli import run
 
 FILES = fixtures.archived(Path(__file__).with_name("publications") / "0.4.0" / "marks.tar.xz")
 EXPECTED = json.loads(FILES["expected.json"])
+ALLOWED = ["--allow", "draft", "--allow", "authors-numbers"]
 SIGNED = {"mixed": ["cell_2"], "typed": []}
 
 
 @pytest.mark.parametrize("released", EXPECTED, ids=lambda check: f"{check['words'][0]}-{len(check['words'])}")
 def test_a_check_ends_as_it_did_and_corrects_the_count(files, capsys, released):
-    assert run(["check", *released["words"], "--json"]) == released["code"]
+    assert run(["check", *released["words"], "--json", *ALLOWED]) == released["code"]
     fields = json.loads(capsys.readouterr().out)
     assert fields["verdict"] == released["verdict"]
     story = released["words"][0].partition(".")[0]

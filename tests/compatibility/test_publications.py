@@ -53,12 +53,12 @@ def test_each_publication_keeps_its_figures_and_its_standing(linked_server):
         reading = reading_of(zkp.check_result(f"{name}.result", EXPECTED[name]["id"], online=False))
         assert reading == EXPECTED[name]["reading"]
         assert reading["figures"] == list(map(str, figures))
-        audit = zkp.check_result(f"{name}.result", EXPECTED[name]["id"], online=True)
+        audit = zkp.check_result(f"{name}.result", EXPECTED[name]["id"], online=True, allow="draft")
         assert (audit.standing.state, audit.ok) == (state, state == "current")
 
 
 def test_the_first_link_leads_to_the_second_edition(linked_server, capsys):
-    assert run(["check", EXPECTED["first"]["link"], "--json"]) == 0
+    assert run(["check", "--allow", "draft", EXPECTED["first"]["link"], "--json"]) == 0
     edition = json.loads(capsys.readouterr().out)["edition"]
     assert (edition["number"], edition["changes"]["same_steps"]) == (2, False)
 
@@ -86,7 +86,9 @@ def test_a_kept_opening_checks_the_data_file(files):
 def test_an_open_question_is_answered_from_the_kept_rows(linked_server):
     with member_of(linked_server, "author"):
         answer = publish_answer(reviewed("scores.question"))
-    audit = zkp.check_result(answer.result, EXPECTED["second"]["id"], question="scores.question", online=True)
+    audit = zkp.check_result(
+        answer.result, EXPECTED["second"]["id"], question="scores.question", online=True, allow="draft"
+    )
     assert audit.verdict == "draft"
     assert str(SCORES[SCORES >= 50].sum()) in reading_of(audit)["figures"]
 
@@ -112,9 +114,9 @@ def test_its_data_are_signed_for_a_new_edition_whose_answers_are_signed_too(link
         )
         answer = publish_answer(reviewed(question.path))
     assert edition.link == EXPECTED["first"]["link"]
-    audit = check(edition, editor, online=True)
+    audit = check(edition, editor, online=True, allow="draft")
     assert audit.verdict == "confirmed"
     assert audit.to_json()["edition"]["number"] == 3
     assert "`editor@example.org`" in " ".join(audit.changes.sentences())
-    assert check(answer, editor, online=True).verdict == "confirmed"
-    assert check(answer, online=True).verdict == "draft"
+    assert check(answer, editor, online=True, allow="draft").verdict == "confirmed"
+    assert check(answer, online=True, allow="draft").verdict == "draft"

@@ -21,7 +21,7 @@ def test_a_source_that_needs_reading_options_does_not_fail_an_audit(tmp_path, mo
     assert run(["prove", *file, "--claim", 'sum("a")', "--out", "sent/t.zkp"]) == 0
     assert run(["open", *file, "--out", "sent/t.opening"]) == 0
     audit = zkp.audit("sent", {"allow": {"untrusted_setup": True}})
-    assert audit.ok
+    assert (audit.status, audit.failures) == ("unconfirmed", ())
     assert "DIFFERS from the source" in str(audit)
 
 

@@ -18,7 +18,7 @@ POLICY = {"allow": {"untrusted_setup": True}, "output_rule": "threshold=9"}
 @pytest.mark.parametrize("name", ["t.csv", "t.parquet"])
 def test_a_released_file_passes_with_an_open_risk(tmp_path, name):
     folder = fixtures.unpack({path: data for path, data in FILES.items() if name in path}, tmp_path)
-    audit = zkp.audit(folder / "out", POLICY)
+    audit = zkp.audit(folder / "out", POLICY, allow="unchecked-files")
     assert audit.ok, audit
     assert f"{name}. It could hold or display more" in str(audit)
     assert "Files" in {risk.topic for risk in risks(audit) if risk.is_open}

@@ -67,7 +67,7 @@ def test_a_project_opens_whole(old_project: Project) -> None:
     assert [(each.failure, each.status) for each in verdicts] == [("", each) for each in expected["statuses"]]
     assert len(receipts[expected["steps"]].file.steps) == 1
     assert receipts[expected["asserted"]].file.entry.code == "loans.ratio ** 0.3"
-    traced = trace(receipts)
+    traced = trace(receipts, allow=["draft", "assumed-types"])
     assert traced.came_from("adults", "loans")
     assert not traced.came_from("damped", "loans")
 

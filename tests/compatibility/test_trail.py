@@ -39,7 +39,7 @@ def test_a_step_with_a_shortcut_stays_exact(name):
 
 @pytest.mark.parametrize(("name", "typed"), [("older", []), ("raised", ["pay"])])
 def test_a_trail_keeps_its_verdict(files, name, typed):
-    audit = check(f"{name}.html", EDITOR)
+    audit = check(f"{name}.html", EDITOR, allow="authors-numbers")
     trail = audit.to_json()["trail"]
     assert (audit.verdict, trail["typed_columns"]) == ("confirmed", typed)
     assert fixtures.holds(trail, EXPECTED["trails"][name])

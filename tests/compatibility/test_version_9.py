@@ -56,7 +56,7 @@ def test_the_receipts_have_all_that_the_version_adds():
 def test_an_agreement_id_confirms_the_figures_of_the_data_and_no_others(files, job):
     result = f"{job}.result"
     member, figures = FIGURES[job]
-    audit = zkp.check_result(result, EXPECTED[job], online=False)
+    audit = zkp.check_result(result, EXPECTED[job], online=False, allow=["draft"] if job == "own" else [])
     assert audit.status == "confirmed"
     assert audit.method.author_vouches == audit.summary.startswith("Draft") == (job == "own")
     assert last_column(result, member) == pytest.approx([*figures], abs=0, nan_ok=True)

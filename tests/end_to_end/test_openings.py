@@ -166,7 +166,7 @@ def test_another_set_up_is_not_crossed(given: Any, tmp_path: Path, monkeypatch: 
     receipt, opening = given
     monkeypatch.setenv("ZKP_NB_CACHE", str(tmp_path / "cache"))
     project = Project(tmp_path / "project")
-    assert verify(receipt, table=LOANS, opening=opening).ok, "whoever has no bases can check"
+    assert verify(receipt, table=LOANS, opening=opening).valid, "whoever has no bases can check"
     with pytest.raises(SetupError, match="under another setup"):
         project.adopt(LOANS, receipt, opening)
     project.close()

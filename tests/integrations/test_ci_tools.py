@@ -14,6 +14,7 @@ from click.testing import CliRunner
 from markdown_it import MarkdownIt
 
 import zkp_nb as zkp
+from tests.strangers import stranger
 from zkp_nb.cli.audit import audit
 from zkp_nb.integrations.cards import escaped
 from zkp_nb.integrations.ci import junit_xml, markdown
@@ -37,7 +38,8 @@ def receipts(pipeline, here):
 )
 def test_junit_and_markdown_give_the_verdict(policy, code, outcome, title):
     arguments = ["receipts", *policy, "--junit", "audit.xml", "--markdown", "audit.md"]
-    assert CliRunner().invoke(audit, arguments, standalone_mode=False).return_value == code
+    with stranger():
+        assert CliRunner().invoke(audit, arguments, standalone_mode=False).return_value == code
     (suite,) = ElementTree.parse("audit.xml").getroot()
     assert (suite.get("tests"), suite.get("failures")) == (str(len(suite)), str(code))
     assert [case.get("name") for case in suite if case.find(outcome) is not None] == ["setup 1"]

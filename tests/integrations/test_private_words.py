@@ -80,10 +80,10 @@ def test_exports_have_only_what_the_user_chose(
 
     # Python exports a frame, with its vault at hand.
     integrations.save_receipts(mixed, folder="receipts")
-    integrations.log_mlflow(mixed)
-    integrations.write_croissant(mixed, path="croissant/croissant.json")
-    integrations.write_dataset_card(mixed, path="card/README.md")
-    integrations.write_attestation(mixed, path="signed.jsonl")
+    integrations.log_mlflow(mixed, allow="asserted")
+    integrations.write_croissant(mixed, path="croissant/croissant.json", allow="asserted")
+    integrations.write_dataset_card(mixed, path="card/README.md", allow="asserted")
+    integrations.write_attestation(mixed, path="signed.jsonl", allow="asserted")
     notebook.run("%zkp_report mixed --out report.html")
     notebook.run("mixed.zkp.save_trail('trail.html')")
     with answering(cosign) as witness:

@@ -210,5 +210,5 @@ class TestOutputsOfOneCircuit:
         ]
         for change in changes:
             forged = file.with_output_values([total, upper.model_copy(update=change)])
-            assert not zkp.verify(forged.to_bytes()).ok, change
+            assert not zkp.verify(forged.to_bytes()).valid, change
             assert not is_accepted(with_member(RECEIPT, forged.to_bytes()), honest, change)

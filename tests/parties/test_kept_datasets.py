@@ -15,6 +15,7 @@ from tests.methods.marks.authoring import READ, edit_cells, run_notebook, staff_
 from tests.parties.conftest import party
 from tests.parties.powers_of_two import write_ptau
 from tests.register.conftest import TOKEN, running_node
+from tests.strangers import stranger
 from zkp_nb import cli, srs
 from zkp_nb.errors import MethodError
 from zkp_nb.formats.methods.document import Method
@@ -69,7 +70,7 @@ def commit(frame, name, **options):
 
 def check(published):
     with party("reader"):
-        checked = zkp.check_result(published.result, published.method.agreement_id)
+        checked = zkp.check_result(published.result, published.method.agreement_id, allow="draft")
     assert checked.status == "confirmed"
     return checked
 
@@ -119,8 +120,9 @@ def test_a_development_setup_gives_a_draft_and_no_more(committed, capsys):
     checked = check(published)
     assert checked.to_json()["draft"]
     assert checked.summary.startswith("Draft.")
-    for given in (None, published.method.id, published.method):
-        assert zkp.check_result(published.result, given).status == "unconfirmed"
+    for given in (None, published.method.id, published.method, published.method.agreement_id):
+        with stranger():
+            assert zkp.check_result(published.result, given).status == "unconfirmed"
     strict = {"trust": {"setups": ["public"]}}
     assert zkp.check_result(published.result, published.method.agreement_id, strict).status == "failed"
 

@@ -19,6 +19,7 @@ from zkp_nb.verification.auditing.conclusions import trace_as_trusted
 from zkp_nb.views.markup import to_html
 from zkp_nb.views.shown_notebook import NotebookView
 
+ALLOWED = ["draft", "authors-numbers", "prepared-data"]
 CELLS = [
     READ,
     "import zlib\nstaff['arm'] = staff.pay.map(lambda pay: zlib.adler32(b'secret salt %d' % pay) % 2)",
@@ -43,7 +44,7 @@ def published(publication, tmp_path_factory):
 
 @pytest.fixture(scope="module")
 def checked(published):
-    return zkp.check_result(published.result, published.method.agreement_id)
+    return zkp.check_result(published.result, published.method.agreement_id, allow=ALLOWED)
 
 
 def test_the_author_is_told_of_the_step(publication):
@@ -139,6 +140,7 @@ def test_a_proposal_has_no_prepared_data(publication, tmp_path):
 )
 def test_a_reader_can_require_more_than_a_draft_has(published, capsys, requirement, cause):
     check = ["check", str(published.result), "--method", published.method.agreement_id]
+    check += [f"--allow={name}" for name in ALLOWED]
     assert cli.run([*check, "--json", "--require", requirement]) == (1 if cause else 0)
     fields = json.loads(capsys.readouterr().out)
     assert fields["verdict"] == ("failed" if cause else "draft")

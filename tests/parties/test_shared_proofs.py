@@ -101,7 +101,7 @@ def test_the_values_must_be_exactly_those_of_the_outputs(result):
         (single.with_values(None).with_output_values([single.published]), "exactly the tables"),
     ]:
         verdict = zkp.verify(forged.to_bytes())
-        assert not verdict.ok
+        assert not verdict.valid
         assert reason in str(verdict)
     with pytest.raises(ProofRejected, match="a server does not receive"):
         verify_with_catalogue(file.entry, file.records(), b"", file.ledger_id)

@@ -378,7 +378,9 @@ def test_questions_in_each_language_are_answered(story, name, code, capsys, monk
     assert prompts == ["Publish the answer?" if is_covered else "Publish the answer, despite the warnings?"]
     with party("critic"):
         answer = question.with_suffix(".answer.result")
-        code, shown = run(capsys, "check", answer, "--method", story.id, "--question", question)
+        code, shown = run(
+            capsys, "check", "--allow", "draft", answer, "--method", story.id, "--question", question
+        )
     assert (code, "It answers your question" in shown) == (0, True)
 
 
@@ -498,7 +500,9 @@ def test_a_filed_answer_is_current_only_while_its_article_is(tmp_path, monkeypat
         question = asked(Article.read(first.link), "again.py", DAYS)
         later = publish_answer(reviewed(question.path))
         assert "answer's link" in failures(check(later.result, first.method.agreement_id))[0]
-        code, shown = run(capsys, "check", later.link, "--method", first.method.agreement_id)
+        code, shown = run(
+            capsys, "check", "--allow", "draft", later.link, "--method", first.method.agreement_id
+        )
         assert (code, "same dataset as edition 2 of the article" in shown) == (0, True)
 
         def file_after_a_withdrawal(path, file_result=destinations.file_result):

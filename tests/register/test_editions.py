@@ -82,7 +82,7 @@ def test_a_story_without_its_page_still_gets_its_link(story):
 
 def test_the_first_link_leads_to_the_newest_edition(story, server, capsys):
     assert story.second.link == story.first.link
-    assert cli.run(["check", story.first.link, "--json"]) == 0
+    assert cli.run(["check", "--allow", "draft", story.first.link, "--json"]) == 0
     checked = json.loads(capsys.readouterr().out)
     assert checked["verdict"] == "draft"
     assert checked["edition"]["number"] == 3
@@ -94,7 +94,7 @@ def test_the_first_link_leads_to_the_newest_edition(story, server, capsys):
 
     latest = server.anyone.get(f"{story.first.method.page}/latest.result").content
     assert "later edition" in zkp.check_result(latest, story.first.method.agreement_id).failures[0].detail
-    assert cli.run(["check", story.first.link]) == 0
+    assert cli.run(["check", "--allow", "draft", story.first.link]) == 0
     said = capsys.readouterr().out
     assert "edition 3: same steps, new data (since edition 1: changed steps, new data)" in said
     assert "80 rows in place of 60" in said
@@ -110,7 +110,9 @@ def test_an_old_file_is_superseded_and_says_what_it_changed(story):
     assert corrected.number == 3
     ages = STAFF.age.head(60)
     assert corrected.moves == (Move("Older", str(sum(ages > 40)), str(sum(ages >= 50))),)
-    assert not zkp.check_result("second.result", story.second.method.agreement_id, online=False).ok
+    assert not zkp.check_result(
+        "second.result", story.second.method.agreement_id, online=False, allow="draft"
+    ).ok
 
 
 @pytest.mark.slow("page")
@@ -159,7 +161,7 @@ def test_a_register_cannot_falsify_what_changed(story, server):
 
 def test_a_reader_of_the_link_cannot_be_led_back_to_an_earlier_edition(story):
     with party("reader of the link"):
-        assert cli.run(["check", story.first.link]) == 0
+        assert cli.run(["check", "--allow", "draft", story.first.link]) == 0
         for earlier in story.first, story.second:
             checked = zkp.check_result(earlier.result, earlier.method.agreement_id, online=False)
             assert checked.standing.state == "superseded"
@@ -211,7 +213,7 @@ def test_withdrawing_is_one_action_and_the_link_says_when_and_why(story, server,
     assert answer.text.endswith("with the reason “The <b>source</b> was wrong”.")
     assert answer.headers["Content-Type"].startswith("text/plain")
     assert server.anyone.get(f"{story.first.method.page}/2.result").status_code == 401
-    assert cli.run(["check", story.first.link]) == 1
+    assert cli.run(["check", "--allow", "draft", story.first.link]) == 1
     assert f"withdrew this publication on {today}" in capsys.readouterr().err
     assert zkp.check_result("first.result", story.first.method.agreement_id).standing.state == "withdrawn"
     third = server.register.method(server.register.newest_edition(story.first.method.reference))
@@ -221,7 +223,7 @@ def test_withdrawing_is_one_action_and_the_link_says_when_and_why(story, server,
         assert (
             cli.run(["publish", "pay.ipynb", "--setup", "draft", "--yes", "--edition", "Checked again"]) == 0
         )
-    assert cli.run(["check", story.first.link]) == 0
+    assert cli.run(["check", "--allow", "draft", story.first.link]) == 0
     said = capsys.readouterr().out
     assert "edition 4: same steps, same data" in said
     assert "The figures were not compared" in said
@@ -246,7 +248,7 @@ def test_a_late_handover_does_not_make_new_data_the_same(story, server, monkeypa
     monkeypatch.setattr(destinations, "file_result", file_after_a_handover)
     with member_of(server, "author"):
         publish(prepare(written(CORRECTED, rows=40)), edition=EditionRequest("A typo"))
-    assert cli.run(["check", story.first.link, "--json"]) == 0
+    assert cli.run(["check", "--allow", "draft", story.first.link, "--json"]) == 0
     changes = json.loads(capsys.readouterr().out)["edition"]["changes"]
     assert "off the register's public pages" in changes["gap"]
     assert not changes["same_data"]

@@ -65,7 +65,7 @@ def test_a_reader_remembers_a_correction(job, server, monkeypatch, seen, online)
     monkeypatch.setattr(fetching, "fetch_history", lambda *_: (503, b""))
     assert zkp.check_result("first.result", job.id).standing.state == "corrected"
     assert run(["check", "first.result", "--method", job.id, "--offline"]) == 1
-    assert zkp.check_result("second.result", job.id).summary.startswith("Confirmed as of")
+    assert zkp.check_result("second.result", job.id, online=False).summary.startswith("Confirmed as of")
 
 
 def test_an_unusable_store_of_histories_is_ignored(job):
@@ -111,10 +111,11 @@ def test_a_private_ledger_gets_the_token_only_if_it_is_the_readers_server(job, s
     assert run(["check", "second.result", "--method", job.id, "--online"]) == 0
 
 
-def test_during_an_outage_the_verdict_is_dated(job, monkeypatch):
+def test_during_an_outage_only_an_offline_check_confirms(job, monkeypatch):
     monkeypatch.setattr(fetching, "fetch_history", lambda *_: (503, b""))
-    assert zkp.check_result("second.result", job.id).summary.startswith("Confirmed as of")
-    assert not zkp.check_result("second.result", job.id, online=True)
+    assert zkp.check_result("second.result", job.id, online=False).summary.startswith("Confirmed as of")
+    unanswered = zkp.check_result("second.result", job.id)
+    assert (unanswered.ok, unanswered.status, "--offline" in str(unanswered)) == (False, "unconfirmed", True)
     assert zkp.check_result("second.result").standing.state == "unknown"
 
 

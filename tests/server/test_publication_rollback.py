@@ -161,10 +161,10 @@ def test_an_earlier_publication_keeps_its_link_and_its_edition_stops_a_rollback(
 
     with deployment.served_by(sys.executable):
         assert deployment.get(f"/register/{result}").status_code == 200
-        assert_says(capsys, ["check", link], 0, "Draft")
+        assert_says(capsys, ["check", "--allow", "draft", link], 0, "Draft")
         assert_says(capsys, ["agree", "--about", "pay.result"], 1, "An earlier release published it")
         assert_says(capsys, ["publish", link, "--withdraw", "Wrong year"], 0, "is withdrawn")
-        assert_says(capsys, ["check", link], 1, "Wrong year")
+        assert_says(capsys, ["check", "--allow", "draft", link], 1, "Wrong year")
 
     # A withdrawal has no new format, so this rollback works.
     if deployment.conninfo:
@@ -180,7 +180,7 @@ def test_an_earlier_publication_keeps_its_link_and_its_edition_stops_a_rollback(
     deployment.assert_rollback_is_refused()
     with deployment.served_by(sys.executable) as ready:
         assert ready.status_code == 200
-        assert_says(capsys, ["check", link], 0, "This is edition 2")
+        assert_says(capsys, ["check", "--allow", "draft", link], 0, "This is edition 2")
 
 
 @needs_previous
@@ -191,7 +191,7 @@ def test_an_answer_stops_a_rollback(deployment, capsys):
     deployment.assert_rollback_is_refused()
     with deployment.served_by(sys.executable) as ready:
         assert ready.status_code == 200
-        assert_says(capsys, ["check", answer], 0, "It answers the question")
+        assert_says(capsys, ["check", "--allow", "draft", answer], 0, "It answers the question")
 
 
 @pytest.mark.parametrize("deployment", ["postgresql"], indirect=True)
@@ -200,8 +200,8 @@ def test_a_cluster_files_answers_editions_and_withdrawals(deployment, capsys):
         deployment.open_register()
         link, answer = publish_with_answer(capsys)
         assert_says(capsys, [*PUBLISH, "--edition", "Checked again"], 0, link)
-        assert_says(capsys, ["check", link], 0, "edition 2: same steps, same data.")
-        assert_says(capsys, ["check", answer], 0, "It answers the question")
+        assert_says(capsys, ["check", "--allow", "draft", link], 0, "edition 2: same steps, same data.")
+        assert_says(capsys, ["check", "--allow", "draft", answer], 0, "It answers the question")
         assert "1 of 1 reported" in deployment.get("/register/").text
         assert_says(capsys, ["publish", link, "--withdraw", "Wrong"], 0, "1 earlier edition and 1 answer")
         assert "0 of 1 reported" in deployment.get("/register/").text

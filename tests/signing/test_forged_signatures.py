@@ -77,7 +77,7 @@ def test_a_signature_moved_to_another_author(story):
 
 
 def test_a_signature_moved_to_the_authors_own_setup_under_the_signers_name(story):
-    with patch("zkp_nb.signing.setups._CONTRIBUTOR", CONTRIBUTOR):
+    with patch("zkp_nb.signing.setups.DRAFT_CONTRIBUTOR", CONTRIBUTOR):
         forged = publish_with(story.statement, story.publication, setup="draft", fresh_id=True)
     assert forged.method.setup.contributors == story.published.method.setup.contributors
     assert check(forged, story.editor).status == "failed"

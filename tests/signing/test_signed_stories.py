@@ -123,7 +123,10 @@ def test_a_later_story_carries_the_signature_and_prepared_data_do_not(story):
     with without_page():
         published = zkp.publish_notebook(run_notebook(Path.cwd(), cells), accept_warnings=True)
     audit = check(published, story.editor)
-    assert audit.status == "confirmed"
+    assert (audit.status, [reservation.name for reservation in audit.reservations]) == (
+        "unconfirmed",
+        ["prepared-data"],
+    )
     assert "signed the data behind 1 of 2 results. The author vouches for the rest." in audit.summary
     assert audit.to_json()["signed"]["signed_results"] == ["cell_2"]
 

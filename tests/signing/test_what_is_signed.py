@@ -52,7 +52,8 @@ def test_only_a_complete_line_has_the_tick_and_typed_numbers_are_not_signed(stor
     assert f"> {CLAIM}" in audit.lines()
     assert f"<pre>{CLAIM}</pre>" in to_html(audit_view(audit))
 
-    signer = ("--signer", story.editor)
+    assert exit_code(published, "--signer", story.editor) == 1
+    signer = ("--signer", story.editor, "--allow", "authors-numbers")
     assert exit_code(published, *signer, "--require", "custodian") == 0
     assert exit_code(published, *signer, "--require", "all-signed") == 1
     assert exit_code(story.published, *signer, "--require", "all-signed") == 0

@@ -35,7 +35,7 @@ def page_of(published):
 
 
 def check(link, capsys):
-    status = cli.run(["check", link])
+    status = cli.run(["check", "--allow", "draft", link])
     return status, "".join(capsys.readouterr())
 
 
@@ -46,7 +46,7 @@ def withdraw(reason="The source was wrong"):
 
 def test_the_first_link_leads_to_the_correction(story, capsys):
     assert story.second.link == story.first.link
-    assert cli.run(["check", story.first.link, "--json"]) == 0
+    assert cli.run(["check", "--allow", "draft", story.first.link, "--json"]) == 0
     checked = json.loads(capsys.readouterr().out)
     assert (checked["verdict"], checked["edition"]["number"]) == ("draft", 2)
     assert not checked["edition"]["changes"]["same_steps"]

@@ -35,8 +35,8 @@ def test_a_reading_is_never_applied_to_a_frame(signed):
     for file, opening in forgeries.items():
         assert check("older.html", signed.editor, table=file, opening=opening).status == "failed"
         unsealed = opening.model_copy(update={"version": 2, "seal": None})
-        assert not zkp.verify(receipt, table=file, opening=opening).ok
-        assert not zkp.verify(receipt, table=file, opening=unsealed).ok
+        assert not zkp.verify(receipt, table=file, opening=opening).valid
+        assert not zkp.verify(receipt, table=file, opening=unsealed).valid
 
 
 def test_the_limit_of_an_opening_is_named(tmp_path):

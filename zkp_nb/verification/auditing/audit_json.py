@@ -134,4 +134,6 @@ def _answered(answer: Method) -> dict[str, str]:
 def _finding_json(finding: Finding) -> dict[str, object]:
     """Its texts are plain strings, since writers such as YAML's refuse a `Reason`."""
     texts = {"detail": str(finding.detail), "for_others": str(finding.for_others)}
-    return {**asdict(finding), **texts, "steps": list(map(str, finding.steps))}
+    fields = {**asdict(finding), **texts, "steps": list(map(str, finding.steps))}
+    del fields["files"]
+    return fields | {"reservation": finding.reservation.name if finding.reservation else None}

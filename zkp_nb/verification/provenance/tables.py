@@ -274,10 +274,9 @@ class Trace:
         """
         allow_asserted |= any("asserted" in receipt.verdict.allow for receipt in self.receipts)
         answer = self.derivation(table, *sources, allow_asserted=allow_asserted, models=models)
-        # The derivation has judged its own asserted steps. Others do not concern this table.
-        reservations = tuple(
-            reservation for reservation in self.reservations if reservation.name != "asserted"
-        )
+        # Asserted steps and assumed types elsewhere do not concern this table, and the derivation judged its own steps.
+        concerns = {"draft", "assumed-types"} if answer.assumptions else {"draft"}
+        reservations = tuple(reservation for reservation in self.reservations if reservation.name in concerns)
         return replace(answer, ok=False, reservations=reservations) if answer.ok and reservations else answer
 
     def derivation(
