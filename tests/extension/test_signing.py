@@ -159,7 +159,7 @@ def confirm_a_saved_page(browser, file, site):
 def test_an_editor_compares_and_a_reader_confirms_with_one_click(
     page, browser, jupyter, editors_jupyter, dark, tmp_path
 ):
-    own = STAFF.iloc[::-1, ::-1]
+    own = STAFF.iloc[:, ::-1]
     as_text = {"engine": "xlsxwriter", "engine_kwargs": {"options": {"strings_to_formulas": False}}}
     own.to_excel(tmp_path / "payroll.xlsx", index=False, **as_text)
     with pd.ExcelWriter(tmp_path / "two sheets.xlsx", **as_text) as writer:

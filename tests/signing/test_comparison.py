@@ -245,6 +245,7 @@ def test_a_difference_of_a_whole_column_has_its_cause(own, signed, cause, file):
     [
         (NOON, NOON.astype(str), "has your dates as text"),
         (NOON, NOON.dt.strftime("%d/%m/%Y %H:%M"), "as text in the form %d/%m/%Y %H:%M"),
+        (["13.01.2024", "01.02.2024"], ["2024-01-13", "2024-02-01"], "has your dates as text"),
         ([date(2024, 2, 1)], ["01/02/2024"], "as text in the form %d/%m/%Y"),
         (["2024-01", "2024-02"], pd.to_datetime(["2024-01", "2024-02"]), "your file has text"),
         ([20240113, 20240229], [date(2024, 1, 13), date(2024, 2, 29)], "your file has numbers"),

@@ -41,6 +41,8 @@ _FAMILIES: Final = {
 _SPELLED: Final = ("numbers", "dates", "truth values", "durations")
 """The families that can be read from text."""
 
+_SAMPLE: Final = 50
+
 _ROUNDED_EXPORT: Final = 1e-5
 """Numbers that differ by a smaller share were probably rounded by the program that wrote them."""
 
@@ -121,6 +123,10 @@ class ColumnPair:
             return "empty"
         if "mixed values" in (signed, own):
             return "mixed values"
+        if signed == own == "text" and self._spell_dates_differently():
+            self._read_own_text("dates")
+            self._read_signed_text("dates")
+            return "dates"
         if signed == own:
             return signed
         if signed == "text" and own in _SPELLED:
@@ -132,9 +138,22 @@ class ColumnPair:
             return "numbers"
         if (own == "text" and signed in _SPELLED) or (self.own.kind == "int" and signed == "dates"):
             self._read_own_text(signed)
+            lost = "leading zeros are lost, and " if signed == "numbers" else ""
+            self._note(
+                f"{self._name} is signed as {signed}, and your file has {own}. "
+                f"In the request {lost}they are sorted by their value."
+            )
             return signed
         advice = " Compare with a Parquet file, which can hold them." if own == "text" else ""
         raise NotComparable(f"It is signed as {signed}, but your file has {own}.{advice}")
+
+    def _spell_dates_differently(self) -> bool:
+        """Whether the first texts of both columns are dates, and the own ones are not among the signed."""
+        own_rows = np.flatnonzero(~self.own.is_null)[:_SAMPLE]
+        if np.isin(self.signed.cells.parts[0].cells, self.own.cells.parts[0].at(own_rows)).any():
+            return False
+        samples = (column.strings.dictionary[:_SAMPLE] for column in (self.signed, self.own))
+        return all(next(iter(spellings.parse_times(texts).values())).null_count == 0 for texts in samples)
 
     def _read_own_text(self, family: str) -> None:
         file, heading = self._file.file, self.own.name
@@ -153,12 +172,6 @@ class ColumnPair:
                 f"{example!r}. Save them without a unit or a special format."
             )
         self._own = first
-        stored = _FAMILIES[self.own.kind]
-        lost = "leading zeros are lost, and " if family == "numbers" else ""
-        self._note(
-            f"{self._name} is signed as {family}, and your file has {stored}. "
-            f"In the request {lost}they are sorted by their value."
-        )
 
     def _read_signed_text(self, family: str) -> None:
         try:
@@ -186,7 +199,7 @@ class ColumnPair:
     def _shared_moments(self, side: _Side) -> int:
         if side.values.is_null.all():
             return 0
-        return int(np.isin(moments_of(side.values).seconds, moments_of(self.own).seconds).sum())
+        return int(np.isin(moments_of(side.values).seconds, moments_of(self._own.values).seconds).sum())
 
     def _value_codes(self) -> tuple[Codes, Codes]:
         """Returns codes that are equal for values which are alike, and then the exact ones. Nulls have any code."""
