@@ -2,8 +2,9 @@
 
 import { PathExt } from '@jupyterlab/coreutils';
 import { ABCWidgetFactory, DocumentWidget, type DocumentRegistry } from '@jupyterlab/docregistry';
-import type { KernelMessage, ServiceManager, Session } from '@jupyterlab/services';
+import type { Contents, KernelMessage, ServiceManager, Session } from '@jupyterlab/services';
 import type { JSONObject } from '@lumino/coreutils';
+import type { Message } from '@lumino/messaging';
 import { Widget } from '@lumino/widgets';
 
 import { add, build, prose, type Markup } from '../../zkp_nb/views/static/receipt.js';
@@ -30,6 +31,9 @@ export abstract class KernelPage<Update> extends Widget {
   protected readonly actions = add(this.node, 'div', undefined, 'zkp-question-actions');
   private _session: Promise<Session.ISessionConnection> | null = null;
   private _folder = '';
+  /** The time and the size of the file that is shown. */
+  private _stamp = '';
+  private _runningCalls = 0;
 
   constructor(
     protected readonly context: DocumentRegistry.Context,
@@ -41,7 +45,10 @@ export abstract class KernelPage<Update> extends Widget {
     this.addClass('zkp-question');
     this.node.tabIndex = 0;
     this.status.setAttribute('role', 'status');
-    void context.ready.then(() => this.begin());
+    void context.ready.then(() => {
+      this._stamp = stampOf(context.contentsModel);
+      return this.begin();
+    });
   }
 
   override dispose(): void {
@@ -49,6 +56,26 @@ export abstract class KernelPage<Update> extends Widget {
       this.endSession();
     }
     super.dispose();
+  }
+
+  /** Opening a file again only activates its page, although it may have been replaced by a corrected one. */
+  protected override onActivateRequest(message: Message): void {
+    super.onActivateRequest(message);
+    void this._beginAgainIfReplaced().catch(() => undefined);
+  }
+
+  private async _beginAgainIfReplaced(): Promise<void> {
+    const stamp = stampOf(await this.services.contents.get(this.context.path, { content: false }));
+    if (this._stamp && stamp !== this._stamp && this._runningCalls === 0 && !this.isDisposed) {
+      this._stamp = stamp;
+      this.forget();
+      await this.begin();
+    }
+  }
+
+  /** Removes what was shown of the file. */
+  protected forget(): void {
+    this.body.replaceChildren();
   }
 
   /** Takes the first action. */
@@ -68,6 +95,7 @@ export abstract class KernelPage<Update> extends Widget {
   protected async call(action: string, options: JSONObject): Promise<void> {
     showProgress(this.status, 'Starting', 0, 0);
     this.actions.replaceChildren();
+    this._runningCalls += 1;
     try {
       const { kernel } = await (this._session ??= this._startSession());
       if (kernel === null) {
@@ -91,6 +119,8 @@ export abstract class KernelPage<Update> extends Widget {
     } catch (error) {
       this._session?.catch(() => (this._session = null));
       this._showError((error as Error).message);
+    } finally {
+      this._runningCalls -= 1;
     }
   }
 
@@ -130,6 +160,10 @@ export abstract class KernelPage<Update> extends Widget {
     prose(this.status, 'span', error, 'zkp-publish-error');
     this.offerAfterError();
   }
+}
+
+function stampOf(file: Pick<Contents.IModel, 'last_modified' | 'size'> | null): string {
+  return `${file?.last_modified} ${file?.size}`;
 }
 
 type PageClass = new (context: DocumentRegistry.Context, services: ServiceManager.IManager) => Widget;

@@ -77,6 +77,11 @@ export class RequestPage extends KernelPage<IRequestUpdate> {
     }
   }
 
+  protected override forget(): void {
+    super.forget();
+    this._form = null;
+  }
+
   protected override offerAfterError(): void {
     if (this._form === null) {
       super.offerAfterError();

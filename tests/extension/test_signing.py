@@ -156,6 +156,38 @@ def confirm_a_saved_page(browser, file, site):
         expect(banner).to_contain_text("signed the data behind both results", timeout=PATIENCE)
 
 
+def test_a_corrected_request_is_shown_and_a_refusal_makes_no_key(browser, editors_jupyter, tmp_path):
+    inbox = editors_jupyter.folder / "inbox"
+    inbox.mkdir()
+
+    def send(rows):
+        with chdir(tmp_path), party("author"):
+            zkp.request_signature(STAFF.head(rows), tables="staff", out=inbox / "pay.request")
+
+    send(80)
+    with browser.new_page(viewport=WINDOW) as tab:
+        viewer = open_request(tab, editors_jupyter)
+        send(70)
+        tab.locator(".jp-DirListing-itemText", has_text="pay.request").dblclick()
+        expect(viewer).to_contain_text("staff has 70 rows", timeout=PATIENCE)
+
+        def sign(domain, name):
+            viewer.get_by_label("What did you do?").fill(STATEMENT)
+            viewer.get_by_label("Your web domain").fill(domain)
+            viewer.get_by_label("Your public name").fill(name)
+            viewer.get_by_role("button", name="Sign", exact=True).click()
+
+        sign("not a domain", "first@example.org")
+        expect(viewer.locator(".zkp-publish-error")).to_contain_text("domain", timeout=PATIENCE)
+        send(60)
+        sign("", "first@example.org")
+        expect(viewer).to_contain_text("pay.request was replaced", timeout=PATIENCE)
+        expect(viewer).to_contain_text("staff has 60 rows")
+        shoot(tab, "request-replaced")
+        sign("", "second@example.org")
+        expect(viewer).to_contain_text("your public key: second@example.org+", timeout=PATIENCE)
+
+
 def test_an_editor_compares_and_a_reader_confirms_with_one_click(
     page, browser, jupyter, editors_jupyter, dark, tmp_path
 ):

@@ -91,11 +91,11 @@ def test_an_edited_reply(story, reply, monkeypatch):
 def test_a_signer_who_commits_other_values(story):
     honest = signing.commit_tables
 
-    def commit_others(project, tables, *others):
+    def commit_others(project, tables, kept, progress):
         (table,) = tables.values()
         staff_table().assign(pay=lambda staff: staff.pay[::-1].to_numpy()).to_csv("other.csv", index=False)
         other = ReadTable(table.reading, *table.reading.read(Path("other.csv")))
-        return honest(project, {"staff": other}, *others)
+        return honest(project, {"staff": other}, {}, progress)
 
     with party("editor"), patch.object(signing, "commit_tables", commit_others):
         zkp.sign_request("pay.request", STATEMENT)

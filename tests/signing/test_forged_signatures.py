@@ -25,6 +25,7 @@ from zkp_nb.parties.publication.preparing import prepare
 from zkp_nb.parties.publication.signed_datasets import SignedDatasets
 from zkp_nb.signing.inspecting import inspect_request
 from zkp_nb.signing.messages import CONTRIBUTOR
+from zkp_nb.util.files import data_folder
 from zkp_nb.verification.auditing.signed_data import SignedData
 from zkp_nb.verification.signed_datasets import statement_fault
 
@@ -220,6 +221,7 @@ def test_a_withdrawn_signature(story, site, tmp_path):
 def test_a_withdrawal_reaches_the_same_values_under_another_id_and_is_final(story, site):
     request = requesting.write_request(story.publication, out=Path("same"))
     with party("editor"):
+        shutil.rmtree(data_folder() / "signing" / "datasets")  # Without them, the table gets another id.
         (second,) = zkp.sign_request("pay.request", STATEMENT).statements.values()
         path = zkp.write_signer_list(site.root, withdraw=story.published.result, reason="June was missing")
         with pytest.raises(zkp.ZkpError, match="you have withdrawn"):

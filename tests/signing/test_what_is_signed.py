@@ -7,7 +7,7 @@ import pytest
 
 from tests.methods.marks.authoring import READ, run_notebook
 from tests.parties.conftest import party
-from tests.signing.conftest import check, publish, without_page
+from tests.signing.conftest import check, have_signed, publish, without_page
 from zkp_nb import cli
 from zkp_nb.parties.publication.preparing import prepare
 from zkp_nb.parties.publication.preview import preview_content
@@ -58,6 +58,13 @@ def test_only_a_complete_line_has_the_tick_and_typed_numbers_are_not_signed(stor
     assert exit_code(published, *signer, "--require", "all-signed") == 1
     assert exit_code(story.published, *signer, "--require", "all-signed") == 0
     assert exit_code(story.published, "--require", "all-signed") == 1
+
+
+def test_a_story_for_one_of_two_signed_periods_gets_no_warning(story):
+    have_signed(story.publication, period="2027")
+    audit = check(publish(story.publication, "first", organisation="Acme", period="2026"), story.editor)
+    assert audit.status == "confirmed"
+    assert "The story names" not in audit.summary
 
 
 @pytest.mark.parametrize(("option", "signed"), [("period", "2026"), ("organisation", "Acme")])

@@ -1,4 +1,4 @@
-"""What a signer keeps in their data folder: the setups that they made, and what they signed. Neither holds cells."""
+"""What a signer keeps in their data folder: the setups that they made, and what they committed and signed. No cells."""
 
 from __future__ import annotations
 
@@ -10,6 +10,7 @@ from pydantic import Field, ValidationError
 
 from zkp_nb.errors import LedgerError, ZkpError
 from zkp_nb.formats.documents import Frozen, sha256_hex
+from zkp_nb.formats.records import DatasetRecord
 from zkp_nb.formats.signed_datasets import SignerStatement
 from zkp_nb.util.files import data_folder, write_private
 
@@ -27,15 +28,40 @@ class OwnSignature(Frozen):
 
     def save(self) -> None:
         """Keeps it, in the place of any earlier record of the statement."""
-        path = data_folder() / "signing" / f"{sha256_hex(self.statement.canonical())[:32]}.json"
-        try:
-            write_private(path, self.model_dump_json())
-        except OSError as error:
-            raise LedgerError(
-                f"The signature cannot be recorded in {path.parent}.",
-                why=f"{error.strerror}.",
-                todo="Set ZKP_NB_DATA to a folder that you can write to.",
-            ) from None
+        _save(self, data_folder() / "signing" / f"{sha256_hex(self.statement.canonical())[:32]}.json")
+
+
+class OwnDataset(Frozen):
+    """A dataset that the signer has committed. If the same table is signed for another period, it keeps its id."""
+
+    record: DatasetRecord
+    seed: str = Field(pattern="^[0-9a-f]{64}$", repr=False)
+
+    @classmethod
+    def find(cls, purpose: str) -> OwnDataset | None:
+        """Returns the one that was saved for a purpose, unless it is lost or damaged."""
+        with suppress(OSError, ValidationError, ZkpError):
+            return cls.model_validate_json(_dataset_file(purpose).read_bytes())
+        return None
+
+    def save(self, purpose: str) -> None:
+        """Keeps it under a text that says which table it is, for whom, and under which setup."""
+        _save(self, _dataset_file(purpose))
+
+
+def _dataset_file(purpose: str) -> Path:
+    return data_folder() / "signing" / "datasets" / f"{sha256_hex(purpose.encode())[:32]}.json"
+
+
+def _save(record: Frozen, path: Path) -> None:
+    try:
+        write_private(path, record.model_dump_json())
+    except OSError as error:
+        raise LedgerError(
+            f"The signature cannot be recorded in {path.parent}.",
+            why=f"{error.strerror}.",
+            todo="Set ZKP_NB_DATA to a folder that you can write to.",
+        ) from None
 
 
 def own_setups_folder() -> Path:

@@ -10,7 +10,7 @@ from __future__ import annotations
 import base64
 import binascii
 import os
-from collections.abc import Iterator, Mapping, Sequence
+from collections.abc import Container, Iterator, Mapping, Sequence
 from dataclasses import dataclass
 from pathlib import Path
 from typing import Final, NamedTuple
@@ -21,18 +21,19 @@ from zkp_nb.errors import MethodError, SetupError, ZkpError
 from zkp_nb.formats.bundles import BASES, NOTICE, REPLY, bundle_path
 from zkp_nb.formats.handovers import check_label, check_reason
 from zkp_nb.formats.signed_datasets import SignerStatement, parse_domain
-from zkp_nb.ledger.keys import required_signer
+from zkp_nb.ledger.keys import own_signer, required_signer
 from zkp_nb.progress import Progress, report_stage, stage, with_progress_bar
 from zkp_nb.proving import ceremony
 from zkp_nb.proving.project.kept_datasets import KeptDataset
 from zkp_nb.proving.setup_headers import held_lanes, key_of_bases
 from zkp_nb.proving.setup_size import bases_with_room
+from zkp_nb.signing.author import ensure_key
 from zkp_nb.signing.committing import commit_tables, offline_project
 from zkp_nb.signing.encryption import parse_recipients
 from zkp_nb.signing.inspecting import InspectedRequest, InspectedTable, open_request
 from zkp_nb.signing.messages import CONTRIBUTOR, Reply, Request, SignedTable, damaged, write_message
 from zkp_nb.signing.plain_records import record_fault
-from zkp_nb.signing.records import OwnSignature, own_setups_folder, own_signatures, usual_domain
+from zkp_nb.signing.records import OwnDataset, OwnSignature, own_setups_folder, own_signatures, usual_domain
 from zkp_nb.util.files import write_private
 from zkp_nb.util.scratch import confidential_folder
 from zkp_nb.util.text import printable
@@ -96,6 +97,7 @@ def sign_request(
     organisation: str | None = None,
     period: str | None = None,
     out: str | os.PathLike[str] | None = None,
+    name: str | None = None,
     progress: Progress | None = None,
 ) -> SignedReply:
     """Signs the tables in an author's request, and returns the confidential reply for them.
@@ -109,6 +111,7 @@ def sign_request(
         domain: the web domain that lists your key; by default the one that you gave last.
         organisation, period: what you state that the tables cover; by default what the request says.
         out: the reply; by default the request's name with `.signed`.
+        name: your public name, if you have no key yet. The key is made only once nothing stops the signature.
         progress: is called with a stage, the work done and its total. If it is left out, a bar is shown.
 
     Raises:
@@ -122,14 +125,15 @@ def sign_request(
         request if isinstance(request, InspectedRequest) else open_request(request, inspects_files=False)
     )
     asked = inspected._request
-    signer = required_signer()
-    if str(signer.key) == asked.author:
+    signer = own_signer() if name else required_signer()
+    key = str(signer.key) if signer else ""
+    if key == asked.author:
         raise MethodError(
             "You wrote this request yourself, and an author's own signature adds nothing.",
             todo="Send it to someone independent, such as an editor or an auditor.",
         )
     if domain is None:
-        domain = usual_domain(str(signer.key))
+        domain = usual_domain(key)
     fields = {
         "author": asked.author,
         "text": parse_statement(statement),
@@ -144,16 +148,22 @@ def sign_request(
     except ZkpError:
         raise damaged(str(inspected.path), "The key for the reply is invalid.") from None
 
-    committed = _offered_datasets(inspected, chosen, progress) or _commit(asked, chosen, progress)
-    _check_not_withdrawn(committed.datasets, str(signer.key))
+    withdrawn = {signature.statement.dataset for signature in own_signatures(key) if signature.is_withdrawn}
+    committed = _offered_datasets(inspected, chosen, progress) or _commit(asked, chosen, withdrawn, progress)
+    _check_not_withdrawn(committed.datasets, withdrawn)
+    if signer is None:
+        ensure_key(name or "")
+        signer = required_signer()
     signed = []
-    for name, dataset in committed.datasets.items():
+    for table_name, dataset in committed.datasets.items():
         record = dataset.record
         signature = SignerStatement.sign(
             signer, dataset=record.id, contribution=committed.contribution, **fields
         )
-        OwnSignature(statement=signature, digest=inspected.tables[name]._requested.digest).save()
-        signed.append(SignedTable(name=name, statement=signature, record=record, seed=dataset.seed.hex()))
+        OwnSignature(statement=signature, digest=inspected.tables[table_name]._requested.digest).save()
+        signed.append(
+            SignedTable(name=table_name, statement=signature, record=record, seed=dataset.seed.hex())
+        )
     reply = Reply(request=asked.id, tables=tuple(signed))
     members: dict[str, Path | bytes] = {
         NOTICE: f"{_CONFIDENTIAL}\n".encode(),
@@ -177,8 +187,7 @@ def parse_statement(text: str) -> str:
         raise MethodError("The statement cannot be used.", todo=error.todo) from None
 
 
-def _check_not_withdrawn(datasets: Mapping[str, KeptDataset], key: str) -> None:
-    withdrawn = {signature.statement.dataset for signature in own_signatures(key) if signature.is_withdrawn}
+def _check_not_withdrawn(datasets: Mapping[str, KeptDataset], withdrawn: Container[str]) -> None:
     for name, dataset in datasets.items():
         if dataset.record.id in withdrawn:
             raise MethodError(
@@ -223,19 +232,39 @@ def _offered_datasets(
     return _Committed(datasets, "" if trust.origin == "ptau" else trust.contributions[0].id)
 
 
-def _commit(request: Request, tables: Sequence[InspectedTable], progress: Progress | None) -> _Committed:
+def _commit(
+    request: Request, tables: Sequence[InspectedTable], withdrawn: Container[str], progress: Progress | None
+) -> _Committed:
+    """Commits the tables under the signer's setup. One that they have committed for this author before keeps its id."""
     largest = max(table._read.cells.n_rows for table in tables)
     rows = max(min(request.rows, _MAX_GROWTH * largest), largest, srs.MAX_SMALL_ROWS)
     with confidential_folder() as scratch:
         bases = _own_bases(rows, scratch, progress)
         srs_id = ceremony.install(bases, stage(progress, "set-up"))
+        purposes = {table.name: _purpose(request, table, srs_id) for table in tables}
+        kept = {}
+        for name, purpose in purposes.items():
+            earlier = OwnDataset.find(purpose)
+            if earlier and earlier.record.id not in withdrawn:
+                kept[name] = KeptDataset(earlier.record, bytes.fromhex(earlier.seed))
         with (
             srs.using(srs_id, held_lanes(bases)),
             offline_project(scratch / "project", is_padded=request.is_padded) as project,
         ):
-            datasets = commit_tables(project, {table.name: table._read for table in tables}, {}, progress)
+            datasets = commit_tables(project, {table.name: table._read for table in tables}, kept, progress)
+    for name, dataset in datasets.items():
+        OwnDataset(record=dataset.record, seed=dataset.seed.hex()).save(purposes[name])
     (contribution,) = setup_trust(key_of_bases(bases)).contributions
     return _Committed(datasets, contribution.id, bases)
+
+
+def _purpose(request: Request, table: InspectedTable, srs_id: str) -> str:
+    """Returns all that decides the record of a table, and the author who learns its seed."""
+    library = table._read.reading.library
+    assert library
+    return repr(
+        (request.author, table.name, table._requested.digest, library.label, request.is_padded, srs_id)
+    )
 
 
 def _own_bases(rows: int, scratch: Path, progress: Progress | None) -> Path:

@@ -4,17 +4,18 @@ from __future__ import annotations
 
 import base64
 from collections.abc import Callable, Sequence
+from contextlib import suppress
 from pathlib import Path
 from typing import Final
 
 from zkp_nb.errors import ZkpError
 from zkp_nb.ledger.keys import own_signer
 from zkp_nb.signing.adopting import adopt_signatures
-from zkp_nb.signing.author import default_author, ensure_key
+from zkp_nb.signing.author import default_author
 from zkp_nb.signing.file_pages import Reporter, card, paragraphs, run_action, send
 from zkp_nb.signing.inspecting import LASTING, InspectedRequest, InspectedTable, inspect_request
 from zkp_nb.signing.records import usual_domain
-from zkp_nb.signing.signing import parse_statement, sign_request
+from zkp_nb.signing.signing import sign_request
 from zkp_nb.table.readers.flags import file_with_flags
 from zkp_nb.util.scratch import confidential_folder
 from zkp_nb.views import markup
@@ -27,10 +28,11 @@ class _RequestPage:
 
     def __init__(self) -> None:
         self._inspected: InspectedRequest | None = None
+        self._stamp: tuple[int, int] | None = None
         self._own_file = bytearray()
 
     def inspect(self, name: str) -> None:
-        self._inspected = None
+        self._inspected, self._stamp = None, _stamp_of(Path(name))
         inspected = self._inspected = inspect_request(Path(name).absolute())
         first, *others = inspected._introduction()
         signer = own_signer()
@@ -82,16 +84,30 @@ class _RequestPage:
         inspected = self._shown()
         if not tables:
             raise ZkpError("No table is chosen.", todo="Tick those that you vouch for.")
-        parse_statement(statement)
-        if own_signer() is None:
-            ensure_key(name.strip() or default_author())
-        reply = sign_request(inspected, statement, tables=tables, domain=domain, progress=Reporter())
+        name = name.strip() or default_author()
+        reply = sign_request(
+            inspected, statement, tables=tables, domain=domain, name=name, progress=Reporter()
+        )
         send(outcome=card(element("h3", "It is signed"), paragraphs(reply.lines(), inspected.path.parent)))
 
     def _shown(self) -> InspectedRequest:
         if self._inspected is None:
             raise ZkpError("This page is out of date.", todo="Close the request, and open it again.")
+        path = self._inspected.path
+        if _stamp_of(path) not in (self._stamp, None):
+            self.inspect(str(path))
+            raise ZkpError(
+                f"{path.name} was replaced, and this page now shows the new request.", todo="Check it again."
+            )
         return self._inspected
+
+
+def _stamp_of(path: Path) -> tuple[int, int] | None:
+    """Returns what changes when a file is replaced; None if it is gone."""
+    with suppress(OSError):
+        status = path.stat()
+        return status.st_mtime_ns, status.st_size
+    return None
 
 
 def _table_card(table: InspectedTable) -> Element:

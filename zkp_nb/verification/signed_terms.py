@@ -2,7 +2,7 @@
 
 from __future__ import annotations
 
-from collections.abc import Iterator, Mapping
+from collections.abc import Iterator, Mapping, Sequence
 from typing import TYPE_CHECKING
 
 from zkp_nb.circuits.naming import fence
@@ -27,12 +27,19 @@ def term_difference(table: str, signed: SignerStatement, organisation: str, peri
     return f"The story names {named}, but the signature on {fence(table)} is for {signers}."
 
 
+def statements_for(period: str, statements: Sequence[SignerStatement]) -> list[SignerStatement]:
+    """Returns the statements on one table, without the other periods of a signer who has signed it for this one."""
+    fitting = [statement for statement in statements if statement.period.split() == period.split()]
+    signers = {statement.key for statement in fitting}
+    return [statement for statement in statements if statement in fitting or statement.key not in signers]
+
+
 def term_differences(method: Method, handovers: Mapping[str, HandoverStatement]) -> Iterator[str]:
     """Yields each such sentence once, given the author's own statement on each dataset by its id."""
     sentences = (
         term_difference(name, signed, own.organisation, own.period)
         for name, source in method.sources.items()
         if (own := handovers.get(source.dataset))
-        for signed in source.signatures
+        for signed in statements_for(own.period, source.signatures)
     )
     yield from filter(None, dict.fromkeys(sentences))

@@ -21,7 +21,7 @@ from zkp_nb.parties.publication.request import PublishRequest
 from zkp_nb.progress import Progress
 from zkp_nb.signing.setups import SetupChoice
 from zkp_nb.util.connection import using_connection
-from zkp_nb.verification.signed_terms import term_difference
+from zkp_nb.verification.signed_terms import statements_for, term_difference
 
 _SIGNERS_TERMS: Final = "Without --organisation and --period, the story takes the signer's."
 
@@ -109,7 +109,7 @@ def _term_warnings(publication: Publication, request: PublishRequest) -> Iterato
         return
     plan = publication.dataset_plan(request.setup or publication.signed_setup, fresh_id=False)
     for source, statements in plan.signatures.items():
-        for statement in statements:
+        for statement in statements_for(request.period, statements):
             if difference := term_difference(
                 plan.public_name(source), statement, request.organisation, request.period
             ):

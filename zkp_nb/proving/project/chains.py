@@ -31,7 +31,7 @@ def unproven_origin_notes(
     columns = [column.name for column in record.columns if column.name in named]
     if not columns:
         return ()  # On a server, each ancestor costs a request.
-    steps = _ancestor_steps(ledger, record.id)
+    steps = ancestor_steps(ledger, record.id)
     if not steps:
         columns = columns if is_derived or any(fact.kind in _METRICS for fact in facts) else []
     elif any(step.statement is None or step.statement.unproven for step in steps):
@@ -48,7 +48,7 @@ def unproven_origin_notes(
     return (f"No proof shows where {subject} came from. The claim holds for the values as committed.",)
 
 
-def _ancestor_steps(ledger: Ledger | RemoteLedger, table: str) -> list[Step]:
+def ancestor_steps(ledger: Ledger | RemoteLedger, table: str) -> list[Step]:
     """The best logged step that makes a table and each of its ancestors, parents first."""
     steps: list[Step] = []
     seen = set[str]()

@@ -21,6 +21,7 @@ from zkp_nb.circuits.naming import fence
 from zkp_nb.errors import TableError
 from zkp_nb.formats.records import DatasetRecord
 from zkp_nb.proving.disclosure.written import Written
+from zkp_nb.proving.project.chains import ancestor_steps
 from zkp_nb.proving.project.committed_tables import Content
 from zkp_nb.proving.project.outlines import Outline
 from zkp_nb.table import Table, column_of, from_frame
@@ -136,15 +137,21 @@ def explain_new_source(workspace: Workspace, content: Content, name: str, *, is_
     if not results or (not is_source and any(other.dataset_id in workspace.tables for other in lookalikes)):
         return
     earlier = results[0]
-    # With other rows under the same names, it is as likely to be a new version of an earlier source.
-    if earlier.n_rows == outline.n_rows or results == closest:
-        _tell(
-            workspace,
-            content,
-            name,
-            workspace.ledger.dataset(earlier.dataset_id),
-            outline.difference(earlier),
-        )
+    # With other values under the same names, it is as likely to be a new version of an earlier source.
+    if not outline.count_equal_columns(earlier) and (
+        results != closest or _comes_from_columns(workspace, earlier.dataset_id, outline.data_names)
+    ):
+        return
+    _tell(workspace, content, name, workspace.ledger.dataset(earlier.dataset_id), outline.difference(earlier))
+
+
+def _comes_from_columns(workspace: Workspace, dataset_id: str, names: set[str]) -> bool:
+    """Whether a source of a result has exactly these columns. One that someone else has committed has no outline."""
+    steps = ancestor_steps(workspace.ledger, dataset_id)
+    inputs = {table for step in steps if step.statement for table in step.statement.inputs}
+    sources = inputs.difference(*(step.outputs for step in steps))
+    records = map(workspace.ledger.dataset, sources)
+    return any({column.name for column in record.data_columns} == names for record in records)
 
 
 def explain_new_name(workspace: Workspace, content: Content, name: str) -> None:

@@ -1,6 +1,6 @@
 """What a project remembers of the signatures on its datasets. All of it is private.
 
-signatures/DATASET.KEY.json     a `KeptSignature`
+signatures/DATASET.KEY.json     a `KeptSignature`; a hash of its period, if it has one, follows the key
 signatures/ID.use               an empty file, by which the user lets frames use that setup
 signatures/setups/ID.bases      a trusted setup that a signer made
 signatures/requests/ID/         a request that was written, with the rows of any prepared table
@@ -34,9 +34,15 @@ class KeptSignature(Frozen):
     file: str
 
     def save(self, project: Path) -> None:
-        """Keeps it in the place of any earlier statement of its key on its dataset."""
-        name = f"{self.statement.dataset[:24]}.{sha256_hex(self.statement.key.encode())[:16]}.json"
+        """Keeps it in the place of any earlier statement of its key on its dataset for the same period."""
+        dataset, key, period = _subject(self.statement)
+        hashes = [sha256_hex(text.encode())[:16] for text in (key, period) if text]
+        name = f"{dataset[:24]}.{'.'.join(hashes)}.json"
         write_private(project / "signatures" / name, self.model_dump_json(indent=2))
+
+
+def _subject(statement: SignerStatement) -> tuple[str, str, str]:
+    return statement.dataset, statement.key, " ".join(statement.period.split())
 
 
 def read_signatures(project: Path) -> list[KeptSignature]:
@@ -47,7 +53,10 @@ def read_signatures(project: Path) -> list[KeptSignature]:
             signature = KeptSignature.model_validate_json(path.read_bytes())
             if signature.statement.is_signed():
                 signatures.append(signature)
-    return sorted(signatures, key=lambda signature: (signature.statement.date, signature.statement.key))
+    signatures.sort(key=lambda signature: (signature.statement.date, *_subject(signature.statement)[1:]))
+    # Up to 0.5.0 a file's name had no period, so such a file may have been replaced under another name.
+    latest = {_subject(signature.statement): signature for signature in signatures}
+    return [signature for signature in signatures if latest[_subject(signature.statement)] is signature]
 
 
 def signatures_revision(project: Path) -> Hashable:
