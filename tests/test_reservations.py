@@ -1,6 +1,7 @@
 """Each reservation keeps each check from succeeding, until the reader allows it. No allowance excuses a forgery."""
 
 import base64
+import json
 from contextlib import chdir, closing
 from pathlib import Path
 from typing import NamedTuple
@@ -18,6 +19,7 @@ from zkp_nb import cli, integrations, srs
 from zkp_nb.errors import ReceiptError
 from zkp_nb.formats.bundles import MANIFEST, write_bundle
 from zkp_nb.formats.receipt import ReceiptFile
+from zkp_nb.integrations import ci
 from zkp_nb.proving.remote import RemoteProver
 from zkp_nb.verification.reservations import NAMES
 from zkp_nb.views.markup import to_html
@@ -185,6 +187,8 @@ def test_a_reservation_is_no_failure_and_says_how_to_accept_it(sent, name):
     assert audit.reservations
     for reservation in audit.reservations:
         assert f"--allow {reservation.name}" in str(audit)
+    assert json.loads(json.dumps(audit.to_json()))["reservations"][0]["name"] == audit.reservations[0].name
+    assert b"<failure" in ci.junit_xml(audit)
 
 
 def test_a_verdict_with_a_reservation_still_says_what_the_proofs_state(sent):

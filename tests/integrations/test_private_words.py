@@ -88,7 +88,10 @@ def test_exports_have_only_what_the_user_chose(
     notebook.run("mixed.zkp.save_trail('trail.html')")
     with answering(cosign) as witness:
         assert run(["export", "log", "--witness", witness, "--out", "ledger.zkplog"]) == 0
-    assert run(["export", "in-toto", "receipts", "--unsigned", "--out", "unsigned.jsonl"]) == 0
+    assert (
+        run(["export", "in-toto", "receipts", "--allow", "asserted", "--unsigned", "--out", "unsigned.jsonl"])
+        == 0
+    )
     with_receipts = (
         "receipts mlruns croissant card signed.jsonl unsigned.jsonl report.html trail.html ledger.zkplog"
     )

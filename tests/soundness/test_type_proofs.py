@@ -133,15 +133,15 @@ def test_a_type_proof_refuses_a_value_behind_a_null_and_other_flags(project, kin
 )
 def test_forged_receipts_of_version_1_are_refused(name, why, verifier):
     verdict = zkp.verify(FORGED / f"{name}.zkp", verifier=verifier)
-    assert not verdict
+    assert not verdict.valid
     assert why in verdict.failure
-    assert not zkp.trace([FORGED / f"{name}.zkp"]).ok
+    assert not zkp.trace([FORGED / f"{name}.zkp"], allow=["draft", "assumed-types"]).ok
 
 
 @pytest.mark.parametrize("verifier", ["native", "reference"])
 def test_a_receipt_of_version_1_lists_what_it_assumes(verifier):
     verdict = zkp.verify(FORGED / "value_behind_null.zkp", verifier=verifier)
-    assert verdict
+    assert (verdict.valid, verdict.ok) == (True, False)
     assert verdict.assumptions == ("Column pay in `staff` holds int64 values, and its nulls hide no value.",)
     assert "assumes column types" in str(verdict)
 

@@ -14,10 +14,12 @@ from zkp_nb.verification.auditing.findings import MARKS
 
 
 def junit_xml(audit: Audit) -> bytes:
-    """One test case for each check. A failure that the policy allows, or an unchecked file, is a skipped test."""
+    """One test case for each check and each open reservation. A failure that the policy allows is a skipped test."""
+    of_failures = {finding.reservation.name for finding in audit.failures if finding.reservation}
+    reservations = [reservation for reservation in audit.reservations if reservation.name not in of_failures]
     counts = {
-        "tests": str(len(audit.findings)),
-        "failures": str(len(audit.failures)),
+        "tests": str(len(audit.findings) + len(reservations)),
+        "failures": str(len(audit.failures) + len(reservations)),
         "errors": "0",
         "skipped": str(sum(map(_is_skipped, audit.findings))),
     }
@@ -37,6 +39,9 @@ def junit_xml(audit: Audit) -> bytes:
         body.text = "\n".join(
             map(printable, [str(finding), *(line for step in finding.steps for line in step.split("\n"))])
         )
+    for reservation in reservations:
+        case = SubElement(suite, "testcase", classname="zkp.audit", name=reservation.name)
+        SubElement(case, "failure", message=str(reservation))
     indent(root)
     return bytes(tostring(root, encoding="utf-8", xml_declaration=True))
 
