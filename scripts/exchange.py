@@ -50,7 +50,7 @@ def check(folder: Path) -> None:
             folder / f"{name}.zkp", verifier="both", table=frame, opening=folder / f"{name}.opening"
         )
         print(verdict)
-        if not verdict.ok or verdict.status != "proven":
+        if not verdict.valid or verdict.status != "proven":
             sys.exit(1)
 
 

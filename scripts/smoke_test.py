@@ -54,7 +54,7 @@ def main(dist: Path) -> None:
         (full.folder / "job.py").write_text(SCRIPT, "utf-8")
         full.run("zkp", "run", "job.py")
         verifier.install(dist, "zkp-nb-verifier", "query")
-        verifier.run("zkp", "verify", min(Path(work, "demo").glob("?*.zkp")))
+        verifier.run("zkp", "verify", "--allow", "draft", min(Path(work, "demo").glob("?*.zkp")))
 
 
 if __name__ == "__main__":

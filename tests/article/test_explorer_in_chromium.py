@@ -10,7 +10,7 @@ import pytest
 
 from tests.article.test_explored_tables import shown_notebook
 from tests.methods.marks.authoring import READ, run_notebook
-from tests.page.reader import PATIENCE, verdicts
+from tests.page.reader import PATIENCE, is_valid_draft, verdicts
 from tests.parties.conftest import party
 from tests.questions.tables import staff_table
 from zkp_nb.methods.marks.marking import mark_notebook
@@ -167,7 +167,7 @@ def test_a_selection_outlasts_the_check_and_has_a_link(tab, page_file):
     assert "Proof attached" in tab.locator("#preview .status").text_content()
 
     tab.evaluate("releaseVerifier()")
-    assert verdicts(tab) == ["confirmed"]
+    assert is_valid_draft(tab)
     assert tab.locator("#differs").count() == 0
     assert tab.locator("#verdict tfoot").text_content() == total
     assert tab.locator("#verdict .status").text_content().startswith("Proof on the author's word")

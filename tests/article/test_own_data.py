@@ -20,7 +20,7 @@ VOUCHES = "The author vouches for the data"
 def views_of(result, server, capsys):
     """The terminal's text, and the HTML of the notebook, the report and the register."""
     capsys.readouterr()
-    options = ["--method", result.id, "--notebook", "out.ipynb", "--report", "out.html"]
+    options = ["--method", result.id, "--notebook", "out.ipynb", "--report", "out.html", "--allow", "draft"]
     assert cli.run(["check", str(result.path), *options]) == 0
     header, _, chart = nbformat.read("out.ipynb", 4).cells
     notebook = header.source + chart.outputs[0].data["text/html"]

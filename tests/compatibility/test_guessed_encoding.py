@@ -27,7 +27,19 @@ def _in_released_folder(released_setup, tmp_path, monkeypatch):
 
 def test_a_stored_handover_and_its_opening_keep_the_guess(capsys):
     assert (
-        run(["verify", "staff.signed.zkp", "--table", "staff.csv", "--opening", "staff.signed.opening"]) == 0
+        run(
+            [
+                "verify",
+                "--allow",
+                "draft",
+                "staff.signed.zkp",
+                "--table",
+                "staff.csv",
+                "--opening",
+                "staff.signed.opening",
+            ]
+        )
+        == 0
     )
     assert run(["adopt", "staff.csv", "--custodian", Path("custodian.txt").read_text()]) == 0
     assert run(["commit", "staff.csv"]) != 0

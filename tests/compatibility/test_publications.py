@@ -77,7 +77,16 @@ def test_the_project_keeps_methods_with_all_that_the_version_adds(files):
 
 def test_a_kept_opening_checks_the_data_file(files):
     opening = read_publications(PROJECT)[2].opening_path(PROJECT, "staff")
-    command = ["verify", "second.result", "--table", "staff.csv", "--opening", str(opening)]
+    command = [
+        "verify",
+        "--allow",
+        "draft",
+        "second.result",
+        "--table",
+        "staff.csv",
+        "--opening",
+        str(opening),
+    ]
     assert run(command) == 0
     STAFF.assign(pay=STAFF.pay + 1).to_csv("staff.csv", index=False)
     assert run(command) == 1

@@ -17,7 +17,7 @@ from tests.extension.conftest import PYTHON, SHOTS, started_jupyter
 from tests.extension.test_graph_panel import opened, written
 from tests.extension.test_story import CELLS, OLDER, QUESTION, STAFF, link_in, open_dialog, open_file
 from tests.methods.marks.authoring import run_notebook
-from tests.page.reader import PATIENCE, verdicts
+from tests.page.reader import PATIENCE, is_valid_draft
 from tests.parties.conftest import party
 from zkp_nb import cli
 
@@ -69,7 +69,7 @@ def visit(reader, link):
 
 
 def confirm(reader):
-    assert verdicts(reader) == ["confirmed"], reader.inner_text("main")
+    assert is_valid_draft(reader), reader.inner_text("main")
     expect(reader.locator("#differs")).to_have_count(0)
     return reader.inner_text("main")
 

@@ -10,7 +10,7 @@ from playwright.sync_api import expect
 from tests.extension.conftest import PYTHON, SHOTS, started_jupyter
 from tests.extension.test_graph_panel import opened, run_all, written
 from tests.methods.marks.authoring import READ, staff_table
-from tests.page.reader import PATIENCE, verdicts
+from tests.page.reader import PATIENCE, is_valid_draft
 from tests.parties.conftest import party
 from tests.register.conftest import member_of, running_node
 from zkp_nb import cli
@@ -52,7 +52,7 @@ def read(reader, link, stage):
     """Returns the page's text once its verdict is in."""
     reader.goto("about:blank")
     reader.goto(link)
-    assert verdicts(reader) == ["confirmed"], reader.inner_text("main")
+    assert is_valid_draft(reader), reader.inner_text("main")
     expect(reader.locator("#differs")).to_have_count(0)
     for summary in reader.get_by_text("What changed in edition").all():
         summary.click()
@@ -116,7 +116,7 @@ def test_the_first_link_tells_the_truth_at_each_stage(page, jupyter, server, rea
     reader.get_by_role("link", name="How many are women?").click()
     older_women = STAFF.head(60).query("age >= 40 and sex == 'F'")
     expect(reader.locator("#preview")).to_contain_text(f"Older women: {len(older_women)}", timeout=PATIENCE)
-    assert verdicts(reader) == ["confirmed"]
+    assert is_valid_draft(reader)
     expect(reader.locator("#verdict")).to_contain_text(f"Older women: {len(older_women)}")
     shoot(reader, "answer")
     open_file(page, "pay.ipynb")

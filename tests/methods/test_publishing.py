@@ -87,12 +87,10 @@ def test_the_file_of_a_source_that_is_published_unchanged_is_audited(notebook):
     assert "does not hold `staff`" in failures()
 
 
-def test_verify_says_that_it_does_not_check_the_file_beside_a_receipt(sent, capsys):
+def test_verify_checks_the_file_beside_a_receipt(sent, capsys):
     CSV.write_text(TOTALS.replace("40", "41"))
-    assert run(["verify", str(RECEIPT)]) == 0
-    (note,) = (line for line in capsys.readouterr().out.splitlines() if f"{CSV} was NOT checked" in line)
-    assert run(note.partition("run: zkp ")[2].split()) == 1
-    assert f"{CSV} does not hold" in capsys.readouterr().out
+    assert run(["verify", str(RECEIPT)]) == 1
+    assert f"{CSV} does not hold" in capsys.readouterr().err
     assert run(["verify", str(CSV)]) == 1
     assert f"zkp verify {RECEIPT}" in capsys.readouterr().err
     CSV.unlink()

@@ -33,6 +33,11 @@ def verdicts(page):
     return [banner.get_attribute("data-status") for banner in page.locator("#verdict .zkp-banner").all()]
 
 
+def is_valid_draft(page):
+    """Whether the one verdict lacks only the reader's acceptance of a draft."""
+    return verdicts(page) == ["unconfirmed"] and page.locator("#verdict .zkp-banner-draft").count() == 1
+
+
 def check(page, *received, own=(), **fields):
     """Replaces all inputs, and returns the verdicts."""
     # At once, or the page would check what is left after each removal.

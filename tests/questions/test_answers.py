@@ -53,7 +53,7 @@ STAFF = staff_table()
 
 def check(result, method, **options):
     with party("reader"):
-        return zkp.check_result(result, method, **options)
+        return zkp.check_result(result, method, allow="draft", **options)
 
 
 def failures(audit):

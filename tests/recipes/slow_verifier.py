@@ -12,6 +12,7 @@ import pytest
 
 import zkp_nb as zkp
 from tests.containers.pack_wheel import pack
+from zkp_nb.verification.reservations import NAMES
 
 ROOT = Path(__file__).parents[2]
 
@@ -71,12 +72,12 @@ def test_the_verifier_is_small_and_verifies(
     assert '"metric": "mean"' in run(program, "verify", "receipts", "--json")
     run(program, "verify", "forged.zkp", code=1)
     run(program, "trace", "receipts", "--to", "totals", "--from", "loans")
-    assert "development" in run(program, "audit", "receipts", "--report", "report.html", code=1)
+    assert "Draft." in run(program, "audit", "receipts", "--report", "report.html")
     run(program, "verify", "report.html")
     run(program, "policy", "init", "receipts")
     # Receipts of every kind. None may need a missing library.
     stored = [ROOT / "tests" / "compatibility" / each for each in ("v1/receipts", "v2")]
-    run(program, "verify", *stored, "--allow-asserted", "--json")
+    run(program, "verify", *stored, *(f"--allow={name}" for name in NAMES), "--json")
     assert run(python, "-c", "import zkp_nb; print(zkp_nb.trace('receipts').ok)") == "True\n"
     assert "install the full package in another" in run(program, "commit", "loans.csv", code=1)
 

@@ -93,7 +93,7 @@ def test_a_page_recovers_from_a_wrong_part_without_its_final_slash(story, habit,
         wrong_parts.clear()
         tab.reload()
         tab.click("#check-now")
-        tab.locator("#verdict [data-status=confirmed]").wait_for()
+        tab.locator("#verdict .zkp-banner-draft").wait_for()
 
 
 @needs_root

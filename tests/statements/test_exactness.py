@@ -247,9 +247,9 @@ def test_views_list_what_an_old_receipt_assumes(capsys: pytest.CaptureFixture[st
         assert f"Assumed, not proven: {to_html(prose(assumed))}" in bundle["text/html"]
     assert assumed in receipt_view(OLD.read_bytes(), "here")["warnings"][0]
     for command in ("verify", "trace"):
-        assert run([command, str(OLD)]) == 0
+        assert run([command, str(OLD)]) == 1
         assert assumed in capsys.readouterr().out
-    assert run(["verify", "--json", str(OLD)]) == 0
+    assert run(["verify", "--json", str(OLD)]) == 1
     assert json.loads(capsys.readouterr().out)[0]["assumptions"] == [*verdict.assumptions]
 
 

@@ -66,7 +66,7 @@ def _party_bundle(function: str, shown: object) -> Bundle:
 
 _PARTY_CARDS: Final = (
     ("formats.methods.document", "Method", "method_bundle"),
-    ("parties.keys", "PublicKey", "key_bundle"),
+    ("signing.keys", "PublicKey", "key_bundle"),
     ("parties.setup_file", "Setup", "setup_bundle"),
     ("parties.agreement", "Agreement", "agreement_bundle"),
     ("parties.handover", "HandoverFile", "handover_bundle"),

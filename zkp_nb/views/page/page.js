@@ -233,8 +233,8 @@ function conclude(drawOutcome) {
   });
   verdict.setAttribute("aria-busy", "false");
   // Someone who is reading the article is interrupted only by bad news.
-  const isConfirmed = isAsShown && verdict.querySelector("[data-status=confirmed]") !== null;
-  if (isConfirmed && document.body.dataset.layout === "article") return;
+  const isAsClaimed = isAsShown && verdict.querySelector("[data-status=confirmed], .zkp-banner-draft") !== null;
+  if (isAsClaimed && document.body.dataset.layout === "article") return;
   verdict.querySelector("#differs, .zkp-banner")?.scrollIntoView({ block: "nearest" });
 }
 
