@@ -82,7 +82,7 @@ def test_checking_a_result_imports_only_the_audited_packages(tmp_path):
     ],
 )
 def test_a_released_receipt_loads_the_legacy_code_that_it_needs(receipt, module):
-    files = files_imported_by("import zkp_nb\nassert zkp_nb.verify(sys.argv[1])", STORED / receipt)
+    files = files_imported_by("import zkp_nb\nassert zkp_nb.verify(sys.argv[1]).valid", STORED / receipt)
     assert module in {inside_package(file) for file in files}
 
 

@@ -77,10 +77,11 @@ def test_a_release_that_meets_the_policy_passes(release, policy, capsys):
     assert not said.err
 
 
-def test_a_development_setup_fails(release, capsys):
-    assert run(["verify", str(release.receipts)]) == 0
+def test_a_strangers_development_setup_is_not_confirmed(release, capsys, monkeypatch, tmp_path):
+    monkeypatch.setenv("ZKP_NB_CACHE", str(tmp_path / "cache"))
+    assert run(["verify", str(release.receipts)]) == 1
     verdict = zkp.verify(release.receipts / "model.zkp")
-    assert (verdict.ok, verdict.trusted) == (True, False)
+    assert (verdict.valid, verdict.ok, verdict.trusted) == (True, False, False)
     assert failed(zkp.audit(release.receipts / "model.zkp")) == ["setup"]
     capsys.readouterr()
     assert run(["audit", str(release.receipts / "model.zkp")]) == 1

@@ -46,7 +46,7 @@ class Notebook:
             receipt = self.run(call)
         if receipt.status == "asserted":
             return []
-        assert receipt.verify()
+        assert receipt.verify().valid
         project = session.project()
         lines = reversed(project.log(project.ledger.size - before))
         return [line.sentence for line in lines if line.status == "proven"]

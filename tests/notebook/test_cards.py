@@ -115,7 +115,7 @@ def test_the_receipt_comes_along_for_whoever_can_check_it(shown: dict[str, dict[
     for name in ("dataset", "proven", "asserted"):
         document = shown[name][RECEIPT_TYPE]
         data = json.dumps(document, sort_keys=True, separators=(",", ":"), ensure_ascii=False).encode()
-        assert zkp.verify(data)
+        assert zkp.verify(data).valid
     assert RECEIPT_TYPE not in shown["refused"]
 
 

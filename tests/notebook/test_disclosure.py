@@ -172,7 +172,7 @@ def test_literals_labels_and_aggregates_are_stated(patients, code, value, basis)
 def test_real_receipts(patients, case):
     planned = dry_run(patients, PRIVATE[case][0])
     receipt = patients.run("%zkp_prove out")
-    assert receipt.verify()
+    assert receipt.verify().valid
     assert receipt.exact == (case != "unseen list")
     assert "order is not proven" not in receipt.sentence
     assert receipt.disclosed == planned

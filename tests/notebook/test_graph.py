@@ -127,7 +127,7 @@ def test_the_widget_redraws_when_a_proof_is_done(followed: Notebook) -> None:
     assert "newer" in widget.graph["svg"]
     nodes = {node["name"]: node for node in json.loads(json.dumps(widget.graph["nodes"]))}
     assert nodes["newer"]["state"] == "✓ proven, draft"
-    assert verify(session.graph().receipt(nodes["newer"]["entry"]))
+    assert verify(session.graph().receipt(nodes["newer"]["entry"])).valid
 
 
 @pytest.mark.quick

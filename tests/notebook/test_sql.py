@@ -112,7 +112,7 @@ def test_queries_are_read_wherever_they_run(shop: Notebook, cell: str, said: str
 
 def test_tables_of_a_query_need_not_be_committed(shop: Notebook) -> None:
     receipt = shop.run("zkp.sql('SELECT id, name FROM customers WHERE id > 20').zkp.prove(quiet=True)")
-    assert receipt.verify()
+    assert receipt.verify().valid
     assert "id > 20" in receipt.sentence
 
 
@@ -218,7 +218,7 @@ def test_an_asof_join_is_exact_without_ties(notebook, join, times, exact):
     query = f"SELECT trades.*, bid FROM trades ASOF {join}"
     notebook.run(f"out = duckdb.sql({query!r}).df()\nreceipt = out.zkp.prove()")
     receipt = notebook.shell.user_ns["receipt"]
-    assert receipt.verify().ok
+    assert receipt.verify().valid
     assert receipt.exact is exact
     assert ("depends on the order of tied rows" in " ".join(receipt.weaknesses)) is not exact
     assert ("is a possible result" in receipt.sentence) is not exact

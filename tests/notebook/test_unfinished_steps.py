@@ -47,7 +47,7 @@ def test_an_interrupted_frame_is_not_logged_as_a_source(notebook, loans, monkeyp
     assert logged(project) == ["committed"]
     assert project.dataset(loans[loans.age >= 18]) is None
     receipt = notebook.run(command)
-    assert receipt.verify().ok
+    assert receipt.verify().valid
     assert "`adults`" in receipt.sentence
     assert logged(project) == ["committed"] * (1 + records) + ["proven"]
 
@@ -77,7 +77,7 @@ def test_a_derivation_too_large_is_asserted(notebook, no_proofs):
         notebook.run("%zkp_track off")
     assert version.state == "asserted"
     assert "at most 1,048,576" in version.receipt.file.entry.reason
-    assert version.receipt.verify().ok
+    assert version.receipt.verify().valid
 
 
 def test_code_too_long_for_the_log_is_left_out(project, loans):
