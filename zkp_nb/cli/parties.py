@@ -197,6 +197,15 @@ def write_result(
     "a stretch. May be repeated.",
 )
 @click.option(
+    "--steps",
+    metavar="FILE|ID",
+    help="For a trail: an earlier trail or delivered folder, or the id of its steps. The check fails unless the steps "
+    "are the same.",
+)
+@click.option(
+    "--period", metavar="TEXT", help="For a trail: fail unless every source is signed for this period."
+)
+@click.option(
     "--table", type=data_file, metavar="FILE", help="For a trail: a data file that must be its frame."
 )
 @click.option("--opening", type=data_file, metavar="FILE", help="The .opening file that came with --table.")
@@ -230,6 +239,8 @@ def check(
     question: str | None,
     signers: Sequence[str],
     authors: Sequence[str],
+    steps: str | None,
+    period: str | None,
     table: Path | None,
     opening: Path | None,
     policy: Path | None,
@@ -265,6 +276,8 @@ def check(
         question=question,
         signers=signers,
         authors=authors,
+        steps=steps,
+        period=period,
         table=table,
         opening=opening,
         allow=allow,

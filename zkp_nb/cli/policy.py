@@ -39,12 +39,16 @@ def init(paths: Sequence[Path], out: Path, method: Path | None, force: bool, ver
     PATH is a receipt, a folder or a report. The draft demands what the receipts show. It trusts none of their setups,
     keys and ids, and marks those that you must get by another channel.
 
+    From a trail or a delivered folder, it drafts a policy for `zkp check` that demands the same steps.
+
     If a receipt does not verify, nothing is written.
     """
     from zkp_nb.formats.methods.document import SUFFIX, Method
     from zkp_nb.util.files import is_apple_double
     from zkp_nb.verification.auditing.draft import draft_policy
     from zkp_nb.verification.provenance import trace
+    from zkp_nb.verification.trails.checking import read_trail
+    from zkp_nb.verification.trails.draft import draft_trail_policy
 
     sent = [
         file
@@ -56,7 +60,13 @@ def init(paths: Sequence[Path], out: Path, method: Path | None, force: bool, ver
     method = method or (sent[0] if len(sent) == 1 else None)
     agreed = Method.read(method) if method else None
     place = Path(path_from(out.parent, method)).as_posix() if method else ""
-    draft = draft_policy(trace(paths, verifier=verifier), agreed, place).encode()
+    trail = read_trail(paths[0], verifier) if len(paths) == 1 and agreed is None else None
+    text = (
+        draft_trail_policy(trail)
+        if trail is not None
+        else draft_policy(trace(paths, verifier=verifier), agreed, place)
+    )
+    draft = text.encode()
     try:
         with out.open("wb" if force else "xb") as file:
             file.write(draft)
@@ -64,6 +74,10 @@ def init(paths: Sequence[Path], out: Path, method: Path | None, force: bool, ver
         raise ZkpError(
             f"{out} exists already.", todo="Name another file with --out, or replace it with --force."
         ) from None
+    if trail is not None:
+        say(f"Wrote {out}. It demands what this trail shows, so read its steps first. Then run:")
+        say(f"  {shell_command('zkp', 'check', *paths, '--policy', out)} --signer KEY|DOMAIN")
+        return
     if agreed:
         say(
             f"Wrote {out}. It demands {method}, id {agreed.id}: check that this is the method that you approved."

@@ -49,9 +49,10 @@ from zkp_nb.verification.register.carried import carried_history
 from zkp_nb.verification.register.standing import with_standing
 from zkp_nb.verification.reservations import Allow
 from zkp_nb.verification.signed_datasets import FetchList, fetch_list, with_signers
-from zkp_nb.verification.trails.chain import parse_author, read_chain, trail_file
-from zkp_nb.verification.trails.checking import HAS_NO_METHOD, check_trail
+from zkp_nb.verification.trails.chain import parse_author, read_chain
+from zkp_nb.verification.trails.checking import HAS_NO_METHOD, audit_chain, check_trail
 from zkp_nb.verification.trails.delivery import with_file, with_folder
+from zkp_nb.verification.trails.demands import earlier_steps, parse_steps_id, with_demands
 from zkp_nb.verification.verdict import Verifier
 
 METHOD_SUFFIXES: Final = (".method", ".agreement")
@@ -79,6 +80,8 @@ def check_result(
     question: AnyMethod | None = None,
     signers: str | Sequence[str] = (),
     authors: str | Sequence[str] = (),
+    steps: str | os.PathLike[str] | None = None,
+    period: str | None = None,
     table: str | os.PathLike[str] | None = None,
     opening: AnyOpening | None = None,
     allow: Allow = (),
@@ -102,6 +105,9 @@ def check_result(
         signers: the public keys or the web domains of those whom you trust to sign an author's tables. The check then
             fails if a result reads a file that none of them has signed. A domain is asked over HTTPS.
         authors: for a trail, public keys. The check then fails unless one of them has sealed each stretch.
+        steps: for a trail, an earlier trail or delivery, or the id of its steps. The check then fails unless this one
+            has the same steps.
+        period: for a trail. The check then fails unless every source is signed for this period.
         table, opening: for a trail, a data file that must be its frame, and the `.opening` file that came with it.
 
     Raises:
@@ -139,14 +145,23 @@ def check_result(
         raise MethodError("A data file is checked with its opening.", todo="Give both --table and --opening.")
     required_authors = [parse_author(key) for key in ([authors] if isinstance(authors, str) else authors)]
     if chain := read_chain(paths[0]) if len(paths) == 1 else None:
-        policy = demanded.model_copy(update={"method": None})
-        receipts = audit([trail_file(paths[0])], policy, verifier=verifier)
+        steps_id = parse_steps_id(steps)
+        earlier = earlier_steps(Path(steps), verifier) if steps is not None and steps_id is None else None
+        demanded = demanded.demanding(steps=earlier.id if earlier else steps_id, period=period)
+        receipts = audit_chain(paths[0], chain, demanded.model_copy(update={"method": None}), verifier)
         if method is not None or question is not None or demanded.method:
             receipts = replace(receipts, findings=(HAS_NO_METHOD, *receipts.findings))
         trail = check_trail(receipts, chain, fetch, verifier, required_authors)
         if paths[0].is_dir():
             trail = with_folder(trail, paths[0], verifier)
-        return trail if table is None or opening is None else with_file(trail, Path(table), opening, verifier)
+        if table is not None and opening is not None:
+            trail = with_file(trail, Path(table), opening, verifier)
+        return with_demands(trail, earlier)
+    if steps is not None or period is not None:
+        raise MethodError(
+            "Only a trail or a delivery is checked for its steps and its period.",
+            todo="Leave out --steps and --period.",
+        )
     if required_authors:
         raise MethodError(
             "Only a trail or a delivery is checked against its authors.", todo="Leave out --author."

@@ -428,6 +428,18 @@ class SplitRule(_Section):
     )
 
 
+Question: TypeAlias = Literal["paired", "parts", "fitted", "label", "columns"]
+"""What a reader asks about a delivery, once its files are shown to hold the proven frames."""
+
+
+class TrailRule(_Section):
+    """`[trail]`: what a trail or a delivery must show."""
+
+    steps: Id | None = None
+    period: Name | None = None
+    answers: Annotated[tuple[Question, ...], _FILLED, _LIST] = ()
+
+
 class MethodRule(_Section):
     """`[method]`: the computation that the receipts must prove, and nothing else."""
 
@@ -461,6 +473,7 @@ class AuditPolicy(_Section):
     trust: Trusted = Field(default_factory=Trusted)
     require: Required = Field(default_factory=Required)
     allow: Allowed = Field(default_factory=Allowed)
+    trail: TrailRule = Field(default_factory=TrailRule)
     tables: dict[str, TableRule] = Field(default_factory=dict)
     models: dict[str, ModelRule] = Field(default_factory=dict)
     splits: Annotated[tuple[SplitRule, ...], _FILLED, _LIST] = ()
@@ -549,6 +562,16 @@ class AuditPolicy(_Section):
         allowed = {name.replace("-", "_"): True for name in read_allow(allow)}
         return self.model_copy(update={"allow": self.allow.model_copy(update=allowed)})
 
+    def demanding(self, *, steps: str | None = None, period: str | None = None) -> AuditPolicy:
+        """The policy that also demands these of a trail. Raises `PolicyError` if it demands others."""
+        given = {name: value for name, value in (("steps", steps), ("period", period)) if value is not None}
+        for name, value in given.items():
+            if not value:
+                raise PolicyError(f"--{name} is empty.", todo="Give it a value, or leave it out.")
+            if getattr(self.trail, name) not in (None, value):
+                raise PolicyError(f"--{name} differs from trail.{name} in the policy.", todo="Give only one.")
+        return self.model_copy(update={"trail": self.trail.model_copy(update=given)})
+
     def _with_dataset_signers(self, signers: Iterable[str]) -> AuditPolicy:
         """The policy that also trusts these keys and domains. Raises `PolicyError` for one that is neither."""
         try:
@@ -590,6 +613,7 @@ _SECTIONS: Final[Mapping[str, type[_Section]]] = {
     "trust": Trusted,
     "require": Required,
     "allow": Allowed,
+    "trail": TrailRule,
     "tables": TableRule,
     "models": ModelRule,
     "splits": SplitRule,

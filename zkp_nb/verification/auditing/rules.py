@@ -48,12 +48,19 @@ from zkp_nb.verification.auditing.policy import (
     ErrorLimits,
     ModelRule,
     TableRule,
+    TrailRule,
 )
 from zkp_nb.verification.auditing.precision import check_precision, strings_in_fact, worst_bounds
 from zkp_nb.verification.auditing.reports import check_report
 from zkp_nb.verification.auditing.setups import check_setup, with_draft
 from zkp_nb.verification.auditing.tables import check_query, check_unchanged, steps_of
-from zkp_nb.verification.auditing.versions import resolve_version, split_version, version_notes
+from zkp_nb.verification.auditing.versions import (
+    TrailNames,
+    resolve_version,
+    split_version,
+    trail_names,
+    version_notes,
+)
 from zkp_nb.verification.edges import ProvenanceEdge
 from zkp_nb.verification.entries import legacy_steps
 from zkp_nb.verification.handovers import signer_name
@@ -74,6 +81,11 @@ SIGNERS_NOT_CHECKED: Final = Finding(
     "signer",
     False,
     "You require signed datasets, whose signatures count only in the result file. Give that to `zkp check`.",
+)
+TRAIL_NOT_CHECKED: Final = Finding(
+    "required",
+    False,
+    "Your policy has a section [trail], which only a trail or a delivered folder can meet. Give that to `zkp check`.",
 )
 SEAL_NOT_CHECKED: Final = Finding(
     "signer",
@@ -167,10 +179,32 @@ def audit_unpacked_result(folder: Path, policy: AuditPolicy, verifier: Verifier)
     return _Auditor(provenance, policy, verifier, folder).audit([folder])
 
 
+def audit_trail(
+    path: Path, policy: AuditPolicy, verifier: Verifier, frames: Collection[str], files: Mapping[str, str]
+) -> Audit:
+    """As `audit`, for the receipts in a trail. There, a name in the policy means a frame if it can.
+
+    Args:
+        frames: their ids.
+        files: the id of each delivered frame, by the name of its file.
+    """
+    provenance = trace(path, verifier=verifier, allow=policy.allow.reservations)
+    if not provenance.receipts:
+        raise ReceiptError("There are no receipts to audit.")
+    names = trail_names(provenance, frames, files)
+    return _Auditor(provenance, policy, verifier, names=names).audit([path])
+
+
 class _Auditor:
     def __init__(
-        self, trace: Trace, policy: AuditPolicy, verifier: Verifier, result_folder: Path | None = None
+        self,
+        trace: Trace,
+        policy: AuditPolicy,
+        verifier: Verifier,
+        result_folder: Path | None = None,
+        names: TrailNames | None = None,
     ) -> None:
+        self._names = names or TrailNames({}, {})
         self._result_folder = result_folder
         self._trace, self._policy, self._verifier = trace, policy, verifier
         self._files = {each.name: each.file for each in trace.receipts if each.file}
@@ -209,7 +243,7 @@ class _Auditor:
 
         # 8. tables
         with_id = [name for name, rule in self._policy.rules_by_name.items() if rule.id]
-        findings += version_notes(self._policy.table_names, with_id, self._trace)
+        findings += version_notes(self._policy.table_names, [*with_id, *self._names.frames], self._trace)
         for name, table in self._policy.tables.items():
             findings += self._check_table(name, table)
 
@@ -218,6 +252,8 @@ class _Auditor:
         findings += custody.findings
         if self._policy.trust.dataset_signers:
             findings.append(SIGNERS_NOT_CHECKED)
+        if self._policy.trail != TrailRule():
+            findings.append(TRAIL_NOT_CHECKED)
         agreed = self._policy.method
         if agreed and agreed.file._has_signatures and is_authors_draft(agreed.file):
             findings.append(SEAL_NOT_CHECKED)
@@ -615,6 +651,8 @@ class _Auditor:
         """The table of a name in the policy: the one with the id that the policy gives, else a version so named."""
         rule = self._policy.rules_by_name.get(name)
         if rule is None or rule.id is None:
+            if name in self._names.frames:
+                return self._trace.table(self._names.frames[name])
             return self._trace.table(resolve_version(name, self._trace, self._policy.table_names))
         table = next((each for each in self._trace.tables if each.id == rule.id), None)
         if table is None:
@@ -629,9 +667,16 @@ class _Auditor:
             )
         return table
 
+    def _find_source(self, name: str) -> Table:
+        """As `_find_table`, for a name in `from`. A frame may be a later version of its source."""
+        has_id = self._policy.rules_by_name.get(name, TableRule()).id
+        if name in self._names.frames and name in self._names.sources and not has_id:
+            return self._trace.table(self._names.sources[name])
+        return self._find_table(name)
+
     def _check_table(self, name: str, rule: TableRule) -> Iterator[Finding]:
         try:
-            table, sources = self._find_table(name), [self._find_table(each).id for each in rule.sources]
+            table, sources = self._find_table(name), [self._find_source(each).id for each in rule.sources]
         except ZkpError as error:
             yield Finding("table", False, str(error))
             return

@@ -7,7 +7,8 @@ are about the same table.
 from __future__ import annotations
 
 import re
-from collections.abc import Collection, Iterator
+from collections.abc import Collection, Iterator, Mapping
+from typing import NamedTuple
 
 from zkp_nb.circuits.naming import fence
 from zkp_nb.verification.auditing.findings import Finding
@@ -34,6 +35,30 @@ def resolve_version(name: str, trace: Trace, policy_names: Collection[str] = ())
     latest = (table.id for table in trace.tables if table.record.name == versions[-1])
     ancestors = {trace.records[ancestor].name for table in latest for ancestor in trace.above(table)}
     return name if name in ancestors else versions[-1]
+
+
+class TrailNames(NamedTuple):
+    """The ids of a trail's frames and of its sources, by their names without versions."""
+
+    frames: Mapping[str, str]
+    sources: Mapping[str, str]
+
+
+def trail_names(trace: Trace, frames: Collection[str], files: Mapping[str, str]) -> TrailNames:
+    """Returns what the names in a policy mean in a trail, so that no other table of a frame's name can meet a rule.
+
+    Args:
+        frames: their ids.
+        files: the id of each delivered frame, by the name of its file. These names come first.
+    """
+
+    def by_name(tables: Collection[str]) -> dict[str, str]:
+        return {split_version(trace.records[table].name)[0]: table for table in tables}
+
+    known = [frame for frame in frames if frame in trace.records]
+    delivered = {name: frame for name, frame in files.items() if frame in known}
+    sources = [source for frame in known for source in trace.roots(frame)]
+    return TrailNames(by_name(known) | delivered, by_name(sources))
 
 
 def version_notes(names: Collection[str], pinned: Collection[str], trace: Trace) -> Iterator[Finding]:

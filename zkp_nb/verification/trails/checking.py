@@ -5,6 +5,7 @@ from __future__ import annotations
 import base64
 from collections.abc import Collection, Iterator
 from dataclasses import fields, replace
+from pathlib import Path
 from typing import Final
 
 from zkp_nb.circuits.naming import fence
@@ -14,7 +15,8 @@ from zkp_nb.formats.signed_datasets import SignerList, is_key
 from zkp_nb.srs import srs_id_of
 from zkp_nb.verification.agreed_setup import describe_setup
 from zkp_nb.verification.auditing.findings import Audit, Finding, Unconfirmed
-from zkp_nb.verification.auditing.rules import SIGNERS_NOT_CHECKED
+from zkp_nb.verification.auditing.policy import AuditPolicy
+from zkp_nb.verification.auditing.rules import SIGNERS_NOT_CHECKED, TRAIL_NOT_CHECKED, audit_trail
 from zkp_nb.verification.auditing.signed_data import SignedData
 from zkp_nb.verification.provenance import Trace
 from zkp_nb.verification.reservations import AUTHORS_NUMBERS, Reservation, is_own_draft
@@ -25,7 +27,7 @@ from zkp_nb.verification.signed_datasets import (
     missing_lists,
     statement_fault,
 )
-from zkp_nb.verification.trails.chain import ASK_AGAIN, Chain
+from zkp_nb.verification.trails.chain import ASK_AGAIN, Chain, read_chain, trail_file
 from zkp_nb.verification.trails.course import Course, course_of
 from zkp_nb.verification.trails.grading import sources_of
 from zkp_nb.verification.trails.verdict import TrailAudit
@@ -51,6 +53,20 @@ _UNKNOWN_SIGNER: Final = Unconfirmed(
 )
 
 
+def audit_chain(path: Path, chain: Chain, policy: AuditPolicy, verifier: Verifier = "auto") -> Audit:
+    """Returns the audit of the receipts in a trail or a delivery, which has this chain."""
+    files = {file.name: file.dataset for file in chain.last.files}
+    return audit_trail(trail_file(path), policy, verifier, chain.last.frames, files)
+
+
+def read_trail(path: Path, verifier: Verifier = "auto") -> TrailAudit | None:
+    """Returns the verdict on a trail or a delivery without any signer or data file; None for anything else."""
+    chain = read_chain(path)
+    if chain is None:
+        return None
+    return check_trail(audit_chain(path, chain, AuditPolicy(), verifier), chain, verifier=verifier)
+
+
 def check_trail(
     audit: Audit,
     chain: Chain,
@@ -66,7 +82,9 @@ def check_trail(
     """
     # The audit judges every table in the receipts, and the trail only what its frames depend on.
     kept = (
-        finding for finding in audit.findings if finding.rule != "lineage" and finding != SIGNERS_NOT_CHECKED
+        finding
+        for finding in audit.findings
+        if finding.rule != "lineage" and finding not in (SIGNERS_NOT_CHECKED, TRAIL_NOT_CHECKED)
     )
     common = {field.name: getattr(audit, field.name) for field in fields(Audit)}
     trail = replace(TrailAudit(**common, chain=chain, knows_authors=bool(authors)), findings=tuple(kept))

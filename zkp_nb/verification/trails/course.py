@@ -11,7 +11,8 @@ from zkp_nb.circuits.freedom import Bound
 from zkp_nb.circuits.naming import fence
 from zkp_nb.circuits.wording import listed, rows_text, steps_text
 from zkp_nb.verification.actions.labels import NOT_PROVEN, step_labels
-from zkp_nb.verification.auditing.flow.graph import FlowGraph
+from zkp_nb.verification.auditing.flow.relations import Relations
+from zkp_nb.verification.auditing.flow.row_sets import copied_column, may_repeat, sources_of
 from zkp_nb.verification.auditing.precision import strings_in_fact
 from zkp_nb.verification.edges import ProvenanceEdge
 from zkp_nb.verification.provenance import Table, Trace
@@ -54,12 +55,14 @@ class Course:
 
     Attributes:
         columns: by the id of each frame.
+        relations: the rows and columns of its tables, as formulas over the sources.
         typed_rows: the name of the first table into which typed rows enter, or "".
         picks_rows: a step names single rows by their positions.
     """
 
     grade: TrailGrade
     columns: Mapping[str, FrameColumns]
+    relations: Relations
     typed_rows: str = ""
     picks_rows: bool = False
     figures: tuple[Figure, ...] = ()
@@ -73,6 +76,11 @@ class Course:
     def tables(self) -> tuple[Table, ...]:
         """All of its tables, parents first."""
         return self.grade.tables
+
+    @property
+    def facts(self) -> list[ProvenanceEdge]:
+        """What else is stated about its tables."""
+        return _facts_of(self.tables)
 
     @property
     def gap(self) -> str:
@@ -133,11 +141,11 @@ def course_of(trace: Trace, frames: Sequence[str], sources: Sequence[str]) -> Co
     """Returns the course of some frames, given ids. Raises `ZkpError` if no valid receipt names one."""
     grade = grade_trail(trace, frames, sources)
     typed_rows, typed_by_table = authors_share(trace, grade.steps)
-    graph = FlowGraph(trace)
+    relations = Relations(grade.steps, _facts_of(grade.tables), trace.records)
     columns = {}
     for frame in frames:
         typed = typed_by_table.get(frame, ())
-        changed = tuple(name for name in _changed_columns(graph, frame, sources) if name not in typed)
+        changed = tuple(name for name in _changed_columns(relations, frame) if name not in typed)
         loose = {name: bound for name, bound in grade.bounds[frame].items() if not bound.is_tight}
         columns[frame] = FrameColumns(typed, changed, loose)
     on_trail = {table.id for table in grade.tables}
@@ -147,6 +155,7 @@ def course_of(trace: Trace, frames: Sequence[str], sources: Sequence[str]) -> Co
     return Course(
         grade,
         columns,
+        relations,
         typed_rows=typed_rows,
         picks_rows=any(map(_picks_rows, grade.steps)),
         figures=tuple(figures),
@@ -191,14 +200,17 @@ def _picks_rows(step: ProvenanceEdge) -> bool:
     return bool(position_notes(dict(step.statement)["plan"]))
 
 
-def _changed_columns(graph: FlowGraph, frame: str, sources: Sequence[str]) -> list[str]:
-    changed = graph.columns(frame)
-    for source in sources:
-        kept = [name for name in changed if graph.preserves_columns(frame, source, [name], all_rows=False)]
-        # A join could take them from different rows.
-        if graph.preserves_columns(frame, source, kept, all_rows=False):
-            changed = [name for name in changed if name not in kept]
-    return changed
+def _facts_of(tables: Sequence[Table]) -> list[ProvenanceEdge]:
+    return [fact for table in tables for fact in table.facts if not fact.outputs]
+
+
+def _changed_columns(relations: Relations, frame: str) -> list[str]:
+    relation, records = relations.of(frame), relations.records
+    largest = max((records[source.table].n_rows for source in sources_of(relation.rows)), default=0)
+    if may_repeat(relation.rows) or (relation.rows.links and records[frame].n_rows > largest):
+        return [*relation.columns]
+    copies = {name: copied_column(value) for name, value in relation.columns.items()}
+    return [name for name, column in copies.items() if column is None or column.name != name]
 
 
 def _figures(

@@ -8,6 +8,7 @@ from __future__ import annotations
 
 from collections.abc import Iterable, Iterator, Mapping, Sequence
 from dataclasses import dataclass, replace
+from functools import cached_property
 from typing import Any, Final, NamedTuple
 
 from zkp_nb.circuits.freedom import Bound
@@ -16,12 +17,16 @@ from zkp_nb.circuits.wording import first_few, listed, rows_text
 from zkp_nb.formats.trails import DATA_SUFFIX, DeliveredFile
 from zkp_nb.util.text import printable
 from zkp_nb.verification.auditing.findings import Audit, Finding, Unconfirmed, _bullet_lines, with_accepted
+from zkp_nb.verification.auditing.flow.symbols import Kind
 from zkp_nb.verification.auditing.signed_data import DatasetSignature
 from zkp_nb.verification.auditing.verdicts import SHAPES, Medium, Note, Tone, Verdict, Words
 from zkp_nb.verification.provenance import Table
 from zkp_nb.verification.reservations import AUTHORS_NUMBERS, Reservation
 from zkp_nb.verification.trails.chain import Chain
 from zkp_nb.verification.trails.course import Course, Figure, step_title
+from zkp_nb.verification.trails.questions.answering import answer_questions
+from zkp_nb.verification.trails.questions.answers import Answers, Mark
+from zkp_nb.verification.trails.steps import Steps, steps_of_trail
 
 SCOPE: Final = "A signer vouches for a table. The author chose the steps, so read them."
 
@@ -66,6 +71,36 @@ class TrailAudit(Audit):
         typed = [AUTHORS_NUMBERS] if self.course and self.course.typed_columns else []
         return super().found_reservations() + typed
 
+    @cached_property
+    def answers(self) -> Answers | None:
+        """What the steps show about the files of a delivery; None for the trail of one frame."""
+        datasets = {file.name: file.dataset for file in self.chain.last.files}
+        if self.course is None or not datasets:
+            return None
+        reordered = {file.dataset for file in self.files if not file.loads_in_order}
+        return answer_questions(
+            self.trace,
+            self.course,
+            datasets,
+            signed={signature.statement.dataset for signature in self._signed.signatures if signature.counts},
+            out_of_order=[name for name, dataset in datasets.items() if dataset in reordered],
+        )
+
+    @cached_property
+    def steps(self) -> Steps:
+        """What its author chose."""
+        if self.course is None:
+            return Steps(fault="The trail is not valid.")
+        return steps_of_trail(self.course, self.chain.last, self.chain.signed_tables)
+
+    def signatures_on(self, source: str) -> list[DatasetSignature]:
+        """Returns the signatures on a source. If the reader gave signers, only theirs."""
+        is_asked = bool(self.policy.trust.dataset_signers)
+        signatures = (
+            signature for signature in self._signed.signatures if signature.statement.dataset == source
+        )
+        return [signature for signature in signatures if signature.counts or not is_asked]
+
     @property
     def unconfirmed(self) -> tuple[Unconfirmed, ...]:
         """What the reader has yet to confirm, or the author to prove."""
@@ -104,7 +139,9 @@ class TrailAudit(Audit):
             basis = [finding.detail for finding in doubts if finding.rule != "setup"]
             basis += [_COULD_FORGE] if any(finding.rule == "setup" for finding in doubts) else []
         sentences = [status, course.origin, *basis, _replacements(course), *_reservations(course)]
-        line = " ".join(filter(None, [*sentences, self._files_sentence(course)]))
+        line = " ".join(
+            filter(None, [*sentences, self._files_sentence(course), self._order_sentence(course)])
+        )
         return Words(tone, SHAPES[tone], line, tuple(self._notes(course, medium)))
 
     @property
@@ -128,6 +165,14 @@ class TrailAudit(Audit):
             f"The {len(self.files)} files hold {'that frame' if len(course.frames) == 1 else 'those frames'}."
         )
 
+    def _order_sentence(self, course: Course) -> str:
+        """A reader may pair a file with another by position. In a delivery, the answers say whether that is safe."""
+        if self.chain.last.files or not self.files or course.frames[0].rows < 2:
+            return ""
+        order = course.relations.of(self.files[0].dataset).order
+        is_open = any(key.kind == Kind.CHOSEN and not key.args for key in order)
+        return "No proof fixes the order of its rows." if is_open else ""
+
     def _author_notes(self) -> Iterator[Note]:
         """Yields the whole key of each stretch, since anyone can make a key with any name."""
         stretches = self.chain.stretches
@@ -147,11 +192,16 @@ class TrailAudit(Audit):
         signed = self._signed
         replaced = course.replaced_columns
         added = [fence(name) for name in course.changed_columns if name not in replaced]
-        if added and not course.gap:
+        if self.answers:
+            for line in self.answers.lines():
+                yield Note(str(line), "a warning about the files" if line.mark == Mark.WARNING else "")
+        elif added and not course.gap:
             yield Note(_changed_sentence(first_few(added, _MAX_NAMES)), "changed columns")
         yield from (Note(signature.sentence) for signature in signed.signatures if signature.is_known)
         if any(signature.counts for signature in signed.signatures):
             yield Note(SCOPE)
+        if steps_id := self.steps.id:
+            yield Note(f"The id of the steps is {steps_id}")
         if len(self.chain.stretches) > 1 or any(signature.counts for signature in signed.signatures):
             yield from self._author_notes()
         if signed.setup_maker:
@@ -235,7 +285,7 @@ class TrailAudit(Audit):
             yield from (printable(f"Next: {missing}") for missing in self.unconfirmed)
         yield from map(str, self.reservations)
 
-    def course_lines(self) -> Iterator[str]:
+    def course_lines(self, *, in_full: bool = False) -> Iterator[str]:
         """Yields the sources, the steps and the figures. Only a step's actions show whether it was fair."""
         if self.course is None or self.status == "failed":
             return
@@ -243,7 +293,12 @@ class TrailAudit(Audit):
             title = step_title(table) if table.steps else "Source"
             yield printable(f"• {title}: {fence(table.name)}, {rows_text(table.record)}")
             actions = [action for step in table.steps for action in step.actions]
-            yield from _bullet_lines(actions, "action")
+            lines = [*_bullet_lines(actions, "action")]
+            yield from lines
+            if in_full:
+                yield from (printable(f"    In full: {step.sentence}") for step in table.steps)
+            elif any("…" in line for line in lines):
+                yield "    --details shows this step in full."
         for file in self.chain.last.files:
             name = fence(file.name + DATA_SUFFIX)
             yield printable(f"• Delivered as {name}: {fence(self.trace.names[file.dataset])}")
@@ -253,7 +308,7 @@ class TrailAudit(Audit):
 
     def lines(self) -> Iterator[str]:
         """Yields the steps with their actions, the figures, and each finding."""
-        yield from self.course_lines()
+        yield from self.course_lines(in_full=True)
         yield from map(str, self.findings)
 
     def to_json(self) -> dict[str, Any]:
@@ -275,6 +330,9 @@ class TrailAudit(Audit):
                 "sources": [source.id for source in course.sources],
                 "unsigned": [source.id for source in self._unsigned_sources()],
                 "steps": len(course.derived),
+                "steps_id": self.steps.id,
+                "tables": [_table_json(table, course) for table in course.tables],
+                "answers": self.answers.to_json() if self.answers else None,
                 "exact": not course.gap,
                 "typed_rows": bool(course.typed_rows),
                 "typed_columns": list(course.typed_columns),
@@ -303,6 +361,25 @@ class TrailAudit(Audit):
             "changed_columns": list(columns.changed),
             "approximate_columns": list(columns.loose_bounds),
         }
+
+
+def _table_json(table: Table, course: Course) -> dict[str, object]:
+    steps = [
+        {
+            "kind": step.kind,
+            "inputs": list(step.inputs),
+            "actions": list(step.actions),
+            "sentence": step.sentence,
+        }
+        for step in table.steps
+    ]
+    return {
+        "id": table.id,
+        "name": table.name,
+        "rows": table.rows,
+        "grade": course.grade.of_step(table) if steps else "committed",
+        "steps": steps,
+    }
 
 
 def _who_signed(signatures: Sequence[DatasetSignature]) -> str:

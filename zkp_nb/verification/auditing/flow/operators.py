@@ -1,0 +1,337 @@
+"""What each operator of a plan does to a relation of symbols."""
+
+from __future__ import annotations
+
+import json
+from collections.abc import Iterable, Mapping, Sequence
+from dataclasses import replace
+from typing import Final, NamedTuple
+
+from zkp_nb.formats.plan import expressions
+from zkp_nb.formats.plan import operators as op
+from zkp_nb.formats.plan.expressions import Call, Column, Expr, Literal
+from zkp_nb.formats.plan.positions import top_sort
+from zkp_nb.verification.auditing.flow.symbols import (
+    NOTHING,
+    ONE,
+    OR_NULL,
+    YES,
+    Kind,
+    Rows,
+    Symbol,
+    list_of,
+    literal_of,
+    number_of,
+    walk,
+)
+
+_NUMBERINGS: Final = (Kind.POSITION, Kind.CHOSEN, Kind.NUMBER, Kind.TIE)
+_EQUALITIES: Final = ("=", "not_distinct")
+_OF_ONE_VALUE: Final = ("sum", "avg", "min", "max", "first", "last")
+"""The measures whose result for a single value is that value."""
+
+Columns = Mapping[str, Symbol]
+
+
+class Relation(NamedTuple):
+    """A table, or the result of an operator. Its `order` has no ties, and is empty if it has none."""
+
+    rows: Rows
+    columns: Columns
+    order: tuple[Symbol, ...] = ()
+
+
+def plan_relation(
+    plan: op.Plan, tables: Mapping[str, Relation], output: str
+) -> tuple[Relation, Relation | None]:
+    """Returns the result of a plan, and that of its top sort. `output` is the id of the table that holds the result."""
+
+    def step(operator: op.Plan, inputs: list[Relation]) -> Relation:
+        match operator:
+            case op.Scan():
+                return _scanned(tables[operator.table], operator.position)
+            case op.Predict():
+                return _predicted(operator, inputs[0], tables[operator.model])
+            case op.Project():
+                return _projected(operator, inputs[0], output)
+            case op.Join():
+                return joined(inputs[0], inputs[1], operator.how, operator.on)
+            case op.Union():
+                return _stacked(inputs)
+        return _unary(operator, inputs[0])
+
+    relations, sort = op.fold(plan, step), top_sort(plan)
+    return relations[plan], relations[sort] if sort else None
+
+
+def symbol_of(expr: Expr, columns: Columns) -> Symbol:
+    """Returns the symbol of an expression, given those of the columns."""
+    done: dict[Expr, Symbol] = {}
+
+    def convert(part: Expr) -> Symbol:
+        if isinstance(part, Column):
+            return columns[part.name]
+        if isinstance(part, Literal):
+            return literal_of(part)
+        assert isinstance(part, Call), "Only a whole output column can be opaque."
+        if part not in done:
+            done[part] = _call(part.function, tuple(map(convert, part.args)))
+        return done[part]
+
+    return convert(expr)
+
+
+def _call(function: str, args: tuple[Symbol, ...]) -> Symbol:
+    # `row_number() - 1` is the number that a scan of the same rows gives.
+    if function == "-" and args[1:] == (ONE,) and (number := _without_offset(args[0])) != args[0]:
+        return number
+    if function == "coalesce" and args and args[0].kind == "is_null":
+        return args[0]
+    return Symbol(function, args)
+
+
+def sort_keys(keys: Iterable[op.SortKey], columns: Columns) -> list[Symbol]:
+    """Returns the symbols of some sort keys, with their directions."""
+    symbols = []
+    for key in keys:
+        symbol = symbol_of(key.expr, columns)
+        if key.descending:
+            symbol = Symbol(Kind.DESCENDING, (symbol,))
+        if key.nulls_first:
+            symbol = Symbol(Kind.NULLS_FIRST, (symbol,))
+        symbols.append(symbol)
+    return symbols
+
+
+def order_by(keys: Iterable[Symbol], rows: Rows) -> tuple[Symbol, ...]:
+    """Returns the order that some keys give to rows. Sorting by a row number is sorting by what it counts."""
+    order: list[Symbol] = []
+    for key in keys:
+        number = _without_offset(key)
+        for part in number.args if number.kind == Kind.NUMBER else (number,):
+            order.append(part)
+            if identifies(part, rows):
+                return tuple(order)
+    return (*order, Symbol(Kind.TIE, rows=Rows(rows.unit, rows.links)))
+
+
+def _without_offset(key: Symbol) -> Symbol:
+    is_offset = key.kind == "+" and key.args[1:] == (ONE,) and key.args[0].kind in _NUMBERINGS
+    return key.args[0] if is_offset else key
+
+
+def identifies(value: Symbol, rows: Rows) -> bool:
+    """Whether a value is a row number that no two of these rows share."""
+    number = _without_offset(value)
+    while number.kind == "shuffled":
+        number = number.args[0]
+    if number.kind not in _NUMBERINGS or number.rows is None:
+        return False
+    return number.rows.unit == rows.unit and number.rows.links[: len(rows.links)] == rows.links
+
+
+def _row_number(order: tuple[Symbol, ...], rows: Rows) -> Symbol:
+    if len(order) == 1 and order[0].kind in (Kind.POSITION, Kind.CHOSEN) and order[0].rows == rows:
+        return order[0]
+    return Symbol(Kind.NUMBER, order, rows=rows)
+
+
+def whole_step(
+    inputs: Sequence[Relation],
+    names: Iterable[str],
+    *,
+    settings: str = "",
+    table: str = "",
+    is_proven: bool = True,
+) -> Relation:
+    """Returns the result of a step that is not followed, in which everything may depend on all of its inputs."""
+    read = []
+    for relation in inputs:
+        values = Symbol(Kind.LIST, tuple(relation.columns.values()), json.dumps([*relation.columns]))
+        read += [relation.rows.symbol, values, list_of(relation.order)]
+    if not is_proven:
+        read.append(Symbol(Kind.UNPROVEN, table=table))
+    unit = Symbol(Kind.STEP, tuple(read), settings=settings, table=table)
+    return Relation(Rows(unit), {name: Symbol(Kind.COMPUTED, (unit,), name) for name in names})
+
+
+def _scanned(table: Relation, position: str | None) -> Relation:
+    if position is None:
+        return Relation(table.rows, table.columns)
+    return Relation(table.rows, {**table.columns, position: _row_number(table.order, table.rows)})
+
+
+def _projected(project: op.Project, source: Relation, output: str) -> Relation:
+    columns = {}
+    for column in project.columns:
+        if isinstance(column.expr, expressions.Opaque):
+            columns[column.name] = Symbol(Kind.UNPROVEN, name=column.name, table=output)
+        else:
+            columns[column.name] = symbol_of(column.expr, source.columns)
+    return Relation(source.rows, columns)
+
+
+def _predicted(predict: op.Predict, source: Relation, model: Relation) -> Relation:
+    features = [symbol_of(feature, source.columns) for feature in predict.features]
+    read = (*features, *model.columns.values())
+    forest = predict.forest.model_dump_json()
+    outputs = {
+        output.name: Symbol(Kind.COMPUTED, read, settings=f"{forest} {output.score}")
+        for output in predict.outputs
+    }
+    return Relation(source.rows, {**source.columns, **outputs})
+
+
+def _unary(operator: op.Plan, source: Relation) -> Relation:
+    rows, columns = source.rows, source.columns
+    match operator:
+        case op.Filter():
+            return Relation(rows.where(symbol_of(operator.predicate, columns)), columns)
+        case op.Sort(limit=None, offset=0):
+            return source
+        case op.Sort():
+            number = _row_number(order_by(sort_keys(operator.keys, columns), rows), rows)
+            if operator.offset:
+                rows = rows.where(Symbol(">=", (number, number_of(operator.offset))))
+            if operator.limit:
+                rows = rows.where(Symbol("<", (number, number_of(operator.offset + operator.limit))))
+            return Relation(rows, columns)
+        case op.Window():
+            partition = [symbol_of(key, columns) for key in operator.partition]
+            windows = {measure.name: _window(measure, partition, source) for measure in operator.measures}
+            return Relation(rows, {**columns, **windows})
+        case op.Aggregate():
+            return _aggregated(operator, source)
+    assert isinstance(operator, op.Regress)
+    operands = {
+        str(place): symbol_of(expr, columns) for place, expr in enumerate(op.expressions_of(operator))
+    }
+    bare = op.map_expressions(operator, lambda expr: expressions.NULL)
+    settings = bare.model_dump_json(exclude={"input"})
+    return whole_step(
+        [Relation(rows, operands)], (output.name for output in operator.outputs), settings=settings
+    )
+
+
+def _window(measure: op.Measure, partition: Sequence[Symbol], source: Relation) -> Symbol:
+    if measure.function == "row_number" and not partition:
+        order = order_by(sort_keys(measure.order, source.columns), source.rows)
+        return Symbol("+", (_row_number(order, source.rows), ONE))
+    return _measure(Kind.STATISTIC, measure, partition, source)
+
+
+def _measure(kind: Kind, measure: op.Measure, keys: Sequence[Symbol], source: Relation) -> Symbol:
+    value = symbol_of(measure.arg, source.columns) if measure.arg else NOTHING
+    order: Sequence[Symbol] = sort_keys(measure.order, source.columns)
+    if order and identifies(
+        order[-1], source.rows
+    ):  # With ties, a rank tells keys from the order that they give.
+        order = order_by(order, source.rows)
+    settings = json.dumps([measure.distinct, measure.fraction, measure.offset, measure.frame])
+    return Symbol(kind, (value, list_of(keys), list_of(order)), measure.function, source.rows, settings)
+
+
+def _aggregated(aggregate: op.Aggregate, source: Relation) -> Relation:
+    keys = {key.name: symbol_of(key.expr, source.columns) for key in aggregate.keys}
+    unit = Symbol(Kind.GROUPS, tuple(keys.values()), rows=source.rows)
+    columns = {name: Symbol(Kind.GROUP_KEY, (key, unit)) for name, key in keys.items()}
+    for measure in aggregate.measures:
+        if not keys and source.rows.is_scalar and measure.arg and measure.function in _OF_ONE_VALUE:
+            columns[measure.name] = symbol_of(measure.arg, source.columns)
+        else:
+            columns[measure.name] = _measure(
+                Kind.TOTAL if keys else Kind.STATISTIC, measure, unit.args, source
+            )
+    return Relation(Rows(unit), columns)
+
+
+def _stacked(branches: Sequence[Relation]) -> Relation:
+    rows = Rows(Symbol(Kind.UNION, tuple(branch.rows.symbol for branch in branches)))
+    by_position = zip(*(branch.columns.values() for branch in branches), strict=True)
+    stacks = (Symbol(Kind.STACKED, values, rows=rows) for values in by_position)
+    return Relation(rows, dict(zip(branches[0].columns, stacks, strict=True)))
+
+
+def joined(left: Relation, right: Relation, how: str, on: Expr, *, is_unique: bool = False) -> Relation:
+    """Returns the result of a join. With `is_unique`, it is proven that no left row has two partners."""
+    if how == "right":
+        swapped = joined(right, left, "left", on)
+        return swapped._replace(
+            columns={name: swapped.columns[name] for name in (*left.columns, *right.columns)}
+        )
+    marked = {name: Symbol(Kind.RIGHT, (value,)) for name, value in right.columns.items()}
+    condition = symbol_of(on, {**left.columns, **marked})
+    if how == "full":
+        sides = [left, right, Relation(left.rows, {"on": condition})]
+        whole = whole_step(
+            [_with_numbered_columns(side) for side in sides],
+            map(str, range(len(left.columns) + len(right.columns))),
+            settings="full join",
+        )
+        names = (*left.columns, *right.columns)
+        return Relation(whole.rows, dict(zip(names, whole.columns.values(), strict=True)))
+    if how in ("left", "inner"):
+        if condition == YES and right.rows.is_scalar:
+            return Relation(left.rows, {**left.columns, **right.columns})
+        if _finds_own_row(condition, left.rows, right.rows) and (
+            how == "inner" or right.rows.conditions <= left.rows.conditions
+        ):
+            return Relation(left.rows.where(*right.rows.conditions), {**left.columns, **right.columns})
+    is_single = is_unique or how in ("semi", "anti") or _has_one_partner(condition, right.rows)
+    link = Symbol(Kind.LINK, (condition, *([] if is_single else left.rows.links)), rows=right.rows)
+    matched = Symbol(Kind.MATCHED, (link,))
+    if how in ("semi", "anti"):
+        return Relation(
+            left.rows.where(matched if how == "semi" else Symbol("not", (matched,))), left.columns
+        )
+    rows = left.rows if is_single else replace(left.rows, links=(*left.rows.links, link))
+    padding = OR_NULL if how == "left" else ""
+    taken = {name: Symbol(Kind.JOINED, (value, link), padding) for name, value in right.columns.items()}
+    return Relation(rows.where(matched) if how == "inner" else rows, {**left.columns, **taken})
+
+
+def _with_numbered_columns(relation: Relation) -> Relation:
+    """The names inside a plan are the translator's, and no choice of the author."""
+    return relation._replace(
+        columns={str(place): value for place, value in enumerate(relation.columns.values())}
+    )
+
+
+def join_keys(condition: Symbol) -> list[tuple[Symbol, Symbol] | None]:
+    """Returns the left and the right value of each equality of a link's condition, and None for any other test."""
+    keys: list[tuple[Symbol, Symbol] | None] = []
+    for test in condition.args if condition.kind == "and" else (condition,):
+        sides = sorted(test.args, key=lambda side: side.kind == Kind.RIGHT)
+        is_equality = test.kind in _EQUALITIES and len(sides) == 2 and sides[1].kind == Kind.RIGHT
+        if is_equality and not _reads_right_row(sides[0]):
+            keys.append((sides[0], sides[1].args[0]))
+        else:
+            keys.append(None)
+    return keys
+
+
+def _reads_right_row(value: Symbol) -> bool:
+    # Only calls are entered, since a symbol of an earlier join speaks of that join's right row.
+    parts = walk([value], lambda part: () if isinstance(part.kind, Kind) else part.args)
+    return any(part.kind == Kind.RIGHT for part in parts)
+
+
+def _finds_own_row(condition: Symbol, left: Rows, right: Rows) -> bool:
+    match join_keys(condition):
+        case [(ours, theirs)]:
+            return (
+                ours == theirs
+                and left.links == right.links
+                and identifies(ours, left)
+                and identifies(ours, right)
+            )
+    return False
+
+
+def _has_one_partner(condition: Symbol, right: Rows) -> bool:
+    keys = {pair[1] for pair in join_keys(condition) if pair}
+    if any(identifies(key, right) for key in keys):
+        return True
+    unit = right.unit
+    is_grouped = unit.kind == Kind.GROUPS and not right.links
+    return is_grouped and all(Symbol(Kind.GROUP_KEY, (key, unit)) in keys for key in unit.args)

@@ -1,0 +1,61 @@
+"""Asks all questions about a delivery."""
+
+from __future__ import annotations
+
+from collections.abc import Callable, Collection, Mapping
+from typing import Final
+
+from zkp_nb.verification.auditing.policy import Question
+from zkp_nb.verification.provenance import Trace
+from zkp_nb.verification.trails.course import Course
+from zkp_nb.verification.trails.questions.answers import Answer, Answers, Line, Mark
+from zkp_nb.verification.trails.questions.columns import answer_columns
+from zkp_nb.verification.trails.questions.delivered import Delivered, File
+from zkp_nb.verification.trails.questions.fitted import answer_fitting
+from zkp_nb.verification.trails.questions.label import answer_label
+from zkp_nb.verification.trails.questions.overlap import answer_overlap
+from zkp_nb.verification.trails.questions.pairing import answer_pairing
+
+_QUESTIONS: Final[Mapping[Question, Callable[[Delivered], Answer]]] = {
+    "paired": answer_pairing,
+    "parts": answer_overlap,
+    "fitted": answer_fitting,
+    "label": answer_label,
+    "columns": answer_columns,
+}
+_TOO_DEEP: Final = Answer((Line(Mark.UNKNOWN, "The steps are nested too deeply to answer every question."),))
+
+
+def answer_questions(
+    trace: Trace,
+    course: Course,
+    datasets: Mapping[str, str],
+    *,
+    signed: Collection[str] = (),
+    out_of_order: Collection[str] = (),
+) -> Answers:
+    """Returns what the verified steps show about some files.
+
+    Args:
+        datasets: the id of each file's frame, by the file's name.
+        signed: the ids of the sources for which a signer of the reader's vouches.
+        out_of_order: the names of the files that do not load in the order of their frames.
+    """
+    files = [
+        File(
+            name,
+            trace.records[dataset].n_rows,
+            course.relations.of(dataset),
+            typed=course.columns[dataset].typed,
+            loads_in_order=name not in out_of_order,
+        )
+        for name, dataset in datasets.items()
+    ]
+    delivered = Delivered(files, course.relations, trace, course.facts, signed)
+    answers = {}
+    for question, answer in _QUESTIONS.items():
+        try:
+            answers[question] = answer(delivered)
+        except RecursionError:
+            answers[question] = _TOO_DEEP
+    return Answers(answers)

@@ -1,0 +1,97 @@
+"""Is the label the signed one, and which other columns are?"""
+
+from __future__ import annotations
+
+from collections.abc import Iterator
+from typing import Final
+
+from zkp_nb.circuits.naming import fence
+from zkp_nb.circuits.wording import listed
+from zkp_nb.verification.auditing.flow.operators import join_keys
+from zkp_nb.verification.auditing.flow.row_sets import copied_column
+from zkp_nb.verification.auditing.flow.symbols import Kind, Symbol, formula_text, value_parts, walk
+from zkp_nb.verification.trails.questions.answers import Answer, Line, Mark
+from zkp_nb.verification.trails.questions.delivered import Delivered, File, files_text, names_text
+
+_MAX_FORMULA: Final = 80
+
+
+def answer_columns(delivered: Delivered) -> Answer:
+    """Returns which columns of the files are those of a source, unchanged."""
+    source_names = {
+        name
+        for relation in delivered.relations.tables.values()
+        if relation.rows.unit.kind == Kind.SOURCE
+        for name, value in relation.columns.items()
+        if value.kind == Kind.COLUMN and value.name == name
+    }
+    files_by_label: dict[tuple[str, Symbol], list[File]] = {}
+    for file in delivered.files:
+        if file.label:
+            (name,) = file.relation.columns
+            files_by_label.setdefault((name, file.label), []).append(file)
+    lines = [
+        _label_line(delivered, name, value, files, is_taken=name in source_names)
+        for (name, value), files in files_by_label.items()
+    ]
+    lines += _feature_lines(delivered, is_whole_answer=not lines)
+    unchanged = {file.name: _unchanged(file) for file in delivered.files}
+    return Answer(tuple(lines), {"unchanged": unchanged})
+
+
+def _unchanged(file: File) -> list[str]:
+    columns = ((name, copied_column(value)) for name, value in file.relation.columns.items())
+    return [name for name, column in columns if column and column.name == name]
+
+
+def _is_signed(delivered: Delivered, value: Symbol) -> bool:
+    columns = (part for part in walk([value], value_parts) if part.kind == Kind.COLUMN)
+    return all(column.rows and column.rows.unit.table in delivered.signed for column in columns)
+
+
+def _label_line(delivered: Delivered, name: str, value: Symbol, files: list[File], *, is_taken: bool) -> Line:
+    """`is_taken` says that a source has a column of that name, for which this one could pass."""
+    subject, column = f"{fence(name)} in {files_text(files)}", copied_column(value)
+    if column and (column.name == name or not is_taken):
+        origin = "the signed column" if _is_signed(delivered, value) else "the source's column"
+        renamed = "" if column.name == name else f" {fence(column.name)}"
+        return Line(Mark.FINE, f"{subject} is {origin}{renamed}, unchanged{_join_text(delivered, value)}.")
+    if not all(file.is_proven for file in files):
+        return Line(Mark.UNKNOWN, f"It is not known where {subject} came from: a step has no proof.")
+    formula = formula_text(value)
+    is_shown = 0 < len(formula) <= _MAX_FORMULA and formula != name
+    how = f"The steps calculate it as {fence(formula)}." if is_shown else "The steps say how it is made."
+    return Line(Mark.WARNING, f"{subject} is not {'the' if is_taken else 'a'} column of the source. {how}")
+
+
+def _join_text(delivered: Delivered, value: Symbol) -> str:
+    column = copied_column(value)
+    if value.kind != Kind.JOINED or column is None or column.rows is None:
+        return ""
+    link = value.args[1]
+    keys = []
+    for ours, theirs in filter(None, join_keys(link.args[0])):
+        keys.append(fence(" = ".join(dict.fromkeys(map(formula_text, (ours, theirs))))))
+    return f", and joined from {delivered.table_name(column.rows.unit.table)} on {listed(keys)}"
+
+
+def _feature_lines(delivered: Delivered, *, is_whole_answer: bool) -> Iterator[Line]:
+    files = [file for file in delivered.files if file.label is None]
+    changed = [name for file in files for name in file.relation.columns if name not in _unchanged(file)]
+    kept = [name for file in files for name in file.relation.columns if name not in changed]
+    is_signed = all(
+        _is_signed(delivered, value)
+        for file in files
+        for name, value in file.relation.columns.items()
+        if name in kept
+    )
+    origin = "signed" if is_signed else "in the source"
+    if files and not changed:
+        mark = Mark.FINE if is_whole_answer else Mark.REMARK
+        yield Line(mark, f"All columns of {files_text(files)} are as {origin}.")
+    elif files:
+        as_signed = f" Unchanged: {names_text(kept)}." if kept else ""
+        yield Line(
+            Mark.REMARK,
+            f"In {files_text(files)}, the steps calculate or rename {names_text(changed)}.{as_signed}",
+        )

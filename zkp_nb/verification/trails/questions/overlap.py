@@ -1,0 +1,181 @@
+"""Is any row in two parts, or in none?"""
+
+from __future__ import annotations
+
+from collections.abc import Iterator, Sequence
+from itertools import combinations
+from typing import Final, NamedTuple
+
+from zkp_nb.circuits.naming import fence
+from zkp_nb.circuits.wording import count_of, first_few, listed
+from zkp_nb.verification.auditing.flow.influence import duplicate_keys, missing_value_test
+from zkp_nb.verification.auditing.flow.row_sets import (
+    are_disjoint,
+    contains,
+    count_shared,
+    may_repeat,
+    places_tested,
+    shuffle_of,
+    sources_of,
+)
+from zkp_nb.verification.auditing.flow.symbols import Kind, Rows, Symbol, formula_text
+from zkp_nb.verification.trails.questions.answers import Answer, Line, Mark
+from zkp_nb.verification.trails.questions.delivered import Delivered, Part
+
+_MAX_LINES: Final = 3
+_MAX_CONDITION: Final = 60
+
+
+class _Whole(NamedTuple):
+    """Rows that all parts are among, their exact number, and words for them."""
+
+    rows: Rows
+    size: int
+    words: str
+
+
+def answer_overlap(delivered: Delivered) -> Answer:
+    """Returns whether the parts share a row, and whether together they hold all rows that were split."""
+    parts = delivered.parts
+    details: dict[str, object] = {"files": [[file.name for file in part.files] for part in parts]}
+    if len(parts) < 2:
+        return Answer(tuple(_dropped_lines(delivered, parts[0].rows, parts[0].count)), details)
+    whole = _whole_of(delivered, parts)
+    doubts = [line for pair in combinations(parts, 2) if (line := _overlap_line(delivered, *pair))]
+    if doubts:
+        doubts.sort(key=lambda line: line.mark != Mark.WARNING)
+        return Answer(tuple(doubts[:_MAX_LINES]), details)
+    apart = f"No row is in {f'both {parts[0].name} and {parts[1].name}' if len(parts) == 2 else 'two parts'}"
+    if whole is None:
+        return Answer(tuple(_lines_without_whole(delivered, apart)), details)
+    missing = whole.size - sum(part.count for part in parts)
+    details["rows_in_no_part"] = missing
+    if missing:
+        verb, none = "is" if missing == 1 else "are", "neither" if len(parts) == 2 else "none"
+        line = Line(Mark.WARNING, f"{apart}, but {missing:,} of the {whole.words} {verb} in {none}.")
+    else:
+        line = Line(Mark.FINE, f"{apart}, and together they hold all {whole.words}.")
+    return Answer((line, *_dropped_lines(delivered, whole.rows, whole.size)), details)
+
+
+def _lines_without_whole(delivered: Delivered, apart: str) -> Iterator[Line]:
+    parts = delivered.parts
+    if not all(
+        sources_of(one.rows).isdisjoint(sources_of(other.rows)) for one, other in combinations(parts, 2)
+    ):
+        yield Line(Mark.UNKNOWN, f"{apart}. It is not known whether any row is in no part.")
+        return
+    yield Line(Mark.FINE, f"{apart}, since they come from different sources.")
+    for part in parts:
+        yield from _dropped_lines(delivered, part.rows, part.count)
+
+
+def _whole_of(delivered: Delivered, parts: Sequence[Part]) -> _Whole | None:
+    """The fewest rows of known number that all parts are among."""
+    wholes = []
+    for table, relation in delivered.relations.tables.items():
+        record = delivered.trace.records[table]
+        if not record.is_padded and all(_is_among(part.rows, relation.rows) for part in parts):
+            words = f"{count_of(record.n_rows, 'row')} of {delivered.table_name(table)}"
+            wholes.append(_Whole(relation.rows, record.n_rows, words))
+    # A shuffle has a place for each row of its table, so parts that fill its places hold all of that table.
+    total = sum(part.count for part in parts)
+    for place in filter(None, map(places_tested, parts[0].rows.sorted_conditions)):
+        shuffled = place.args[0].rows if place.kind == "shuffled" else None
+        if shuffled is None or shuffle_of(place).rows != total:
+            continue
+        if all(
+            _is_among(part.rows, shuffled) and place in map(places_tested, part.rows.conditions)
+            for part in parts
+        ):
+            wholes.append(_Whole(shuffled, total, f"{count_of(total, 'row')} that were split"))
+    return min(wholes, key=lambda whole: whole.size, default=None)
+
+
+def _is_among(rows: Rows, whole: Rows) -> bool:
+    return (rows.unit, rows.links) == (whole.unit, whole.links) and whole.conditions <= rows.conditions
+
+
+def _overlap_line(delivered: Delivered, one: Part, other: Part) -> Line | None:
+    """None if the parts are shown to have no row in common."""
+    both = f"both {one.name} and {other.name}"
+    unknown = f"It is not known whether any row is in {both}"
+    if not all(file.is_proven for part in (one, other) for file in part.files):
+        return Line(Mark.UNKNOWN, f"{unknown}: a step has no proof.")
+    if _have_disjoint_keys(delivered, one.rows, other.rows):
+        return None
+    whole = _whole_of(delivered, [one, other])
+    shared = 0 if are_disjoint(one.rows, other.rows) else None
+    if shared is None and whole:
+        shared = count_shared(one.rows, other.rows, whole.rows, whole.size)
+    if shared == 0:
+        if one.rows.unit == other.rows.unit and _may_hold_copies(delivered, one.rows, other.rows, whole):
+            return Line(Mark.UNKNOWN, f"{unknown}: before the split, the steps may have repeated rows.")
+        return None
+    if shared:
+        return Line(Mark.WARNING, f"{count_of(shared, 'row')} {'is' if shared == 1 else 'are'} in {both}.")
+    for inner, outer in ((one, other), (other, one)):
+        if _is_among(inner.rows, outer.rows):
+            return Line(Mark.WARNING, f"All rows of {inner.name} are in {outer.name} too.")
+    if whole and one.count + other.count > whole.size:
+        return Line(
+            Mark.WARNING,
+            f"Of the {whole.words}, at least {one.count + other.count - whole.size:,} are in {both}.",
+        )
+    return Line(Mark.UNKNOWN, f"{unknown}.")
+
+
+def _may_hold_copies(delivered: Delivered, one: Rows, other: Rows, whole: _Whole | None) -> bool:
+    """Whether different rows of the table that was split may be copies of one row of a source."""
+    shared_links = tuple(link for link in one.links if link in other.links)
+    split = Rows(one.unit, shared_links)
+    if may_repeat(split):
+        return True
+    largest = max(delivered.trace.records[source.table].n_rows for source in sources_of(split))
+    return bool(shared_links and whole and whole.size > largest)
+
+
+def _have_disjoint_keys(delivered: Delivered, one: Rows, other: Rows) -> bool:
+    """Whether a fact shows that no value of one key is in both. A row that was in both would have the same key."""
+    for fact in delivered.facts:
+        if fact.kind != "disjoint-keys" or not fact.proven or fact.statement is None:
+            continue
+        if not delivered.relations.tables.keys() >= {*fact.inputs}:
+            continue
+        first, second = map(delivered.relations.of, fact.inputs)
+        fields = dict(fact.statement)
+        keys = [first.columns[name] for name in fields["on"]]
+        is_one_key = keys == [second.columns[name] for name in fields["other_on"]]
+        if is_one_key and not any(key.is_nullable for key in keys):
+            for ours, theirs in ((one, other), (other, one)):
+                if contains(first.rows, ours) and contains(second.rows, theirs):
+                    return True
+    return False
+
+
+def _dropped_lines(delivered: Delivered, rows: Rows, size: int) -> Iterator[Line]:
+    """Yields how many rows of their source are not among these, and why."""
+    if rows.unit.kind != Kind.SOURCE or rows.links:
+        return
+    total = delivered.trace.records[rows.unit.table].n_rows
+    if size < total:
+        dropped = (
+            f"{total - size:,} of the {count_of(total, 'row')} of {delivered.table_name(rows.unit.table)}"
+        )
+        reasons = [*dict.fromkeys(map(_reason_for, rows.sorted_conditions))]
+        why = f": {listed(first_few(reasons, _MAX_LINES + 1))}" if reasons else ""
+        yield Line(Mark.REMARK, f"The steps drop {dropped}{why}.")
+
+
+def _reason_for(condition: Symbol) -> str:
+    keys = [*map(formula_text, duplicate_keys(condition))]
+    if keys and all(keys):
+        return f"duplicates in {listed(first_few([*map(fence, keys)], _MAX_LINES))}"
+    if missing_value_test(condition):
+        return "rows with missing values"
+    if place := places_tested(condition):
+        return "rows outside a seeded sample" if place.kind == "shuffled" else "rows at some positions"
+    if condition.kind == Kind.MATCHED:
+        return "rows without a partner in a join"
+    text = formula_text(condition)
+    return f"rows without {fence(text)}" if 0 < len(text) <= _MAX_CONDITION else "rows that fail a condition"
