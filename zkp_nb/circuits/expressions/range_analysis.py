@@ -108,7 +108,7 @@ class TableBounds:
         return self._found.get(name) or type_bound(self.source.column(name))
 
     def __contains__(self, name: str) -> bool:
-        return name in self.source.names
+        return self.source.has_column(name)
 
     @property
     def exceeds_types(self) -> bool:

@@ -186,12 +186,16 @@ class Source:
             raise error
         return column
 
-    @property
+    def has_column(self, name: str) -> bool:
+        """Whether it has a column of that name."""
+        return name in self._by_name
+
+    @cached_property
     def names(self) -> tuple[str, ...]:
         """Names of the columns, in record order."""
         return tuple(column.name for column in self.columns)
 
-    @property
+    @cached_property
     def data_names(self) -> tuple[str, ...]:
         """The schema of a scan: the column names without the marker of a padded table."""
         return tuple(column.name for column in self.data_columns)

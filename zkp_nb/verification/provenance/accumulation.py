@@ -11,7 +11,7 @@ from zkp_nb.circuits.lineage import Cell
 from zkp_nb.circuits.statement import Records, Statement
 from zkp_nb.circuits.traits import Copying
 from zkp_nb.verification.edges import ProvenanceEdge
-from zkp_nb.verification.provenance.copies import flow_of
+from zkp_nb.verification.provenance.copies import ColumnFlows
 
 if TYPE_CHECKING:
     from zkp_nb.circuits.plans.sensitivity import Deviation
@@ -107,9 +107,10 @@ class Accumulation:
                 (table, name): UNLIMITED for table in step.outputs for name in self._columns(table)
             }, False
         bounds = {}
+        flows = ColumnFlows(step, self._records)
         for table in step.outputs:
             for name in self._columns(table):
-                copied, deciding = flow_of(step, name, self._records)
+                copied, deciding = flows.into(name)
                 worst = hull(EXACT, *map(self._bound, deciding))
                 # A limited bound leaves the nulls where they are.
                 is_decided = worst != UNLIMITED if step.reads_only_nulls else worst == EXACT

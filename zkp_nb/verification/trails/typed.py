@@ -11,7 +11,7 @@ from zkp_nb.formats.plan.operators import Scan, Union, operators_of, tables_of
 from zkp_nb.verification.authors_numbers.plans import AuthorsPart, AuthorsWalk, authors_part
 from zkp_nb.verification.authors_numbers.values import Kind, Value, combined, one_of, with_uneven_units
 from zkp_nb.verification.edges import ProvenanceEdge
-from zkp_nb.verification.provenance.copies import Flow, flow_of
+from zkp_nb.verification.provenance.copies import ColumnFlows, Flow
 
 _TYPED: Final = Value(Kind.CHOICE, has_words=True)
 _LABEL_FIELDS: Final = {"labelled-concat": "into", "melt": "variable"}
@@ -83,8 +83,9 @@ def _part_of_circuit(
     """For a kind with a circuit of its own. Of those, only the retired ones calculate with constants."""
     inputs = {table: parts.get(table) or _data_part(table, records) for table in statement.inputs}
     values = {}
+    flows = ColumnFlows(statement, records)
     for name in _column_names(output, records):
-        flow = _flow(statement, name, records)
+        flow = _declared_flow(statement, name, records) or flows.into(name)
         operands = [inputs[table].values[column] for table, column in flow.copied or flow.deciding]
         if name == dict(statement).get(_LABEL_FIELDS.get(statement.kind, "")):
             values[name] = _TYPED
@@ -107,8 +108,8 @@ def _data_part(table: str, records: Records) -> AuthorsPart:
     return authors_part(Scan(table=table), {table: _column_names(table, records)})
 
 
-def _flow(statement: Statement, name: str, records: Records) -> Flow:
-    """As `flow_of`, which lets everything decide in these kinds."""
+def _declared_flow(statement: Statement, name: str, records: Records) -> Flow | None:
+    """The flow in the kinds for which `ColumnFlows` lets everything decide; None for any other."""
     fields, first = dict(statement), statement.inputs[0]
     match statement.kind:
         case "labelled-concat" if name != fields["into"]:
@@ -122,4 +123,4 @@ def _flow(statement: Statement, name: str, records: Records) -> Flow:
         case "group-table":
             read = [aggregate.column for aggregate in fields["aggregates"] if aggregate.name == name]
             return Flow((), [(first, column) for column in read if column])
-    return flow_of(statement, name, records)
+    return None
