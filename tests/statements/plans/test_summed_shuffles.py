@@ -124,6 +124,14 @@ def test_the_program_does_not_list_the_rows():
     assert sum(len(program.to_json()) for program in statement.programs(records)) < 15_000
 
 
+def test_a_table_of_one_row_is_summed(monkeypatch):
+    plan = select(T, place=Shuffle(1, 0).to_call(P))
+    claim = partial(Forger, plan, {"t": table(x=[5])}, version=3, sums_shuffles=True)
+    verify_all(*proven(plan, claim(table(place=[0])), monkeypatch), verifier="both")
+    monkeypatch.setattr(_core, "prove", partial(prove_regardless, _core.prove))
+    assert_both_reject(proven(plan, claim(table(place=[1]), {"_shuffle_table 0": [1]}), monkeypatch))
+
+
 def test_an_older_server_gets_the_list_or_is_named_as_the_cause(monkeypatch):
     statement, _ = sample_of(30, 10)
     assert (statement.sums_shuffles, statement.format_version) == (False, 6)

@@ -325,7 +325,7 @@ class Compiler:
             self._builder.cancel(self._outer_product(balance.left) - self._outer_product([*balance.right]))
             return
         if isinstance(balance.right, ShuffleRows) and balance.right.is_summed:
-            self._add_shuffle_sums(*balance.left, shuffle=balance.right.shuffle)
+            self._add_shuffle_sums(balance.left[0], balance.right.shuffle)
             return
         if self._plain is not None and not balance.split[1] and self._try_cheap_balance(balance):
             return

@@ -6,6 +6,7 @@ weights and keys, and the amounts (count, sum of x) and (sum of y), state the sa
 
 from __future__ import annotations
 
+from collections.abc import Iterable
 from dataclasses import replace
 from typing import Final
 
@@ -41,7 +42,7 @@ def _can_split(balance: Balance) -> bool:
 
 
 def _with_amounts(balance: Balance, start: int, end: int) -> Balance:
-    def narrow(sides: tuple[Side, ...]) -> tuple[Side, ...]:
+    def narrow(sides: Iterable[Side]) -> tuple[Side, ...]:
         return tuple(side._replace(amounts=side.amounts[start:end]) for side in sides)
 
     return replace(balance, left=narrow(balance.left), right=narrow(balance.right))

@@ -7,7 +7,7 @@ A plan holds only counts. With `test_size=0.25` and 5,060 rows, the test part is
 from __future__ import annotations
 
 import re
-from collections.abc import Iterable, Mapping, Sequence
+from collections.abc import Callable, Iterable, Mapping, Sequence
 from functools import partial
 from math import ceil, floor
 from typing import Final, NamedTuple
@@ -33,7 +33,7 @@ _TERM: Final = (
     rf"(?:all|{_COUNT}|(?:ceil|floor|round) [01]\.[0-9]{{1,20}}|fold {_COUNT} of [1-9][0-9]{{0,9}})"
 )
 _FORMULA: Final = re.compile(rf"{_TERM}(?: [+-] {_TERM}){{0,3}}")
-ROUNDINGS: Final = {"ceil": ceil, "floor": floor, "round": round}
+ROUNDINGS: Final[Mapping[str, Callable[[float], int]]] = {"ceil": ceil, "floor": floor, "round": round}
 
 
 class Share(NamedTuple):
@@ -63,7 +63,7 @@ def _size_of(term: str, rows: int) -> int:
             size, larger = divmod(rows, int(folds))
             return int(before) * size + min(int(before), larger)
         case [rounding, fraction]:
-            return int(ROUNDINGS[rounding](float(fraction) * rows))  # In float64, as the libraries do.
+            return ROUNDINGS[rounding](float(fraction) * rows)  # In float64, as the libraries do.
     return int(term)
 
 
@@ -119,7 +119,8 @@ def _without_count(
 ) -> Node:
     if not isinstance(node, Call):
         return node
-    if (bound := _place_bound(node, numberings)) in formulas:
+    bound = _place_bound(node, numberings)
+    if bound is not None and bound in formulas:
         return call(node.function, node.args[0], Literal(type="string", value=formulas[bound]))
     if node.function != "shuffled" or (shuffle := Shuffle.of(*node.args[1:])).rows not in row_counts:
         return node

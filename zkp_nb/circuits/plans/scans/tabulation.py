@@ -184,10 +184,9 @@ class _Table:
 
     def _move(self, constraint: Constraint) -> Constraint:
         if isinstance(constraint, Balance):
-            left, right = (
-                sides if isinstance(sides, PublicRows) else (*map(self._move_side, sides),)
-                for sides in (constraint.left, constraint.right)
-            )
+            left, right = (*map(self._move_side, constraint.left),), constraint.right
+            if not isinstance(right, PublicRows):
+                right = (*map(self._move_side, right),)
             return replace(constraint, left=left, right=right)
         if not self._has([*wires_of(constraint)]):
             return constraint
