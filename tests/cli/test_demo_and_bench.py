@@ -7,6 +7,7 @@ import subprocess
 import sys
 from pathlib import Path
 
+import pandas as pd
 import pytest
 
 from zkp_nb.circuits.kinds import OPERATION_MODULE_OF
@@ -25,15 +26,16 @@ pytestmark = pytest.mark.slow("workflows")
 def test_the_demonstration_accepts_what_is_true_and_refuses_every_forgery(
     tmp_path: Path, capsys: pytest.CaptureFixture[str]
 ) -> None:
-    assert run_demo(tmp_path, rows=3614) == 0  # Four days, in which some airlines have enough flights.
+    assert run_demo(tmp_path, rows=5166) == 0  # Six days, so that the test set has one.
     out = " ".join(capsys.readouterr().out.split())
-    delays = load_flights()["dep_delay"][:3614].dropna()
+    delays = load_flights()["dep_delay"][:5166].dropna()
     assert f"Of «{len(delays):,}» flights, «{(delays > 15).mean():.1%}» left late." in out
     assert "Confirmed. `editor@example.org` signed the data behind all 4 results." in out
-    cleaned = load_flights()[:3614].dropna(subset=["dep_delay"]).query("distance >= 200")
-    origin = f"`cleaned` ({len(cleaned):,} rows) came from `departures` (3,614 rows) by 2 steps, all exact."
-    assert f"Confirmed. {origin} `editor@example.org` signed `departures`." in out
-    assert re.search(r"Refused, as it must be\. forged\.html#\S+ The proof", out)
+    assert "Confirmed. The 4 frames came from `departures` (5,166 rows) by" in out
+    assert "`editor@example.org` signed `departures`. The 4 files hold those frames." in out
+    assert "Refused, as it must be. `y_train.parquet` is not shown to be `y_train`." in out
+    labels = [pd.read_parquet(tmp_path / f"training-set/y_{part}.parquet") for part in ("train", "test")]
+    assert sorted(pd.concat(labels).dep_delay) == sorted(delays)
     assert "Draft. The proofs are valid" in out
     assert re.search("Refused, .* The published values are not those of", out)
     cells = json.loads((tmp_path / "confirmed.ipynb").read_bytes())["cells"]
@@ -42,7 +44,7 @@ def test_the_demonstration_accepts_what_is_true_and_refuses_every_forgery(
     assert "<div data-explore=" in (tmp_path / "punctuality.result.html").read_text("utf-8")
     receipts = sorted(tmp_path.glob("[!.]*.zkp"))
     assert sum(len(verify(each).published_tables) for each in receipts) == 5  # with the row counts
-    assert run(["verify", *map(str, receipts)]) == 0
+    assert run(["verify", "--allow", "draft", *map(str, receipts)]) == 0
     assert [verify(each).assumptions for each in receipts] == [()] * len(receipts)
 
 

@@ -30,11 +30,11 @@ from zkp_nb.cli.verify import page, trace, verify
 @click.command()
 @click.option("--out", type=data_file, help="Keep its files and receipts in this folder, not in zkp-demo.")
 def demo(out: Path | None) -> int:
-    """Confirm a frame and a story on real, signed flights.
+    """Confirm a training set and a story on real, signed flights.
 
-    An editor signs a table of 6,099 flights. A reporter cleans it, and publishes an ordinary notebook on it. The
-    command succeeds only if the editor's key confirms both, and a forged step and a forged figure are refused. It
-    writes the frame's trail, the story's result and page, and the confirmed notebook.
+    An editor signs a table of 6,099 flights. A reporter delivers a split of it, and publishes an ordinary notebook
+    on it. The command succeeds only if the editor's key confirms both, and reordered labels and a forged figure are
+    refused. It writes the delivery, the story's result and page, and the confirmed notebook.
 
     It needs the extra `examples`, and does not use your own keys or ledger.
     """
