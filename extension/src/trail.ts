@@ -4,6 +4,7 @@
 import type { JSONObject } from '@lumino/coreutils';
 
 import { add, badge, build, prose, type Markup } from '../../zkp_nb/views/static/receipt.js';
+import { addDeliveryForm, type IOffer } from './delivery';
 import { button, save, showProgress } from './dom';
 
 /** The id and the name of a dataset. */
@@ -26,6 +27,7 @@ export interface IAnswer {
   readonly error?: string;
   readonly fileName?: string;
   readonly bytes?: BlobPart;
+  readonly offer?: IOffer;
 }
 
 /** The event by which a card reaches the kernel of its notebook. A listener sets `answer`. */
@@ -89,10 +91,13 @@ export function showTrail(card: HTMLElement, trail: ITrail): void {
 
 /** Appends the buttons of a trail. What the kernel answers appears in `reply`. */
 export function addTrailButtons(actions: HTMLElement, reply: HTMLElement, trail: ITrail): void {
+  for (const [dataset] of trail.frames.slice(0, 1)) {
+    const made = button(actions, 'Deliver…', () => void ask(made, reply, { action: 'offer', dataset }));
+    made.classList.add('zkp-main');
+  }
   for (const [dataset, name] of trail.frames) {
     const label = trail.frames.length > 1 ? `Save trail of ${name}…` : 'Save trail…';
     const made = button(actions, label, () => void ask(made, reply, { action: 'trail', dataset }));
-    made.classList.add('zkp-main');
   }
   for (const [dataset] of trail.unsigned) {
     const request = { action: 'signature', dataset };
@@ -104,18 +109,25 @@ async function ask(origin: HTMLElement, reply: HTMLElement, request: JSONObject)
   const question: IQuestion = { request };
   origin.dispatchEvent(new CustomEvent(ASK, { bubbles: true, detail: question }));
   showProgress(reply, 'Asking the kernel', 0, 0);
-  const { shown, error, fileName, bytes } = (await question.answer) ?? { error: NO_KERNEL };
+  const { shown, error, fileName, bytes, offer } = (await question.answer) ?? { error: NO_KERNEL };
   reply.replaceChildren();
   if (error !== undefined) {
     prose(reply, 'p', error, 'zkp-warning');
   } else if (shown !== undefined) {
     build(reply, shown);
   }
-  if (fileName !== undefined && bytes !== undefined) {
-    const close = () => {
-      reply.replaceChildren();
+  const close = () => {
+    reply.replaceChildren();
+    origin.focus();
+  };
+  if (offer !== undefined) {
+    const deliver = (folder: string, names: string[]) => {
       origin.focus();
+      void ask(origin, reply, { ...request, action: 'deliver', folder, names });
     };
+    addDeliveryForm(reply, offer, deliver, close);
+  }
+  if (fileName !== undefined && bytes !== undefined) {
     const confirm = button(reply, `Save ${fileName}`, () => {
       save(bytes, fileName);
       close();

@@ -2,20 +2,30 @@
 
 from __future__ import annotations
 
+from collections.abc import Mapping, Sequence
 from contextlib import suppress
-from typing import NamedTuple
+from typing import Any, Final, NamedTuple
 
 import zkp_nb
+from zkp_nb.circuits.naming import fence
+from zkp_nb.circuits.wording import count_of, listed
 from zkp_nb.errors import StatementError, TableError
 from zkp_nb.formats.methods.document import file_stem
+from zkp_nb.formats.trails import MAX_FILES
+from zkp_nb.frontends.python.files import statements_of
 from zkp_nb.notebook import session
-from zkp_nb.notebook.shell import variables
+from zkp_nb.notebook.code.lineage import written_by
+from zkp_nb.notebook.delivering import write_delivery
+from zkp_nb.notebook.shell import cells, variables
 from zkp_nb.notebook.tracking.versions import is_followed
 from zkp_nb.notebook.trails import collect_trail, preview_of
 from zkp_nb.table import from_frame
+from zkp_nb.table.frames import is_matrix, is_series
 from zkp_nb.verification.auditing.versions import split_version
 from zkp_nb.views.markup import Element, element, prose
 from zkp_nb.views.trail import trail_report
+
+_FOLDER: Final = "delivery"
 
 
 class TrailFile(NamedTuple):
@@ -24,6 +34,53 @@ class TrailFile(NamedTuple):
     preview: Element
     name: str
     content: bytes
+
+
+class DeliveryOffer(NamedTuple):
+    """What the form of the button Deliver starts with.
+
+    Attributes:
+        frames: the name and the size of each variable that can be delivered, and whether it is chosen.
+    """
+
+    folder: str
+    frames: list[tuple[str, str, bool]]
+
+
+def offer_delivery(dataset_id: str) -> DeliveryOffer:
+    """Offers the notebook's frames. That of a dataset is chosen, with those that its statement made beside it.
+
+    Raises:
+        StatementError: no variable has its values any more.
+    """
+    tables = _deliverable()
+    name = _variable_with(dataset_id, tables)
+    statements = (
+        written_by(statement) for code in reversed(cells()) for statement in statements_of(code)[::-1]
+    )
+    chosen = next((names for names in statements if name in names), {name})
+    offered = sorted(reversed(tables), key=lambda variable: variable not in chosen)[:MAX_FILES]
+    frames = [
+        (variable, count_of(tables[variable].shape[0], "row"), variable in chosen) for variable in offered
+    ]
+    return DeliveryOffer(_FOLDER, frames)
+
+
+def deliver_variables(folder: str, names: Sequence[str]) -> Element:
+    """Delivers the frames of some variables, and returns what `zkp.deliver` shows. Raises as that does."""
+    tables = _deliverable()
+    if gone := [fence(name) for name in names if name not in tables]:
+        raise StatementError(f"No frame is left in {listed(gone)}.", todo="Run its cell again.")
+    return write_delivery(folder, {name: tables[name] for name in names}, quiet=True).view()
+
+
+def _deliverable() -> dict[str, Any]:
+    held = {name: value for name, value in [*variables().items()] if not name.startswith("_")}
+    return {
+        name: value
+        for name, value in held.items()
+        if is_followed(value) or is_series(value) or is_matrix(value)
+    }
 
 
 def prepare_trail(dataset_id: str) -> TrailFile:
@@ -41,17 +98,23 @@ def request_signature_of(dataset_id: str) -> Element:
     Raises:
         StatementError: no variable has its values any more.
     """
-    request = zkp_nb.request_signature(_frame_of(dataset_id))
+    tables = _deliverable()
+    request = zkp_nb.request_signature(tables[_variable_with(dataset_id, tables)])
     return element("div", (element("p", prose(line)) for line in request.lines()))
 
 
-def _frame_of(dataset_id: str) -> object:
+def _variable_with(dataset_id: str, tables: Mapping[str, Any]) -> str:
+    """Returns a variable that holds the values of a dataset, preferably the one that it is named after."""
     project = session.opened_project()
     digest = project._digest_of(dataset_id) if project else None
-    for name, frame in [*variables().items()] if digest else ():
-        with suppress(TableError):
-            if not name.startswith("_") and is_followed(frame) and from_frame(frame).digest == digest:
-                return frame
+    if project and digest:
+        with session.lock:
+            record = project.ledger.dataset(dataset_id)
+        own_name = split_version(record.name)[0]
+        for name in sorted(tables, key=lambda variable: variable != own_name):
+            with suppress(TableError):
+                if tables[name].shape[0] <= record.n_rows and from_frame(tables[name]).digest == digest:
+                    return name
     raise StatementError(
         "No variable holds the values of this table.", todo="Run the cell that makes it, and then this one."
     )

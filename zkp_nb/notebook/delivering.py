@@ -28,7 +28,6 @@ from zkp_nb.verification.trails.verdict import TrailAudit
 from zkp_nb.views.trail import trail_report
 
 
-@sharing_work()
 def deliver(
     folder: str | PathLike[str], /, *, with_setup: bool = True, quiet: bool = False, **frames: object
 ) -> SavedTrail:
@@ -55,6 +54,14 @@ def deliver(
         >>> sorted(file.name for file in delivery.path.iterdir())
         ['adults.opening', 'adults.parquet', 'trail.html']
     """
+    return write_delivery(folder, frames, with_setup=with_setup, quiet=quiet)
+
+
+@sharing_work()
+def write_delivery(
+    folder: str | PathLike[str], frames: Mapping[str, object], *, with_setup: bool = True, quiet: bool = False
+) -> SavedTrail:
+    """Does what `deliver` does. The frames may also have the names of its options."""
     _check_frames(frames)
     target = _folder_path(folder)
     replaced = _replaced_files(target)

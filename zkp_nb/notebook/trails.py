@@ -30,6 +30,7 @@ from zkp_nb.verification.trails.checking import check_trail
 from zkp_nb.verification.trails.grading import sources_of
 from zkp_nb.verification.trails.verdict import TrailAudit
 from zkp_nb.views.cards import card
+from zkp_nb.views.markup import Element
 from zkp_nb.views.trail import trail_report
 from zkp_nb.views.trail_preview import TrailPreview
 
@@ -55,8 +56,12 @@ class SavedTrail(Report):
     def __repr__(self) -> str:
         return "\n".join(self._preview.lines())
 
+    def view(self) -> Element:
+        """Returns the content of its card."""
+        return self._preview.view()
+
     def _repr_html_(self) -> str:
-        return card(self._preview.view())
+        return card(self.view())
 
 
 def save_trail(frame: object, path: str | PathLike[str], *, quiet: bool = False) -> SavedTrail:
