@@ -44,7 +44,7 @@ from zkp_nb.proving.project.setups import Setups
 from zkp_nb.proving.project.string_types import with_default_encodings
 from zkp_nb.proving.setup_size import capacity_of
 from zkp_nb.proving.vault import Vault
-from zkp_nb.srs import srs_id_of, table_depth
+from zkp_nb.srs import table_depth
 from zkp_nb.table import ColumnType, Table, from_frame
 from zkp_nb.table.frames import at_hand, is_dask, may_be_mixed
 from zkp_nb.table.hidden_names import as_recorded
@@ -698,7 +698,7 @@ class CommittedTables:
         return same
 
     def _srs_id(self) -> str:
-        return srs_id_of(self._prover.verification_key())
+        return self.setups.current_id()
 
 
 def _version_prefix(name: str) -> str:

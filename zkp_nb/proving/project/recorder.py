@@ -30,7 +30,7 @@ from zkp_nb.proving.project.committed_tables import CommittedTables
 from zkp_nb.proving.project.row_order import unordered_inputs
 from zkp_nb.proving.types import TypeProver, blank_proofs
 from zkp_nb.receipt import Dataset, Receipt, Timings
-from zkp_nb.srs import known_key, srs_id_of
+from zkp_nb.srs import known_key
 from zkp_nb.util.interruption import interruptible, uninterruptible
 from zkp_nb.util.version import package_version
 from zkp_nb.verification.entries import assumes_types, entry_version
@@ -203,5 +203,4 @@ class Recorder:
 
     def verification_key(self, srs_id: str) -> bytes | None:
         """The verification key of the trusted setup in use, or of an earlier one."""
-        key = self._prover.verification_key()
-        return key if srs_id_of(key) == srs_id else known_key(srs_id)
+        return self._prover.verification_key() if self._prover.current_id() == srs_id else known_key(srs_id)

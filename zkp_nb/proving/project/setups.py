@@ -187,10 +187,16 @@ class Setups:
     def keep_usual(self, loss: str = "") -> None:
         """Takes the usual setup. Requires `scope`."""
         if self.signed_datasets():
-            self._choice = _Choice(self._usual_id(), loss)
+            self._choice = _Choice(srs.srs_id_of(self.usual.verification_key()), loss)
 
     def _usual_id(self) -> str:
-        return srs.srs_id_of(self.usual.verification_key())
+        """It is "" for a development setup that does not exist yet. Making one just for its id would take a second."""
+        is_unmade = isinstance(self.usual, LocalProver) and self.usual.has_no_setup_yet()
+        return "" if is_unmade else srs.srs_id_of(self.usual.verification_key())
+
+    def current_id(self) -> str:
+        """The id of the running step's setup, or else of the usual one; "" if that does not exist yet."""
+        return self._choice.srs_id or self._usual_id()
 
     def _load_prover(self, srs_id: str, rows: int) -> None:
         """Installs a setup on first use. Raises `SetupError` if it is damaged, or has no room for so many rows."""
@@ -260,7 +266,9 @@ class Setups:
         """Readers may require the usual setup, unless it is a development setup, which convinces nobody."""
         if srs_id == self._usual_id() or self._consent_file(srs_id).exists():
             return True
-        return not self._is_named and setup_origin(self.usual.verification_key()) == "dev"
+        if self._is_named:
+            return False
+        return not self._usual_id() or setup_origin(self.usual.verification_key()) == "dev"
 
     def _consent_file(self, srs_id: str) -> Path:
         return self._folder / "signatures" / f"{srs_id}.use"
