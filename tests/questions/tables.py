@@ -13,6 +13,7 @@ from zkp_nb.methods.checks.cumulative.comparing import cumulative_findings
 from zkp_nb.methods.checks.cumulative.recording import article_footprint
 from zkp_nb.methods.checks.review.reviewing import Reviewer, people_in, traced_evaluation
 from zkp_nb.parties.questions.allowed import needed_consents
+from zkp_nb.parties.questions.explored import explored_splits
 from zkp_nb.parties.questions.limits import check_question
 from zkp_nb.parties.questions.reviewing import review_question
 from zkp_nb.proving.evaluation.plans import bind_frames
@@ -79,6 +80,7 @@ class Desk:
     article: Method | None = None
     footprints: list = field(default_factory=list)
     is_covered: bool = False
+    explored: list = field(default_factory=list)
 
     def publish(self, *queries):
         """Returns the findings against the earlier publications."""
@@ -91,6 +93,14 @@ class Desk:
         findings = cumulative_findings(footprint, self.footprints, is_strict=False)
         self.footprints.append((f"article {len(self.footprints) + 1}", footprint))
         return [*map(str, findings)]
+
+    def explore(self, query):
+        """Publishes a further story, whose one table readers can explore."""
+        story = sql_method(self.frames, query)
+        part = TablePart(output="line_1", is_explored=True)
+        result = ShownResult(name="line_1", kind="value", status="confirmed", parts=(part,))
+        notebook = Notebook(cells=(NotebookCell(kind="code", results=(result,)),))
+        self.explored.append(story.model_copy(update={"notebook": notebook}))
 
     def question(self, *queries):
         return sql_method(self.frames, *queries, about=self.article.reference)
@@ -109,7 +119,9 @@ class Desk:
     def review(self, question, *, accepts_covered=False):
         tables = self._tables(question)
         reviewed = review_question(question, self.article, tables, people_in(question, tables, ()))
-        comparison = reviewed.compared_with(self.footprints)
+        names = {name: name for name in tables}
+        explored = [split for story in self.explored for split in explored_splits(story, names, tables)]
+        comparison = reviewed.compared_with(self.footprints, explored)
         self.is_covered = comparison.is_covered
         if not comparison.findings or (accepts_covered and self.is_covered):
             self.footprints.append((f"answer {len(self.footprints) + 1}", comparison.footprint))

@@ -26,7 +26,8 @@ def test_two_questions_that_differ_by_one_person():
     desk = published_desk()
     assert desk.answer(OLDER) == []
     assert desk.answer(STILL_OLDER) == [
-        "The answer is not covered: with those of earlier answers, its tests and groups put one person into cells of "
+        "The answer is not covered: with those of earlier answers and explored tables, its tests and groups "
+        "put one person into cells of "
         "fewer than ten.",
         "`line_1` tells about one person when it is combined with the figures of answer 2.",
     ]

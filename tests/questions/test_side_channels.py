@@ -59,7 +59,8 @@ def test_a_sum_of_picked_values_needs_consent(query):
     [
         "SELECT avg(pay) a FROM staff WHERE pay BETWEEN 100 AND 90000 AND pay <> 0 AND pay IS NOT NULL",
         "SELECT CASE WHEN age < 31 THEN 1 WHEN age < 44 THEN 2 ELSE 3 END k, avg(age) a FROM staff GROUP BY 1",
-        "SELECT avg(pay / hours) a, count(hours) n FROM staff WHERE hours IN (20, 26)",
+        "SELECT avg(pay) a, count(hours) n FROM staff WHERE hours IN (20, 26)",
+        "SELECT avg(pay / hours) a FROM staff WHERE hours BETWEEN 20 AND 26",
     ],
 )
 def test_a_sum_over_a_range_needs_none(query):

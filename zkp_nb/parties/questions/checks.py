@@ -14,6 +14,7 @@ import numpy as np
 
 from zkp_nb.errors import MethodError
 from zkp_nb.methods.checks.cumulative.footprint import Footprint
+from zkp_nb.methods.checks.cumulative.splits import Split
 from zkp_nb.methods.checks.rehearsal import CircuitSize, rehearse_answer, rehearse_figures, report_on
 from zkp_nb.methods.checks.review import ReviewFinding
 from zkp_nb.methods.checks.review.people import People, find_people
@@ -29,6 +30,7 @@ from zkp_nb.parties.publication.earlier import (
 from zkp_nb.parties.publication.registers import Registers
 from zkp_nb.parties.publication.sources import inspect_sources
 from zkp_nb.parties.questions.coverage import deviation_findings
+from zkp_nb.parties.questions.explored import explored_in_project
 from zkp_nb.parties.questions.receiving import ReceivedQuestion
 from zkp_nb.parties.questions.released import released_footprints
 from zkp_nb.parties.questions.reviewing import Comparison, ReviewedQuestion, review_question
@@ -146,7 +148,14 @@ def compare_with_earlier(
             warnings.append(
                 f"It was not compared with {title}, which cannot be computed again from these data."
             )
-    return reviewed.compared_with(earlier), warnings
+    explored: list[Split] = []
+    for title, splits in explored_in_project(project, reviewed.evaluation.tables, digests):
+        if splits is None:
+            warnings.append(
+                f"Its cells were not compared with {title}, which these tables alone do not give."
+            )
+        explored += splits or ()
+    return reviewed.compared_with(earlier, explored), warnings
 
 
 def _people_of(question: ReceivedQuestion, tables: Tables) -> dict[str, People]:

@@ -17,6 +17,8 @@ GUARANTEE: Final = (
     "It and all earlier covered answers follow from the counts and sums of cells of at least ten people."
 )
 
+_EARLIER: Final = "earlier answers and explored tables"
+
 _ANSWER: Final = "answer"
 """Stands for the result of a finding, since all results share the cells."""
 
@@ -43,7 +45,7 @@ def risk_findings(risks: Risks, *, is_alone: bool) -> Iterator[ReviewFinding]:
         is_alone: there would be small cells without the earlier answers too.
     """
     if risks.small:
-        tests = "its tests and groups" if is_alone else "with those of earlier answers, its tests and groups"
+        tests = "its tests and groups" if is_alone else f"with those of {_EARLIER}, its tests and groups"
         sentence = f"The answer is not covered: {tests} put {_people_text(risks.small)} into cells of fewer than ten."
         yield ReviewFinding("small-group", _ANSWER, sentence)
     if risks.uniform:
@@ -54,7 +56,7 @@ def risk_findings(risks: Risks, *, is_alone: bool) -> Iterator[ReviewFinding]:
         yield ReviewFinding("small-group", _ANSWER, sentence)
     if risks.exceptional:
         sentence = (
-            "The cells add up a range in which all but one or two values are equal, "
+            "The cells have sums in which all but one or two values are nearly equal, "
             f"which can tell about {_people_text(risks.exceptional)}."
         )
         yield ReviewFinding("small-group", _ANSWER, sentence)

@@ -19,7 +19,7 @@ _SUMS: Final = frozenset({"sum", "avg", "var_samp", "var_pop"})
 
 
 def tests_of_summands(aggregate: op.Aggregate, measure: op.Measure, terms: Terms) -> list[Expr]:
-    """The terms of the filters, conditions and keys that read all columns of what a measure adds up."""
+    """The terms of the filters, conditions and keys that read a column of what a measure adds up."""
     conditions, value = split_measured(measure)
     columns = columns_of(terms.term(aggregate, value))
     if measure.function not in _SUMS or not columns:
@@ -28,7 +28,7 @@ def tests_of_summands(aggregate: op.Aggregate, measure: op.Measure, terms: Terms
     for operator in op.operators_of(aggregate.input):
         if isinstance(operator, op.Filter) and terms.reads_rows(operator):
             tests += required_parts(terms.term(operator, operator.predicate))
-    return [test for test in tests if columns <= columns_of(test)]
+    return [test for test in tests if columns & columns_of(test)]
 
 
 def splits_into_ranges(test: Expr, values: Container[Expr]) -> bool:

@@ -31,7 +31,7 @@ def released_footprints(
     """
     headers = [set(bound.table.names) for bound in evaluation.tables.values()]
     for released in read_releases(project):
-        sources = [_source_of(project, dataset, digests) for dataset, _ in released.inputs]
+        sources = [source_with_values(project, dataset, digests) for dataset, _ in released.inputs]
         is_similar = any(
             2 * len(header.intersection(columns)) >= min(len(header), len(columns))
             for _, columns in released.inputs
@@ -44,7 +44,8 @@ def released_footprints(
             yield title, None
 
 
-def _source_of(project: Path, dataset: str, digests: Mapping[str, bytes]) -> str:
+def source_with_values(project: Path, dataset: str, digests: Mapping[str, bytes]) -> str:
+    """Returns the source whose digest is that of a dataset's values, or ""."""
     return next((name for name, digest in digests.items() if has_values(project, dataset, digest)), "")
 
 

@@ -36,9 +36,8 @@ from zkp_nb.parties.questions.first_aggregates import (
     uncovered_measure,
 )
 from zkp_nb.parties.questions.limits import MAX_GROUPS, check_limit, check_size
-from zkp_nb.parties.questions.splitting import Splitter
+from zkp_nb.parties.questions.splitting import Splitter, evaluated_splitters
 from zkp_nb.parties.questions.terms import Terms, Vocabulary
-from zkp_nb.parties.questions.unfiltered import unfiltered
 from zkp_nb.proving.evaluation.plans import Tables, instantiate_outputs
 from zkp_nb.verification.disclosure.small_groups import FEW_ROWS
 
@@ -69,14 +68,25 @@ class ReviewedQuestion(NamedTuple):
     footprint: Footprint
     gap: Gap | None
 
-    def compared_with(self, earlier: Iterable[tuple[str, Footprint]]) -> Comparison:
-        """All its findings, given the footprints of other publications, each with the words that name it."""
+    def compared_with(
+        self, earlier: Iterable[tuple[str, Footprint]], explored: Iterable[Split]
+    ) -> Comparison:
+        """Returns all its findings.
+
+        Args:
+            earlier: the footprints of other publications, each with the words that name it.
+            explored: how their explored tables split the rows of its sources.
+        """
         earlier = list(earlier)
         if self.gap:
             is_covered = False
             of_cells = [self.gap.finding()]
         else:
-            risks = cell_risks(self.footprint, (footprint for _, footprint in earlier))
+            sources = {split.source for split in self.footprint.splits}
+            splits = (*self.footprint.splits, *(split for split in explored if split.source in sources))
+            risks = cell_risks(
+                replace(self.footprint, splits=splits), (footprint for _, footprint in earlier)
+            )
             is_covered = not risks.small
             is_first = not is_covered and bool(cell_risks(self.footprint, ()).small)
             of_cells = list(risk_findings(risks, is_alone=is_first))
@@ -163,18 +173,8 @@ class _Splitting:
 
     def add(self, aggregate: op.Aggregate, result: str) -> bool:
         """Returns whether its rows can be split."""
-        keys = [key.expr for key in aggregate.keys]
-        measures = [
-            measure
-            if measure.function in ("sum", "avg")
-            else measure.model_copy(update={"function": "count"})
-            for measure in aggregate.measures
-        ]
         try:
-            parts = unfiltered(aggregate.input, self._terms)
-            splitters = [Splitter(rows, keys, measures, self._vocabulary) for rows in parts]
-            for splitter in splitters:
-                splitter.evaluate(self._tables)
+            splitters = evaluated_splitters(aggregate, self._terms, self._vocabulary, self._tables)
         except ProvingInterrupted:
             raise
         except ZkpError:

@@ -28,11 +28,13 @@ from zkp_nb.methods.checks.cumulative.splits import FOREIGN, PARTNER, Columns, S
 from zkp_nb.methods.checks.review.influence import Floats
 from zkp_nb.methods.checks.review.witness import is_present, is_true, key_codes, numbers_of
 from zkp_nb.parties.questions.conditions import ONE, ZERO, split_measured
-from zkp_nb.parties.questions.terms import table_and_column
-from zkp_nb.parties.questions.unfiltered import Unfiltered, row_number_of
+from zkp_nb.parties.questions.terms import Terms, table_and_column
+from zkp_nb.parties.questions.unfiltered import Unfiltered, row_number_of, unfiltered
 from zkp_nb.proving.evaluation.plans import LoweredPlan, Tables, read_plans, unwrap
 
 _LOGIC: Final = frozenset({"and", "or", "not"})
+_BOUNDS: Final = frozenset({"<", "<=", ">", ">=", "is_null"})
+_EQUALITIES: Final = frozenset({"=", "!=", "not_distinct"})
 
 
 class Trial(NamedTuple):
@@ -60,7 +62,7 @@ class Splitter:
         self._summands: dict[Expr, None] = {}
         self._tests: dict[Expr, None] = {}
         for term in (*rows.conditions, *self._keys):
-            self._add_tests(term, *_comparisons_in(term))
+            self._add_tests(term, *_comparisons_in(term, values))
         if not measures:
             self._summands[ONE] = None
         for measure in measures:
@@ -166,9 +168,9 @@ class Splitter:
                 self._summands[_presence_of(measure.arg)] = None
             return
         for condition in conditions:
-            self._add_tests(condition, *_comparisons_in(condition))
+            self._add_tests(condition, *_comparisons_in(condition, values))
         if len(columns_of(value)) > 1:
-            self._add_tests(*_comparisons_in(value))
+            self._add_tests(*_comparisons_in(value, values))
         if columns_of(value):
             self._summands[_presence_of(value) if measure.function == "count" else value] = None
 
@@ -189,6 +191,25 @@ class Splitter:
         return len(self._numbers[row_number_of(self.sources[0])])
 
 
+def evaluated_splitters(
+    aggregate: op.Aggregate, terms: Terms, values: Container[Expr], tables: Tables
+) -> list[Splitter]:
+    """Returns a splitter for each of the tables that an aggregate's input stacks.
+
+    Raises:
+        ZkpError: its rows cannot be split.
+    """
+    keys = [key.expr for key in aggregate.keys]
+    measures = [
+        measure if measure.function in ("sum", "avg") else measure.model_copy(update={"function": "count"})
+        for measure in aggregate.measures
+    ]
+    splitters = [Splitter(rows, keys, measures, values) for rows in unfiltered(aggregate.input, terms)]
+    for splitter in splitters:
+        splitter.evaluate(tables)
+    return splitters
+
+
 class _Copies:
     """The joined rows that each row of a source has, given the source row of each joined row, or NaN."""
 
@@ -206,8 +227,8 @@ class _Copies:
         return classes_of(totals)[0]
 
 
-def _comparisons_in(term: Expr) -> Iterator[Expr]:
-    """Yields each test within a term. That of a list tells which of its items a value is."""
+def _comparisons_in(term: Expr, values: Container[Expr]) -> Iterator[Expr]:
+    """Yields each test within a term, and what makes its cells single values or unbroken ranges."""
     for part in walk(term):
         if not isinstance(part, Call):
             continue
@@ -216,8 +237,28 @@ def _comparisons_in(term: Expr) -> Iterator[Expr]:
             yield from (operand for operand in operands if len(columns_of(operand)) == 1)
         elif part.definition.result == "bool":
             yield part
-            if part.function == "in":
-                yield call("case", part, part.args[0], NULL)
+            if part.function not in _BOUNDS:
+                yield from _finer_tests(part, values)
+
+
+def _finer_tests(test: Call, values: Container[Expr]) -> Iterator[Expr]:
+    """Yields the terms that take apart what a test other than a bound lumps together.
+
+    The rows that pass `pay NOT IN (31000, ..., 100000)` are the lowest step of a scale and the director. As one cell,
+    they would seem to hide the director. So only a bound, or the author's own test, may keep two values in a cell.
+    """
+    operands = [arg for arg in test.args if columns_of(arg)]
+    if len(operands) != 1:
+        return
+    (operand,) = operands
+    numbers = [arg for arg in test.args if isinstance(arg, Literal) and arg.type == "number"]
+    if test in values:
+        if test.function == "in":
+            yield call("case", test, operand, NULL)
+    elif test.function in _EQUALITIES and numbers:
+        yield call("<", operand, numbers[0])
+    else:
+        yield operand
 
 
 def _compared_columns(terms: Collection[Expr]) -> set[str]:

@@ -30,6 +30,9 @@ from zkp_nb.verification.disclosure.small_groups import FEW_ROWS
 _MAX_REJECTIONS: Final = 64
 """The most combinations of rejecting filters. Beyond it, rejected rows are split like any other, which is stricter."""
 
+_MIN_ERROR: Final = 0.1
+"""The others in a cell must blur an estimate of one person's distance from its median by this share of it."""
+
 _USUAL_SHARE: Final = 0.9
 """That everyone in a group passes a test tells little if this share of all rows do, as with `minutes < 999`."""
 
@@ -41,7 +44,7 @@ class Risks(NamedTuple):
         small: they are in cells of fewer than ten people, so the answer is not covered.
         uniform: their whole group has one value, or lies on one side of a test.
         dominant: one or two of them make nearly all of a cell's sum.
-        exceptional: in a range of a summed value, they are the only one or two who differ.
+        exceptional: in a cell's sum, they are the only one or two whose value is far from that of the others.
         set_apart: they have rows in several cells, and fewer than ten people have them in the same ones.
     """
 
@@ -143,9 +146,8 @@ class _Cells:
             if _is_indicator(total.amounts):
                 continue
             is_dominant |= self._dominant(cells, total.amounts, has_value)
-            if total.columns in self._tested:
-                differs = _differs_from_mode(cells, total.amounts, has_value)
-                is_exceptional |= differs & (self._sizes(cells, differs) <= 2)
+            is_exceptional |= self._exceptional(cells, total.amounts, has_value)
+        is_exceptional &= ~is_dominant
         return Risks(0, *map(self._count, (is_uniform, is_dominant, is_exceptional, is_set_apart)))
 
     def _add(self, split: Split, is_read: Mask, rows: Places) -> None:
@@ -243,6 +245,20 @@ class _Cells:
         is_dominated = (totals > 0) & (of_largest >= DOMINANCE * totals)
         people = largest.person[is_dominated[largest.cell] & (largest.amount > 0)]
         return np.isin(self._people, people)
+
+    def _exceptional(self, cells: Places, amounts: Floats, has_value: Mask) -> Mask:
+        """The rows of the people whose value follows from a cell's sum, for whoever knows its usual value.
+
+        Whichever column has chosen them, twelve people on 30,000 and a director have a sum that tells the director's
+        pay. The error of that estimate is the root of the others' squared distances from the median.
+        """
+        rows = pd.DataFrame({"cell": cells, "person": self._people, "amount": amounts})[has_value]
+        rows["amount"] = (rows.amount - rows.groupby("cell").amount.transform("median")).abs()
+        distances = rows.groupby(["cell", "person"], as_index=False).sum().sort_values("amount")
+        farthest = distances.groupby("cell").tail(2)
+        others = distances.drop(farthest.index)
+        errors = np.sqrt(np.bincount(others.cell, others.amount**2, len(cells)))
+        return np.isin(self._people, farthest.person[errors[farthest.cell] < _MIN_ERROR * farthest.amount])
 
     def _rejections(self) -> tuple[Places, Places]:
         """Numbers the rows by the columns that reject them, and gives one row for each number."""

@@ -1,0 +1,109 @@
+"""An asker cannot gather people whose values they know around one whose value they want."""
+
+import random
+from contextlib import chdir
+from pathlib import Path
+from unittest.mock import patch
+
+import pandas as pd
+import pytest
+
+from tests.methods.marks.authoring import READ, run_notebook
+from tests.parties.conftest import party
+from tests.questions.conftest import asked, reviewed
+from tests.questions.tables import Desk, published_desk, staff_table
+from zkp_nb.parties.publication.preparing import prepare
+from zkp_nb.parties.publication.publishing import publish
+from zkp_nb.parties.questions.articles import Article
+from zkp_nb.parties.questions.explored import explored_splits
+
+TOP = 183_457
+STEPS = range(30_000, 40_000, 1_000)
+HIGHER = tuple(STEPS[1:])
+
+
+@pytest.fixture
+def desk():
+    """All are on a scale but the director. `gross` and `title` follow from the pay."""
+    draw = random.Random(5)
+    staff = pd.DataFrame({"pay": [STEPS[row % 10] for row in range(200)]})
+    staff.loc[7, "pay"] = TOP
+    staff["bonus"] = [draw.randrange(400) for _ in staff.pay]
+    staff["gross"] = staff.pay + staff.bonus + 2_000
+    staff["title"] = [f"step {pay // 1_000}" if pay < TOP else "director 0" for pay in staff.pay]
+    measures = "avg(pay) p, avg(pay + bonus) t, avg(gross) g, count(*) FILTER (title = 'step 31') n"
+    return published_desk(staff, [f"SELECT {measures} FROM staff"])
+
+
+@pytest.mark.parametrize("summed", ["pay", "pay + bonus", "gross"])
+@pytest.mark.parametrize(
+    "condition",
+    [
+        f"pay NOT IN {HIGHER}",
+        " AND ".join(f"pay <> {step}" for step in HIGHER),
+        "pay NOT BETWEEN 31000 AND 100000",
+        "CASE WHEN pay > 100000 THEN 0 ELSE pay END < 31000",
+        f"title NOT IN {tuple(f'step {step // 1_000}' for step in HIGHER)}",
+        "title LIKE '%0'",
+        "title < 'step 31'",
+        "pay >= 39000",
+    ],
+    ids=lambda condition: condition[:20],
+)
+def test_a_sum_over_one_step_of_the_scale_and_the_director_asks(desk, summed, condition):
+    question = desk.question(f"SELECT count(*) n, sum({summed}) s FROM staff WHERE {condition}")
+    assert desk.consents(question) or desk.review(question)
+
+
+@pytest.mark.parametrize(
+    "condition", [f"pay NOT IN {HIGHER}", "pay <> 39000", "title LIKE '%0'", "title <> 'step 35'"]
+)
+def test_only_a_bound_keeps_two_values_in_one_cell(desk, condition):
+    findings = desk.answer(f"SELECT count(*) n FROM staff WHERE {condition}")
+    assert "not covered: its tests and groups put one person into cells" in findings[0]
+
+
+def test_a_test_of_any_column_of_a_summed_formula_must_be_a_bound(desk):
+    (item,) = desk.consents(desk.question(f"SELECT sum(pay + bonus) s FROM staff WHERE pay NOT IN {HIGHER}"))
+    assert "picks the values of `pay + bonus`" in item
+
+
+def test_a_cell_must_hide_its_exception_whichever_column_chose_it(desk):
+    assert any(
+        "nearly equal" in finding
+        for finding in desk.answer("SELECT sum(gross) s FROM staff WHERE pay >= 39000")
+    )
+    assert desk.answer("SELECT sum(gross) s FROM staff WHERE pay < 35000") == []
+
+
+def test_an_explored_table_splits_the_cells_of_an_answer():
+    """The two people who are 44 or 45 are in different cells of the table."""
+    staff = staff_table(240)
+    staff.loc[staff.age.isin([44, 45]), "age"] = 43
+    staff.loc[[0, 1], "age"] = 45
+    desk = published_desk(staff)
+    desk.explore("SELECT age > 45 old, sex, count(*) n, sum(pay) s FROM staff GROUP BY 1, 2")
+    assert desk.answer("SELECT shift, sum(pay) s FROM staff WHERE age <= 45 GROUP BY shift") == []
+    del desk.footprints[1:]
+    (finding,) = desk.answer("SELECT sum(pay) s FROM staff WHERE age <= 44")
+    assert "explored tables, its tests and groups put 2 people into cells" in finding
+
+
+def test_an_explored_join_cannot_be_computed_from_one_of_its_tables():
+    desk = Desk({"staff": staff_table(), "shifts": pd.DataFrame({"kind": ["day", "late"], "start": [6, 14]})})
+    desk.explore("SELECT start, count(*) n FROM staff JOIN shifts ON shift = kind GROUP BY start")
+    (story,) = desk.explored
+    tables = desk._tables(story)
+    assert explored_splits(story, {"staff": "staff"}, {"staff": tables["staff"]}) is None
+    assert explored_splits(story, {name: name for name in tables}, tables)
+
+
+def test_the_review_finds_the_explored_tables_of_the_project(tmp_path):
+    explored = "# zkp: explore\nstaff.assign(old=staff.age > 44).groupby('old').pay.agg(['count', 'sum'])"
+    no_page = patch("zkp_nb.parties.publication.destinations.write_result_page", return_value=None)
+    with chdir(tmp_path), party("author"), no_page:
+        notebook = run_notebook(tmp_path, [READ, explored])
+        article = Article.read(publish(prepare(notebook), by="Desk").result)
+        younger = pd.read_csv("staff.csv").age.loc[lambda ages: ages <= 44].max()
+        question = asked(article, "younger.py", f"print(staff[staff.age < {younger}].pay.sum())")
+        assert any("explored tables" in warning for warning in reviewed(Path(question.path)).warnings)
