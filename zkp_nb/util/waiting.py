@@ -3,7 +3,7 @@
 from __future__ import annotations
 
 from collections.abc import Callable
-from typing import TypeVar, cast
+from typing import TypeVar
 
 from tenacity import Retrying, retry_if_not_result, stop_after_delay, wait_fixed
 
@@ -18,4 +18,4 @@ def wait_for(ask: Callable[[], _Result], seconds: float, pause: float) -> _Resul
         wait=wait_fixed(pause),
         retry_error_callback=lambda state: state.outcome and state.outcome.result(),
     )
-    return cast(_Result, attempts(ask))
+    return attempts(ask)

@@ -92,7 +92,7 @@ def _without_last_digits(floats: Floats, is_rounded: Mask) -> Floats:
     # Every program reads and writes a short number exactly, so 49999.9999999999 is never taken for 50000.
     is_long = np.isin(distinct, floats[is_rounded])
     candidates = np.union1d(lower, lower + 1)
-    digits = pc.replace_substring_regex(pa.array(distinct[candidates]).cast(pa.string()), r"e.*|\D", "")
+    digits: Any = pc.replace_substring_regex(pa.array(distinct[candidates]).cast(pa.string()), r"e.*|\D", "")
     is_long[candidates] |= pc.binary_length(pc.utf8_trim(digits, "0")).to_numpy() > FLOAT_DIGITS
     starts = np.arange(len(distinct))
     starts[lower[is_long[lower] | is_long[lower + 1]] + 1] = 0
@@ -130,8 +130,8 @@ def moments_of(column: ValueColumn) -> Moments:
         return Moments(cells * 86_400, np.zeros_like(cells), offsets)
     seconds, rest = np.divmod(cells, UNITS[type_.unit])
     if type_.zone:
-        clocks: Any = pc.local_timestamp(pa.array(seconds).cast(pa.timestamp("s", type_.zone)))
-        offsets = clocks.cast(pa.int64()).to_numpy() - seconds
+        instants: Any = pa.array(seconds).cast(pa.timestamp("s", type_.zone))
+        offsets = pc.local_timestamp(instants).cast(pa.int64()).to_numpy() - seconds
     return Moments(seconds, rest * (UNITS["ns"] // UNITS[type_.unit]), offsets)
 
 

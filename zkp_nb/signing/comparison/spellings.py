@@ -110,7 +110,7 @@ def _offset_seconds(text: str) -> int:
 def parse_bools(texts: Any) -> Any:
     """Returns the truth values: true and false, in any case."""
     words = pc.utf8_lower(texts)
-    return pc.equal(_only(words, pc.is_in(words, pa.array(["true", "false"], words.type))), "true")
+    return pc.equal(_only(words, pc.is_in(words, pa.array(["true", "false"], words.type))), pa.scalar("true"))
 
 
 def parse_durations(texts: Any) -> Any:
