@@ -60,7 +60,7 @@ def test_a_name_that_is_used_again_gets_a_version(project: Project) -> None:
 
 def test_a_variable_whose_frame_has_a_name_of_its_own_is_no_other_table(project: Project) -> None:
     """`totals.zkp.prove(name="by_age")`, and then `totals.zkp.prove(...)`, which says the name of the variable."""
-    project.variable_of = lambda _: VariableAt("totals")
+    project.parentage.code.variable_of = lambda _: VariableAt("totals")
     first = project.commit(FRAME, "by_age")
     assert project.commit(FRAME, "totals").id == first.id
     assert project.commit(FRAME, "another").id != first.id

@@ -94,7 +94,6 @@ for cell in NOTEBOOKS[sys.argv[1]]:
     with session.lock:
         shell.run_cell(cell, store_history=True).raise_error()
         session.tracking._worker.isolation.resume()
-        session.tracking._worker.isolation.preload()
         sys.meta_path.insert(0, imports := Imports())
         seeds, before = random_state(), state()
     session.tracking.wait()

@@ -9,7 +9,8 @@ import pandas as pd
 import polars as pl
 import pytest
 
-from zkp_nb.notebook.tracking import tracker as tracking
+from zkp_nb.notebook.tracking import digests
+from zkp_nb.notebook.tracking.background import Worker
 from zkp_nb.notebook.tracking.change_detection import Held, exposed_arrays, writes_past
 from zkp_nb.notebook.tracking.tracker import current
 
@@ -172,7 +173,7 @@ def test_what_a_numpy_array_writes_is_looked_for() -> None:
 def test_tracking_sees_an_edit_in_place(
     notebook: Notebook, monkeypatch: pytest.MonkeyPatch, make: str, edit: str
 ) -> None:
-    monkeypatch.setattr(tracking.Worker, "put", lambda self, job: None)  # nothing needs to be proven
+    monkeypatch.setattr(Worker, "put", lambda self, job: None)  # nothing needs to be proven
     notebook.set(np=np, pd=pd, pl=pl)
     notebook.set(base=pd.DataFrame({"k": ["x", "y", "z"], "i": pd.array([1, 2, 3]), "pay": [4, 5, 6]}))
     notebook.run("%zkp_track on")
@@ -181,7 +182,7 @@ def test_tracking_sees_an_edit_in_place(
     notebook.run(edit)
     *old, new = current().versions()
     assert old == before
-    assert new.digest == tracking.from_frame(notebook.shell.user_ns["d"]).digest
+    assert new.digest == digests.from_frame(notebook.shell.user_ns["d"]).digest
     notebook.run("%zkp_track off")
 
 
@@ -224,7 +225,7 @@ def test_the_first_write_to_memory_is_seen_and_later_cells_hash_nothing(
     notebook.run("d['a'].array[0] = 77")
     assert len(current().versions()) == 2
     hashed: list[object] = []
-    monkeypatch.setattr(tracking, "from_frame", hashed.append)
+    monkeypatch.setattr(digests, "from_frame", hashed.append)
     notebook.run("total = d.a.sum()")
     assert not hashed
 
@@ -239,8 +240,8 @@ def test_frames_that_nobody_wrote_to_are_not_read_again(
     notebook.run("p = pl.DataFrame({'a': range(9)})\nq = d0.assign(odd=[object()] * 50)")
     notebook.run("%zkp_track wait")
     read: list[int] = []
-    honest = tracking.from_frame
-    monkeypatch.setattr(tracking, "from_frame", lambda frame: read.append(id(frame)) or honest(frame))
+    honest = digests.from_frame
+    monkeypatch.setattr(digests, "from_frame", lambda frame: read.append(id(frame)) or honest(frame))
     for _ in range(5):
         notebook.run("total = d0.a.sum()")
     assert read == []

@@ -14,7 +14,7 @@ from pathlib import Path
 import pytest
 
 from zkp_nb.formats.records import AssertedEntry
-from zkp_nb.notebook import session
+from zkp_nb.notebook import frame_proofs, session
 
 pytestmark = pytest.mark.slow("workflows", one_in=20)
 
@@ -37,7 +37,7 @@ def test_a_cell_is_proven_exactly(notebook, setup, cell):
     receipts = []
 
     def prove():
-        receipts.append(session.prove(notebook.shell.user_ns["out"], (), variable="out", quiet=True))
+        receipts.append(frame_proofs.prove(notebook.shell.user_ns["out"], (), variable="out", quiet=True))
         return receipts[0]
 
     if os.environ.get("ZKP_NB_DEEP") or zlib.crc32(cell.encode()) % REAL_PROOFS == 0:

@@ -9,7 +9,7 @@ from pathlib import Path
 
 import pytest
 
-from zkp_nb.notebook.tracking.isolation import Isolation
+from zkp_nb.notebook.tracking.isolation import become_background, isolate_warnings
 from zkp_nb.notebook.tracking.tracker import current
 
 pytestmark = pytest.mark.slow("workflows")
@@ -31,81 +31,11 @@ def test_the_thread_imports_and_changes_nothing(library, proven, tmp_path, monke
     assert report["states"]["proven"] >= proven
 
 
-@pytest.fixture
-def isolation():
-    made = Isolation()
-    made.prepare()
-    yield made
-    made.pause()
-    made.close()
-
-
-@pytest.fixture
-def library(tmp_path, monkeypatch):
-    """A module that nobody has imported, which notes the thread that does."""
-    (tmp_path / "late_library.py").write_text("import threading\nimporter = threading.current_thread()\n")
-    monkeypatch.syspath_prepend(tmp_path)
-    yield tmp_path / "late_library.py"
-    sys.modules.pop("late_library", None)
-
-
-def started(isolation, work):
-    thread = threading.Thread(target=isolation.run, args=(work,), daemon=True)
-    thread.start()
-    return thread
-
-
-@pytest.mark.parametrize("release", ["pause", "prepare"])
-def test_an_import_waits_for_the_users_code(isolation, library, release):
-    tried = threading.Event()
-
-    def work():
-        try:
-            import late_library  # noqa: F401
-        finally:
-            tried.set()
-
-    thread = started(isolation, work)
-    tried.wait()
-    assert "late_library" not in sys.modules
-    getattr(isolation, release)()
-    thread.join()
-    assert sys.modules["late_library"].importer is (
-        thread if release == "pause" else threading.current_thread()
-    )
-
-
-def test_the_users_code_waits_for_an_import(isolation, library, monkeypatch):
-    began, may_end = threading.Event(), threading.Event()
-    monkeypatch.setattr(sys, "test_events", (began, may_end), raising=False)
-    library.write_text("import sys\nsys.test_events[0].set()\nsys.test_events[1].wait()\ncomplete = True\n")
-    # The import can end only once `resume` has found it in progress.
-    monkeypatch.setattr("zkp_nb.notebook.tracking.isolation.time.sleep", lambda seconds: may_end.set())
-    isolation.pause()
-    thread = started(isolation, lambda: __import__("late_library"))
-    began.wait()
-    isolation.resume()
-    assert sys.modules["late_library"].complete
-    thread.join()
-
-
-def test_a_missing_module_fails_at_once(isolation):
-    errors = []
-
-    def work():
-        try:
-            import library_that_nobody_has  # noqa: F401
-        except ImportError as error:
-            errors.append(error.name)
-
-    started(isolation, work).join()
-    assert errors == ["library_that_nobody_has"]
-
-
-def test_warning_filters_belong_to_the_user(isolation):
+def test_warning_filters_belong_to_the_user():
     entered, may_leave = threading.Event(), threading.Event()
 
     def work():
+        become_background()
         with warnings.catch_warnings():
             warnings.simplefilter("error")
             warnings.warn("from the background", stacklevel=1)
@@ -115,7 +45,9 @@ def test_warning_filters_belong_to_the_user(isolation):
     with warnings.catch_warnings(record=True) as shown:
         warnings.simplefilter("always")
         before = [*warnings.filters]
-        thread = started(isolation, work)
+        isolate_warnings()
+        thread = threading.Thread(target=work, daemon=True)
+        thread.start()
         entered.wait()
         assert warnings.filters == before
         warnings.filterwarnings("ignore", "unwanted")
@@ -126,7 +58,7 @@ def test_warning_filters_belong_to_the_user(isolation):
     assert [str(warning.message) for warning in shown] == ["wanted"]
 
 
-def test_only_the_outermost_cell_lets_the_thread_import(notebook):
+def test_only_the_outermost_cell_ends_the_users_code(notebook):
     notebook.run("%zkp_track on")
     try:
         notebook.set(isolation=current()._worker.isolation)

@@ -57,5 +57,5 @@ def test_an_existing_frame_is_traced_to_the_committed_one(committed, afterwards)
     versions = steps(committed)
     assert "`visits` with age >= 50" in versions["older"].receipt.sentence
     assert "`older` with age >= 70" in versions["oldest"].receipt.sentence
-    assert versions["some"].state == "committed"
+    assert (versions["other"].state, versions["some"].state) == ("committed", "proven")
     assert committed.run("%zkp_graph")

@@ -118,7 +118,7 @@ def test_what_only_code_says_to_be_offspring_is_none_of_the_parents(told: Notebo
 def test_what_only_the_ledger_says_to_be_offspring_is_none_of_the_parents(told: Notebook) -> None:
     told.run("s = a.sort_values('v', ascending=False)\ns.zkp.prove()")
     told.run(
-        "from zkp_nb.notebook import session\nsession.project().parentage.made_from = lambda names, among: {}"
+        "from zkp_nb.notebook import session\nsession.project().parentage.code.made_from = lambda *_, **__: {}"
     )
     with pytest.raises(StatementError, match=r"`[bc]`"):
         told.run("a.zkp.prove(zkp.same_rows())")

@@ -6,7 +6,7 @@ import pytest
 
 from zkp_nb.circuits.statement import parse
 from zkp_nb.notebook import session
-from zkp_nb.notebook.code.step_code import without_secrets
+from zkp_nb.notebook.code.secrets import without_secrets
 from zkp_nb.notebook.noting import note_of
 from zkp_nb.verification.actions.labels import step_label
 

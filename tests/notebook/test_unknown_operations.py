@@ -7,7 +7,7 @@ import pytest
 
 from zkp_nb import frontends
 from zkp_nb.formats.records import ProofEntry
-from zkp_nb.notebook import session
+from zkp_nb.notebook import frame_proofs, session
 
 TABLES = """
 import duckdb, numpy as np, pandas as pd, polars as pl
@@ -23,7 +23,7 @@ def step(notebook, cell):
     found = []
 
     def prove():
-        found.append(session.prove(notebook.shell.user_ns["out"], (), variable="out", quiet=True))
+        found.append(frame_proofs.prove(notebook.shell.user_ns["out"], (), variable="out", quiet=True))
         return found[0]
 
     session.dry_run(prove)

@@ -92,9 +92,8 @@ def test_a_result_that_was_displayed_first_can_be_a_parent(notebook, tracked):
 
 def test_a_bug_in_the_prover_thread_is_called_one(tracked, monkeypatch):
     monkeypatch.setattr(Project, "commit", lambda *_, **__: []["secret".count("x")])
-    assert tracked("raw = pd.read_csv('a.csv')")["raw"].trouble.startswith(
-        "A bug in zkp-nb stopped this proof"
-    )
+    with pytest.raises(ZkpError, match=r"could not log `raw`\. A bug in zkp-nb stopped this proof"):
+        tracked("raw = pd.read_csv('a.csv')")
 
 
 def test_variables_are_proven_before_displayed_results(notebook, tracked):

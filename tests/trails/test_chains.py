@@ -41,7 +41,6 @@ def continued_trail(delivered_split, tmp_path_factory):
         with stranger("ben"):
             ben = zkp.create_key("ben@example.org")
             with kernel() as notebook:
-                receive(session.project(), Path("clean/paid.parquet"), pd.read_parquet("clean/paid.parquet"))
                 for cell in (TRACK, RECEIVE, "train = paid[paid.age >= 30]"):
                     notebook.run(cell)
                 card = card_of(notebook, "train")

@@ -72,11 +72,11 @@ class ZkpAccessor:
             >>> dataset.name, dataset.n_rows
             ('loans', 3)
         """
-        from zkp_nb.notebook import session
+        from zkp_nb.notebook import frame_proofs, state
 
-        return session.commit(
+        return frame_proofs.commit(
             self._frame,
-            name or session.variable_of(self._frame),
+            name or state.variable_of(self._frame),
             scales=scales,
             widths=widths,
             quiet=quiet,
@@ -132,11 +132,11 @@ class ZkpAccessor:
             >>> adults.zkp.prove(zkp.mean("age"), dry_run=True).steps
             ('mean',)
         """
-        from zkp_nb.notebook import session
+        from zkp_nb.notebook import frame_proofs, session, state
 
-        variable = session.variable_of(self._frame)
+        variable = state.variable_of(self._frame)
         proving = partial(
-            session.prove,
+            frame_proofs.prove,
             self._frame,
             claims,
             parents=parents,
@@ -173,10 +173,10 @@ class ZkpAccessor:
             >>> verdict.ok, verdict.sentence
             (True, 'The sum of age in `loans` is 122.')
         """
-        from zkp_nb.notebook import session
+        from zkp_nb.notebook import frame_proofs, session
         from zkp_nb.verification.verdict import verify
 
-        held = session.opening(self._frame, quiet=quiet) if opening is None else opening
+        held = frame_proofs.opening(self._frame, quiet=quiet) if opening is None else opening
         if receipt is None:
             history = self.history()
             with session.lock:
@@ -287,9 +287,9 @@ class ZkpAccessor:
             >>> zkp.verify(dataset.receipt, table=loans, opening=opening).ok
             True
         """
-        from zkp_nb.notebook import session
+        from zkp_nb.notebook import frame_proofs
 
-        return session.opening(self._frame, quiet=quiet).save(path)
+        return frame_proofs.opening(self._frame, quiet=quiet).save(path)
 
     def adopt(self, receipt: str | PathLike[str], opening: str | PathLike[str]) -> Dataset:
         """Returns this frame as the dataset that someone else committed, so that your proofs continue from theirs.
@@ -310,10 +310,9 @@ class ZkpAccessor:
             >>> loans.zkp.adopt(receipt, opening).id == owner.dataset(loans).id
             True
         """
-        from zkp_nb.notebook import session
+        from zkp_nb.notebook import frame_proofs
 
-        with session.lock:
-            return session.project().adopt(self._frame, receipt, opening)
+        return frame_proofs.adopt(self._frame, receipt, opening)
 
     def history(self) -> list[Receipt]:
         """Returns every receipt that names this frame's content, oldest first.

@@ -15,7 +15,7 @@ import pandas as pd
 from zkp_nb.errors import StatementError
 from zkp_nb.frontends.python.files import called_name, statements_of
 from zkp_nb.frontends.python.slicing import analyzed_statements
-from zkp_nb.notebook import session
+from zkp_nb.notebook import frame_proofs, session, state
 from zkp_nb.notebook.derivations import FromCode, remember_layout
 from zkp_nb.notebook.shell import cells, current_shell, variables
 from zkp_nb.notebook.tracking.versions import is_followed
@@ -56,7 +56,7 @@ class Arguments:
         self, function: str, positional: Sequence[str], values: Mapping[str, Any], progress: Progress | None
     ) -> None:
         self._project, self._progress, self._values = session.project(), progress, values
-        self._moment = session.at_this_moment("")
+        self._moment = state.at_this_moment("")
         self._typed = _typed_arguments(function, positional, self._moment.line)
         self._bound: dict[str, Dataset] = {}
 
@@ -64,7 +64,7 @@ class Arguments:
         """An expression that gives an argument: its variable, or what was typed in the call."""
         if current_shell() is None:
             return None
-        return session.variable_of(self._values[parameter]) or self._typed.get(parameter)
+        return state.variable_of(self._values[parameter]) or self._typed.get(parameter)
 
     def untransformed(self, parameter: str) -> str | None:
         """The variable of the table from which `transform` calls made an argument.
@@ -130,7 +130,7 @@ class Arguments:
             at, value = self._moment._replace(name=name), variables().get(name)
             dataset = self._bound.get(name) or (self._project.dataset(value) if is_followed(value) else None)
             if dataset is None and name in variables():
-                session.commit_beginnings(at, value, self._progress, _is_table)
+                frame_proofs.commit_beginnings(at, value, self._progress, _is_table)
                 found |= (nearest := self._project.parentage.parents_by_variable(at))
                 if not nearest and _is_table(value):
                     dataset = self._project.commit(value, progress=self._progress)
@@ -142,7 +142,7 @@ class Arguments:
 
     def _written(self, code: str | None) -> Written:
         """The literals of the running cell and of the code that leads to it, and the names in an expression."""
-        written = session.written_for(None, [*self.parents(code)] if code else ())
+        written = state.written_for(None, [*self.parents(code)] if code else ())
         if written.known:
             return written
         nodes = ast.walk(ast.parse(code or ""))

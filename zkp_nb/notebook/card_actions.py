@@ -13,8 +13,8 @@ from zkp_nb.errors import StatementError, TableError
 from zkp_nb.formats.methods.document import file_stem
 from zkp_nb.formats.trails import MAX_FILES
 from zkp_nb.frontends.python.files import statements_of
+from zkp_nb.frontends.python.slicing import written_by
 from zkp_nb.notebook import session
-from zkp_nb.notebook.code.lineage import written_by
 from zkp_nb.notebook.delivering import write_delivery
 from zkp_nb.notebook.shell import cells, variables
 from zkp_nb.notebook.tracking.versions import is_followed

@@ -33,6 +33,7 @@ class PartlyTranslated(Exception):
 
 
 _layouts: dict[VariableAt, Layout] = {}
+"""Both threads read it. A key names a moment that is over, and a layout is a copy, so no later cell changes one."""
 
 
 def remember_layout(variable: VariableAt, frame: object) -> None:
@@ -52,14 +53,14 @@ def forget_layouts() -> None:
 
 @dataclass(frozen=True)
 class FromCode:
-    """The derivation of a value from the code that has run. It can be read later, in another thread.
+    """The derivation of a value from the code that has run.
 
     Attributes:
         expression: gives the value after the code.
         labels: the columns of its frame.
         rows: how many a frame of pandas has.
         parents: the dataset that each variable held.
-        captured: the datasets that the last cell read from files, by the code of the call.
+        captured: the datasets that cells read from files, each with the cell and the code of the call.
         files: datasets, with a variable of each, that the code may have read from a file unseen.
         max_seconds: reading it raises `TooCostly` if the proof is estimated to take longer.
         must_be_whole: reading it raises `PartlyTranslated` unless all rows and columns have a translation.
@@ -71,7 +72,7 @@ class FromCode:
     variables: Mapping[str, Any] = field(repr=False)
     labels: Sequence[Any] = field(repr=False)
     parents: Mapping[VariableAt, str]
-    captured: Sequence[tuple[str, Layout, str]] = field(default=(), repr=False)
+    captured: Sequence[tuple[int, str, Layout, str]] = field(default=(), repr=False)
     files: Mapping[str, VariableAt] = field(default_factory=dict)
     rows: int = 0
     max_seconds: float | None = None
@@ -119,16 +120,16 @@ class FromCode:
             )
 
         anchors = anchors_of(self.parents)
-        captured: dict[str, list[Source]] = {}
-        for site, layout, each in self.captured:
-            captured.setdefault(site, []).append(committed(each, layout))
+        captured: dict[int, dict[str, list[Source]]] = {}
+        for cell, site, layout, dataset_id in self.captured:
+            captured.setdefault(cell, {}).setdefault(site, []).append(committed(dataset_id, layout))
         until = Moment(*self.until)
         code = Code(
             with_tables(self.cells),
             until,
             self.variables,
             anchors,
-            {len(self.cells): captured},
+            captured,
             None,
             inputs.published,
         )
@@ -172,7 +173,19 @@ def from_code(
     """The derivation of a frame at this moment; None outside of a notebook or a followed script."""
     if current_shell() is None:
         return None
+    return derivation_of(expression, at, parents, frame, cells(), dict(variables()))
+
+
+def derivation_of(
+    expression: str,
+    at: VariableAt,
+    parents: Mapping[VariableAt, str],
+    frame: object,
+    code: Sequence[str],
+    values: Mapping[str, Any],
+) -> FromCode:
+    """The derivation of a frame from some cells, after which the variables had these values."""
     table = as_frame(frame)
     labels = [*getattr(table, "columns", ())] if not is_of(table, "pyarrow", "Table") else []
     rows = len(table) if is_of(table, "pandas", "DataFrame") else 0
-    return FromCode(expression, (at.cell, at.line), cells(), dict(variables()), labels, parents, rows=rows)
+    return FromCode(expression, (at.cell, at.line), code, values, labels, parents, rows=rows)

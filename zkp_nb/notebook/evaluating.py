@@ -18,7 +18,7 @@ from zkp_nb.errors import StatementError, StatementFalse
 from zkp_nb.frontends.sklearn.feature_names import find_features, order_features
 from zkp_nb.frontends.sklearn.fitted import ModelUnclear
 from zkp_nb.frontends.sklearn.reference import booster_classes, run_model
-from zkp_nb.notebook import session
+from zkp_nb.notebook import session, state
 from zkp_nb.notebook.arguments import Arguments
 from zkp_nb.notebook.models import find_or_commit_model
 from zkp_nb.notebook.reporting import lineage_receipts
@@ -203,7 +203,7 @@ def evaluate(
             committed = find_or_commit_model(model, None, progress, public)
         except ModelUnclear as error:
             unsupported = f"{error.what} {error.todo}".strip()
-        variable = session.variable_of(model)
+        variable = state.variable_of(model)
         name = name or f"{committed.name if committed else variable or 'model'} predictions"
         # The code that built the model is needed only for steps of the user's own, and is wrong in some loops.
         models = ["_model", *filter(None, [arguments.code_of("model") if hasattr(model, "steps") else None])]
@@ -329,7 +329,7 @@ def _commit_table(
     code = code or arguments.code_of(parameter)
     if code and value is not table:
         code = f"_pd.DataFrame({code}, columns={[*table.columns]!r})"
-    return arguments.table(parameter, table, code, session.variable_of(value) or parameter)
+    return arguments.table(parameter, table, code, state.variable_of(value) or parameter)
 
 
 def _column_code(arguments: Arguments, parameter: str, column: Any, test: Dataset) -> tuple[str, str]:
@@ -340,7 +340,7 @@ def _column_code(arguments: Arguments, parameter: str, column: Any, test: Datase
     parents = arguments.parents(code).values() if code else ()
     if not parents:
         frame = pd.DataFrame({name: np.asarray(column).ravel()})
-        arguments.table(parameter, frame, None, session.variable_of(column) or f"{test.name} {name}s")
+        arguments.table(parameter, frame, None, state.variable_of(column) or f"{test.name} {name}s")
         return name, f"_{parameter}[{name!r}].to_numpy()"
     # Its own name is kept only if that is public already.
     own, tables = getattr(column, "name", None), session.project().workspace.tables

@@ -23,6 +23,7 @@ from collections.abc import Callable
 from contextlib import closing, suppress
 from dataclasses import dataclass
 from functools import partial
+from importlib import import_module
 from typing import Any, Final
 
 from zkp_nb.errors import ZkpError
@@ -50,9 +51,9 @@ cells that run now are done."""
 class GraphComm:
     """Tells pages about this session's graph."""
 
-    def __init__(self, comm: Any, shell: Any) -> None:
+    def __init__(self, comm: Any) -> None:
         self._comm = comm
-        self._errands = Errands(shell)
+        self._errands = Errands()
         self._shown: bool | None = None
         self._has_page = False
         self._tracker: Tracker | None = None
@@ -173,6 +174,7 @@ class GraphComm:
         if isinstance(question := data.get("question"), int) and _DATASET_ID.fullmatch(
             str(data.get("dataset"))
         ):
+            import_module("zkp_nb.notebook.card_actions")  # An errand's thread must not.
             self._read_ledger(partial(self._answer, question, str(data.get("action")), data["dataset"]))
         entry = data.get("receipt")
         if isinstance(entry, int):
@@ -222,5 +224,5 @@ def open_comm(shell: Any) -> None:
     if _open is not None:
         shell.events.unregister("post_run_cell", _open.look)
         _open.close()
-    _open = GraphComm(create_comm(target_name=TARGET), shell)
+    _open = GraphComm(create_comm(target_name=TARGET))
     shell.events.register("post_run_cell", _open.look)

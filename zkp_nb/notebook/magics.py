@@ -14,7 +14,6 @@ import inspect
 import linecache
 import sys
 from collections.abc import Callable, Sequence
-from contextlib import suppress
 from functools import partial
 from pathlib import Path
 from typing import TYPE_CHECKING, Any, TypeVar
@@ -23,10 +22,10 @@ from IPython.core.magic import Magics, cell_magic, line_magic, magics_class, no_
 from IPython.core.magic_arguments import argument, magic_arguments
 from IPython.display import display
 
-from zkp_nb.errors import LedgerError, ProvingInterrupted, StatementError, ZkpError
+from zkp_nb.errors import ProvingInterrupted, StatementError, ZkpError
 from zkp_nb.formats.bundles import bundle_kind
 from zkp_nb.formats.embedded import is_html
-from zkp_nb.notebook import session
+from zkp_nb.notebook import frame_proofs, session, state
 from zkp_nb.notebook.accessors import ZkpAccessor
 from zkp_nb.notebook.code.claimtext import (
     read_arguments,
@@ -137,7 +136,7 @@ class ZkpMagics(Magics):
             _shared_out(read_widths(given.width), frames),
         )
         datasets = Datasets(
-            session.commit(
+            frame_proofs.commit(
                 frame,
                 unquoted(given.name) if given.name else public_name(text),
                 scales=scale,
@@ -194,17 +193,19 @@ class ZkpMagics(Magics):
         parents = [self._variable(name) for name in given.parents]
         called = unquoted(given.name) if given.name else None
         held = [public_name(text) or f"part {place}" for place, text in enumerate(names, 1)]
-        variable = names[0] if names[0].isidentifier() or session.variable_of(frames[0]) else None
+        variable = names[0] if names[0].isidentifier() or state.variable_of(frames[0]) else None
         if not parents and (given.where or not wanted) and variable is None:
             # No cell assigned it, so the frames that the expression reads are its parents.
             read = (self._shell.user_ns.get(each) for each in variables_in(names[0]))
             parents = [each for each in read if is_followed(each)]
         if len(frames) > 1:
             parts = dict(zip(held, frames, strict=True))
-            proving = partial(session.prove_split, parts, parents=parents, name=called, quiet=given.quiet)
+            proving = partial(
+                frame_proofs.prove_split, parts, parents=parents, name=called, quiet=given.quiet
+            )
         else:
             proving = partial(
-                session.prove,
+                frame_proofs.prove,
                 frames[0],
                 wanted,
                 parents=parents,
@@ -304,7 +305,8 @@ class ZkpMagics(Magics):
 
         `wait` blocks until every step found so far is logged, including those that were deferred for their cost or
         because they are about a few people. It covers the earlier lines of its own cell, and retries steps that failed
-        on a full disk. If the server stays away, it returns and the steps stay pending.
+        on a full disk. It ends in an error if a step has failed or was refused, or if the server stays away; the
+        steps then stay pending. A weak or asserted step is no error.
 
         `on` commits the existing frames, and resets the options that it is not given; `--budget inf` defers
         nothing. `off` cancels running, pending and deferred proofs.
@@ -340,13 +342,13 @@ class ZkpMagics(Magics):
             case "wait":
                 try:
                     tracking.scan_running_cell()
-                    # The status says if the server is away.
-                    with suppress(LedgerError), progress_bar() as progress:
+                    with progress_bar() as progress:
                         tracking.wait(progress)
                 except KeyboardInterrupt:
                     raise ProvingInterrupted(
                         "The wait was stopped, but the proofs go on.", todo="%zkp_track off cancels them."
                     ) from None
+                tracking.require_logged()
         return self._shown(tracking.status())
 
     @no_var_expand

@@ -6,7 +6,8 @@ from collections.abc import Sequence
 
 from zkp_nb.notebook import session
 from zkp_nb.notebook.derivations import from_code
-from zkp_nb.notebook.session import at_this_moment, project, variable_of, watched, written_for
+from zkp_nb.notebook.session import project, watched
+from zkp_nb.notebook.state import at_this_moment, variable_of, written_for
 from zkp_nb.progress import Progress
 from zkp_nb.receipt import Dataset
 

@@ -9,18 +9,22 @@ from contextlib import suppress
 from dataclasses import replace
 from datetime import UTC, datetime
 from functools import partial
-from typing import TYPE_CHECKING, Final
+from itertools import islice
+from typing import TYPE_CHECKING, Final, NamedTuple
 
 from zkp_nb.errors import ZkpError
+from zkp_nb.notebook.code.hidden_edits import may_be_edited
+from zkp_nb.notebook.code.secrets import without_secrets
 from zkp_nb.notebook.code.step_code import (
     CellStatement,
     calls_in,
     is_query,
+    is_typed_frame,
     reading_calls,
+    reads_it_all,
     statements_behind,
     statements_in,
     text_read_by,
-    without_secrets,
 )
 from zkp_nb.notebook.shell import cell_run, cells, latest_number, notebook_path, variables
 from zkp_nb.proving.project.committed_tables import VariableAt
@@ -32,6 +36,14 @@ if TYPE_CHECKING:
 
 _MAX_CODE: Final = 20_000
 """Characters of a note's code or query."""
+
+
+class SeenRead(NamedTuple):
+    """A call that tracking saw read a table: its cell's position, its code, and its path or query if that is known."""
+
+    cell: int
+    site: str
+    argument: str
 
 
 def note_of(project: Project, dataset_id: str) -> StepNote | None:
@@ -55,27 +67,32 @@ def describe_step(
     is_source: bool,
     is_tracked: bool = False,
     is_displayed: bool = False,
-    read_by: str = "",
+    read: SeenRead | None = None,
 ) -> StepNote:
     """Returns the note of the value that a variable has now.
 
     Args:
         is_displayed: it is the value of the cell's last expression instead.
-        read_by: the code of the call that gave exactly this value, if tracking saw one.
+        read: the call that gave exactly this value, if tracking saw one.
     """
-    note = StepNote("" if is_displayed else variable.name, notebook=notebook_path(), is_source=is_source)
+    note = StepNote(
+        "" if is_displayed else variable.name,
+        notebook=notebook_path(),
+        is_source=is_source,
+        is_tracked=is_tracked,
+    )
     # Only labels depend on a note, so no code, however odd, may stop its step.
     with suppress(RecursionError, ValueError, SyntaxError):
-        code = cells()
+        code = cells()[: variable.cell]
         if is_displayed:
             statements = [*statements_in(len(code), code[-1])[-1:]] if code else []
         elif variable.name:
             statements = statements_behind(code, variable, parents, in_one_cell=is_tracked)
         else:
-            statements = _statements_with(read_by, code)
+            statements = _statements_with(read, code) if read else []
         note = _with_code(note, statements, parents, is_tracked=is_tracked)
         if is_source:
-            note = _with_origin(note, statements, code, read_by)
+            note = _with_origin(note, variable, statements, code, read)
     return replace(note, time=note.time or datetime.now(UTC).isoformat(timespec="seconds"))
 
 
@@ -101,10 +118,10 @@ def note_new_tables(project: Project, before: Collection[tuple[VariableAt, str]]
             save_note(project, dataset_id, describe_step(variable, parents, is_source=not parents))
 
 
-def _statements_with(call: str, code: Sequence[str]) -> list[CellStatement]:
-    """The first statement of the last cell that holds a reading call."""
-    for statement in statements_in(len(code), code[-1]) if code else ():
-        if call in map(ast.unparse, reading_calls(statement.node)):
+def _statements_with(read: SeenRead, code: Sequence[str]) -> list[CellStatement]:
+    """The first statement of its cell that holds a reading call."""
+    for statement in statements_in(read.cell, code[read.cell - 1]):
+        if read.site in map(ast.unparse, reading_calls(statement.node)):
             return [statement]
     return []
 
@@ -134,24 +151,37 @@ def _with_code(
 
 
 def _with_origin(
-    note: StepNote, statements: Sequence[CellStatement], code: Sequence[str], read_by: str
+    note: StepNote,
+    variable: VariableAt,
+    statements: Sequence[CellStatement],
+    code: Sequence[str],
+    seen: SeenRead | None,
 ) -> StepNote:
     """The note with the files or the query that its statements read."""
-    reads = [(statement, call) for statement in statements for call in reading_calls(statement.node)]
-    if read_by:
-        reads = [(statement, call) for statement, call in reads if ast.unparse(call) == read_by]
+    reads = [
+        (call, text_read_by(call, partial(_value_since, statement, code)))
+        for statement in statements
+        for call in reading_calls(statement.node)
+        if seen is None or ast.unparse(call) == seen.site
+    ]
+    if seen and seen.argument:
+        reads = [(call, seen.argument) for call in islice(reading_calls(ast.parse(seen.site)), 1)]
     files: dict[str, None] = {}
     query = ""
-    for statement, call in reads:
-        text = text_read_by(call, partial(_value_since, statement, code))
+    for call, text in reads:
         if text is None:
             return note  # Some of the files would pass for all.
         if is_query(call):
             query = without_secrets(text)[:_MAX_CODE]
         else:
             files[redacted(text)] = None
-    is_as_read = bool(read_by) or (len(reads) == 1 and _only_reads(statements[-1].node, reads[0][1]))
-    return replace(note, files=tuple(files), query=query, is_as_read=is_as_read)
+    is_as_read = bool(reads) and all(reads_it_all(call) for call, _ in reads)
+    if is_as_read and not seen:
+        last = statements[-1]
+        is_as_read = len(reads) == 1 and _only_reads(last.node, reads[0][0])
+        is_as_read = is_as_read and not may_be_edited(variable, last, code, variables())
+    is_typed = bool(statements) and not reads and is_typed_frame(statements)
+    return replace(note, files=tuple(files), query=query, is_as_read=is_as_read, is_typed=is_typed)
 
 
 def _only_reads(statement: ast.stmt, call: ast.Call) -> bool:

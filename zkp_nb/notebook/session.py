@@ -1,69 +1,40 @@
-"""The state of this session, which magics and accessors share: its project, its variables and its history.
+"""The project of this session, which magics, accessors and tracking share, and its connection to a server.
 
-The project is the folder `.zkp` of the working directory, or `$ZKP_NB_PROJECT`. It is opened on first use.
+The project is the folder `.zkp` of the working directory, or `$ZKP_NB_PROJECT`. It is opened on first use, and a
+notebook keeps it if the working directory changes later.
 """
 
 from __future__ import annotations
 
-import linecache
-import re
-import sys
 import threading
-from collections.abc import Callable, Collection, Iterator, Mapping, Sequence
-from contextlib import contextmanager, suppress
+from collections.abc import Callable, Collection, Iterator
+from contextlib import contextmanager
 from contextvars import ContextVar
 from dataclasses import replace
-from functools import lru_cache, partial
-from os import PathLike
 from pathlib import Path
-from types import FrameType
-from typing import TYPE_CHECKING, Final, Literal
+from typing import TYPE_CHECKING, Literal
 
 from zkp_nb._registration import register_accessors
-from zkp_nb.circuits.rows.subsets import MAX_SPLIT
-from zkp_nb.errors import ParentMissing, StatementError, TableError, interrupted
-from zkp_nb.frontends.python.files import statements_of
-from zkp_nb.notebook.code.ancestry import Ancestry
-from zkp_nb.notebook.code.headers import has_own_header
-from zkp_nb.notebook.code.lineage import (
-    globals_read,
-    loop_variables,
-    written_by,
-)
-from zkp_nb.notebook.code.literals import all_literals, query_literals, read_written
-from zkp_nb.notebook.derivations import forget_layouts, from_code, remember_layout
+from zkp_nb.errors import StatementError, interrupted
+from zkp_nb.notebook.derivations import forget_layouts
 from zkp_nb.notebook.noting import held_tables, note_new_tables, renumbered
 from zkp_nb.notebook.shell import (
-    cells,
     current_shell,
-    is_cell,
     notebook_path,
-    running_line,
-    script_arguments,
-    variables,
 )
-from zkp_nb.notebook.sql.calls import with_tables
-from zkp_nb.notebook.sql.running import Queried, queried
-from zkp_nb.notebook.tracking.versions import is_followed
-from zkp_nb.notebook.untracked_steps import UnsupportedStatements
+from zkp_nb.notebook.state import RunningCode
 from zkp_nb.progress import Progress, progress_bar
-from zkp_nb.proving import claims
-from zkp_nb.proving.claim import Claim
 from zkp_nb.proving.disclosure.policy import Policy
 from zkp_nb.proving.disclosure.source import RevealedSource
-from zkp_nb.proving.disclosure.written import Written
 from zkp_nb.proving.local import LocalProver
 from zkp_nb.proving.project import Project, is_project, project_folder
-from zkp_nb.proving.project.committed_tables import VariableAt
-from zkp_nb.proving.project.parent_resolution import Tracked
-from zkp_nb.proving.project.queries import Query
-from zkp_nb.proving.project.row_order import tables_with_unproven_order
-from zkp_nb.receipt import Dataset, Receipt
+from zkp_nb.proving.project.folders import keep_folder, release_folder
+from zkp_nb.proving.project.session_code import Tracked
+from zkp_nb.receipt import Receipt
 from zkp_nb.util.connection import Connection, current_connection
 from zkp_nb.util.interruption import impatiently
 from zkp_nb.util.modules import imported
 from zkp_nb.verification.disclosure.report import Disclosure
-from zkp_nb.verification.openings import Opening
 from zkp_nb.verification.verdict import AnyReceipt
 from zkp_nb.views.graph import Graph, graph_of
 from zkp_nb.views.graphview import GraphView
@@ -71,7 +42,6 @@ from zkp_nb.views.graphview import GraphView
 if TYPE_CHECKING:
     from zkp_nb.notebook.tracking.tracker import Tracker
     from zkp_nb.proving import Prover
-    from zkp_nb.proving.project.derivations import Derivation
     from zkp_nb.views.trail_summary import TrailSummary
 
 _projects: dict[Path, Project] = {}
@@ -79,19 +49,8 @@ _projects: dict[Path, Project] = {}
 run_starts: dict[str, int] = {}
 """For the id of each ledger, its size before tracking first wrote to it."""
 
-MAX_ELEMENTS: Final = 1_000
-"""The maximum size of a list or dictionary that is searched for a frame."""
-
-_FILES: Final = 4
-"""Without tracking: how many recent committed tables are tried as the content of a file that the code reads."""
-
-_SPLITS: Final = ("train", "test", "validation")
-"""Keys that libraries give to the parts of a dataset."""
-
-_MAKES_VARIABLES: Final = re.compile(r"\b(globals|locals|vars|exec|setattr)\(")
-
 tracking: Tracker | None = None
-"""The tracker of this session, set by `tracking.tracker`; None until tracking is first used."""
+"""The tracker of this session, set by `tracker`; None until tracking is first used."""
 
 published: dict[tuple[str, int], Receipt] = {}
 """The receipts that this session published, by log and index. Reports need them, since the log lacks their values."""
@@ -106,11 +65,20 @@ lock = threading.RLock()
 
 
 def project() -> Project:
-    """The project of the working directory, opened once for each folder."""
+    """The project of this session, which is opened on first use."""
     register_accessors()
     if (other := _override.get()) is not None:
         return other
-    folder = project_folder()
+    return project_in(kept_folder())
+
+
+def kept_folder() -> Path:
+    """The folder of the session's project. In a notebook or a tracked script, it stays the same from now on."""
+    return project_folder() if current_shell() is None else keep_folder()
+
+
+def project_in(folder: Path) -> Project:
+    """The project in a folder, opened once."""
     # The tracking thread and a page request may both open the project at the same time.
     with _opening:
         if folder not in _projects:
@@ -173,6 +141,7 @@ def set_prover(prover: Prover) -> Project:
 
 def _switched_to(opened: Project) -> Project:
     register_accessors()
+    kept_folder()
     _read_by_code(opened)
     with lock:
         before = _projects.pop(opened.folder, None)
@@ -252,20 +221,21 @@ def using(other: Project) -> Iterator[None]:
 
 
 def _read_by_code(opened: Project) -> Project:
-    """Attaches the callbacks that give the project the notebook's variable names and their lineage."""
-    opened.variable_of, opened.watched = _variable_now, watched
-    opened.written_of = lambda variable: written_for(variable.name, project().parentage.variables())
-    opened.parentage.made_from = _made_from
-    opened.parentage.chosen_from = partial(_made_from, chosen=True)
-    opened.parentage.is_derived = _is_derived
-    opened.parentage.tracked = _tracked
+    """Lets a project read the code and the variables of this session."""
+    opened.watched = watched
+    opened.parentage.code = RunningCode(_tracked)
     return opened
+
+
+def _tracked(dataset_id: str) -> Tracked:
+    return Tracked() if tracking is None else tracking.seen(dataset_id)
 
 
 def close() -> None:
     """Closes every project that this session opened. The next call that needs one reopens it."""
     with lock:
         forget_layouts()
+        release_folder()
         published.clear()
         run_starts.clear()
         while _projects:
@@ -308,226 +278,6 @@ def wait_for(*frames: object, quiet: bool = True) -> None:
     if tracking is not None and tracking.on and not lock._is_owned():  # type: ignore[attr-defined]
         with progress_bar(quiet) as progress:
             tracking.wait_for(frames, progress)
-
-
-def commit(
-    frame: object,
-    name: str | None,
-    *,
-    scales: Mapping[str, int] | None = None,
-    widths: Mapping[str, int | str] | None = None,
-    quiet: bool = False,
-) -> Dataset:
-    """Commits a frame to this session's project."""
-    with watched(quiet) as progress:
-        return project().commit(frame, name, scales=scales, widths=widths, progress=progress)
-
-
-def prove(
-    frame: object,
-    wanted: Sequence[Claim],
-    *,
-    parents: object = (),
-    name: str | None = None,
-    variable: str | None = None,
-    code: str = "",
-    quiet: bool = False,
-) -> Receipt:
-    """Proves claims about a frame or, without claims, its derivation from the code that assigned `variable`.
-
-    For a dictionary of frames, it proves that they are a split.
-    """
-    if isinstance(frame, Mapping) and frame and not wanted:
-        parts = {variable_of(each) or f"part {place}": each for place, each in enumerate(frame.values(), 1)}
-        return prove_split(parts, parents=parents, quiet=quiet)
-    named = [*parents] if isinstance(parents, (list, tuple)) else [parents]
-    others = (other for claim in wanted if isinstance(claim, Claim) for other in claim.others)
-    wait_for(frame, *named, *others, quiet=quiet)
-    with watched(quiet) as progress:
-        project().workspace.gate.check_scope()
-        written = None
-        asked: Derivation | None = None
-        if not wanted and not named and (known := _proven_by_tracking(frame)):
-            return known
-        made_from: Mapping[VariableAt, str] = {}
-        query = None if wanted or named else queried(frame)
-        if query is not None:
-            sources: dict[str, object] = {}
-            datasets = {
-                each: _commit_source(table, variable_of(table) or each, query, sources, progress)
-                for each, table in query.tables.items()
-            }
-            asked = Query(
-                query.query, {each: dataset.id for each, dataset in datasets.items()}, query.orders()
-            )
-        if not wanted and not named and query is None and variable is not None:
-            commit_beginnings(at_this_moment(variable), frame, progress)
-            _restore_order_plans(at_this_moment(variable), progress)
-            _prove_earlier_steps(at_this_moment(variable), frame, quiet=quiet)
-        if not wanted and variable is not None:
-            made_from = {} if named else project().parentage.parents_by_variable(at_this_moment(variable))
-            if asked is None:
-                ids = made_from or {at: it.id for at, it in _committed_variables(named)}
-                asked = in_python_code = from_code(variable, at_this_moment(variable), ids, frame)
-                if in_python_code and not ids:
-                    asked = replace(in_python_code, files=project().parentage.latest_sources(_FILES))
-            written = written_for(
-                variable, made_from or [at_this_moment(each) for each in map(variable_of, named) if each]
-            )
-        if query is not None and not made_from:
-            # No assignment to analyze, as in a script or in `zkp.sql(...).zkp.prove()`.
-            parents = [*query.tables.values()]
-            written = written if written and written.known else _written_query(query)
-
-        def proven() -> Receipt:
-            return project().prove(
-                frame,
-                wanted,
-                name=name,
-                parents=parents,
-                code=code,
-                written=written,
-                derivation=asked,
-                progress=progress,
-            )
-
-        try:
-            return proven()
-        except ParentMissing:
-            if named or variable is None:
-                raise
-            commit_beginnings(at_this_moment(variable), frame, progress)
-            return proven()
-
-
-def _prove_earlier_steps(variable: VariableAt, frame: object, *, quiet: bool) -> None:
-    """Proves the frames before and after each unsupported statement on the way to a variable."""
-    statements = UnsupportedStatements(
-        project(),
-        _held_frames(frame, is_followed),
-        lambda name, earlier: prove(earlier, (), variable=name, quiet=quiet),
-    )
-    statements.isolate(variable, frame)
-
-
-def _restore_order_plans(variable: VariableAt, progress: Progress | None) -> None:
-    """Reads the code of a variable's ancestors again, if an earlier session put off the proofs of their row order."""
-    workspace = project().workspace
-    if not (lost := workspace.lost_order_plans()):
-        return
-    for parent, dataset_id in project().parentage.parents_by_variable(variable).items():
-        frame, now = variables().get(parent.name), at_this_moment(parent.name)
-        if not is_followed(frame) or dataset_id not in workspace.tables.datasets_of(frame):
-            continue
-        if lost.isdisjoint(tables_with_unproven_order(workspace.ledger, [dataset_id], {})):
-            continue
-        if not project().parentage.is_derived(now):
-            continue
-        if dataset_id in lost:
-            prove(frame, (), variable=parent.name, quiet=True)  # It finds its entry in the log.
-        else:
-            commit_beginnings(now, frame, progress)
-            _restore_order_plans(now, progress)
-
-
-def _held_frames(other_than: object, is_table: Callable[[object], bool]) -> dict[VariableAt, object]:
-    """The frames that variables hold now."""
-    return {
-        at_this_moment(name): value
-        for name, value in variables().items()
-        if not name.startswith("_") and value is not other_than and is_table(value)
-    }
-
-
-def _commit_source(
-    frame: object, name: str, query: Queried, others: dict[str, object], progress: Progress | None
-) -> Dataset:
-    """The dataset of a frame that a query reads. Two frames with equal rows are two tables to the query's reader.
-
-    Args:
-        others: the frames of the query so far, by dataset id. This one is added.
-    """
-    dataset = project().dataset(frame)
-    if dataset is None or others.get(dataset.id, frame) is not frame:
-        dataset = project().commit(frame, name, written=_written_table(query, frame), progress=progress)
-    others[dataset.id] = frame
-    return dataset
-
-
-def _committed_variables(frames: Sequence[object]) -> Iterator[tuple[VariableAt, Dataset]]:
-    """The variables that hold some frames or datasets."""
-    for each in frames:
-        if isinstance(each, Dataset):
-            yield from ((at, each) for at in project().parentage.variables(each.id))
-        elif variable := _variable_now(each):
-            yield variable, project().commit(each)
-
-
-def _proven_by_tracking(frame: object) -> Receipt | None:
-    """The receipt that tracking proved for a frame, if any. For a part of a split it is the strongest one."""
-    version = "" if tracking is None or not tracking.on else tracking.version_of(frame)
-    if isinstance(version, str) or version.state != "proven" or id(frame) not in version.explained:
-        return None
-    return version.receipt
-
-
-def commit_beginnings(
-    variable: VariableAt,
-    frame: object,
-    progress: Progress | None,
-    is_table: Callable[[object], bool] = is_followed,
-) -> None:
-    """Commits the source frames of a variable that this session has not committed, as after a kernel restart.
-
-    An intermediate frame counts as a source if it was committed before.
-    """
-    committed = project().parentage.variables()
-    held = _held_frames(frame, is_table)
-
-    def sources(of: VariableAt, among: Collection[VariableAt]) -> list[VariableAt]:
-        return _made_from([of], among).get(of, [])
-
-    everything, waiting, seen = committed | held.keys(), [variable], {variable}
-    while waiting:
-        of = waiting.pop()
-        known = {each.name for each in sources(of, committed)}
-        for each in sources(of, everything):
-            if each.name in known or each in seen:
-                continue
-            seen.add(each)
-            # A source that cannot be committed is skipped; it must not fail the proof of this frame.
-            with suppress(TableError):
-                if sources(each, everything) and project().dataset(held[each]) is None:
-                    waiting.append(each)
-                else:
-                    project().commit(held[each], progress=progress)
-
-
-def prove_split(
-    parts: Mapping[str, object], *, parents: object = (), name: str | None = None, quiet: bool = False
-) -> Receipt:
-    """Proves that each row of another frame is in exactly one of the parts, which are given by their variables."""
-    (variable, first), *others = parts.items()
-    wait_for(*parts.values(), quiet=quiet)
-    workspace = project().workspace
-    with lock, workspace.tables.step_scope():
-        with watched(quiet) as progress:
-            committed = [
-                project().commit(part, called, progress=progress)
-                if workspace.streams.is_large(part)
-                else workspace.commit_sibling_output(part, called, progress)
-                for called, part in others
-            ]
-        # `folds` states the same for more parts than one proof holds.
-        claim = (claims.split if len(parts) <= MAX_SPLIT else claims.folds)(*committed)
-        return prove(first, [claim], parents=parents, name=name or variable, variable=variable, quiet=quiet)
-
-
-def opening(frame: object, *, quiet: bool = False) -> Opening:
-    """The opening of a committed frame's commitment; see `Project.opening`."""
-    wait_for(frame, quiet=quiet)
-    with lock, progress_bar(quiet) as progress:
-        return project().opening(frame, progress)
 
 
 def graph(frame: object | None = None) -> GraphView:
@@ -579,116 +329,6 @@ def _watch(changed: Callable[[], None]) -> Callable[[], None]:
     listeners = tracking.listeners
     listeners.append(changed)
     return lambda: listeners.remove(changed)
-
-
-def written_for(variable: str | None, parents: Collection[VariableAt] = ()) -> Written:
-    """The literals in the code that derived a variable from its parents; for None, those in the running cell."""
-    if current_shell() is None:
-        if variable is None:
-            return Written()
-        source = "".join(linecache.getlines(variables().get("__file__") or ""))
-        return Written(header=has_own_header(variable, source))
-    earlier = [each for each in parents if each.name != variable or each < at_this_moment(each.name)]
-    return read_written(variable, cells(), variables(), earlier, script_arguments())
-
-
-def _written_query(query: Queried) -> Written:
-    """The literals of a query whose result no variable holds."""
-    written = written_for(None, [at_this_moment(each) for each in query.tables])
-    return written if written.known else query_literals(query.query, sys._getframe())
-
-
-def _written_table(query: Queried, table: object) -> Written | None:
-    """For a table of a query in a plain script: the query, which makes public the columns that it names."""
-    if current_shell() is not None:
-        return None
-    return replace(_written_query(query), header=written_for(variable_of(table)).header)
-
-
-def _made_from(
-    variables: Collection[VariableAt], among: Collection[VariableAt], *, chosen: bool = False
-) -> dict[VariableAt, list[VariableAt]]:
-    shell = current_shell()
-    if shell is None or not variables or not among:
-        return {}
-    ancestry = _ancestry(tuple(with_tables(cells())), len(shell.user_ns))
-    return {each: ancestry.nearest(each, among, chosen=chosen) for each in variables}
-
-
-@lru_cache(maxsize=1)
-def _ancestry(code: tuple[str, ...], variables: int) -> Ancestry:
-    """Cached across the lookups of one call. The number of variables is in the key: a new one may be a function."""
-    return Ancestry(code, partial(globals_read, current_shell().user_ns))
-
-
-def _is_derived(variable: VariableAt) -> bool:
-    frames = {at_this_moment(name) for name, value in [*variables().items()] if is_followed(value)}
-    others = {other for other in frames | project().parentage.variables() if other.name != variable.name}
-    return bool(_made_from([variable], others).get(variable))
-
-
-def _tracked(dataset_id: str) -> Tracked:
-    return Tracked() if tracking is None else tracking.seen(dataset_id)
-
-
-def _variable_now(frame: object) -> VariableAt | None:
-    name = variable_of(frame)
-    if name is None:
-        return None
-    remember_layout(variable := at_this_moment(name), frame)
-    return variable
-
-
-def at_this_moment(name: str) -> VariableAt:
-    """A variable at the line that is running, or at the end of the last cell if none is."""
-    frame: FrameType | None = sys._getframe()
-    variables = getattr(current_shell(), "user_ns", None)
-    while frame is not None and not is_cell(frame, variables):
-        frame = frame.f_back
-    return VariableAt(name, len(cells()), sys.maxsize if frame is None else running_line(frame))
-
-
-def is_cell_running_here() -> bool:
-    """Whether this thread is inside a cell, and not answering a button or a page."""
-    return at_this_moment("").line != sys.maxsize
-
-
-def variable_of(frame: object) -> str | None:
-    """The variable that holds this frame object, or its place in a container, such as `folds[0]`; otherwise None.
-
-    Loop variables come last: in `for part in (train, test)`, both frames have better names.
-    """
-    if isinstance(frame, (str, PathLike)):  # a file is named after itself
-        return None
-    # Skip `Out`, whose keys change from one run of the notebook to the next.
-    held = {
-        name: value for name, value in list(variables().items()) if name != "Out" and not name.startswith("_")
-    }
-    names = [name for name, value in held.items() if value is frame and is_written_name(name)]
-    names += (f"{name}[{key!r}]" for name, value in held.items() for key in _places(frame, value))
-    if len(names) > 1:
-        looped = set[str]().union(*map(loop_variables, cells()))
-        names.sort(key=looped.__contains__)
-    return next(iter(names), None)
-
-
-def is_written_name(name: str) -> bool:
-    """Whether a variable may name a dataset: not if code made up its name, as in `globals()[f"df_{key}"] = part`."""
-    code = cells()
-    if not any(_MAKES_VARIABLES.search(each) for each in code):
-        return True
-    return any(name in written_by(node) for each in code for node in statements_of(each))
-
-
-def _places(frame: object, value: object) -> list[object]:
-    """The keys at which a container holds a frame. Names are public, so keys that are not in the code are skipped."""
-    if not isinstance(value, (list, tuple, dict)) or len(value) > MAX_ELEMENTS:
-        return []
-    if isinstance(value, dict):
-        found = [key for key, each in value.items() if each is frame]
-        written = all_literals(cells()) if found else Written()
-        return [key for key in found if isinstance(key, (str, int)) and (key in _SPLITS or key in written)]
-    return [place for place, each in enumerate(value) if each is frame]
 
 
 @contextmanager

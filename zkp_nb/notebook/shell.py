@@ -7,7 +7,8 @@ import linecache
 import os
 import re
 import sys
-from collections.abc import Mapping
+from collections.abc import Collection, Mapping, Sequence
+from dataclasses import dataclass, field
 from datetime import UTC, datetime
 from functools import lru_cache
 from itertools import islice
@@ -16,10 +17,10 @@ from types import FrameType, SimpleNamespace
 from typing import Any, Final, NamedTuple
 
 from zkp_nb.frontends.python.files import moved_line, one_per_line, statements_of
+from zkp_nb.notebook.code.hidden_code import RunFile, assigning_output, with_output_names, with_run_files
 from zkp_nb.notebook.code.marimo import cells_of
 from zkp_nb.proving.project.folders import project_folder
 from zkp_nb.proving.project.places import stored_path
-from zkp_nb.util.interruption import running_frames
 from zkp_nb.util.modules import imported
 
 _STRING: Final = r"""('(?:[^'\\\n]|\\.)*'|"(?:[^"\\\n]|\\.)*")"""
@@ -35,8 +36,16 @@ class CellRun(NamedTuple):
     time: str = ""
 
 
+@dataclass
+class _LatestCell:
+    is_running: bool = False
+    run_files: Sequence[RunFile] = ()
+    outputs: Mapping[str, int] = field(default_factory=dict)
+
+
 _stored_path: Final = lru_cache(maxsize=8)(stored_path)
 
+_latest = _LatestCell()
 _cells: list[str] = []
 _runs: dict[int, CellRun] = {}
 """By position in `cells`, from 1."""
@@ -48,14 +57,18 @@ _script: Any = None
 
 def watch_cells(shell: Any) -> None:
     """Remembers the code of each cell from now on: a front end may keep it out of IPython's own history."""
+    global _latest
     if shell_of(shell) is not shell:
         return
+    _latest = _LatestCell()
+    _latest.is_running = cell_frame() is not None
     _cells[:] = shell.history_manager.input_hist_parsed
     _runs.clear()
     _numbers.clear()
     _runs.update((number + 1, CellRun(number)) for number in range(1, len(_cells)))
     _cells.extend(_silent_cell(shell.user_ns))
     shell.events.register("pre_run_cell", _remember)
+    shell.events.register("post_run_cell", _note_end)
 
 
 def _silent_cell(namespace: Mapping[str, object]) -> list[str]:
@@ -106,6 +119,7 @@ def notebook_path() -> str:
 def running_line(frame: FrameType, instruction: int | None = None) -> int:
     """The line of the last of `cells` that a frame is at, or that has one of its instructions."""
     line, column = position_of(frame, instruction)
+    line += sum(file.added for file in _latest.run_files if file.line <= line)
     return moved_line(next(reversed(_typed_cells()), ""), line, column)
 
 
@@ -153,14 +167,33 @@ def is_cell(frame: FrameType, variables: Mapping[str, Any] | None) -> bool:
     return not is_timed(frame) or bool(frame.f_back and frame.f_back.f_locals.get("cell"))
 
 
-def is_in_cell(variables: Mapping[str, Any]) -> bool:
-    """Whether any thread is running a cell.
+def is_in_cell() -> bool:
+    """Whether a cell has begun and not ended. While it awaits something, the kernel may handle a widget's messages."""
+    return _latest.is_running
 
-    One can go on after IPython's event for the end of code: %%capture runs a nested cell, and a kernel's subshell
-    answers a page meanwhile.
-    """
-    stacks = map(walk_stack, running_frames().values())
-    return any(is_cell(frame, variables) for stack in stacks for frame, _ in stack)
+
+def cell_frame() -> FrameType | None:
+    """The frame of the cell that this thread is running, if any. A file of `%run` is a part of that cell."""
+    namespace = getattr(current_shell(), "user_ns", None)
+    innermost = None
+    for frame, _ in walk_stack(sys._getframe()):
+        if innermost is None and is_cell(frame, namespace):
+            if not _latest.run_files:
+                return frame
+            innermost = frame
+        elif frame.f_code.co_name in ("safe_execfile", "safe_execfile_ipy"):
+            innermost = None
+    return innermost
+
+
+def run_files() -> Sequence[RunFile]:
+    """The files whose code is a part of the last of `cells`."""
+    return _latest.run_files
+
+
+def outputs_read() -> Mapping[str, int]:
+    """For each output such as `_` that the last of `cells` reads, the position of the cell that displayed it."""
+    return _latest.outputs
 
 
 def is_timed(frame: FrameType) -> bool:
@@ -185,10 +218,16 @@ def _marimo() -> Any:
 
 
 def _remember(info: Any) -> None:
-    _cells.append(getattr(info, "transformed_cell", None) or current_shell().transform_cell(info.raw_cell))
+    global _latest
     shell = current_shell()
+    cell = getattr(info, "transformed_cell", None) or shell.transform_cell(info.raw_cell)
     if not hasattr(shell, "displayhook"):
+        _cells.append(cell)
         return
+    cell, files = with_run_files(cell)
+    cell, names = with_output_names(cell)
+    _latest = _LatestCell(True, files, _name_outputs(names, shell.user_ns))
+    _cells.append(cell)
     if info.store_history:
         time = datetime.now(UTC).isoformat(timespec="seconds")
         run = CellRun(shell.displayhook.prompt_count, getattr(info, "cell_id", None) or "", time)
@@ -199,3 +238,20 @@ def _remember(info: Any) -> None:
     _runs[len(_cells)] = run
     if run.cell_id:
         _numbers[run.cell_id] = run.number
+
+
+def _note_end(result: object) -> None:
+    _latest.is_running = cell_frame() is not None  # A magic such as %%capture runs its body as another cell.
+
+
+def _name_outputs(names: Collection[str], namespace: Mapping[str, Any]) -> dict[str, int]:
+    """Lets the cells that displayed some outputs assign them, and returns the positions of those cells."""
+    displayed = namespace.get("_oh") or {}
+    positions = {}
+    for name in names:
+        numbers = [number for number, value in displayed.items() if value is namespace.get(name)]
+        runs = (position for position, run in reversed(_runs.items()) if run.number in numbers[-1:])
+        if position := next(runs, 0):
+            positions[name] = position
+            _cells[position - 1] = assigning_output(one_per_line(untimed(_cells[position - 1])), name)
+    return positions

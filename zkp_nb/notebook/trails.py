@@ -15,7 +15,7 @@ from zkp_nb.formats.receipt import SUFFIX, ReceiptFile
 from zkp_nb.formats.records import DatasetRecord
 from zkp_nb.formats.trails import TrailManifest
 from zkp_nb.ledger.keys import required_signer
-from zkp_nb.notebook import session
+from zkp_nb.notebook import frame_proofs, session, state
 from zkp_nb.notebook.reporting import Report, needed_entries, without_steps
 from zkp_nb.notebook.trail_reading import summarize_frames
 from zkp_nb.receipt import Dataset
@@ -149,8 +149,8 @@ def record_of(frame: object, *, quiet: bool) -> DatasetRecord:
         dataset = project.dataset(frame)
         is_ready = dataset is not None and not _lacks_step(project, dataset, frame)
     if not is_ready:
-        variable = session.variable_of(frame)
-        session.prove(frame, (), name=None if dataset else variable, variable=variable, quiet=quiet)
+        variable = state.variable_of(frame)
+        frame_proofs.prove(frame, (), name=None if dataset else variable, variable=variable, quiet=quiet)
         with session.lock:
             dataset = project.dataset(frame)
     assert dataset
@@ -159,7 +159,7 @@ def record_of(frame: object, *, quiet: bool) -> DatasetRecord:
 
 def _lacks_step(project: Project, dataset: Dataset, frame: object) -> bool:
     """Whether the code derives a frame that was only committed, or was proven before its source was signed."""
-    variable = project.variable_of(frame)
+    variable = project.workspace.variable_of(frame)
     if variable is None or dataset.id in project._setups.signed_datasets():
         return False
     parents = [parent for parent in project.parentage.parents_in_code(variable) if parent != dataset.id]

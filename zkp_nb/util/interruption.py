@@ -7,17 +7,13 @@ does so only inside `interruptible` functions, whose results can be dropped. A c
 from __future__ import annotations
 
 import ctypes
-import gc
-import operator
 import sys
 import threading
 import time
 from collections.abc import Callable, Iterator
 from contextlib import contextmanager
 from functools import partial, wraps
-from traceback import walk_stack
-from types import FrameType
-from typing import Any, Final, ParamSpec, TypeVar, cast
+from typing import Final, ParamSpec, TypeVar
 
 _Parameters = ParamSpec("_Parameters")
 _Result = TypeVar("_Result")
@@ -91,7 +87,7 @@ class Watchdog:
         while not finished.wait(_POLL_S):
             before, now = now, [clock() for clock in self._clocks]
             with self._lock:
-                if self._is_interruptible and not is_importing(self._thread):
+                if self._is_interruptible:
                     self.spent += min(end - start for start, end in zip(before, now, strict=True))
                     if reason := self._reason():
                         _raise_in(self._thread, reason)
@@ -136,27 +132,6 @@ def impatiently() -> Iterator[None]:
 def is_impatient() -> bool:
     """Whether this thread is inside `impatiently`."""
     return getattr(_local, "is_impatient", False)
-
-
-def running_frames() -> dict[int, FrameType]:
-    """Returns the frame that each thread runs, by the thread's id.
-
-    Python 3.11 can deadlock if it collects garbage inside `sys._current_frames`, which holds the lock on the list of
-    threads: https://github.com/python/cpython/issues/106883.
-    """
-    if sys.version_info >= (3, 12) or not gc.isenabled():
-        return sys._current_frames()
-    # No bytecode runs between these calls, so no other thread finds the collector off.
-    calls: list[Callable[[], Any]] = [gc.disable, sys._current_frames, gc.enable]
-    _, frames, _ = map(operator.call, calls)
-    return cast("dict[int, FrameType]", frames)
-
-
-def is_importing(thread: int) -> bool:
-    """Whether a thread is in the middle of an import."""
-    top = running_frames().get(thread)
-    stack = () if top is None else walk_stack(top)
-    return any(frame.f_code.co_filename == "<frozen importlib._bootstrap>" for frame, _ in stack)
 
 
 @contextmanager

@@ -9,8 +9,9 @@ import sys
 from collections import Counter
 from collections.abc import Callable, Collection, Iterable, Iterator, Mapping, Sequence
 from contextlib import suppress
-from functools import lru_cache, reduce
+from functools import lru_cache, partial, reduce
 from itertools import islice
+from types import BuiltinFunctionType, FunctionType
 from typing import Any, Final, TypeAlias
 
 import numpy as np
@@ -24,8 +25,10 @@ from zkp_nb.frontends.python.libraries import (
     Library,
     attribute,
     front_end,
+    member_of_library,
     stand_in,
 )
+from zkp_nb.frontends.python.own_modules import OwnFunction, OwnModule, as_own_code
 from zkp_nb.frontends.python.scopes import Function, Scope
 from zkp_nb.frontends.symbolic import CONTEXT, Source, Symbolic, Unknown
 from zkp_nb.util.reasons import Reason, as_reason
@@ -67,6 +70,7 @@ class Evaluator:
         captured: what calls that read a table gave, by their site; each is taken once.
         any_file: what every other such call is taken to give.
         scope: that of the call that is being made, for `df.query("x > @least")`.
+        run_body: gives what the statements of a function return. The interpreter sets it.
     """
 
     def __init__(self, session: Mapping[str, Any], columns: Collection[str]) -> None:
@@ -75,6 +79,9 @@ class Evaluator:
         self.any_file: Source | None = None
         self.steps = 0
         self.scope = Scope()
+        self.run_body: Callable[[Sequence[ast.stmt], Scope], Any] = lambda *_: Unknown(
+            "Calls are not followed."
+        )
 
     def value(self, node: ast.expr, scope: Scope) -> Any:
         """What an expression stands for."""
@@ -99,12 +106,32 @@ class Evaluator:
         """A variable. For a global one that could not be followed, its plain value in the session."""
         holder = scope.holder(name)
         value = holder.values.get(name, BUILTINS.get(name, Unknown(f"`{name}` is not a committed table.")))
-        if holder.outer is None and isinstance(value, Unknown) and name in self._session:
-            found = live.read(self._session[name])
-            if not isinstance(found, Unknown):
-                CONTEXT.get().computed |= not isinstance(found, Library)
-                return found
-        return value
+        real = self._session if holder.real is None else holder.real
+        if holder.outer is not None or not isinstance(value, Unknown | Library) or name not in real:
+            return value
+        if own_code := as_own_code(real[name]):
+            return own_code if isinstance(own_code, OwnModule) else self._own_function(own_code)
+        if isinstance(value, Library):
+            return value
+        if isinstance(real[name], type | FunctionType | BuiltinFunctionType | np.ufunc):
+            member = member_of_library(real[name])
+            return value if member is None else member
+        found = live.read(real[name])
+        if isinstance(found, Unknown):
+            return value
+        CONTEXT.get().computed |= not isinstance(found, Library)
+        return found
+
+    def _own_function(self, function: OwnFunction) -> Function:
+        node = function.node
+        return self.function(
+            node.name, node.args, Scope(real=function.globals), partial(self.run_body, node.body)
+        )
+
+    def _attribute(self, owner: Any, name: str) -> Any:
+        if isinstance(owner, OwnModule):
+            return self.variable(name, Scope(real=owner.globals))
+        return _imported(owner, name) if isinstance(owner, Library) else attribute(owner, name)
 
     def function(self, name: str, spec: ast.arguments, scope: Scope, run: Callable[[Scope], Any]) -> Function:
         """A function with its defaults evaluated."""
@@ -170,9 +197,7 @@ class Evaluator:
             case ast.Name(id=name):
                 return self.variable(name, scope)
             case ast.Attribute(value=base, attr=name):
-                return (
-                    _imported(held, name) if isinstance(held := of(base), Library) else attribute(held, name)
-                )
+                return self._attribute(of(base), name)
             case ast.Subscript(value=base, slice=key):
                 return _item(of(base), of(key))
             case ast.Slice(lower=lower, upper=upper, step=step):
@@ -334,7 +359,7 @@ def _unpacked_names(target: ast.expr) -> list[str]:
 
 
 def _imported(library: Library, name: str) -> Any:
-    """A member of a module; of one without a stand-in, the plain value that it has in the session."""
+    """A member of an installed module; of one without a stand-in, the plain value that it has."""
     found = library.member(name)
     if isinstance(found, Unknown) and name in getattr(sys.modules.get(library.name), "__dict__", ()):
         real = live.read(vars(sys.modules[library.name])[name])

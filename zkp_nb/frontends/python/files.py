@@ -7,7 +7,7 @@ import re
 from functools import lru_cache
 from typing import Final
 
-_READING: Final = re.compile(r"read_\w+|load_dataset")
+_READING: Final = re.compile(r"(read|scan)_\w+|load_dataset")
 
 
 def statements_of(code: str) -> list[ast.stmt]:

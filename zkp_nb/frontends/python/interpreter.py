@@ -36,6 +36,7 @@ class Interpreter:
     def __init__(self, evaluator: Evaluator, guesses: Sequence[bool] = ()) -> None:
         self._evaluator, self._guesses = evaluator, guesses
         self.globals, self.guessed = Scope(), 0
+        evaluator.run_body = self._returned
 
     def run(self, statement: ast.stmt) -> None:
         """Runs a statement of a cell."""

@@ -3,7 +3,7 @@
 from __future__ import annotations
 
 import ast
-from collections.abc import Callable
+from collections.abc import Callable, Mapping
 from dataclasses import dataclass, field
 from functools import partial
 from types import FunctionType
@@ -15,11 +15,16 @@ from zkp_nb.frontends.symbolic import Symbolic
 
 @dataclass
 class Scope:
-    """The variables of a module, a call or a comprehension."""
+    """The variables of a module, a call or a comprehension.
+
+    Attributes:
+        real: for a module of the user's, its real global variables.
+    """
 
     outer: Scope | None = None
     values: dict[str, Any] = field(default_factory=dict)
     declared_global: set[str] = field(default_factory=set)
+    real: Mapping[str, Any] | None = None
 
     @property
     def top(self) -> Scope:

@@ -1,21 +1,28 @@
-"""Picks the statements of a notebook that one variable depends on."""
+"""Says what a statement reads and writes, and picks the statements of a notebook that one variable depends on.
+
+Lineage, literals, notes and the interpreter all take these facts from here, so that they agree.
+"""
 
 from __future__ import annotations
 
 import ast
 import re
-from collections.abc import Collection, Iterator, Mapping, Sequence
+from collections.abc import Collection, Iterable, Iterator, Mapping, Sequence
 from dataclasses import dataclass
 from functools import lru_cache
 from typing import Final, NamedTuple
 
-from zkp_nb.frontends.python.files import statements_of
+from zkp_nb.frontends.python.files import called_name, statements_of
 from zkp_nb.util.graphs import reachable
 
 _CHANGES_OWNER: Final = re.compile(
-    "add|append|clear|discard|drop_in_place|extend|fill|fit|insert.*|partial_fit|set_params|partition|pop.*|put|remove|replace_column"
+    "add|add_argument|append|clear|discard|drop_in_place|extend|fill|fit|insert.*|partial_fit|set_params|partition|pop.*|put|remove|replace_column"
     "|resize|reverse|scatter|setdefault|sort|subtract|.*update"
 )
+_ALWAYS_CHANGES_OWNER: Final = re.compile(
+    "append|drop_in_place|extend|fit|fit_transform|insert|insert_column|pop|replace_column|update"
+)
+"""These methods count as edits even where their result is used."""
 _CHANGES_ARGUMENT: Final = re.compile("copyto|fill_diagonal|heap.*|insort.*|place|put.*|shuffle")
 _DRAWS_ROWS: Final = re.compile("sample|shuffle|permutation|train_test_split")
 
@@ -58,9 +65,67 @@ def analyzed_statements(cell: str) -> tuple[Statement, ...]:
 
 def analyze(node: ast.stmt) -> Statement:
     """Finds the names that a statement reads and changes."""
+    may_change = edited_by(node).union(_changed(node))
     return Statement(
-        node, frozenset(_inputs(node)), frozenset(_writes(node)), frozenset(_changed(node)), _defines(node)
+        node, frozenset(_inputs(node)), frozenset(_writes(node)), frozenset(may_change), _defines(node)
     )
+
+
+def written_by(node: ast.AST) -> set[str]:
+    """The variables that some code assigns, deletes or edits. Definitions and imports are left out."""
+    names = (part for part in outside_functions(node) if isinstance(part, ast.Name))
+    return {name.id for name in names if not isinstance(name.ctx, ast.Load)} | edited_by(node)
+
+
+def edited_by(node: ast.AST) -> set[str]:
+    """The variables whose object some code edits in place, as far as its spelling tells."""
+    edited: list[ast.expr] = []
+    for part in outside_functions(node):
+        match part:
+            case ast.Subscript(ctx=ast.Store() | ast.Del()) | ast.Attribute(ctx=ast.Store() | ast.Del()):
+                edited.append(part)
+            case ast.AugAssign(target=target):
+                edited.append(target)
+            # A cell that ends in polars' `df.sort(...)` only displays a copy, and sorting a list adds nothing to it.
+            case ast.Expr(value=value) if called_name(value) != "sort":
+                edited += changed_by(value)
+            case ast.Call(func=ast.Attribute(value=owner, attr=method), keywords=keywords):
+                is_in_place = any(
+                    ast.unparse(word.value) == "True" for word in keywords if word.arg == "inplace"
+                )
+                if is_in_place or _ALWAYS_CHANGES_OWNER.fullmatch(method):
+                    edited.append(owner)
+    return {name for part in edited for name in _base(part)}
+
+
+def loaded_by(node: ast.AST) -> set[str]:
+    """The global variables that some code names, also in the bodies of the functions that it defines."""
+    match node:
+        case ast.Name(id=name, ctx=context):
+            return {name} if isinstance(context, ast.Load) else set()
+        case ast.AugAssign(target=ast.Name(id=name), value=value):
+            return {name} | loaded_by(value)
+        case ast.ListComp() | ast.SetComp() | ast.DictComp() | ast.GeneratorExp():
+            targets = set[str]().union(*(written_by(clause.target) for clause in node.generators))
+            # The first iterable is evaluated outside (Python reference, 6.2.4).
+            return (_loaded_by_all(ast.iter_child_nodes(node)) - targets) | loaded_by(node.generators[0].iter)
+        case ast.Lambda() | ast.FunctionDef() | ast.AsyncFunctionDef():
+            body: Sequence[ast.AST] = node.body if isinstance(node.body, list) else [node.body]
+            outside = (child for child in ast.iter_child_nodes(node) if child not in body)
+            return (_loaded_by_all(body) - _local_names(node.args, body)) | _loaded_by_all(outside)
+    return _loaded_by_all(ast.iter_child_nodes(node))
+
+
+def _loaded_by_all(nodes: Iterable[ast.AST]) -> set[str]:
+    return set[str]().union(*map(loaded_by, nodes))
+
+
+def _local_names(parameters: ast.arguments, body: Sequence[ast.AST]) -> set[str]:
+    parts = [part for statement in body for part in outside_functions(statement)]
+    declared = {name for part in parts if isinstance(part, ast.Global) for name in part.names}
+    assigned = {part.id for part in parts if isinstance(part, ast.Name) and isinstance(part.ctx, ast.Store)}
+    named = {part.arg for part in ast.iter_child_nodes(parameters) if isinstance(part, ast.arg)}
+    return (assigned - declared) | named
 
 
 def needed(
@@ -140,13 +205,9 @@ def _inputs(statement: ast.stmt) -> set[str]:
 
 def _reads(statement: ast.AST) -> Iterator[str]:
     """Its names, and the words of strings that may be queries, which name variables and tables."""
-    local = {name for node in ast.walk(statement) for name in _local_uses(node)}
+    yield from loaded_by(statement)
     for node in ast.walk(statement):
-        if node in local:
-            continue
         match node:
-            case ast.Name(id=name, ctx=ast.Load()) | ast.AugAssign(target=ast.Name(id=name)):
-                yield name
             case ast.Constant(value=str(text)) if re.search(r"@|\bfrom\b", text, re.IGNORECASE):
                 yield from re.findall(r"\w+", text)
             case ast.Call(func=ast.Name(id=name) | ast.Attribute(attr=name)):
@@ -154,20 +215,6 @@ def _reads(statement: ast.AST) -> Iterator[str]:
                     yield _SEEDS
                 elif _may_share_generator(name, node):
                     yield _DRAWS
-
-
-def _local_uses(scope: ast.AST) -> list[ast.Name]:
-    """Where a comprehension or a lambda uses its own variables."""
-    match scope:
-        case ast.ListComp() | ast.SetComp() | ast.DictComp() | ast.GeneratorExp():
-            targets = (node for clause in scope.generators for node in ast.walk(clause.target))
-            own = {node.id for node in targets if isinstance(node, ast.Name)}
-            inside = {*ast.walk(scope)} - {*ast.walk(scope.generators[0].iter)}
-        case ast.Lambda():
-            own, inside = {parameter.arg for parameter in scope.args.args}, {*ast.walk(scope.body)}
-        case _:
-            return []
-    return [node for node in inside if isinstance(node, ast.Name) and node.id in own]
 
 
 def draws_rows(statement: ast.stmt) -> bool:
@@ -191,7 +238,7 @@ def _may_share_generator(name: str, call: ast.Call) -> bool:
 def outside_functions(node: ast.AST) -> Iterator[ast.AST]:
     """A node and those of its descendants that are in the same scope."""
     yield node
-    if not isinstance(node, (ast.FunctionDef, ast.ClassDef, ast.Lambda)):
+    if not isinstance(node, (ast.FunctionDef, ast.AsyncFunctionDef, ast.ClassDef, ast.Lambda)):
         for child in ast.iter_child_nodes(node):
             yield from outside_functions(child.iter if isinstance(child, ast.comprehension) else child)
 
@@ -213,7 +260,7 @@ def changed_by(statement: ast.expr) -> list[ast.expr]:
     """What a call whose result is not used changes in place, as far as its spelling tells."""
     if not isinstance(statement, ast.Call):
         return []
-    name = ast.unparse(statement.func).rpartition(".")[2]
+    name = called_name(statement)
     changed = [word.value for word in statement.keywords if word.arg == "out"]
     if isinstance(statement.func, ast.Attribute) and _CHANGES_OWNER.fullmatch(name):
         changed.append(statement.func)
@@ -222,8 +269,6 @@ def changed_by(statement: ast.expr) -> list[ast.expr]:
 
 def _changed(statement: ast.stmt) -> Iterator[str]:
     for node in outside_functions(statement):
-        for changed in changed_by(node.value) if isinstance(node, ast.Expr) else ():
-            yield from _base(changed)
         match node:
             case ast.Call(func=ast.Attribute(value=subject, attr=method)) if method.startswith(
                 ("fit", "pop")
@@ -240,7 +285,7 @@ def _changed(statement: ast.stmt) -> Iterator[str]:
 
 def _base(node: ast.expr) -> list[str]:
     match node:
-        case ast.Subscript(value=inner) | ast.Attribute(value=inner):
+        case ast.Subscript(value=inner) | ast.Attribute(value=inner) | ast.Starred(value=inner):
             return _base(inner)
         case ast.Call(func=ast.Attribute(value=inner, attr="set_output" | "set_params")):
             return _base(inner)

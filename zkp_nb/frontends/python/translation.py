@@ -281,7 +281,12 @@ def _note_configuration(statement: ast.stmt) -> None:
     match statement:
         case ast.Expr(value=ast.Call(keywords=words) as call) if called_name(call) == "set_config":
             for word in words:
-                if word.arg == "transform_output" and isinstance(word.value, ast.Constant):
+                # None leaves the setting as it is.
+                if (
+                    word.arg == "transform_output"
+                    and isinstance(word.value, ast.Constant)
+                    and word.value.value
+                ):
                     CONTEXT.get().transform_output = str(word.value.value)
 
 

@@ -5,7 +5,7 @@ from __future__ import annotations
 import ast
 
 from zkp_nb.frontends.python.files import called_name, reads_a_file, statements_of
-from zkp_nb.notebook.code.lineage import written_by
+from zkp_nb.frontends.python.slicing import written_by
 
 
 def has_own_header(variable: str, source: str) -> bool:

@@ -11,11 +11,15 @@ The analysis is a heuristic. Whether a frame really came from another one is dec
 from __future__ import annotations
 
 import ast
+import dis
 from collections.abc import Callable, Collection, Iterator, Mapping, Sequence
 from dataclasses import dataclass
+from functools import lru_cache
+from types import CodeType, FunctionType
 from typing import Any, Final, Literal
 
 from zkp_nb.frontends.python.files import statements_of
+from zkp_nb.frontends.python.slicing import edited_by, loaded_by, outside_functions, written_by
 from zkp_nb.util.graphs import reachable
 
 Moment = Literal["before", "after"]
@@ -36,18 +40,31 @@ class Made:
     code: str
 
 
-MAX_FUNCTIONS: Final = 64
-"""Names that are looked up in the code of one user function."""
+_DEFINITIONS: Final = (ast.FunctionDef, ast.AsyncFunctionDef, ast.ClassDef)
 
 
 def globals_read(variables: Mapping[str, Any], name: str) -> Collection[str]:
-    """The global variables that a notebook function reads; empty if `name` is not such a function."""
-    function = variables.get(name)
-    code: Any = getattr(function, "__code__", None)
-    if code is None or getattr(function, "__module__", None) != "__main__":
+    """The global variables that a notebook's function reads, or the methods of its class; otherwise none."""
+    value = variables.get(name)
+    if type(value) is FunctionType:
+        return _globals_of_code(value.__code__) if value.__module__ == "__main__" else ()
+    kind = value if issubclass(type(value), type) else type(value)
+    if getattr(kind, "__module__", "") != "__main__":
         return ()
-    names: tuple[str, ...] = code.co_names
-    return names[:MAX_FUNCTIONS]
+    members = (getattr(member, "__func__", member) for member in vars(kind).values())
+    methods = (member for member in members if type(member) is FunctionType)
+    return tuple(dict.fromkeys(read for method in methods for read in _globals_of_code(method.__code__)))
+
+
+@lru_cache(maxsize=1024)
+def _globals_of_code(code: CodeType) -> tuple[str, ...]:
+    names = [
+        step.argval for step in dis.get_instructions(code) if step.opname in ("LOAD_GLOBAL", "LOAD_NAME")
+    ]
+    for constant in code.co_consts:
+        if isinstance(constant, CodeType):
+            names += _globals_of_code(constant)
+    return tuple(dict.fromkeys(names))
 
 
 def loop_variables(code: str) -> set[str]:
@@ -107,7 +124,7 @@ class _Walk:
         written = [*map(written_by, body)]
         self._touched = set(touched).difference(*written)
         self._writes = [
-            set[str]() if isinstance(each, _DEFINITIONS) else names | (self._touched & set(_loaded(each)))
+            set[str]() if isinstance(each, _DEFINITIONS) else names | (self._touched & loaded_by(each))
             for each, names in zip(body, written, strict=True)
         ]
 
@@ -130,7 +147,7 @@ class _Walk:
         return self._state.get(name, frozenset({(name, "before")}))
 
     def _read(self, *nodes: ast.AST | None) -> frozenset[Ref]:
-        names = [name for node in nodes if node is not None for name in _loaded(node)]
+        names = [name for node in nodes if node is not None for name in loaded_by(node)]
         calls = [
             each
             for node in nodes
@@ -154,7 +171,7 @@ class _Walk:
     def _statement(self, statement: ast.stmt) -> None:
         match statement:
             case ast.Assign(targets=targets, value=value):
-                for name in _edited(value):  # as in `X = scaler.fit_transform(train)`
+                for name in edited_by(value):  # as in `X = scaler.fit_transform(train)`
                     self._write(name, self._read(value), statement, edit=True)
                 for target in targets:
                     self._assign(target, value, statement)
@@ -166,7 +183,7 @@ class _Walk:
                 # A second round lets what one round made flow into the next.
                 self._block([*body, *body, *orelse])
                 # A counter comes from what is looped over, though `n += 1` does not name that.
-                for node in _walk(statement):
+                for node in outside_functions(statement):
                     if isinstance(node, ast.AugAssign) and isinstance(node.target, ast.Name):
                         self._write(node.target.id, self._read(over), statement, edit=True)
             case ast.While(body=body, orelse=orelse):
@@ -187,9 +204,9 @@ class _Walk:
                 return
             case _:
                 for name in written_by(statement):
-                    edit = name in _edited(statement)
+                    edit = name in edited_by(statement)
                     self._write(name, self._read(statement), statement, edit=edit)
-        for name in self._touched & set(_loaded(statement)):
+        for name in self._touched & loaded_by(statement):
             self._write(name, frozenset(), statement, edit=True)
 
     def _block(self, body: Sequence[ast.stmt]) -> None:
@@ -220,100 +237,7 @@ class _Walk:
             return
         if isinstance(target, ast.Starred):
             target = target.value
-        base = _base(target)
-        if base is not None:
-            # A plain name gets a new value; df["x"], df.loc[...] and df.x edit the one that is there.
-            edit = not isinstance(target, ast.Name)
-            self._write(base, self._read(value, *([target] if edit else [])), statement, edit=edit)
-
-
-_MUTATING = frozenset(
-    {"append", "insert", "pop", "update", "insert_column", "replace_column", "drop_in_place", "extend"}
-)
-
-
-def written_by(node: ast.AST) -> set[str]:
-    """Names that a statement, or one inside it, assigns or edits."""
-    found: set[str] = set()
-    for each in _walk(node):
-        match each:
-            case ast.Name(id=name, ctx=ast.Store()) | ast.Name(id=name, ctx=ast.Del()):
-                found.add(name)
-            case ast.Assign(targets=targets):
-                for target in targets:
-                    parts = target.elts if isinstance(target, (ast.Tuple, ast.List)) else [target]
-                    found |= {base for part in parts if (base := _base(part)) is not None}
-    return found | _edited(node)
-
-
-def _edited(node: ast.AST) -> set[str]:
-    """Names whose value is edited in place, as far as the code shows."""
-    found: set[str] = set()
-    for each in _walk(node):
-        name: str | None = None
-        match each:
-            case ast.Subscript(ctx=ast.Store() | ast.Del()) | ast.Attribute(ctx=ast.Store() | ast.Del()):
-                name = _base(each)
-            case ast.AugAssign(target=target):
-                name = _base(target)
-            case ast.Call(func=ast.Attribute(value=subject, attr=method), keywords=words):
-                inplace = any(
-                    word.arg == "inplace"
-                    and isinstance(word.value, ast.Constant)
-                    and word.value.value is True
-                    for word in words
-                )
-                if inplace or method in _MUTATING or method in ("fit", "fit_transform"):
-                    name = _base(subject)
-        if name is not None:
-            found.add(name)
-    return found
-
-
-_COMPREHENSIONS = (ast.ListComp, ast.SetComp, ast.DictComp, ast.GeneratorExp)
-
-
-def _loaded(node: ast.AST, bound: frozenset[str] = frozenset()) -> Iterator[str]:
-    """The variables that are read, excluding those bound by lambdas and comprehensions."""
-    if isinstance(node, ast.Name):
-        if isinstance(node.ctx, ast.Load) and node.id not in bound:
-            yield node.id
-        return
-    if isinstance(node, _COMPREHENSIONS):
-        own = {
-            each.id
-            for part in node.generators
-            for each in ast.walk(part.target)
-            if isinstance(each, ast.Name)
-        }
-        # The first iterable is evaluated outside (Python reference, 6.2.4).
-        yield from _loaded(node.generators[0].iter, bound)
-        bound = bound | own
-    elif isinstance(node, ast.Lambda):
-        arguments = node.args
-        every = [*arguments.posonlyargs, *arguments.args, *arguments.kwonlyargs]
-        every += [each for each in (arguments.vararg, arguments.kwarg) if each is not None]
-        bound = bound | {each.arg for each in every}
-    for child in ast.iter_child_nodes(node):
-        if not isinstance(child, _DEFINITIONS):
-            yield from _loaded(child, bound)
-
-
-_DEFINITIONS = (ast.FunctionDef, ast.AsyncFunctionDef, ast.ClassDef)
-
-
-def _walk(node: ast.AST) -> Iterator[ast.AST]:
-    """The tree without what lies in a scope of its own: functions, classes, targets of comprehensions."""
-    yield node
-    for child in ast.iter_child_nodes(node):
-        if isinstance(child, ast.comprehension):
-            yield from _walk(child.iter)
-        elif not isinstance(child, _DEFINITIONS):
-            yield from _walk(child)
-
-
-def _base(target: ast.AST) -> str | None:
-    """The variable at the root of `df.loc[...]["x"]`; None where a call stands between."""
-    while isinstance(target, (ast.Subscript, ast.Attribute, ast.Starred)):
-        target = target.value
-    return target.id if isinstance(target, ast.Name) else None
+        # A plain name gets a new value; df["x"], df.loc[...] and df.x edit the one that is there.
+        edit = not isinstance(target, ast.Name)
+        for name in written_by(target):
+            self._write(name, self._read(value, *([target] if edit else [])), statement, edit=edit)

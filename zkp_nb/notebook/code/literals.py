@@ -22,9 +22,10 @@ import numpy as np
 
 from zkp_nb.frontends.python.aliases import history_of
 from zkp_nb.frontends.python.files import called_name, statements_of
-from zkp_nb.frontends.python.slicing import Moment, draws_rows
-from zkp_nb.notebook.code.lineage import written_by
+from zkp_nb.frontends.python.own_modules import OwnFunction, functions_called
+from zkp_nb.frontends.python.slicing import Moment, draws_rows, loaded_by, written_by
 from zkp_nb.notebook.code.module_constants import imported_literals
+from zkp_nb.notebook.code.stored_tables import with_stored_tables
 from zkp_nb.notebook.code.written_values import date_of, duration_of, plain
 from zkp_nb.proving.disclosure.written import Spread, Written
 from zkp_nb.proving.project.committed_tables import VariableAt
@@ -114,6 +115,7 @@ def read_written(
         parents: committed frames; how they were made is not looked at.
         typed: further literals, such as the arguments of a script.
     """
+    cells = with_stored_tables(cells)
     placed = [(number, each) for number, cell in enumerate(cells, 1) for each in _statements(cell)]
     edits = {at: loop.aliased & loop.writes for at, loop in history_of((*cells,)) if loop.aliased}
     for place, (number, statement) in enumerate(placed):
@@ -122,7 +124,12 @@ def read_written(
     statements, outside = _slice(variable, placed, len(cells), parents)
     if not statements:
         return Written()
-    return _Reader(statements, outside, variables).written(variable, typed)
+    written = _Reader(statements, outside, variables).written(variable, typed)
+    for function in functions_called([statement.node for statement in statements], variables):
+        definition = _statement(function.node, "")
+        in_module = _Reader([definition], definition.reads, function.globals).written(None, ())
+        written = written.with_code_of(in_module)
+    return written
 
 
 def all_literals(cells: Sequence[str]) -> Written:
@@ -217,18 +224,9 @@ def _statement(node: ast.stmt, line: str) -> _Statement:
             value=ast.Call(func=ast.Attribute(attr="run_cell_magic"), args=[_, ast.Constant(str(to)), _])
         ):
             writes = replaces = {*re.findall(r"\w+", to)[:1]}
-        case ast.Expr(value=ast.Call(func=ast.Attribute(value=ast.Name(id=name), attr=method))) if method in (
-            "add", "add_argument", "fit", "setdefault",
-        ):  # fmt: skip
-            writes = {name}
-    reads = {
-        each.id for each in ast.walk(node) if isinstance(each, ast.Name) and isinstance(each.ctx, ast.Load)
-    }
-    reads -= _bound(node)
+    reads = loaded_by(node)
     if isinstance(node, ast.For):
-        reads -= written_by(node.target) - {
-            each.id for each in ast.walk(node.iter) if isinstance(each, ast.Name)
-        }
+        reads -= written_by(node.target) - loaded_by(node.iter)
     for text in _strings(node):
         reads.update(re.findall(r"@(\w+)", text))
         if _QUERY.search(text):
@@ -404,7 +402,9 @@ class _Reader:
             return name in self._outside and not hasattr(builtins, name) and not name.islower()
         held = self._variables[name]
         is_mask = str(getattr(held, "dtype", "")).lower() in ("bool", "boolean") and hasattr(held, "to_list")
-        is_code = isinstance(held, ModuleType) or callable(held) or type(held).__name__ == "Expr"
+        is_code = (
+            isinstance(held, ModuleType | OwnFunction) or callable(held) or type(held).__name__ == "Expr"
+        )
         return not (is_code or is_mask or self._is_frame(name))
 
     def _pure_variables(self) -> dict[str, list[object]]:

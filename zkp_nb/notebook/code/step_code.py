@@ -9,25 +9,20 @@ from functools import lru_cache
 from typing import Final, NamedTuple
 
 from zkp_nb.frontends.python.files import called_name, reads_a_file
-from zkp_nb.notebook.code.lineage import read_statements, written_by
+from zkp_nb.frontends.python.slicing import loaded_by, written_by
+from zkp_nb.notebook.code.lineage import read_statements
+from zkp_nb.notebook.code.literals import FRAME_CONSTRUCTORS
 from zkp_nb.proving.project.committed_tables import VariableAt
-from zkp_nb.util.addresses import redacted
 
 _ACCESSORS: Final = frozenset({"str", "dt", "cat"})
 _FILE_KEYWORDS: Final = frozenset(
     {"filepath_or_buffer", "io", "path", "path_or_buf", "source", "sql", "query"}
 )
-_QUERY_READERS: Final = re.compile(r"read_(sql|database|gbq)\w*")
-
-_ADDRESS: Final = re.compile(r"""[A-Za-z][A-Za-z0-9+.-]+://[^\s'"]+""")
-_SECRET_NAME: Final = r"\w*(?:password|passwd|pwd|secret|token|credential|api_?key|access_key|account_key)\w*"
-_STRING: Final = r"""[A-Za-z]{0,2}(?:'(?:[^'\\\n]|\\.)*'|"(?:[^"\\\n]|\\.)*")"""
-_SECRETS: Final = (
-    (re.compile(r"""(\b(?:storage_options|headers)\s*=\s*)(?:\{[^{}]*\}|dict\([^()]*\))"""), r"\1..."),
-    (re.compile(r"""([;'"]\s*(?:pwd|password)=)[^;'"\s]+""", re.IGNORECASE), r"\1..."),
-    (re.compile(rf"""(\b{_SECRET_NAME}(?:\s*=|['"]\s*:)\s*){_STRING}""", re.IGNORECASE), r"\1..."),
+_CHANGING_KEYWORDS: Final = frozenset(
+    {"converters", "filters", "n_rows", "nrows", "skip_rows_after_header", "skipfooter"}
 )
-_ANY_SECRET: Final = re.compile(rf"{_SECRET_NAME}|storage_options|headers", re.IGNORECASE)
+_CONSTRUCTORS: Final = FRAME_CONSTRUCTORS | {"Series", "dict", "list", "range", "to_datetime", "zip"}
+_QUERY_READERS: Final = re.compile(r"read_(sql|database|gbq)\w*")
 
 
 class CellStatement(NamedTuple):
@@ -47,7 +42,7 @@ def statements_in(cell: int, code: str) -> tuple[CellStatement, ...]:
     for node, made in read_statements(code, lambda name: ()):
         reads = {name for value in made.values() for name, _ in value.sources}
         if not made:
-            reads = {part.id for part in ast.walk(node) if isinstance(part, ast.Name)}
+            reads = loaded_by(node)
         text = ast.get_source_segment(code, node) or ""
         statements.append(CellStatement(cell, node, text, frozenset(reads), frozenset(made)))
     return tuple(statements)
@@ -126,13 +121,33 @@ def _chain(value: ast.expr) -> Iterator[str]:
 def reading_calls(node: ast.AST) -> Iterator[ast.Call]:
     """Yields the calls in some code that read a table from a file or a database."""
     for part in ast.walk(node):
-        if isinstance(part, ast.Call) and (reads_a_file(part) or called_name(part).startswith("scan_")):
+        if isinstance(part, ast.Call) and reads_a_file(part):
             yield part
 
 
 def is_query(call: ast.Call) -> bool:
     """Whether a reading call takes SQL, and not a file."""
     return bool(_QUERY_READERS.fullmatch(called_name(call)))
+
+
+def reads_it_all(call: ast.Call) -> bool:
+    """Whether a reading call leaves out no rows of its file, and runs no code on the values."""
+    for keyword in call.keywords:
+        # A number of lines to skip is that of a title above the table.
+        skips_rows = keyword.arg == "skiprows" and not isinstance(keyword.value, ast.Constant)
+        if skips_rows or (
+            keyword.arg in _CHANGING_KEYWORDS and ast.unparse(keyword.value) not in ("None", "0")
+        ):
+            return False
+    return True
+
+
+def is_typed_frame(statements: Sequence[CellStatement]) -> bool:
+    """Whether some statements build a frame from literals, and call nothing else."""
+    calls = {
+        called_name(node) for it in statements for node in ast.walk(it.node) if isinstance(node, ast.Call)
+    }
+    return bool(calls & FRAME_CONSTRUCTORS) and calls <= _CONSTRUCTORS
 
 
 def text_read_by(call: ast.Call, value_of: Callable[[str], object]) -> str | None:
@@ -163,11 +178,3 @@ def _text_of(node: ast.expr, value_of: Callable[[str], object]) -> str | None:
             return None
     texts = [_text_of(part, value_of) for part in parts]
     return None if None in texts else separator.join(filter(None, texts))
-
-
-def without_secrets(code: str) -> str:
-    """Returns code without the credentials and query strings of addresses, and without values named as secrets."""
-    code = _ADDRESS.sub(lambda address: redacted(address[0]), code) if "://" in code else code
-    for pattern, replacement in _SECRETS if _ANY_SECRET.search(code) else ():
-        code = pattern.sub(replacement, code)
-    return code

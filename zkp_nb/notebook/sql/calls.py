@@ -16,6 +16,7 @@ from typing import Final
 
 from zkp_nb.errors import StatementError
 from zkp_nb.frontends.python.files import statements_of
+from zkp_nb.notebook.code.stored_tables import with_stored_tables
 
 _RUNNING: Final = ("sql", "query", "execute")
 _MAY_RUN: Final = re.compile(r"sql|duckdb", re.IGNORECASE)
@@ -28,8 +29,8 @@ _MAGICS: Final = {
 
 
 def with_tables(cells: Iterable[str]) -> list[str]:
-    """The cells, with the variables of its tables beside each query."""
-    cells = [*cells]
+    """The cells, with the variables of its tables beside each query, and in place of each stored table."""
+    cells = with_stored_tables(cells)
     return [*map(_Reader().read, cells)] if any(map(_MAY_RUN.search, cells)) else cells
 
 

@@ -1,4 +1,4 @@
-"""Commits and proves, in a thread, what tracking has found."""
+"""The queue of tracking's jobs, and the thread that works them off. job_proofs.py says how one is proven."""
 
 from __future__ import annotations
 
@@ -8,46 +8,35 @@ import threading
 import time
 from bisect import insort
 from collections.abc import Callable, Collection, Iterator, Sequence
-from contextlib import contextmanager, nullcontext, suppress
-from dataclasses import replace
-from functools import partial
-from typing import Any, Final
+from contextlib import contextmanager, nullcontext
+from typing import Final
 
 from zkp_nb.circuits.naming import fence
 from zkp_nb.circuits.wording import first_few, listed
 from zkp_nb.errors import LedgerError, ProvingInterrupted, VaultError, ZkpError
-from zkp_nb.formats.records import ProofEntry
 from zkp_nb.notebook import session
-from zkp_nb.notebook.derivations import FromCode, PartlyTranslated, TooCostly
-from zkp_nb.notebook.noting import save_note
-from zkp_nb.notebook.tracking import tracked_steps
-from zkp_nb.notebook.tracking.isolation import Isolation
-from zkp_nb.notebook.tracking.scheduling import Job, Schedule
-from zkp_nb.notebook.tracking.versions import Version
+from zkp_nb.notebook.derivations import TooCostly
+from zkp_nb.notebook.tracking.isolation import Isolation, become_background, isolate_warnings
+from zkp_nb.notebook.tracking.job_proofs import JobProof, job_proof
+from zkp_nb.notebook.tracking.jobs import Job
+from zkp_nb.notebook.tracking.preloading import preload
+from zkp_nb.notebook.tracking.scheduling import Schedule
+from zkp_nb.notebook.tracking.snapshots import MAX_PENDING_BYTES
+from zkp_nb.notebook.tracking.versions import Version, Versions, can_say_more, committed
 from zkp_nb.progress import Progress
-from zkp_nb.proving import claims
-from zkp_nb.proving.project import Project
-from zkp_nb.proving.project.step import Step
-from zkp_nb.receipt import Dataset, Receipt
-from zkp_nb.table.exports import is_of
-from zkp_nb.util.interruption import Cancelled, OutOfTime, Watchdog, interruptible
+from zkp_nb.receipt import Receipt
+from zkp_nb.util.interruption import Cancelled, OutOfTime, Watchdog
+from zkp_nb.util.reasons import Reason
 from zkp_nb.util.text import printable
 from zkp_nb.verification.disclosure.small_groups import FEW_ROWS
-from zkp_nb.verification.verdict import output_ids
-
-_MOST_PARTS: Final = 5
-"""The maximum number of other parts of a split."""
 
 _MOST_NOTES: Final = 5
 
 _SWITCHED_OFF: Final = "Tracking was switched off."
-_TOO_SLOW: Final = (
-    "Preparing its proof exceeded tracking's time limit. "
-    "Replace loops over rows by operations on columns, or call .zkp.prove(), which has no limit."
+_TOO_SLOW: Final = Reason(
+    "Preparing its proof exceeded tracking's time limit.",
+    "Replace loops over rows by operations on columns, or call .zkp.prove(), which has no limit.",
 )
-
-_LOADING_PER_CELL: Final = 0.05
-"""Seconds for which a cell helps to load the prover, if cells leave no pause for that."""
 
 _SMALL_ROWS: Final = 100_000
 """The garbage of steps on larger tables holds too much memory to be collected rarely."""
@@ -67,7 +56,6 @@ class Worker:
     """The queue of one tracker, and its thread.
 
     Args:
-        versions: the tracker's, by digest.
         count: called whenever the state of a version changes. It must be quick, and ask no server.
         redraw: called some time after such changes, and before a wait for them ends.
 
@@ -80,9 +68,7 @@ class Worker:
         unlogged: why the latest optional results were not logged, a line each.
     """
 
-    def __init__(
-        self, versions: dict[bytes, Version], count: Callable[[], None], redraw: Callable[[], None]
-    ) -> None:
+    def __init__(self, versions: Versions, count: Callable[[], None], redraw: Callable[[], None]) -> None:
         self._versions = versions
         self._count = count
         self._redraw = redraw
@@ -103,11 +89,12 @@ class Worker:
         self.unlogged: list[str] = []
 
     def set_budget(self, budget: float | None) -> None:
-        """See `Schedule.budget`. With one, the thread starts now and loads the prover between cells."""
+        """See `Schedule.budget`. With one, the prover is loaded now, so that no later cell waits for that."""
         self._finish_stopping()
         with self._editing() as schedule:
             schedule.budget = budget
         if budget is not None:
+            preload()
             self._start()
 
     @property
@@ -115,14 +102,25 @@ class Worker:
         """Whether steps may be reordered and deferred."""
         return self._schedule.budget is not None
 
-    def put(self, job: Job) -> None:
-        """Adds a job."""
-        if not self.has_budget:  # a script never pauses
-            self.isolation.preload()
-        self._start()
+    def jobs(self) -> list[Job]:
+        """The jobs that are not done, including those that could not be written."""
+        return [*self._schedule.jobs, *self.unwritten]
+
+    def put(self, jobs: Sequence[Job]) -> None:
+        """Adds the jobs of a cell. Call it in the kernel's thread, which imports what they need."""
+        preload(job.step.file for job in jobs if job.step.file)
         with self._editing() as schedule:
-            insort(schedule.jobs, job, key=lambda queued: queued.number)
+            for job in jobs:
+                insort(schedule.jobs, job, key=lambda queued: queued.number)
         self.redraw_soon()
+
+    def wait_for_room(self) -> None:
+        """Waits until the pending jobs hold little memory, unless they cannot go on. Only a script may be held up."""
+        with self._changed:
+            while sum(job.size for job in self._schedule.jobs) > MAX_PENDING_BYTES // 2:
+                if self.outage or not self._schedule.next_job():
+                    return
+                self._changed.wait(0.1)
 
     def redraw_soon(self) -> None:
         """Has the thread tell the listeners. They build the whole graph, for which no cell should wait."""
@@ -131,18 +129,13 @@ class Worker:
             self._needs_redraw = True
             self._changed.notify_all()
 
-    def catch_up(self) -> None:
-        """Loads a part of the prover in the user's thread, if jobs of earlier cells still wait for it."""
-        if self._schedule.jobs:
-            self.isolation.preload(_LOADING_PER_CELL)
-
     def wait(self, progress: Progress | None, needed: Collection[Version] | None = None) -> None:
         """Retries failed writes, and waits for all jobs. See `wait_for`; by default all versions are needed."""
         self._finish_stopping()
         for job in sorted(self.unwritten, key=lambda failed: failed.number):
             self.unwritten.remove(job)
             job.version.state, job.version.trouble = "pending", ""
-            self.put(job)
+            self.put([job])
         versions = [job.version for job in [*self._schedule.jobs]]
         self.wait_for(versions, versions if needed is None else needed, progress)
 
@@ -189,10 +182,9 @@ class Worker:
         self.unwritten.clear()
         with self._editing() as schedule:
             for job in schedule.jobs:
-                self._fail(job, self.outage.what if self.outage else _SWITCHED_OFF)
-                job.version.frame = None
+                self._cancel(job, self.outage.what if self.outage else _SWITCHED_OFF)
             was_busy, schedule.jobs = bool(schedule.jobs), []
-        self.isolation.close()
+        self.isolation.resume()
         self._stop.clear()
         outage, self.outage = self.outage, None
         if was_busy:
@@ -213,24 +205,22 @@ class Worker:
             self._changed.notify_all()
 
     def _start(self) -> None:
-        self.isolation.prepare()
+        isolate_warnings()
         if self._thread is None or not self._thread.is_alive():
             self._thread = threading.Thread(target=self._work, name="zkp-tracking", daemon=True)
             self._thread.start()
 
     def _work(self) -> None:
-        is_loading = False
+        become_background()
         while not self._stop.is_set():
             if self._needs_redraw and (time.monotonic() >= self._next_redraw or not self._next_job()):
                 self._redraw_now()
             with self._changed:
                 job = self._next_job()
-                if job is None and not is_loading and self._changed.wait(0.2):
+                if job is None:
+                    self._changed.wait(0.2)
                     continue
-            # While the user waits, a job can import just what it needs.
-            is_loading = not (job and job.is_requested) and self.isolation.preload_next()
-            if job and not is_loading:
-                self._run(job)
+            self._run(job)
 
     def _next_job(self) -> Job | None:
         with self._changed:
@@ -242,18 +232,19 @@ class Worker:
         self._needs_redraw = False
         started = time.monotonic()
         with self.isolation.collecting_rarely():
-            self.isolation.run(self._redraw)
+            self._redraw()
         self._next_redraw = started + _PROVING_PER_REDRAW * (time.monotonic() - started)
 
     def _run(self, job: Job) -> None:
         with self._editing() as schedule:
             self._running = job
-            job.code = job.code and replace(job.code, max_seconds=schedule.limit(job))
+            max_seconds = schedule.limit(job)
         is_postponed = False
         spent_before = job.spent
         try:
-            self.isolation.run(self._reach_server)
-            self.isolation.run(partial(self._prove_locked, job))
+            if self._is_wanted(job):
+                self._reach_server(job)
+                self._prove_locked(job, max_seconds)
         except TooCostly as estimate:
             job.seconds, is_postponed = estimate.seconds, True
         except _Withheld:
@@ -267,10 +258,10 @@ class Worker:
             else:
                 job.version.state, job.version.trouble = "failed", f"{error.what} {error.why}"
                 self.unwritten.append(job)
+        except (Cancelled, ProvingInterrupted):
+            self._cancel(job, _SWITCHED_OFF)
         except ZkpError as error:
             self._fail(job, error.what)
-        except Cancelled:
-            self._fail(job, _SWITCHED_OFF)
         except BaseException as error:  # noqa: BLE001 - the thread outlives one odd frame, and a panic of native code
             self._fail(job, _bug(error))
         finally:
@@ -281,64 +272,102 @@ class Worker:
             self._running = None
             ends_a_wait = job.is_requested and schedule.count_requested() <= 1
         self._needs_redraw = True
-        self.isolation.run(self._count)
+        self._count()
         if ends_a_wait:
             self._redraw_now()
         if not is_postponed:
-            job.version.frame = None
             with self._editing() as schedule:
                 schedule.jobs.remove(job)
 
-    def _reach_server(self) -> None:
+    def _is_wanted(self, job: Job) -> bool:
+        """Whether a job still has something to do when its turn comes."""
+        version = job.version
+        if job.is_retry and can_say_more(version, job.step.parents, job.step.code):
+            job.describe_version()
+        # A variable may have got the content of an optional version meanwhile.
+        return not job.is_retry and (not version.optional or self._versions.get(version.digest) is version)
+
+    def _reach_server(self, job: Job) -> None:
         """Ends an outage if the server answers. That needs neither the project's lock nor the work of a job."""
         if self.outage is None:
             return
         with Watchdog(self._stop, math.inf).watching():
             try:
-                _ = session.project().ledger.size
+                _ = session.project_in(job.step.folder).ledger.size
             except ZkpError as error:
                 if isinstance(error, LedgerError) and error._is_outage:
                     raise
         self.outage = None
 
-    def _prove_locked(self, job: Job) -> None:
-        # Without its parent, a frame would be logged as a source.
+    def _prove_locked(self, job: Job, max_seconds: float | None) -> None:
+        # Without its parent, a frame would be proven from older ones, or not at all.
         for failed in [*self.unwritten]:
-            if failed.version in job.version.parents:
+            if failed.version in job.step.parents:
                 raise LedgerError(failed.version.trouble)
-        rows = max([len(job.frame), *(parent.n_rows for parent in committed(job.version.parents))])
+        rows = max([job.step.rows, *(parent.n_rows for parent in committed(job.step.parents))])
         with session.lock, self.isolation.collecting_rarely() if rows <= _SMALL_ROWS else nullcontext():
-            project = session.project()
+            project = session.project_in(job.step.folder)
             if project.ledger_id not in session.run_starts:
                 session.run_starts[project.ledger_id] = project.ledger.size
             project.workspace.tables.pinned = self._parent_ids
-            limit = self._schedule.time_limit(rows)
-            watchdog = Watchdog(self._stop, limit - job.spent)
-            try:
-                with watchdog.watching():
-                    self._prove(job, project)
-            except OutOfTime:
-                self._give_up(job, project)
-            finally:
-                job.spent += watchdog.spent
+            watchdog = Watchdog(self._stop, self._schedule.time_limit(rows) - job.spent)
+            with job_proof(job, project, self._versions, self._progress, max_seconds) as proof:
+                try:
+                    with watchdog.watching():
+                        self._prove(job, proof)
+                except OutOfTime:
+                    self._give_up(job, proof)
+                finally:
+                    job.spent += watchdog.spent
 
-    def _give_up(self, job: Job, project: Project) -> None:
-        version, workspace = job.version, project.workspace
-        if version.optional:
+    def _prove(self, job: Job, proof: JobProof) -> None:
+        if broken := proof.receive():
+            proof.settle(proof.assert_with(broken))
+            return
+        outcome: Receipt | str | None = proof.logged_receipt()
+        if outcome is None:
+            if self._skips_as_look(job, proof):
+                return
+            outcome = proof.prove()
+        if isinstance(outcome, str):
+            self._fail(job, outcome)
+            return
+        name = proof.settle(outcome)
+        if job.is_look:
+            self._logged_looks.append(name)
+
+    def _skips_as_look(self, job: Job, proof: JobProof) -> bool:
+        """Drops a displayed look, and says so. Raises `_Withheld` for a variable that must wait."""
+        is_displayed = job.step.is_displayed
+        # A script's steps are all logged when it ends, and its summary has the warnings.
+        if self.logs_all or not (is_displayed or self.has_budget) or not job.step.parents:
+            return False
+        if job.is_look is None:
+            job.is_look = proof.is_look()
+        if job.is_look and is_displayed:
+            self._drop(job.version)
+            self.skipped_looks += 1
+            return True
+        if job.is_look and not job.is_needed:
+            raise _Withheld
+        return False
+
+    def _give_up(self, job: Job, proof: JobProof) -> None:
+        if job.version.optional:
             self._fail(job, _TOO_SLOW)
             return
-        if job.is_look is None and len(job.frame) < FEW_ROWS and not (self.logs_all or job.is_needed):
+        if job.is_look is None and job.step.rows < FEW_ROWS and not (self.logs_all or job.is_needed):
             job.is_look = True
             raise _Withheld
-        known, parents = project.dataset(job.frame) if len(job.frame) else None, committed(version.parents)
-        name = known.name if known is not None else version.name
-        with workspace.tables.step_scope():
-            step = Step(workspace, job.frame, name, parents, (), (), job.written, self._progress)
-            receipt = step.assert_derivation(version.code, _TOO_SLOW)
-        _settle(job, project, name, receipt)
+        proof.settle(proof.assert_with(_TOO_SLOW))
 
     def _parent_ids(self) -> set[str]:
-        return {parent.id for job in [*self._schedule.jobs] for parent in committed(job.version.parents)}
+        return {parent.id for job in [*self._schedule.jobs] for parent in committed(job.step.parents)}
+
+    def _cancel(self, job: Job, why: str) -> None:
+        if not job.is_retry:
+            self._fail(job, why)
+            job.version.is_reported = True
 
     def _fail(self, job: Job, why: str) -> None:
         version = job.version
@@ -358,113 +387,6 @@ class Worker:
             self._versions.pop(version.digest, None)
         return is_current
 
-    def _prove(self, job: Job, project: Project) -> None:
-        version = job.version
-        if version.optional and self._versions.get(version.digest) is not version:
-            return  # a variable got the same content meanwhile
-        is_empty = not len(job.frame)
-        known = None if is_empty else project.dataset(job.frame)
-        name = known.name if known is not None else version.name
-        receipt, parts = None, [] if version.optional else self._parts_beside(version, job.frame)
-        parent_ids = [parent.id for parent in committed(version.parents)]
-        if known is not None and not project.workspace.is_outdated(known.record, parent_ids):
-            told = (each for each in project.history(known) if _tells(each, known, version.code))
-            receipt = min(told, key=lambda each: (not each.exact, each.status != "proven"), default=None)
-            if receipt is not None:
-                tracked_steps.restore_order_plan(job, _derivation(job), project, known, receipt)
-        if receipt is None and self._skips_as_look(job, project):
-            return
-        if receipt is None and version.optional:
-            receipt = self._derive_exactly(job, project, name)
-            if receipt is None:
-                return
-        elif receipt is None and committed(version.parents):
-            receipt = self._derive(job, project, name, parts)
-        elif receipt is None:
-            receipt = project.commit(job.frame, name, written=job.written, progress=self._progress).receipt
-        _settle(job, project, name, receipt)
-        for part in parts:
-            _tell_of_split(part, receipt)
-        if job.is_look:
-            self._logged_looks.append(name)
-
-    def _skips_as_look(self, job: Job, project: Project) -> bool:
-        """Drops a displayed look, and says so. Raises `_Withheld` for a variable that must wait."""
-        # A script's steps are all logged when it ends, and its summary has the warnings.
-        if self.logs_all or not (job.is_displayed or self.has_budget) or not job.version.parents:
-            return False
-        if job.is_look is None:
-            from zkp_nb.notebook.tracking.looks import is_look  # The planner is slow to import.
-
-            derivation = _derivation(job)
-            job.is_look = interruptible(is_look)(
-                project.workspace,
-                len(job.frame),
-                [parent.id for parent in committed(job.version.parents)],
-                derivation and replace(derivation, max_seconds=None),
-                job.written,
-                is_displayed=job.is_displayed,
-            )
-        if job.is_look and job.is_displayed:
-            self._drop(job.version)
-            self.skipped_looks += 1
-            return True
-        if job.is_look and not job.is_needed:
-            raise _Withheld
-        return False
-
-    def _derive_exactly(self, job: Job, project: Project, name: str) -> Receipt | None:
-        """Proves an optional job if that can be done exactly, and otherwise fails it."""
-        workspace, derivation, parents = project.workspace, _derivation(job), committed(job.version.parents)
-        workspace.tables.evict_oldest()
-        with workspace.tables.step_scope():
-            # One step for both, so that the plan is read and evaluated once.
-            step = Step(workspace, job.frame, name, parents, (), (), job.written, self._progress)
-            if why := step.why_inexact(derivation):
-                self._fail(job, why)
-                return None
-            return step.prove_derivation(
-                derivation, partial(project.parentage.selection_parents, job.variable), job.version.code
-            )
-
-    def _derive(self, job: Job, project: Project, name: str, parts: Sequence[Version]) -> Receipt:
-        derivation = _derivation(job)
-
-        def prove(code: FromCode | None) -> Receipt:
-            return project.prove(
-                job.frame,
-                name=name,
-                parents=committed(job.version.parents),
-                chosen=partial(project.parentage.selection_parents, job.variable),
-                hints=[claims.split(*(each.dataset for each in parts))] if parts else [],
-                code=job.version.code,
-                written=job.written,
-                derivation=code,
-                progress=self._progress,
-            )
-
-        if derivation and tracked_steps.sources_behind(job.version, project):
-            with suppress(PartlyTranslated):
-                return prove(replace(derivation, must_be_whole=True))
-            if receipt := tracked_steps.prove_from_sources(job, derivation, project, name, self._progress):
-                return receipt
-        return prove(derivation)
-
-    def _parts_beside(self, version: Version, frame: Any) -> list[Version]:
-        """The possible other parts of a split: versions from the same cell and parents, with the same columns."""
-        columns = frame.column_names if is_of(frame, "datasets", "Dataset") else frame.columns
-        names = [*map(str, columns)]
-        beside = [
-            each
-            for each in [*self._versions.values()]
-            if each is not version
-            and each.parents
-            and each.parents == version.parents
-            and _cell(each) == _cell(version)
-        ]
-        found = [each for each in beside if each.dataset is not None and [*each.dataset.columns] == names]
-        return found if len(found) <= _MOST_PARTS else []
-
     def _progress(self, stage: str, done: int, total: int) -> None:
         if self._stop.is_set():
             raise ProvingInterrupted(_SWITCHED_OFF)
@@ -478,21 +400,6 @@ def _looks_warning(names: Sequence[str]) -> str:
     )
 
 
-def _settle(job: Job, project: Project, name: str, receipt: Receipt) -> None:
-    # Empty tables are told apart by their names.
-    job.version.dataset = project.dataset(job.frame) if len(job.frame) else project.commit(job.frame, name)
-    if job.version.dataset is not None:
-        save_note(project, job.version.dataset.id, job.version.note)
-    job.version.receipt, job.version.state = receipt, receipt.status
-
-
-def _derivation(job: Job) -> FromCode | None:
-    """The job's code, with the dataset ids of its inputs, which are committed by now."""
-    ids = {at: each.dataset.id for at, each in job.parents.items() if each.dataset}
-    files = [(site, layout, each.dataset.id) for site, layout, each in job.files if each.dataset]
-    return job.code and replace(job.code, parents=ids, captured=files)
-
-
 def _bug(error: BaseException) -> str:
     """The message for an unexpected exception. It omits the exception's text, which may hold a cell value."""
     trace = error.__traceback__
@@ -503,42 +410,3 @@ def _bug(error: BaseException) -> str:
         f"A bug in zkp-nb stopped this proof ({type(error).__name__}{where}). Your frame is unchanged. "
         "Report it, and state the step as an explicit claim meanwhile."
     )
-
-
-def committed(parents: Collection[Version]) -> list[Dataset]:
-    """The parents' datasets. A parent that could not be committed is replaced by its own parents."""
-    found: dict[str, Dataset] = {}
-    waiting, seen = list(parents), set()
-    while waiting:
-        version = waiting.pop(0)
-        if id(version) in seen:
-            continue
-        seen.add(id(version))
-        if version.dataset is not None:
-            found.setdefault(version.dataset.id, version.dataset)
-        else:
-            waiting += version.parents
-    return list(found.values())
-
-
-def _tells(receipt: Receipt, dataset: Dataset, code: str) -> bool:
-    """Whether a receipt derives a dataset, and is either exact or was made from this same code."""
-    entry = receipt.file.entry
-    project = session.project()
-    if dataset.id not in output_ids(entry) or not project._setups.may_rely_on(entry, dataset.record.srs_id):
-        return False
-    return receipt.exact or project.source_of(receipt) == code
-
-
-def _cell(version: Version) -> int | None:
-    """The number of the cell that made a version."""
-    return version.variables[0].cell if version.variables else None
-
-
-def _tell_of_split(part: Version, receipt: Receipt) -> None:
-    """Gives an earlier part the receipt of the whole split, which is stronger than its own `rows-of`."""
-    before, entry = (each and each.file.entry for each in (part.receipt, receipt))
-    if isinstance(before, ProofEntry) and isinstance(entry, ProofEntry):
-        is_part = part.dataset is not None and part.dataset.id in entry.named().get("outputs", ())
-        if is_part and before.statement["kind"] == "rows-of":
-            part.receipt = receipt

@@ -21,7 +21,7 @@ from typing import Any, Final
 import numpy as np
 from numpy.lib.array_utils import byte_bounds
 
-from zkp_nb.notebook.tracking._snapshots import snapshot_of
+from zkp_nb.notebook.tracking.pickled_frames import snapshot_of
 from zkp_nb.table.exports import is_of
 from zkp_nb.util.modules import imported
 
@@ -52,6 +52,9 @@ class Held:
 
     Args:
         by_address: false if some code may bypass Copy-on-Write.
+
+    Attributes:
+        copy: shares the frame's memory, and keeps its content of that time; None without Copy-on-Write.
     """
 
     def __init__(self, frame: Any, digest: bytes | None, trouble: str, *, by_address: bool = True) -> None:
@@ -64,7 +67,7 @@ class Held:
             if any(map(_has_mutable_cells, arrays)):
                 self._memory = None
         # While this shallow copy is alive, Copy-on-Write moves any modified column to new memory.
-        self._copy = None if self._memory is None else _shallow(frame)
+        self.copy = None if self._memory is None else _shallow(frame)
         self._snapshot = snapshot_of(frame) if self._memory is None else None
 
     def same(self, frame: object, exposed: Collection[Span] = ()) -> bool:

@@ -5,6 +5,7 @@ from __future__ import annotations
 from dataclasses import dataclass, field
 
 from zkp_nb.notebook import session
+from zkp_nb.notebook.state import is_written_name, written_for
 from zkp_nb.notebook.tracking.reads import Read
 from zkp_nb.notebook.tracking.versions import Version, copy_of
 from zkp_nb.proving.disclosure.written import Written
@@ -45,19 +46,15 @@ class Origins(list[Origin]):
         self._logs_steps = self._logs_steps and not session.is_outputs_only()
         return self._logs_steps
 
-    def add_file(self, read: Read, version: Version | None) -> None:
+    def add_file(self, read: Read, moment: VariableAt, version: Version | None) -> None:
         """Adds a file that the last cell read."""
         if (table := version if self._logs_steps else read.frame) is not None:
-            self.append(
-                Origin(read.name, session.at_this_moment(""), Layout.of(read.frame), table, read.site)
-            )
+            self.append(Origin(read.name, moment, Layout.of(read.frame), table, read.site))
 
-    def add_frame(self, name: str, frame: object, assignment: str, version: Version | None) -> None:
+    def add_frame(self, at: VariableAt, frame: object, assignment: str, version: Version | None) -> None:
         """Adds a variable's frame that no other frame led to."""
-        table, written = (
-            (version, Written()) if self._logs_steps else (copy_of(frame), session.written_for(name))
-        )
+        table, written = (version, Written()) if self._logs_steps else (copy_of(frame), written_for(at.name))
         if table is not None:
-            public_name, at = name if session.is_written_name(name) else "data", session.at_this_moment(name)
-            code = assignment.partition("=")[2] or name
+            public_name = at.name if is_written_name(at.name) else "data"
+            code = assignment.partition("=")[2] or at.name
             self.append(Origin(public_name, at, Layout.of(frame), table, "", code, written))

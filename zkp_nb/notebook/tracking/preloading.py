@@ -1,16 +1,21 @@
-"""The modules that the tracking thread needs and that are imported lazily.
+"""Imports, in the kernel's thread, the modules that background threads need and that are imported lazily.
 
 tests/notebook/test_isolation.py names any module that is missing.
 """
 
 from __future__ import annotations
 
-import sys
+from collections.abc import Iterable
 from contextlib import suppress
 from functools import cache
 from importlib import import_module
 from pathlib import Path
 from typing import Final
+
+from zkp_nb.formats.trails import DATA_SUFFIX, TRAIL_FILE
+from zkp_nb.util.collector import collecting_rarely
+from zkp_nb.util.connection import current_connection
+from zkp_nb.util.modules import imported
 
 _PACKAGES: Final = (
     "formats.plan",
@@ -38,12 +43,14 @@ _MODULES: Final = (
     "encodings.utf_8_sig",
 )
 
+_FOR_A_SERVER: Final = ("zkp_nb.ledger.remote", "zkp_nb.proving.remote", "httpcore")
+
 _ONLY_WITH: Final = {
     "frontends.datasets": {"datasets"},
     "frontends.polars": {"polars"},
     "frontends.sklearn": {"sklearn", "xgboost", "lightgbm"},
     "frontends.trees": {"sklearn", "xgboost", "lightgbm"},
-    "frontends.sql": {"duckdb", "polars", "sqlglot"},
+    "frontends.sql": {"duckdb", "sqlglot"},
     "frontends.linearmodels": {"linearmodels"},
     "frontends.regression": {"linearmodels", "statsmodels"},
     "frontends.statsmodels": {"statsmodels"},
@@ -53,22 +60,30 @@ _ONLY_WITH: Final = {
 }
 """Packages that import large libraries, and are needed only in a session that uses one of these."""
 
-_tried: Final = set[str]()
+_LIBRARIES: Final = frozenset().union(*_ONLY_WITH.values())
 
 
-def next_module() -> str | None:
-    """A module that is still to be loaded, if there is one."""
-    unused = (name for name, libraries in _ONLY_WITH.items() if not any(map(sys.modules.get, libraries)))
-    prefixes = tuple(f"zkp_nb.{name}" for name in unused)
-    missing = (name for name in _modules() if name not in _tried and name not in sys.modules)
-    return next((name for name in missing if not name.startswith(prefixes)), None)
+def preload(files: Iterable[Path] = ()) -> None:
+    """Imports what the session's libraries, its connection and some files call for. Mostly nothing is left to do."""
+    _load(frozenset(filter(imported, _LIBRARIES)), uses_server=bool(current_connection().server))
+    if any(map(is_delivered, files)):
+        import_module("zkp_nb.signing.receiving")
 
 
-def load(name: str) -> None:
-    """Imports a module if it can. The step that needs it reports a failure."""
-    with suppress(Exception):
-        import_module(name)
-    _tried.add(name)
+def is_delivered(file: Path) -> bool:
+    """Whether a file may be a part of a delivery."""
+    return file.suffix == DATA_SUFFIX and (file.parent / TRAIL_FILE).is_file()
+
+
+@cache
+def _load(libraries: frozenset[str], *, uses_server: bool) -> None:
+    unused = tuple(f"zkp_nb.{name}" for name, users in _ONLY_WITH.items() if libraries.isdisjoint(users))
+    with collecting_rarely():
+        for name in (*_modules(), *(_FOR_A_SERVER if uses_server else ())):
+            # The step that needs a module reports its failure.
+            with suppress(Exception):
+                if not name.startswith(unused):
+                    import_module(name)
 
 
 @cache

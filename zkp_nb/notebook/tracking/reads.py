@@ -1,26 +1,40 @@
 """Sees the frames that a cell reads from files, which may be changed before the cell ends.
 
-Calls such as `pd.read_csv(...)` are wrapped in the cell's syntax tree. No library is patched.
+Calls such as `pd.read_csv(...)` are wrapped in the cell's syntax tree. No library is patched. module_reads.py sees the
+calls in the user's own modules.
 """
 
 from __future__ import annotations
 
 import ast
+import os
 import re
-import sys
+import threading
+from collections.abc import Callable
+from contextlib import suppress
 from dataclasses import dataclass, field
-from types import FrameType
+from pathlib import Path, PurePath
 from typing import Any, Final, TypeVar
 
-from zkp_nb.frontends.python.files import reads_a_file
-from zkp_nb.notebook.shell import is_cell, running_line, variables
+from zkp_nb.frontends.python.files import reads_a_file, statements_of
+from zkp_nb.frontends.python.slicing import outside_functions
+from zkp_nb.notebook.shell import cell_frame, cells, run_files, running_line
 from zkp_nb.notebook.tracking.versions import copy_of, is_followed
+from zkp_nb.table.exports import is_of
 
 MAX_READS: Final = 64
 """Of one cell. Each is held in memory until the cell ends."""
 
-# It needs no variable, so functions that were defined under tracking go on working after `%reset`.
-_WRAPPER: Final = f"__import__({__name__!r}, fromlist=['_']).watching({{site!r}})(...)"
+_MAX_SCANNED_CELLS: Final = 20_000_000
+"""A larger table of polars' `scan_csv` and its like is not loaded, since the user may be avoiding just that."""
+
+# It needs no variable and imports nothing of ours, so a function that was defined under tracking goes on working after
+# `%reset`, and on a worker that lacks zkp_nb.
+_HOOK: Final = (
+    f"__import__('builtins').getattr(__import__('sys').modules.get({__name__!r}), {{name!r}}, {{default}})"
+)
+_WATCHING: Final = _HOOK.format(name="watching", default="lambda site: lambda value: value")
+_NOTING: Final = _HOOK.format(name="noting_argument", default="lambda value: value")
 
 Value = TypeVar("Value")
 
@@ -32,11 +46,26 @@ class Read:
     Attributes:
         site: the code of the call.
         line: of the cell, even if the call is in a function.
+        frame: a copy, or polars' `LazyFrame`.
+        argument: the path or the query that the call was given; empty if it is not known.
+        file: where that path led at the time, if it is a file.
     """
 
     site: str = field(repr=False)
     line: int
     frame: Any = field(repr=False)
+    argument: str = field(default="", repr=False)
+    file: Path | None = None
+
+    def load(self) -> Any:
+        """Returns the frame. A lazy one is read now; None if that fails, or if it is too large."""
+        if not is_lazy(self.frame):
+            return self.frame
+        with suppress(Exception):  # The user's own query reports what is wrong with the file.
+            most_rows = _MAX_SCANNED_CELLS // len(self.frame.collect_schema())
+            frame = self.frame.head(most_rows + 1).collect()
+            return frame if len(frame) <= most_rows else None
+        return None
 
     @property
     def name(self) -> str:
@@ -45,7 +74,13 @@ class Read:
         return written[1] if written else "data"
 
 
+def is_lazy(value: object) -> bool:
+    """Whether it is a query of polars that has not run."""
+    return is_of(value, "polars", "LazyFrame")
+
+
 _reads: list[Read] | None = None
+_local: Final = threading.local()
 
 
 def begin() -> None:
@@ -67,29 +102,40 @@ def so_far() -> list[Read]:
     return [*_reads] if _reads and len(_reads) <= MAX_READS else []
 
 
-def watching(site: str) -> Any:
+def watching(site: str) -> Callable[[Value], Value]:
     """A function that passes on the result of a call, which is made between the two."""
     reads, before = _reads, len(_reads or ())
+    _local.argument = ""
 
     def seen(value: Value) -> Value:
         # If another read happened meanwhile, this is a function of the user's, whose code is followed instead.
-        if (
-            reads is not None
-            and len(reads) == before <= MAX_READS
-            and is_followed(value)
-            and (line := _line())
-        ):
-            reads.append(Read(site, line, copy_of(value)))
+        is_innermost = reads is not None and len(reads) == before <= MAX_READS
+        if is_innermost and (is_followed(value) or is_lazy(value)) and (line := _line_of(site)):
+            assert reads is not None
+            argument = _local.argument
+            file = Path(argument).absolute() if os.path.isfile(argument) else None
+            reads.append(Read(site, line, copy_of(value), argument, file))
         return value
 
     return seen
 
 
-def _line() -> int:
-    frame: FrameType | None = sys._getframe()
-    while frame is not None and not is_cell(frame, variables()):
-        frame = frame.f_back
-    return 0 if frame is None else running_line(frame)
+def noting_argument(value: Value) -> Value:
+    """Passes on the first argument of a watched call, and remembers it if it is a path or a query."""
+    _local.argument = str(value) if issubclass(type(value), str | PurePath) else ""
+    return value
+
+
+def _line_of(site: str) -> int:
+    """The line of the running cell that makes a call; 0 if this thread runs no cell."""
+    if (frame := cell_frame()) is None:
+        return 0
+    # The whole file of a `%run` counts as its last line, unless the call stands in the file itself.
+    for statement in statements_of(cells()[-1]) if run_files() else ():
+        for node in outside_functions(statement):
+            if isinstance(node, ast.Call) and reads_a_file(node) and ast.unparse(node) == site:
+                return node.lineno
+    return running_line(frame)
 
 
 class Watcher(ast.NodeTransformer):
@@ -100,9 +146,15 @@ class Watcher(ast.NodeTransformer):
         if not reads_a_file(node):
             self.generic_visit(node)
             return node
-        wrapper = ast.parse(_WRAPPER.format(site=ast.unparse(node)), mode="eval").body
-        assert isinstance(wrapper, ast.Call)
-        for each in ast.walk(wrapper):
-            ast.copy_location(each, node)
-        wrapper.args = [node]
-        return wrapper
+        watching = f"{_WATCHING}({ast.unparse(node)!r})"
+        if node.args and not isinstance(node.args[0], ast.Starred):
+            node.args[0] = _call(_NOTING, node.args[0])
+        return _call(watching, node)
+
+
+def _call(function: str, argument: ast.expr) -> ast.Call:
+    call = ast.Call(ast.parse(function, mode="eval").body, [], [])
+    for node in ast.walk(call):
+        ast.copy_location(node, argument)
+    call.args = [argument]
+    return call

@@ -6,18 +6,11 @@ A step about a few people is *withheld*, with the steps that come from it, until
 from __future__ import annotations
 
 import math
-from collections.abc import Collection, Mapping, Sequence
-from dataclasses import dataclass, field
-from itertools import count
-from typing import Any, Final
+from collections.abc import Collection
+from typing import Final
 
-from zkp_nb.notebook.derivations import FromCode
-from zkp_nb.notebook.tracking.versions import Version
-from zkp_nb.proving.disclosure.written import Written
-from zkp_nb.proving.planner.sources import Layout
-from zkp_nb.proving.project.committed_tables import VariableAt
-from zkp_nb.table import Table
-from zkp_nb.util.graphs import reachable
+from zkp_nb.notebook.tracking.jobs import Job
+from zkp_nb.notebook.tracking.versions import Version, with_ancestors
 
 DEFAULT_BUDGET: Final = 30.0
 """Estimated processor seconds above which a notebook's step is deferred."""
@@ -29,49 +22,6 @@ _CHEAP: Final = 3.0
 """Steps up to this estimate keep the order of their cells."""
 
 _ABOUT_FEW: Final = "It is about a few people, and its entry in the ledger could identify them."
-
-
-@dataclass(eq=False)
-class Job:
-    """A version to commit and prove, with what its code shows about its derivation.
-
-    Attributes:
-        files: what the cell read from files: the code of each call, and its frame's layout and version.
-        table: the frame's cells. While they are alive, rereading the frame only compares it with them.
-        is_displayed: no variable holds it.
-        seconds: its estimated cost, once it has been postponed for that.
-        spent: what its earlier attempts used of `Schedule.time_limit`.
-        is_requested: somebody waits for it, so no budget applies.
-        is_look: it is about a few people; None until that is examined.
-        is_needed: the user asked for its frame or a descendant, so it is logged even if it is a look.
-        number: keeps its place in the schedule if it is retried.
-    """
-
-    version: Version
-    variable: VariableAt
-    frame: Any
-    written: Written
-    parents: Mapping[VariableAt, Version]
-    code: FromCode | None = None
-    files: Sequence[tuple[str, Layout, Version]] = ()
-    table: Table | None = None
-    is_displayed: bool = False
-    seconds: float = 0
-    spent: float = 0
-    is_requested: bool = False
-    is_look: bool | None = None
-    is_needed: bool = False
-    number: int = field(default_factory=count().__next__)
-
-    @property
-    def provides(self) -> tuple[object, ...]:
-        """What later jobs may wait for. Versions of one name are numbered in the order in which they are logged."""
-        return self.version, (self.version.name, self.version.optional)
-
-    @property
-    def needs(self) -> tuple[object, ...]:
-        """It waits for the earlier jobs that provide one of these."""
-        return *self.version.parents, *self.provides
 
 
 class Schedule:
@@ -91,7 +41,7 @@ class Schedule:
         for job in self.jobs:
             if job.is_look and not job.is_needed:
                 looks[job.version] = job.version.name
-            elif looks and (parent := next(filter(looks.__contains__, job.version.parents), None)):
+            elif looks and (parent := next(filter(looks.__contains__, job.step.parents), None)):
                 looks[job.version] = looks[parent]
         return looks
 
@@ -133,7 +83,7 @@ class Schedule:
         Args:
             needed: these versions and their ancestors are not withheld any more.
         """
-        ancestors = reachable(needed, lambda version: version.parents)
+        ancestors = with_ancestors(needed)
         awaited: set[object] = {*versions}
         for job in reversed(self.jobs):
             job.is_needed |= job.version in ancestors
@@ -149,6 +99,8 @@ class Schedule:
         withheld = self.withheld()
         for job in self.jobs:
             version, reason = job.version, ""
+            if job.is_retry:
+                continue
             if version in withheld:
                 version.state = "deferred"
                 version.trouble = _ABOUT_FEW if job.is_look else f"It waits for `{withheld[version]}`."
@@ -167,4 +119,10 @@ class Schedule:
 
 
 def _priority(job: Job) -> tuple[float, ...]:
-    return not job.is_requested, job.seconds > _CHEAP, job.version.optional, job.is_displayed, job.seconds
+    return (
+        not job.is_requested,
+        job.seconds > _CHEAP,
+        job.version.optional,
+        job.step.is_displayed,
+        job.seconds,
+    )

@@ -7,8 +7,9 @@ from contextlib import suppress
 from dataclasses import dataclass
 from typing import TYPE_CHECKING, Final
 
-from zkp_nb.circuits.wording import count_of
-from zkp_nb.errors import LedgerError
+from zkp_nb.circuits.naming import fence
+from zkp_nb.circuits.wording import count_of, first_few, listed
+from zkp_nb.errors import LedgerError, ZkpError
 from zkp_nb.notebook.noting import renumbered
 from zkp_nb.proving.project.read_back import why_new_source
 from zkp_nb.proving.project.weakness import why_weak
@@ -66,11 +67,23 @@ def version_lines(versions: Sequence[Version], project: Project | None) -> Itera
             yield str(_link(version, project))
         elif version.state == "committed" and version.dataset and project:
             yield from _new_source_lines(project, version.dataset.id)
+            if version.note and version.note.is_doubtful:
+                yield f"{fence(version.dataset.name)} begins a trail. {version.note.source_text}"
     deferred = [version for version in versions if version.state == "deferred"]
     for version in deferred[:_MAX_LISTED]:
         yield f"{version.name}: deferred. {version.trouble}"
     if deferred:
         yield HOW_TO_REQUEST
+
+
+def unlogged_error(failed: Sequence[Version]) -> ZkpError:
+    """Returns the error with which a wait ends if some versions have failed."""
+    names = listed(first_few([fence(version.name) for version in failed], _MAX_LISTED))
+    return ZkpError(
+        printable(f"Tracking could not log {names}."),
+        why=printable(failed[0].trouble),
+        todo="Mend the cause, and run the cells again. %zkp_track status lists every frame.",
+    )
 
 
 def _new_source_lines(project: Project, dataset_id: str) -> list[str]:
@@ -87,7 +100,7 @@ def _link(version: Version, project: Project | None) -> TrailLink:
     assert version.dataset
     grade = "weak" if version.is_weak else "asserted"
     place = renumbered(version.note).place if version.note else ""
-    if project is None:  # The working directory has changed.
+    if project is None:  # The session has closed it.
         return TrailLink(
             version.dataset.name, grade, place, " ".join(receipt.weaknesses) or receipt.reason, ""
         )

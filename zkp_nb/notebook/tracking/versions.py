@@ -2,12 +2,15 @@
 
 from __future__ import annotations
 
+from collections.abc import Collection, Iterable
 from dataclasses import dataclass, field
 from typing import TYPE_CHECKING, Any, Literal
 from weakref import WeakValueDictionary
 
+from zkp_nb.proving.project.session_code import Tracked
 from zkp_nb.table.exports import is_of
 from zkp_nb.table.frames import is_pandas
+from zkp_nb.util.graphs import reachable
 
 if TYPE_CHECKING:
     from zkp_nb.proving.project.committed_tables import VariableAt
@@ -31,11 +34,11 @@ class Version:
         receipt: of the step that made it, or of the commitment.
         trouble: why it failed or is deferred, one line.
         variables: those that got this content.
-        frame: a copy of it, until it is committed.
         optional: no variable's frame has it, so it is logged only if it is proven exactly.
         constants: the literals of its code.
         explained: by their `id`, the frames that its receipt is about. Other code can give equal rows by chance.
         note: its cell, its calls and its file, which the vault gets once it is logged.
+        is_reported: a wait has ended in an error because it failed, or the user has cancelled it.
         signatures: the `signatures_revision` of the project when its step was queued.
     """
 
@@ -48,17 +51,79 @@ class Version:
     receipt: Receipt | None = field(default=None, repr=False)
     trouble: str = ""
     variables: tuple[VariableAt, ...] = field(default=(), repr=False)
-    frame: Any = field(default=None, repr=False)
     optional: bool = False
     constants: frozenset[object] = field(default=frozenset(), repr=False)
     explained: WeakValueDictionary[int, object] = field(default_factory=WeakValueDictionary, repr=False)
     note: StepNote | None = field(default=None, repr=False)
+    is_reported: bool = False
     signatures: object = field(default=None, repr=False)
 
     @property
     def is_weak(self) -> bool:
         """Whether its step is proven, but leaves the prover a choice."""
         return self.state == "proven" and self.receipt is not None and not self.receipt.exact
+
+
+class Versions(dict[bytes, Version]):
+    """The versions of one tracker by their digests, oldest first. Both threads use it."""
+
+    def __init__(self) -> None:
+        super().__init__()
+        # Finding a step's parents asks for the version of every loaded table.
+        self._by_dataset: dict[str, Version] = {}
+
+    def all(self) -> list[Version]:
+        """A list of them, which the other thread does not change."""
+        return list(self.values())
+
+    def seen(self, dataset_id: str) -> Tracked:
+        """The variables that held a dataset, and its parents."""
+        known = self._by_dataset.get(dataset_id)
+        if not (known and self._is_version_of(known, dataset_id)):
+            known = next(
+                (version for version in self.all() if self._is_version_of(version, dataset_id)), None
+            )
+        if known is None:
+            return Tracked()
+        self._by_dataset[dataset_id] = known
+        return Tracked(known.variables, [parent.id for parent in committed(known.parents)])
+
+    def _is_version_of(self, version: Version, dataset_id: str) -> bool:
+        is_of_dataset = version.dataset is not None and version.dataset.id == dataset_id
+        return is_of_dataset and self.get(version.digest) is version
+
+
+def committed(parents: Collection[Version]) -> list[Dataset]:
+    """The parents' datasets. A parent that could not be committed is replaced by its own parents."""
+    found: dict[str, Dataset] = {}
+    waiting, seen = list(parents), set()
+    while waiting:
+        version = waiting.pop(0)
+        if id(version) in seen:
+            continue
+        seen.add(id(version))
+        if version.dataset is not None:
+            found.setdefault(version.dataset.id, version.dataset)
+        else:
+            waiting += version.parents
+    return list(found.values())
+
+
+def with_ancestors(versions: Iterable[Version]) -> set[Version]:
+    """Some versions and all that they were made from."""
+    return reachable(versions, lambda version: version.parents)
+
+
+def can_say_more(version: Version, parents: Collection[Version], code: str) -> bool:
+    """Whether to prove a version again that a cell has made once more from some parents, and not from itself.
+
+    Even the same code may say more than a weak proof, since a setting or an earlier step may have changed.
+    """
+    receipt = version.receipt
+    if receipt is not None and (receipt.exact or receipt.status == "committed"):
+        return False
+    is_same_assertion = receipt is not None and receipt.status == "asserted" and code == version.code
+    return bool(parents) and not is_same_assertion and version not in with_ancestors(parents)
 
 
 def is_followed(value: object) -> bool:

@@ -8,7 +8,7 @@ from pathlib import Path
 from typing import Literal, TypeAlias
 
 from zkp_nb.errors import MethodError
-from zkp_nb.notebook import session
+from zkp_nb.notebook import session, state
 from zkp_nb.parties.publication.published import Published
 from zkp_nb.parties.publication.request import read_request
 from zkp_nb.progress import Progress, with_progress_bar
@@ -170,7 +170,7 @@ def request_signature(
                 raise MethodError("A frame has no public files.", todo="Leave out public=.")
             return write_frame_request(
                 path,
-                session.variable_of(path),
+                state.variable_of(path),
                 to=request.to,
                 names=request.table,
                 by=request.by,

@@ -78,6 +78,21 @@ class Written:
         """The same, as if the code had these literals too."""
         return replace(self, values=self.values.union(*map(keys_of, values)))
 
+    def with_code_of(self, called: Written) -> Written:
+        """The same, as if the code held the body of a function that it calls."""
+        return replace(
+            self,
+            values=self.values | called.values,
+            words=self.words | called.words,
+            closed=self.closed and called.closed,
+            outside=self.outside or called.outside,
+            picks=self.picks or called.picks,
+            extremes=self.extremes | called.extremes,
+            quantiles=self.quantiles or called.quantiles,
+            spreads=self.spreads | called.spreads,
+            formats=self.formats or called.formats,
+        )
+
     def __contains__(self, value: object) -> bool:
         return not self.values.isdisjoint(keys_of(value))
 

@@ -14,9 +14,27 @@ from zkp_nb.storage.sqlite import make_private_folder
 LEDGER_FILE: Final = "ledger.sqlite"
 
 
+_kept: dict[str, Path] = {}
+"""For a relative name of the project's folder, what it meant when a notebook first used it."""
+
+
 def project_folder(folder: str | Path | None = None) -> Path:
-    """The folder itself, else `$ZKP_NB_PROJECT`, else `.zkp` of the working directory."""
-    return Path(folder or os.environ.get("ZKP_NB_PROJECT") or ".zkp").absolute()
+    """The folder itself, else `$ZKP_NB_PROJECT`, else `.zkp` of the working directory; but see `keep_folder`."""
+    return Path(folder or _kept.get(_usual_name()) or _usual_name()).absolute()
+
+
+def keep_folder() -> Path:
+    """Returns the project's folder, and lets it stay the same when the working directory changes."""
+    return _kept.setdefault(_usual_name(), project_folder())
+
+
+def release_folder() -> None:
+    """Undoes `keep_folder`."""
+    _kept.clear()
+
+
+def _usual_name() -> str:
+    return os.environ.get("ZKP_NB_PROJECT") or ".zkp"
 
 
 def is_project(folder: Path) -> bool:

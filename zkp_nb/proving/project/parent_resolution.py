@@ -7,47 +7,50 @@ from the frame itself: a table has the same rows as its sorted copy, but does no
 from __future__ import annotations
 
 import copy
-from collections.abc import Callable, Collection, Iterator, Mapping, Sequence
+from collections.abc import Collection, Iterator, Mapping, Sequence
 from itertools import islice
-from typing import TYPE_CHECKING, NamedTuple
+from typing import TYPE_CHECKING
 
 from zkp_nb.ledger import Ledger
 from zkp_nb.proving.project.committed_tables import CommittedTables, VariableAt
+from zkp_nb.proving.project.session_code import SessionCode, Tracked
 from zkp_nb.util.graphs import reachable
 
 if TYPE_CHECKING:
     from zkp_nb.ledger.remote import RemoteLedger
 
 
-MadeFrom = Callable[
-    [Collection[VariableAt], Collection[VariableAt]], Mapping[VariableAt, Sequence[VariableAt]]
-]
-
-
-class Tracked(NamedTuple):
-    """What tracking recorded about a table: the variables that got its content, and the tables that it derives from."""
-
-    variables: Collection[VariableAt] = ()
-    parents: Sequence[str] = ()
-
-
 class Parentage:
     """The parents of frames among the committed tables of a project.
 
     Attributes:
-        made_from: according to the code, the variables that each variable's value derives from.
-        chosen_from: the same, but only where the code selected rows and columns and calculated nothing.
-        is_derived: whether the code made a variable from another frame, committed or not.
-        tracked: what tracking recorded about a table, by its id.
+        code: what is known of the code that made the frames.
     """
 
     def __init__(self, tables: CommittedTables, ledger: Ledger | RemoteLedger) -> None:
         self._tables = tables
         self._ledger = ledger
-        self.made_from: MadeFrom = lambda variables, among: {}
-        self.chosen_from: MadeFrom = lambda variables, among: {}
-        self.is_derived: Callable[[VariableAt], bool] = lambda variable: False
-        self.tracked: Callable[[str], Tracked] = lambda dataset_id: Tracked()
+        self.code = SessionCode()
+
+    def with_code(self, code: SessionCode) -> Parentage:
+        """The same tables, seen from other code."""
+        other = copy.copy(self)
+        other.code = code
+        return other
+
+    def made_from(
+        self, variables: Collection[VariableAt], among: Collection[VariableAt]
+    ) -> Mapping[VariableAt, Sequence[VariableAt]]:
+        """The nearest ancestors that each variable has among some others, according to the code."""
+        return self.code.made_from(variables, among)
+
+    def is_derived(self, variable: VariableAt) -> bool:
+        """Whether the code made a variable from another frame, committed or not."""
+        return self.code.is_derived(variable, self.variables())
+
+    def tracked(self, dataset_id: str) -> Tracked:
+        """What tracking recorded about a table."""
+        return self.code.tracked(dataset_id)
 
     def with_tables(self, tables: CommittedTables) -> Parentage:
         """The same knowledge, for another set of loaded tables."""
@@ -61,19 +64,22 @@ class Parentage:
 
     def selection_parents(self, variable: VariableAt | None) -> list[str]:
         """Ids of the tables from which the code only selected rows and columns for a variable's value."""
-        return [] if variable is None else [*self._find_parents(variable, self.chosen_from).values()]
+        return [] if variable is None else [*self._find_parents(variable, chosen=True).values()]
 
     def parents_by_variable(self, variable: VariableAt) -> dict[VariableAt, str]:
         """Ids of a variable's parent tables, by the variables from which the code read them."""
-        return self._find_parents(variable, self.made_from)
+        return self._find_parents(variable, chosen=False)
 
     def ids_by_variable(self) -> dict[VariableAt, str]:
         """The id of the loaded table that each variable held."""
         return {variable: table for table in reversed([*self._tables]) for variable in self._variables(table)}
 
-    def _find_parents(self, variable: VariableAt, made_from: MadeFrom) -> dict[VariableAt, str]:
+    def _find_parents(self, variable: VariableAt, *, chosen: bool) -> dict[VariableAt, str]:
         held = self.ids_by_variable()
-        return {each: held[each] for each in made_from([variable], held).get(variable, ())}
+        return {
+            each: held[each]
+            for each in self.code.made_from([variable], held, chosen=chosen).get(variable, ())
+        }
 
     def candidate_parents(self, dataset_id: str) -> list[str]:
         """Ids of all loaded tables that do not derive from this one: those with the fewest differing columns first,

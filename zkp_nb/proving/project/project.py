@@ -29,7 +29,7 @@ from zkp_nb.proving.disclosure.gate import Gate
 from zkp_nb.proving.disclosure.policy import Policy
 from zkp_nb.proving.disclosure.source import RevealedSource
 from zkp_nb.proving.disclosure.written import Written
-from zkp_nb.proving.project.committed_tables import CommittedTables, VariableAt
+from zkp_nb.proving.project.committed_tables import CommittedTables
 from zkp_nb.proving.project.dry_run import DryProver, temporary_storage
 from zkp_nb.proving.project.folders import LEDGER_FILE, create_folder, is_project, project_folder
 from zkp_nb.proving.project.history import LogLine, latest_log_lines, receipts_of
@@ -86,8 +86,6 @@ class Project:
         ledger: where they are logged; by default in the folder.
 
     Attributes:
-        variable_of: returns the variable that holds a frame, or None. It names frames committed without a name.
-        written_of: returns the literals that the user wrote in the code that produced a variable.
         watched: surrounds `Dataset.prove`, given its `quiet`, and yields where to report progress.
         parentage: finds the tables that a frame may be derived from.
         endorser: signs the user's entries, and keeps signatures and stamps.
@@ -124,8 +122,6 @@ class Project:
         )
         self._gate = Gate(self._vault, policy, self._tables.bound_tables)
         self._recorder = Recorder(self._ledger, self._tables, self._gate, self.endorser, self._logs)
-        self.variable_of: Callable[[object], VariableAt | None] = lambda frame: None
-        self.written_of: Callable[[VariableAt], Written] = lambda variable: Written()
         self.watched: Callable[[bool], AbstractContextManager[Progress | None]] = lambda quiet: nullcontext()
         self._is_closed = False
         self._connection: Connection | None = None
@@ -135,15 +131,12 @@ class Project:
         self.workspace = self._new_workspace()
 
     def _new_workspace(self, models: Sequence[Claim] = ()) -> Workspace:
-        # The notebook assigns `variable_of` and `written_of` later.
         return Workspace(
             self._ledger,
             self._tables,
             self._gate,
             self._recorder,
             self.parentage,
-            lambda frame: self.variable_of(frame),
-            lambda variable: self.written_of(variable),
             self.published,
             self._streams,
             models,
@@ -292,7 +285,7 @@ class Project:
             widths: bit widths of numeric columns (8, 16, 32, or a name such as "uint16"). They are public. Narrower
                 columns give smaller and faster proofs. For a column of strings, the most bytes of one, or 0 to
                 keep it hashed.
-            written: the literals in the code that produced the frame; by default from `written_of`.
+            written: the literals in the code that produced the frame; by default those of the notebook's code.
             progress: see `zkp_nb.progress`.
 
         Raises:

@@ -43,7 +43,7 @@ class Workspace:
     """The parts of an open project that a `Step` works with.
 
     Attributes:
-        variable_of, written_of, parentage, published: as in `Project`.
+        parentage, published: as in `Project`.
         models: the claims so far that name a fitted model.
         deferred: by dataset id, the plans that can prove a row order which a cheaper statement left open.
     """
@@ -53,8 +53,6 @@ class Workspace:
     gate: Gate
     recorder: Recorder
     parentage: Parentage
-    variable_of: Callable[[object], VariableAt | None]
-    written_of: Callable[[VariableAt], Written]
     published: set[str]
     streams: Streams
     models: Sequence[Claim] = ()
@@ -62,6 +60,14 @@ class Workspace:
 
     def __post_init__(self) -> None:
         self.tables.copy_of = Copies(self).copy_of
+
+    def variable_of(self, frame: object) -> VariableAt | None:
+        """The variable that holds a frame, if any."""
+        return self.parentage.code.variable_of(frame)
+
+    def written_of(self, variable: VariableAt) -> Written:
+        """The literals that the user wrote in the code that produced a variable."""
+        return self.parentage.code.written_of(variable, self.parentage.variables())
 
     def choose_setup(self, frame: object, parents: Sequence[str], *, searches: bool = False) -> None:
         """Takes the setup for a step that makes a frame from some loaded tables. Requires `Setups.scope`.

@@ -9,6 +9,7 @@ from contextlib import suppress
 from dataclasses import asdict, dataclass, fields
 from typing import Final
 
+from zkp_nb.circuits.naming import fence
 from zkp_nb.proving.vault.vault import Vault
 from zkp_nb.util.addresses import base_name, redacted
 
@@ -35,6 +36,9 @@ class StepNote:
         files: the paths or addresses that a source was read from.
         query: the SQL that it was read by.
         is_as_read: the code did nothing to a source but read it.
+        is_typed: the cells of a source stand in its code.
+        is_tracked: tracking has found it. Otherwise the user has committed or proven it.
+        doubt: why a source may have come from frames that tracking could not log.
     """
 
     variable: str = ""
@@ -49,6 +53,32 @@ class StepNote:
     files: tuple[str, ...] = ()
     query: str = ""
     is_as_read: bool = False
+    is_typed: bool = False
+    is_tracked: bool = False
+    doubt: str = ""
+
+    @property
+    def is_doubtful(self) -> bool:
+        """Whether a source is known or suspected to differ from the data that entered the notebook."""
+        return bool(self.doubt or (self.origin and not self.is_as_read))
+
+    @property
+    def source_text(self) -> str:
+        """A sentence on why a frame is a source; empty if it is none, or if nothing is known."""
+        if not self.is_source:
+            return ""
+        if self.doubt:
+            return self.doubt
+        origin = fence(self.origin) if self.files else f"the query {fence(self.origin)}"
+        if self.origin and self.is_as_read:
+            return f"It was read from {origin}." if self.files else f"It is the result of {origin}."
+        if self.origin:
+            return f"Code has made it from {origin}, and no step shows how."
+        if self.is_typed:
+            return "It was typed in."
+        if self.is_tracked:
+            return "Code has made it from no other frame."
+        return "You committed it, and code has made it." if self.code else "You committed it."
 
     @property
     def called(self) -> str:

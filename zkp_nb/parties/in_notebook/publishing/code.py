@@ -20,7 +20,7 @@ from zkp_nb.frontends.python.files import statements_of
 from zkp_nb.frontends.python.slicing import Moment
 from zkp_nb.frontends.python.translation import Anchor, Code, Translation, translate
 from zkp_nb.frontends.symbolic import Source, refuse_source
-from zkp_nb.notebook import session
+from zkp_nb.notebook import session, state
 from zkp_nb.notebook.code.literals import ARGUMENT, RUN_TIME
 from zkp_nb.notebook.derivations import layout_of
 from zkp_nb.notebook.shell import cells, current_shell, variables
@@ -55,13 +55,13 @@ class WholeCode:
         self._may_compile = may_compile
         self._may_copy = may_copy
         self.is_copy = False
-        self._variable = session.variable_of(frame)
-        moment = session.at_this_moment("")
+        self._variable = state.variable_of(frame)
+        moment = state.at_this_moment("")
         self._code = Code(with_tables(cells()), Moment(moment.cell, moment.line), dict(variables()))
         self._origins = _origins(frame, self._variable)
         self._groups: list[list[Origin]] = []
         starts = [origin.variable for origin in self._origins if not origin.site]
-        self.written = session.written_for(self._variable, starts)
+        self.written = state.written_for(self._variable, starts)
 
     def inputs(self, workspace: Workspace) -> list[Input]:
         """See `Computation`. A file that is read twice is one input."""
@@ -234,7 +234,7 @@ def _origins(frame: object, variable: str | None) -> list[Origin]:
 
     roots = {start for start in held if not parents(start, held)}
     # Without code, as in a plain script, a method finds its sources among all tables.
-    roots = parents(session.at_this_moment(variable or ""), roots) or roots
+    roots = parents(state.at_this_moment(variable or ""), roots) or roots
     return [origin for origin in origins if origin.site or origin.variable in roots]
 
 
@@ -248,10 +248,10 @@ def _untracked_origins(frame: object, workspace: Workspace) -> Iterator[Origin]:
             is_followed(value)
             and value is not frame
             and not name.startswith("_")
-            and session.is_written_name(name)
+            and state.is_written_name(name)
         ):
             yield Origin(
-                name, session.at_this_moment(name), Layout.of(value), value, written=session.written_for(name)
+                name, state.at_this_moment(name), Layout.of(value), value, written=state.written_for(name)
             )
 
 

@@ -1,0 +1,94 @@
+"""Proves one step of a session. `prove()` and tracking both describe the step in a `FrameStep`, and end here."""
+
+from __future__ import annotations
+
+from collections.abc import Callable, Sequence
+from contextlib import suppress
+from dataclasses import dataclass, field, replace
+from typing import TYPE_CHECKING
+
+from zkp_nb.notebook.derivations import FromCode, PartlyTranslated
+from zkp_nb.proving.project.step import Chosen, Step
+
+if TYPE_CHECKING:
+    from zkp_nb.progress import Progress
+    from zkp_nb.proving.claim import Claim
+    from zkp_nb.proving.disclosure.written import Written
+    from zkp_nb.proving.project import Project
+    from zkp_nb.proving.project.derivations import Derivation
+    from zkp_nb.receipt import Receipt
+
+
+@dataclass(frozen=True, eq=False)
+class FrameStep:
+    """A frame with what is known of its making. All attributes but the last are as in `Project.prove`.
+
+    Attributes:
+        from_sources: gives the same step from earlier frames. A step sees only what its parents have committed, and
+            that can be too little: after `paid = staff.dropna()`, the labels that `paid.reset_index()` turns into a
+            column follow only from `staff`.
+    """
+
+    frame: object = field(repr=False)
+    name: str | None
+    parents: object = ()
+    claims: Sequence[Claim] = ()
+    derivation: Derivation | None = None
+    written: Written | None = None
+    code: str = field(default="", repr=False)
+    chosen: Chosen = None
+    hints: Sequence[Claim] = ()
+    from_sources: Callable[[], FrameStep] | None = None
+
+
+def prove_step(project: Project, step: FrameStep, progress: Progress | None) -> Receipt:
+    """Logs the strongest statement about a step: an exact one from its parents or its sources, or else what holds."""
+    if step.from_sources and isinstance(step.derivation, FromCode):
+        whole = replace(step, derivation=replace(step.derivation, must_be_whole=True), from_sources=None)
+        with suppress(PartlyTranslated):
+            return prove_step(project, whole, progress)
+        if not isinstance(receipt := prove_exactly(project, step.from_sources(), progress), str):
+            return receipt
+    return project.prove(
+        step.frame,
+        step.claims,
+        name=step.name,
+        parents=step.parents,
+        chosen=step.chosen,
+        hints=step.hints,
+        code=step.code,
+        written=step.written,
+        derivation=step.derivation,
+        progress=progress,
+    )
+
+
+def prove_exactly(project: Project, step: FrameStep, progress: Progress | None) -> Receipt | str:
+    """Logs a step if its code proves it exactly. Otherwise it commits nothing, and returns the reason."""
+    project.workspace.tables.evict_oldest()
+    with project.workspace.tables.step_scope():
+        # One object for both calls, so that the plan is read and evaluated once.
+        begun = begin_step(project, step, progress)
+        return begun.why_inexact(step.derivation) or begun.prove_derivation(
+            step.derivation, step.chosen, step.code
+        )
+
+
+def assert_step(project: Project, step: FrameStep, why: str, progress: Progress | None) -> Receipt:
+    """Logs a step as asserted, without looking for a statement."""
+    with project.workspace.tables.step_scope():
+        return begin_step(project, step, progress).assert_derivation(step.code, why)
+
+
+def begin_step(project: Project, step: FrameStep, progress: Progress | None) -> Step:
+    """Reads the frame of a step, and finds its parents. It requires a `step_scope`."""
+    return Step(
+        project.workspace,
+        step.frame,
+        step.name,
+        step.parents,
+        step.claims,
+        step.hints,
+        step.written,
+        progress,
+    )

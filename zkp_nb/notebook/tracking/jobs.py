@@ -1,0 +1,118 @@
+"""A job: all that passes from the kernel's thread to the tracking thread for one version of a frame."""
+
+from __future__ import annotations
+
+from collections.abc import Callable, Mapping, Sequence
+from dataclasses import dataclass, field
+from itertools import count
+from pathlib import Path
+from typing import TYPE_CHECKING, Any, NamedTuple
+
+if TYPE_CHECKING:
+    from zkp_nb.notebook.tracking.snapshots import Snapshot
+    from zkp_nb.notebook.tracking.versions import Version
+    from zkp_nb.proving.disclosure.written import Written
+    from zkp_nb.proving.planner.sources import Layout
+    from zkp_nb.proving.project.committed_tables import VariableAt
+    from zkp_nb.proving.vault.step_notes import StepNote
+    from zkp_nb.table import Table
+
+
+class FileRead(NamedTuple):
+    """A table that a cell read from a file, and that went into a step before any variable held it."""
+
+    cell: int
+    site: str
+    layout: Layout
+    version: Version
+
+
+@dataclass(frozen=True, eq=False)
+class CapturedStep:
+    """What a cell did to make a frame, as it was when the cell ended. No later cell changes it.
+
+    Attributes:
+        frame: a copy, or a `Borrowed` frame.
+        expression: gives the frame after the code up to `variable`.
+        parents: the versions that it was made from, the newest first; none for a source.
+        held: the same, by the variables that held them.
+        written: the literals of its code, without `frames`.
+        read_frames: the variables of `Written.frames`.
+        folder: that of the project.
+        file: the file of which it is the unchanged content, if tracking saw the call that read it.
+        doubt: why its parents are only suspected. The step is then asserted, unless its code proves it exactly.
+        table: the frame's cells. While they are alive, rereading the frame only compares it with them.
+        is_displayed: no variable holds it.
+        original: the user's frame while it is alive, which is only compared by identity.
+    """
+
+    frame: Any = field(repr=False)
+    rows: int
+    columns: frozenset[str]
+    variable: VariableAt
+    expression: str = field(repr=False)
+    code: str = field(repr=False)
+    parents: tuple[Version, ...]
+    held: Mapping[VariableAt, Version]
+    files: Sequence[FileRead] = field(repr=False)
+    written: Written
+    read_frames: Sequence[str]
+    note: StepNote = field(repr=False)
+    folder: Path
+    file: Path | None
+    doubt: str
+    table: Table | None = field(repr=False)
+    is_displayed: bool
+    original: Callable[[], object] = field(repr=False)
+
+
+@dataclass(eq=False)
+class Job:
+    """A version to commit and prove, and its place in the schedule.
+
+    Attributes:
+        snapshot: the session at the end of its cell; None for a source, which needs none.
+        size: the bytes that were copied for it.
+        after: further versions that it waits for.
+        is_retry: an earlier job of its version was still pending. It runs only if that one is not exact.
+        seconds: its estimated cost, once it has been postponed for that.
+        spent: what its earlier attempts used of `Schedule.time_limit`.
+        is_requested: somebody waits for it, so no budget applies.
+        is_look: it is about a few people; None until that is examined.
+        is_needed: the user asked for its frame or a descendant, so it is logged even if it is a look.
+        number: keeps its place in the schedule if it is retried.
+    """
+
+    version: Version
+    step: CapturedStep
+    snapshot: Snapshot | None = None
+    size: int = 0
+    after: Sequence[Version] = ()
+    is_retry: bool = False
+    seconds: float = 0
+    spent: float = 0
+    is_requested: bool = False
+    is_look: bool | None = None
+    is_needed: bool = False
+    number: int = field(default_factory=count().__next__)
+
+    @property
+    def provides(self) -> tuple[object, ...]:
+        """What later jobs may wait for. Versions of one name are numbered in the order in which they are logged."""
+        return self.version, (self.version.name, self.version.optional)
+
+    @property
+    def needs(self) -> tuple[object, ...]:
+        """It waits for the earlier jobs that provide one of these."""
+        return *self.step.parents, *self.after, *self.provides
+
+    def describe_version(self) -> None:
+        """Lets the version stand for this job's step."""
+        version, step = self.version, self.step
+        version.parents, version.code, version.note = step.parents, step.code, step.note
+        version.constants = step.written.values
+        version.state, version.trouble, version.is_reported = "pending", "", False
+        version.explained.clear()
+        if (frame := step.original()) is not None:
+            version.explained[id(frame)] = frame
+        self.is_retry = False
