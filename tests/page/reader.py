@@ -7,8 +7,8 @@ PATIENCE = 240_000
 
 
 @contextmanager
-def open_page(browser, file):
-    """The page when it is ready. It must request nothing, and log no error."""
+def open_page(browser, file, *, on_request=False):
+    """The page when it is ready, or waits for a click. It must request nothing, and log no error."""
     requests, errors = [], []
     with browser.new_page() as page:
         page.set_default_timeout(PATIENCE)
@@ -16,8 +16,11 @@ def open_page(browser, file):
         page.on("pageerror", lambda error: errors.append(str(error)))
         page.on("console", lambda message: errors.append(message.text))
         page.goto(file.resolve().as_uri())
-        page.locator("body[data-ready]").wait_for(state="attached")
-        assert page.get_attribute("body", "data-ready") == "true", page.inner_text("#state")
+        if on_request:
+            page.locator("#check-now").wait_for()
+        else:
+            page.locator("body[data-ready]").wait_for(state="attached")
+            assert page.get_attribute("body", "data-ready") == "true", page.inner_text("#state")
         yield page
     assert [url for url in requests if not url.startswith(("file:", "blob:"))] == []
     assert errors == []

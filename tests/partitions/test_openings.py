@@ -96,7 +96,8 @@ def test_the_commands_are_those_of_one_table(tmp_path, monkeypatch):
     ):
         result = CliRunner().invoke(command, line.split(), catch_exceptions=False)
         assert result.exit_code == 0, result.output
-    assert "Your table is `sales`" in result.output
+    assert "one way of reading it gives `sales`" in result.output
+    assert "Its shards differ in their columns" in result.output
 
 
 @pytest.mark.slow("circuits", one_in=2)

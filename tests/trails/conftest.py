@@ -105,7 +105,7 @@ def write_trail(manifest, receipts, path="forged.html"):
 
 
 def words_of(path):
-    html = re.sub(r"<style.*?</style>", "", Path(path).read_text(), flags=re.DOTALL)
+    html = re.sub(r"<(style|script).*?</\1>", "", Path(path).read_text(), flags=re.DOTALL)
     return " ".join(re.sub(r"<[^>]+>", " ", html).split())
 
 

@@ -27,6 +27,8 @@ _RESULT: Final = re.compile(rb'<script type="text/plain" data-result="[^"]*">([^
 
 _TRAIL: Final = re.compile(rb'<span data-trail="([^"]*)"')
 
+_VERIFIER_PART: Final = re.compile(rb'<script type="text/plain" data-part="[^"]*">[^<]*</script>')
+
 _DOCTYPE: Final = b"<!doctype html>"
 
 _CHECKSUM: Final = b"<!-- zkp-nb sha256 "
@@ -46,6 +48,11 @@ def matches_checksum(html: bytes) -> bool:
     """Whether a report is unchanged, apart from the line endings that mail and Git may convert."""
     html = html.replace(b"\r\n", b"\n")
     return with_checksum(html.rpartition(_CHECKSUM)[0]).rstrip() == html.rstrip()
+
+
+def without_verifier(html: bytes) -> bytes:
+    """Returns a page without the verifier that makes up nearly all of its size, and so without a valid checksum."""
+    return _VERIFIER_PART.sub(b"", html)
 
 
 def is_html(path: str | PathLike[str]) -> bool:

@@ -23,7 +23,7 @@ from zkp_nb.table import from_frame
 from zkp_nb.table.frames import is_matrix, is_series
 from zkp_nb.verification.auditing.versions import split_version
 from zkp_nb.views.markup import Element, element, prose
-from zkp_nb.views.trail import trail_report
+from zkp_nb.views.page.trail_page import trail_page
 
 _FOLDER: Final = "delivery"
 
@@ -89,7 +89,7 @@ def prepare_trail(dataset_id: str) -> TrailFile:
         record = session.project().ledger.dataset(dataset_id)
     trail = collect_trail(record)
     name = f"{file_stem(split_version(record.name)[0])}.html"
-    return TrailFile(preview_of(trail).view(), name, trail_report(trail))
+    return TrailFile(preview_of(trail).view(), name, trail_page(trail))
 
 
 def request_signature_of(dataset_id: str) -> Element:

@@ -25,7 +25,7 @@ from zkp_nb.verification.openings import SUFFIX as OPENING_SUFFIX
 from zkp_nb.verification.trails.chain import read_chain
 from zkp_nb.verification.trails.delivery import files_of, is_document, other_files, with_folder
 from zkp_nb.verification.trails.verdict import TrailAudit
-from zkp_nb.views.trail import trail_report
+from zkp_nb.views.page.trail_page import trail_page
 
 
 def deliver(
@@ -70,7 +70,7 @@ def write_delivery(
     _prove_row_orders(records.values(), quiet=quiet)
     trail = collect_trail(records)
     files |= _openings(records, quiet=quiet)
-    files[TRAIL_FILE] = trail_report(trail)
+    files[TRAIL_FILE] = trail_page(trail)
     trail = _checked(trail, files)
     if with_setup:
         files |= _setup(next(iter(records.values())).srs_id)

@@ -31,7 +31,7 @@ from zkp_nb.verification.trails.grading import sources_of
 from zkp_nb.verification.trails.verdict import TrailAudit
 from zkp_nb.views.cards import card
 from zkp_nb.views.markup import Element
-from zkp_nb.views.trail import trail_report
+from zkp_nb.views.page.trail_page import trail_page
 from zkp_nb.views.trail_preview import TrailPreview
 
 if TYPE_CHECKING:
@@ -67,7 +67,7 @@ class SavedTrail(Report):
 def save_trail(frame: object, path: str | PathLike[str], *, quiet: bool = False) -> SavedTrail:
     """See `df.zkp.save_trail`."""
     trail = collect_trail(record_of(frame, quiet=quiet))
-    return SavedTrail.of(save(path, ".html", trail_report(trail), "The trail"), trail)
+    return SavedTrail.of(save(path, ".html", trail_page(trail), "The trail"), trail)
 
 
 def preview_of(trail: TrailAudit, lead: str = "", next_step: str = "") -> TrailPreview:

@@ -13,6 +13,7 @@ from typing import Final
 
 from zkp_nb import srs
 from zkp_nb.errors import ProofRejected, SetupError, TableError, VaultError, ZkpError
+from zkp_nb.formats.embedded import without_verifier
 from zkp_nb.formats.records import DatasetRecord
 from zkp_nb.formats.trails import DATA_SUFFIX, SETUP_FILE, TRAIL_FILE
 from zkp_nb.proving import LocalProver, ceremony
@@ -208,7 +209,7 @@ def _keep(
         project.workspace.tables.vault.put_note(_RECEIVED_NOTE + record.id, record.id, chain.last.author)
         keep_dataset(project.folder, dataset, digest, is_logged=True, is_fresh=False)
         project.workspace.gate.keep_naming(record.id, naming)
-        received.save(project.folder, trail.read_bytes())
+        received.save(project.folder, without_verifier(trail.read_bytes()))
     except OSError as error:
         raise VaultError(
             f"The project {project.folder} cannot keep the trail of a delivered frame.",

@@ -2,10 +2,10 @@
 
 from __future__ import annotations
 
-import re
 from collections.abc import Mapping, Sequence
 from dataclasses import replace
 
+from zkp_nb.formats.cells.hidden_names import HIDDEN_NAME
 from zkp_nb.table.table import Table
 
 
@@ -16,7 +16,7 @@ def hidden_name(number: int) -> str:
 
 def is_hidden(name: str) -> bool:
     """Whether a name is of that form."""
-    return re.fullmatch(r"hidden [1-9][0-9]*", name) is not None
+    return HIDDEN_NAME.fullmatch(name) is not None
 
 
 def renamed(table: Table, names: Mapping[str, str]) -> Table:

@@ -2,7 +2,7 @@
 
 from __future__ import annotations
 
-from collections.abc import Iterator, Mapping
+from collections.abc import Iterator, Mapping, Sequence
 from dataclasses import asdict, dataclass
 from typing import Any, Final
 
@@ -116,26 +116,45 @@ def check_values(
     Raises:
         ProofRejected: they do not.
     """
-    # Imported on first use: most receipts hold no values.
-    from zkp_nb.verification.openings import blinding_label
-
-    vectors, labels, commitments = [], [], []
     try:
+        columns = []
         for number, column in enumerate(record.columns):
             type_ = ColumnType.from_json(column.type)
-            cells = [_encode_value(column, type_, row[number]) for row in values.rows]
-            for at, part in enumerate((*type_.parts, "null") if column.nullable else type_.parts):
-                vectors.append([parts[at] for parts in cells])
-                labels.append(blinding_label(number, part))
-                commitments.append(bytes.fromhex(column.commitments[part]))
-        seed, context = bytes.fromhex(values.seed), record.id.encode()
-        table = OpenedTable(record.depth, vectors, labels, seed, commitments, context)
-        check_table(key, table, bytes.fromhex(values.proof), verifier=verifier)
+            columns.append([_encode_value(column, type_, row[number]) for row in values.rows])
+        return check_cells(columns, record, values.seed, values.proof, key, verifier)
     except ProofRejected as error:
         raise ProofRejected(
             f"The published values are not those of {fence(record.name)}.",
             why=f"The check says: {error.what.rstrip('.')}.",
         ) from None
+
+
+def check_cells(
+    columns: Sequence[Sequence[tuple[int, ...]]],
+    record: DatasetRecord,
+    seed: str,
+    proof: str,
+    key: bytes,
+    verifier: Verifier,
+) -> OpenedTable:
+    """Checks that cells open a record's commitments. Raises `ProofRejected` if they do not.
+
+    Args:
+        columns: for each row of each column, the cell of each part and then the null flag.
+        seed, proof: in hexadecimal.
+    """
+    # Imported on first use: most receipts hold no values.
+    from zkp_nb.verification.openings import blinding_label
+
+    vectors, labels, commitments = [], [], []
+    for number, (column, cells) in enumerate(zip(record.columns, columns, strict=True)):
+        type_ = ColumnType.from_json(column.type)
+        for at, part in enumerate((*type_.parts, "null") if column.nullable else type_.parts):
+            vectors.append([parts[at] for parts in cells])
+            labels.append(blinding_label(number, part))
+            commitments.append(bytes.fromhex(column.commitments[part]))
+    table = OpenedTable(record.depth, vectors, labels, bytes.fromhex(seed), commitments, record.id.encode())
+    check_table(key, table, bytes.fromhex(proof), verifier=verifier)
     return table
 
 

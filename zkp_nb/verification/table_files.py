@@ -7,6 +7,7 @@ Each check returns a note on what else the file holds, and raises `ZkpError` if 
 from __future__ import annotations
 
 import re
+from contextlib import suppress
 from pathlib import Path
 from typing import Final
 
@@ -18,8 +19,10 @@ from zkp_nb.util.encoding import decode_text
 from zkp_nb.util.reasons import as_reason
 from zkp_nb.verification.loading.csv_files import csv_match
 from zkp_nb.verification.loading.notes import FileMatch
+from zkp_nb.verification.loading.parquet_values import NotReadable
 from zkp_nb.verification.openings import Opening
 from zkp_nb.verification.published import check_values
+from zkp_nb.verification.small_parquet import match_small_parquet
 from zkp_nb.verification.strict_csv import OtherRows, read_rows
 from zkp_nb.verification.verifiers import Verifier
 
@@ -78,6 +81,9 @@ def match_file(
     except ImportError:
         if mismatch:
             raise mismatch from None
+        if file.suffix.lower() in (".parquet", ".pq"):
+            with suppress(NotReadable):
+                return match_small_parquet(file, record, opening, key, verifier)
         raise
 
 

@@ -5,7 +5,7 @@ from __future__ import annotations
 import base64
 from collections.abc import Sequence
 from datetime import UTC, datetime
-from typing import Final
+from typing import Final, NamedTuple
 
 from zkp_nb.circuits.naming import fence
 from zkp_nb.circuits.wording import first_few, listed, rows_text
@@ -25,19 +25,33 @@ from zkp_nb.views.markup import Content, bullets, element, folded, prose, table,
 from zkp_nb.views.published import all_values, key_line
 from zkp_nb.views.signatures import signatures_view
 
-_WHAT_A_READER_DOES: Final = (
-    "Open the verifier page `check-receipts.html` from the manual or a release of zkp-nb, and not from "
-    "whoever sent you this. It works offline.",
-    "Drop this HTML file on it. If you have the data and their `.opening` file, drop those too.",
-)
 _ALL_CLAIMS: Final = "This is all that the receipts state. A verdict covers only the steps and figures above."
 _SEALED: Final = "The author has sealed the trail."
 _SEALED_IN_TURN: Final = "These authors have each sealed a stretch of the trail, in this order."
-_ADD_THE_SIGNER: Final = "Enter the signer's key, which you get from the signer."
+
+
+class ReportParts(NamedTuple):
+    """The report of a trail. All but the title are HTML.
+
+    Attributes:
+        sections: they hold its receipts and its seals.
+    """
+
+    title: str
+    heading: str
+    banner: str
+    sections: str
 
 
 def trail_report(audit: TrailAudit, *, is_readers: bool = False) -> bytes:
-    """Returns the HTML file of a trail, which holds its receipts and its seal.
+    """Returns the report of a trail as an HTML file without scripts. `is_readers` is that of `report_parts`."""
+    parts = report_parts(audit, is_readers=is_readers)
+    html = report.standalone_page(parts.title, parts.heading + parts.banner + parts.sections)
+    return with_checksum(html.encode())
+
+
+def report_parts(audit: TrailAudit, *, is_readers: bool = False) -> ReportParts:
+    """Returns the report of a trail.
 
     Args:
         is_readers: a reader writes it, with their verdict in place of the author's claim.
@@ -56,7 +70,7 @@ def trail_report(audit: TrailAudit, *, is_readers: bool = False) -> bytes:
     if is_readers:  # Under their verdict, a name that the author has put in would pass for checked.
         signatures = [signature for signature in audit._signed.signatures if signature.counts]
         banner = words_banner(audit.status, audit._words("report"), is_open=True)
-    header = to_html(element("h1", title), quiet([written]), banner)
+    heading = to_html(element("h1", title), quiet([written]))
     manifests = [
         element("span", data_trail=base64.b64encode(stretch.canonical()).decode())
         for stretch in reversed(audit.chain.stretches)
@@ -72,12 +86,13 @@ def trail_report(audit: TrailAudit, *, is_readers: bool = False) -> bytes:
         "Who and when": to_html(report._who_and_when(audit)),
         "Receipts": to_html(report._receipts(trace), manifests),
     }
-    return with_checksum(report.standalone_page(title, header + report._sections(sections)).encode())
+    return ReportParts(title, heading, to_html(banner), report._sections(sections))
 
 
 def trail_view(audit: TrailAudit, medium: Medium = "page", *, can_ask: bool = False) -> Content:
     """Returns the verdict on a trail, with its steps. The checks are folded."""
-    is_open = audit.status != "confirmed"
+    # The notes say how the files load, and how they belong together.
+    is_open = audit.status != "confirmed" or bool(audit.files or audit.chain.last.files)
     advice: Content = None
     if audit.status == "unconfirmed":
         advice = [next_steps(audit.unconfirmed, medium), reservations_view(audit.reservations, medium)]
@@ -92,6 +107,7 @@ def trail_view(audit: TrailAudit, medium: Medium = "page", *, can_ask: bool = Fa
     return [
         element("h3", "The trail", class_="zkp-trail"),
         words_banner(audit.status, audit._words(medium), advice, is_open=is_open),
+        warnings([senders_copy_warning(audit)] if medium == "sent-page" else []),
         signatures_view(audit, can_ask=can_ask),
         course,
         folded("Checks", report.checks_table(audit)),
@@ -160,12 +176,27 @@ def _statements(audit: TrailAudit, signatures: Sequence[DatasetSignature]) -> Co
     ]
 
 
+def _check_command(audit: TrailAudit) -> str:
+    subject = "FOLDER" if audit.chain.last.files else "FILE"
+    return f"zkp check {subject} --signer KEY|DOMAIN" if audit.chain.statements else f"zkp check {subject}"
+
+
+def senders_copy_warning(audit: TrailAudit) -> str:
+    """Returns what a reader must know of the verifier in a trail's own file."""
+    return (
+        "This page is the sender's copy of the verifier, and is only as trustworthy as the sender. "
+        f"For a verdict of your own, run `{_check_command(audit)}`, or use the page that `zkp page` writes."
+    )
+
+
 def _how_to_check(audit: TrailAudit) -> Content:
-    is_signed = bool(audit.chain.statements)
-    steps = [*_WHAT_A_READER_DOES, *([_ADD_THE_SIGNER] if is_signed else [])]
-    command = "zkp check FILE --signer KEY|DOMAIN" if is_signed else "zkp check FILE"
+    what = "the folder" if audit.chain.last.files else "this file, with the data and their `.opening` file,"
+    ways = [
+        f"Run `{_check_command(audit)}`.",
+        f"Or run `zkp page`, open the page that it writes, and drop {what} on it. That page works offline.",
+    ]
     return [
-        element("p", "Anyone can write a report. A browser is enough to get your own verdict:"),
-        element("ol", (element("li", prose(step)) for step in steps)),
-        quiet([f"With zkp-nb installed, `{command}` does the same."]),
+        element("p", "Anyone can write a report. To get your own verdict, use your own copy of zkp-nb:"),
+        bullets(ways),
+        quiet(["Get the signer's key from the signer."] if audit.chain.statements else []),
     ]

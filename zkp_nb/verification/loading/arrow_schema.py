@@ -52,6 +52,9 @@ class _Table:
         offset: int = self._buffer.number(self._slots + entry, "H")
         return self._start + offset if offset else None
 
+    def has(self, slot: int) -> bool:
+        return self._place(slot) is not None
+
     def number(self, slot: int, code: str, default: int = 0) -> int:
         place = self._place(slot)
         return default if place is None else int(self._buffer.number(place, code))
@@ -96,7 +99,7 @@ def _field(field: _Table) -> StoredField:
     name = field.string(0).decode()
     leaves = tuple(_leaves(field, (name,)))
     type_ = StoredType("nested") if any(field.tables(5)) else leaves[0].type
-    return StoredField(name, type_, leaves, bool(field.number(1, "B")), _metadata(field, 6))
+    return StoredField(name, type_, leaves, bool(field.number(1, "B")), _metadata(field, 6), field.has(4))
 
 
 def _leaves(field: _Table, path: tuple[str, ...]) -> Iterator[Leaf]:

@@ -11,6 +11,7 @@ from itertools import islice
 from typing import Final, NamedTuple
 
 from zkp_nb.circuits.wording import count_of
+from zkp_nb.formats.cells.hidden_names import HIDDEN_NAME
 from zkp_nb.formats.records import DatasetRecord
 from zkp_nb.util.csv_fields import long_fields
 from zkp_nb.util.reasons import Reason
@@ -106,7 +107,7 @@ def _find_header(text: bytes, record: DatasetRecord) -> _Header | None:
         return recorded - {*_column_names(header.cells, record)}
 
     best = min(candidates, key=lambda header: len(missing_names(header)), default=None)
-    if best is None or not all(re.fullmatch(r"hidden \d+", name) for name in missing_names(best)):
+    if best is None or not all(map(HIDDEN_NAME.fullmatch, missing_names(best))):
         return None
     return best
 

@@ -31,11 +31,13 @@ class Page(NamedTuple):
     Attributes:
         details: the part of its header that belongs to its kind.
         size: of its content, once that is decompressed.
+        place: the positions of its content in the file.
     """
 
     kind: int
     details: Struct
     size: int
+    place: range
 
     @property
     def n_values(self) -> int:
@@ -44,15 +46,10 @@ class Page(NamedTuple):
 
 
 class Chunk(NamedTuple):
-    """The values of one leaf in one row group.
-
-    Attributes:
-        place: the positions of its bytes in the file.
-    """
+    """The values of one leaf in one row group."""
 
     column: ParquetColumn
     codec: int
-    place: range
     pages: tuple[Page, ...]
     statistics: Struct
 
@@ -125,7 +122,11 @@ def _chunk(source: BinaryIO, chunk: Struct, column: ParquetColumn, n_rows: int) 
         raise contradiction(
             f"Column {fence(column.path[0])} has another number of values than its footer says."
         )
-    return Chunk(column, details["codec"], place, pages, details.get("statistics", {}))
+    sizes = details.get("size_statistics", {})
+    for levels, count in (("repetitions", 1), ("definitions", 1 + column.is_optional)):
+        if column.is_flat and len(sizes.get(levels, ())) not in (0, count):
+            raise ValueError("pyarrow refuses a histogram of another length")
+    return Chunk(column, details["codec"], pages, details.get("statistics", {}))
 
 
 def _read_pages(source: BinaryIO, place: range, *, is_flat: bool) -> tuple[Page, ...]:
@@ -135,13 +136,14 @@ def _read_pages(source: BinaryIO, place: range, *, is_flat: bool) -> tuple[Page,
         source.seek(position)
         header = read_struct(source, PAGE_HEADER)
         kind, stored_size = header["type"], header["compressed_page_size"]
-        page = Page(kind, header[_DETAILS_OF_PAGE[kind]], header["uncompressed_page_size"])
+        content = range(source.tell(), source.tell() + stored_size)
+        page = Page(kind, header[_DETAILS_OF_PAGE[kind]], header["uncompressed_page_size"], content)
         if min(stored_size, page.size, page.n_values) < 0 or (kind == DICTIONARY_PAGE and pages):
             raise ValueError("a page is invalid")
         if kind == DATA_PAGE_V2 and is_flat and page.details["num_rows"] != page.n_values:
             raise ValueError("a page has two numbers of rows")
         pages.append(page)
-        position = source.tell() + stored_size
+        position = content.stop
     if position != place.stop:
         raise ValueError("a page is longer than its chunk")
     return tuple(pages)

@@ -46,6 +46,7 @@ class StoredField(NamedTuple):
     leaves: tuple[Leaf, ...]
     is_nullable: bool
     metadata: Mapping[bytes, bytes] = {}
+    is_categorical: bool = False
 
 
 class StoredSchema(NamedTuple):

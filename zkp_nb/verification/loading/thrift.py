@@ -6,7 +6,6 @@ library skips and another reads. Every fault raises `ValueError`.
 
 from __future__ import annotations
 
-from collections.abc import Mapping
 from typing import Any, BinaryIO, Final, TypeAlias
 
 BOOL, _FALSE, I8, I16, I32, I64, DOUBLE, BINARY, _LIST = range(1, 10)
@@ -14,13 +13,25 @@ _STRUCT: Final = 12
 _MAX_DEPTH: Final = 16
 _MAX_BINARY_BYTES: Final = 2**28
 
-Definition: TypeAlias = "Mapping[int, tuple[str, FieldType]]"
-"""The name and the type of each field of a struct, by its number."""
-
 FieldType: TypeAlias = "int | Definition | list[FieldType]"
 """A list has the type of its items as its only item."""
 
 Struct: TypeAlias = dict[str, Any]
+
+
+class Definition:
+    """The fields of a struct, which have the numbers 1, 2, 3 and so on.
+
+    Args:
+        required: the names of those that it must have, with spaces between them.
+    """
+
+    def __init__(self, required: str = "", /, **fields: FieldType) -> None:
+        self.required = frozenset(required.split())
+        self.fields = dict(enumerate(fields.items(), 1))
+
+
+EMPTY: Final = Definition()
 
 
 def read_struct(source: BinaryIO, definition: Definition, depth: int = 0) -> Struct:
@@ -30,7 +41,7 @@ def read_struct(source: BinaryIO, definition: Definition, depth: int = 0) -> Str
     while header := _take(source, 1)[0]:
         step, wire_type = divmod(header, 16)
         number = number + step if step else _signed(source, 16)
-        name, field_type = definition.get(number, (str(number), None))
+        name, field_type = definition.fields.get(number, (str(number), None))
         if name in fields:
             raise ValueError("a field is repeated")
         if wire_type in (BOOL, _FALSE):  # The header is the value.
@@ -38,6 +49,8 @@ def read_struct(source: BinaryIO, definition: Definition, depth: int = 0) -> Str
             fields[name] = wire_type == BOOL
         else:
             fields[name] = _read_value(source, wire_type, field_type, depth + 1)
+    if not definition.required <= fields.keys():
+        raise ValueError("a required field is missing")
     return fields
 
 
@@ -65,12 +78,14 @@ def _read_value(source: BinaryIO, wire_type: int, field_type: FieldType | None, 
     if wire_type == BINARY:
         return _take(source, _unsigned(source, 32))
     if wire_type == _STRUCT:
-        return read_struct(source, field_type if isinstance(field_type, Mapping) else {}, depth)
+        return read_struct(source, field_type if isinstance(field_type, Definition) else EMPTY, depth)
     if wire_type != _LIST:
         raise ValueError("a footer has no field of this type")
     count, item_wire_type = divmod(_take(source, 1)[0], 16)
     if count == 15:
         count = _unsigned(source, 32)
+    if item_wire_type > _STRUCT:
+        raise ValueError("a list has items of an unknown type")
     item_type = field_type[0] if isinstance(field_type, list) else None
     return [_read_value(source, item_wire_type, item_type, depth + 1) for _ in range(count)]
 

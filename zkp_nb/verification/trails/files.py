@@ -14,10 +14,15 @@ from zkp_nb.util.reason_kinds import join_sentences
 from zkp_nb.util.reasons import as_reason
 from zkp_nb.verification.loading.notes import FileMatch
 from zkp_nb.verification.openings import AnyOpening, Opening
+from zkp_nb.verification.small_parquet import MAX_CELLS
 from zkp_nb.verification.table_files import match_file
 from zkp_nb.verification.verifiers import Verifier
 from zkp_nb.verification.wording import rounding_note
 
+_READ_HERE: Final = (
+    "Without the data libraries, only small CSV files can be read, and in a browser also Parquet files with flat "
+    f"columns and up to {MAX_CELLS:,} cells."
+)
 _ASK_FOR_PARQUET: Final = "Ask for the frame as one Parquet file."
 
 
@@ -65,7 +70,7 @@ def compare_file(
             )
         found = match_file(file, record, parsed, verification_key, verifier)
     except ImportError:
-        return FileComparison("unchecked", "Only small CSV files can be read here.")
+        return FileComparison("unchecked", _READ_HERE)
     except ProofRejected as error:
         return FileComparison("differs", error.why or error.what)
     except TableError as error:  # Its advice is on reading options, which the check of a trail does not take.

@@ -14,7 +14,7 @@ from zkp_nb.circuits.naming import fence
 from zkp_nb.circuits.wording import first_few, listed
 from zkp_nb.errors import LedgerError, MethodError, ZkpError
 from zkp_nb.formats.bundles import bundle_kind, open_bundle
-from zkp_nb.formats.embedded import embedded_stretches, is_html
+from zkp_nb.formats.embedded import has_checksum, is_html, with_checksum
 from zkp_nb.formats.methods.document import Method
 from zkp_nb.formats.receipt import SUFFIX
 from zkp_nb.formats.signed_datasets import is_key
@@ -26,16 +26,17 @@ from zkp_nb.verification.auditing.findings import Unconfirmed
 from zkp_nb.verification.auditing.verdicts import Medium
 from zkp_nb.verification.editions.following import id_of_edition
 from zkp_nb.verification.editions.previous import with_changes
-from zkp_nb.verification.openings import SUFFIX as OPENING
 from zkp_nb.verification.register.downloads import Download
 from zkp_nb.verification.register.standing import history_fetch, with_standing
 from zkp_nb.verification.result_check import METHOD_SUFFIXES, check_result, parse_id
 from zkp_nb.verification.signed_datasets import FetchList, list_in_response
 from zkp_nb.verification.slips import check_slip
+from zkp_nb.verification.trails.chain import trail_file
 from zkp_nb.views.cards import warnings
 from zkp_nb.views.frontpage import banner
 from zkp_nb.views.markup import Content, element, prose
 from zkp_nb.views.method import method_view
+from zkp_nb.views.page.trail_files import TrailFiles, trail_files
 from zkp_nb.views.verdicts import audit_view, slip_view
 
 # The sender's files are never in the working directory itself, from which Python may import.
@@ -50,6 +51,7 @@ class Confirmations(NamedTuple):
         files: a method, a policy, or both.
         medium: tells whether the id came from the sender after all.
         signer: the key of a signer of datasets.
+        authors: the keys that may seal the stretches of a trail, with spaces between them.
         signer_lists: the HTTP status and the text that each domain gave, which the reader had the page ask.
         can_ask: the page may contact the sites of signers.
     """
@@ -60,6 +62,7 @@ class Confirmations(NamedTuple):
     log: str = ""
     medium: Medium = "page"
     signer: str = ""
+    authors: str = ""
     signer_lists: Mapping[str, tuple[int, str]] = {}
     can_ask: bool = False
 
@@ -92,10 +95,13 @@ def check_files(
         files = _write(_RECEIVED, {name: data for name, data in received.items() if name not in loose_slips})
         enclosed = [file for file in files if file.suffix in METHOD_SUFFIXES]
         audit, view = None, list[Content]()
-        table, opening = _file_of_trail(files)
-        if paths := _result_paths([file for file in files if file not in (table, opening)]):
+        trail = trail_files(files, _RECEIVED)
+        if paths := [trail.path] if trail else _result_paths(files):
             try:
-                audit = _audit(paths, method, policy, download, own.signer_list, table, opening)
+                if trail:
+                    audit = _audit_trail(trail, method, policy, own)
+                else:
+                    audit = _audit(paths, method, policy, download, own.signer_list)
                 audit = replace(audit, trace=trace_as_trusted(audit))
                 view.append(audit_view(audit, own.medium, can_ask=own.can_ask))
             except (MethodError, PolicyError):
@@ -112,19 +118,31 @@ def check_files(
     return [notes, slip_views, view], audit
 
 
+def _audit_trail(trail: TrailFiles, given_id: str | None, policy: AuditPolicy, own: Confirmations) -> Audit:
+    file = trail_file(trail.path)
+    if own.medium == "sent-page" and not has_checksum(html := file.read_bytes()):
+        file.write_bytes(with_checksum(html))  # The page has cut its own report out of the file that had one.
+    return check_result(
+        trail.path,
+        given_id,
+        policy,
+        online=False,
+        authors=own.authors.split(),
+        table=trail.table,
+        opening=trail.opening,
+        _fetch_list=own.signer_list,
+    )
+
+
 def _audit(
     paths: Sequence[Path],
     given_id: str | None,
     policy: AuditPolicy,
     download: Download | None,
     fetch_list: FetchList,
-    table: Path | None,
-    opening: Path | None,
 ) -> Audit:
-    if download is None or table:
-        return check_result(
-            paths, given_id, policy, online=False, table=table, opening=opening, _fetch_list=fetch_list
-        )
+    if download is None:
+        return check_result(paths, given_id, policy, online=False, _fetch_list=fetch_list)
     if given_id and len(paths) == 1 and bundle_kind(paths[0]) == "result":
         with open_bundle(paths[0], "result") as bundle:
             given_id = id_of_edition(Method.in_bundle(bundle), given_id, "", download)
@@ -174,21 +192,6 @@ def _read_confirmations(own: Confirmations) -> tuple[str | None, AuditPolicy]:
         raise PolicyError("That is not a signer's key.", todo="Enter all of it. It has the form name+id+key.")
     policy = policy._with_dataset_signers(filter(None, [own.signer, *own.signer_lists]))
     return method_id, policy.with_method(methods[0] if methods else None)
-
-
-def _file_of_trail(received: Sequence[Path]) -> tuple[Path | None, Path | None]:
-    """The data file and its opening, if these two came with a trail."""
-    trails = [file for file in received if is_html(file) and embedded_stretches(file, 1)]
-    openings = [file for file in received if file.suffix == OPENING]
-    tables = [file for file in received if file not in (*trails, *openings) and not file.name.startswith(".")]
-    if len(trails) != 1 or not (openings or tables) or any(file.suffix == SUFFIX for file in tables):
-        return None, None
-    if len(openings) != 1 or len(tables) != 1:
-        raise ZkpError(
-            "A trail is checked alone, or with one data file and its opening.",
-            todo=f"Add the data and the file that ends with {OPENING}, or remove all but {fence(trails[0].name)}.",
-        )
-    return tables[0], openings[0]
 
 
 def _result_paths(received: Sequence[Path]) -> list[Path]:

@@ -40,6 +40,7 @@ class FirstView(NamedTuple):
         description: for the preview of a link.
         below: the HTML of what its register lists below it.
         headline: its HTML, which stands above the line.
+        is_trail: it is the report of a trail, whose receipts and seals are in `below`.
     """
 
     title: str
@@ -51,6 +52,7 @@ class FirstView(NamedTuple):
     description: str = ""
     below: str = ""
     headline: str = ""
+    is_trail: bool = False
 
 
 def first_view(audit: Audit, *, picture_bytes: float = float("inf")) -> FirstView:

@@ -21,6 +21,7 @@ from zkp_nb.util.shared_work import sharing_work
 from zkp_nb.views.page.signatures import is_signed
 
 if TYPE_CHECKING:
+    from zkp_nb.verification.loading.parquet_values import Decoder
     from zkp_nb.verification.provenance import Trace
 
 _last_trace: Trace | None = None
@@ -75,6 +76,13 @@ def curves_by(operations: Any) -> None:
     from zkp_nb.views.page.arithmetic import CompiledArithmetic
 
     Bn254.arithmetic = CompiledArithmetic(operations)
+
+
+def parquet_by(decoder: Decoder) -> None:
+    """Has the function of parquet.js decode the pages of Parquet files."""
+    from zkp_nb.verification import small_parquet
+
+    small_parquet.decoder = decoder
 
 
 def _module(name: str, **content: object) -> None:

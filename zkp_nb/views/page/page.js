@@ -25,6 +25,7 @@ const embedded = new Set();
 // The register that serves this page, if one does. A link to it may name a result and an agreement id.
 // A site's page lies in a folder of its own, and names its result itself.
 const { served, siteResult, onRequest } = document.body.dataset;
+const holdsTrail = document.body.dataset.holdsTrail === "true";
 // Some hosts redirect a folder's address to the one without a slash, from which relative links lead astray.
 if (siteResult && /\/[0-9a-f]{40}$/.test(location.pathname)) history.replaceState(null, "", `${location.pathname}/${location.search}${location.hash}`);
 const register = served === "true" && location.protocol.startsWith("http") ? new URL(siteResult ? ".." : ".", location.origin + location.pathname).href : undefined;
@@ -47,7 +48,17 @@ if (linkedPath && !siteResult && new URLSearchParams(location.search).get("resul
 const checkButton = document.getElementById("check-now");
 let startCheck = () => {};
 let firstLists = {}; // what the signers' sites answer to that click
-const requested = onRequest === "true" && suppliedId ? checkRequest() : Promise.resolve();
+const requested = holdsTrail ? trailCheckRequest() : onRequest === "true" && suppliedId ? checkRequest() : Promise.resolve();
+
+// A trail's reader needs the form, to add the data files and the signer's key.
+async function trailCheckRequest() {
+  checkButton.textContent = "Check it here";
+  checkButton.hidden = false;
+  await new Promise((resolve) => (checkButton.onclick = startCheck = resolve));
+  checkButton.hidden = true;
+  showForm();
+  document.getElementById("signer").focus();
+}
 
 function checkRequest() {
   if (!register) {
@@ -188,6 +199,7 @@ async function check(current) {
   if (current !== revision) return;
   // A reader who has chosen other files is not told how these differ from the first view.
   if (![...chosen.received.values()].some((file) => embedded.has(file))) for (const part of [headline, preview]) part.replaceChildren();
+  if (holdsTrail && ![...chosen.received.values()].includes(ownTrail)) report.replaceChildren();
   conclude(() => (error === undefined ? draw(answer) : drawError(error)));
 }
 
@@ -255,7 +267,7 @@ function showTrailForm(isTrail) {
 
 function draw(answer) {
   build(verdict, answer.verdict);
-  showTrailForm(verdict.querySelector(":scope > div > .zkp-trail") !== null);
+  showTrailForm(holdsTrail || verdict.querySelector(":scope > div > .zkp-trail") !== null);
   proofs.hidden = !answer.hasProofs;
   drawProofs();
 }
@@ -286,14 +298,23 @@ async function drawProofs() {
 }
 proofs.ontoggle = drawProofs;
 
-const isWholeResult = (path) => /\/|\.(result|html?)$/i.test(path);
+const hasProof = (path) => /\.(zkp|result|html?)$/i.test(path);
+const isLooseReport = (path) => /^[^/]*\.html?$/i.test(path);
+const isWholeResult = (path) => hasProof(path) && !/^[^/]*\.zkp$/i.test(path);
 const isSlip = (path) => path.endsWith(".slip");
 
-// Loose files add up. A folder, a result file or a report replaces the result before it.
+// Loose files add up. A folder with proofs, a result file or a report replaces the result before it.
+// Data files that wait for a trail stay, or the verdict on the trail would seem to cover them.
+function replacedBy(paths) {
+  const earlier = [...chosen.received.keys()].filter((path) => !isSlip(path));
+  const earlierProofs = earlier.filter(hasProof);
+  if (!paths.some(isWholeResult) || earlierProofs.length === 0) return [];
+  const isOneReport = paths.length === 1 && isLooseReport(paths[0]);
+  return isOneReport && earlierProofs.every(isLooseReport) ? earlierProofs : earlier;
+}
+
 function take(step, files, lists = {}) {
-  if (step === "received" && files.some(([path]) => isWholeResult(path) && !isSlip(path))) {
-    for (const path of chosen.received.keys()) if (!isSlip(path)) chosen.received.delete(path);
-  }
+  if (step === "received") for (const path of replacedBy(files.map(([path]) => path))) chosen.received.delete(path);
   for (const [path, file] of files) chosen[step].set(path, file);
   if (step === "received") signerLists = lists;
   listFiles(step);
@@ -395,7 +416,15 @@ for (const [name, data] of held("result")) {
   chosen.received.set(name, new File([data], name));
   embedded.add(chosen.received.get(name));
 }
-if (embedded.size > 0) take("received", []);
+// A page cannot read its own file, but its report has all of the trail.
+const report = document.getElementById("index");
+const ownTrail = holdsTrail ? new File([report.innerHTML], "trail.html") : undefined;
+if (ownTrail) {
+  medium = "sent-page";
+  chosen.received.set(ownTrail.name, ownTrail);
+  showTrailForm(true);
+}
+if (chosen.received.size > 0) take("received", []);
 
 // The register has no figures to give, since the result was withdrawn or replaced.
 function showEnding(sentence) {

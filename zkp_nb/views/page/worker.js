@@ -1,6 +1,7 @@
 // Runs Python beside the page, out of what the page holds. It fetches no code.
 
-const module = (source) => import(URL.createObjectURL(new Blob([source], { type: "text/javascript" })));
+const addressOf = (source) => URL.createObjectURL(new Blob([source], { type: "text/javascript" }));
+const module = (source) => import(addressOf(source));
 let inside;
 let graphScript;
 
@@ -30,6 +31,10 @@ const tasks = {
     await module(text("mcl.js")); // which sets `self.mcl`
     const { arithmetic } = await module(text("page/zkp_nb/views/page/arithmetic.js"));
     inside.curves_by(await arithmetic(self.mcl, () => postMessage({ equation: true })));
+    // A blob has no folder, so the imports among hyparquet's modules are given addresses too.
+    const linked = (name) => text(name).replace(/^(import .* from )'\.\/(\w+\.js)'/gm, (_, start, other) => `${start}'${addressOf(linked(other))}'`);
+    const { pageDecoder } = await module(text("page/zkp_nb/views/page/parquet.js"));
+    inside.parquet_by(pageDecoder(await module(linked("datapage.js")), await module(linked("plain.js"))));
   },
   async check(received, own, entered, register) {
     const askRegister = register && ((path) => getSynchronously(new URL(path, register)));

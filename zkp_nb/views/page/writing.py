@@ -6,6 +6,7 @@ import base64
 import hashlib
 import re
 from collections.abc import Iterable
+from functools import cache
 from html import escape
 from importlib.resources import files
 from pathlib import Path
@@ -20,6 +21,7 @@ from zkp_nb.views.markup import element, minified, to_html
 from zkp_nb.views.page.first_view import FirstView
 from zkp_nb.views.page.runtime import (
     Part,
+    Runtime,
     assemble,
     package_archive,
     parts,
@@ -103,6 +105,20 @@ def page_html(
     return _filled_page(held, result.first_view, result.agreement_id, is_served=is_served)
 
 
+def trail_page_html(view: FirstView) -> str | None:
+    """Returns the page that shows the report of a trail; None if the package came without its runtime."""
+    held = _shipped_verifier()
+    return None if held is None else _filled_page([*held], view, is_served=False)
+
+
+@cache  # A session may save many trails.
+def _shipped_verifier() -> tuple[str, ...] | None:
+    runtime = read_bundle()
+    if runtime is None:
+        return None
+    return tuple(_data("part", name, content) for name, content in verifier_parts(runtime).items())
+
+
 def linking_page_html(
     linked_parts: Iterable[LinkedPart], view: FirstView | None, result: SiteResult | None = None
 ) -> str:
@@ -127,9 +143,9 @@ def linked_verifier() -> dict[LinkedPart, bytes]:
     }
 
 
-def verifier_parts() -> dict[str, bytes]:
+def verifier_parts(runtime: Runtime | None = None) -> dict[str, bytes]:
     """Returns the archives that worker.js unpacks, by name."""
-    runtime = read_bundle() or assemble(_fetched)
+    runtime = runtime or read_bundle() or assemble(_fetched)
     return {
         "runtime": runtime.archive,
         "zkp_nb": package_archive(runtime.bytecode),
@@ -162,6 +178,7 @@ def _filled_page(
         "link_preview": _link_preview(view) if view and view.description else "",
         "site_result": escape(site_result),
         "on_request": str(bool(is_served and view and view.is_publication)).lower(),
+        "holds_trail": str(bool(view and view.is_trail)).lower(),
         "headline": view.headline if view else "",
         "line": view.line if view and view.line else "<b>… Not yet checked.</b>",
         "signers": escape(" ".join(view.signer_domains)) if view else "",
