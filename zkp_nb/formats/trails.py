@@ -19,7 +19,7 @@ from pydantic import AfterValidator, Field, ValidationError, model_validator
 
 from zkp_nb.errors import ReceiptError, ZkpError
 from zkp_nb.formats.canonical import canonical_json
-from zkp_nb.formats.cells.encoding import FIELD_MODULUS, to_ints
+from zkp_nb.formats.cells.encoding import FIELD_MODULUS, big_endian_elements, row_blocks
 from zkp_nb.formats.documents import Document, Frozen, first_error_text, sha256_hex
 from zkp_nb.formats.file_names import is_plain_name
 from zkp_nb.formats.note import NoteError, Signer, VerifierKey, decode_base64
@@ -198,9 +198,13 @@ def receipt_digests(receipts: Iterable[ReceiptFile]) -> tuple[str, ...]:
 def _values_digest(salt: str, parts: _Parts) -> str:
     digest = hashlib.sha256(bytes.fromhex(salt))
     for part in parts:
-        cells = part if isinstance(part, list) else to_ints(part)
-        encoded = b"".join((cell % FIELD_MODULUS).to_bytes(32, "big") for cell in cells)
-        digest.update(hashlib.sha256(encoded).digest())
+        of_part = hashlib.sha256()
+        if isinstance(part, list):  # The browser has no numpy.
+            of_part.update(b"".join((cell % FIELD_MODULUS).to_bytes(32, "big") for cell in part))
+        else:
+            for block in row_blocks(len(part)):
+                of_part.update(big_endian_elements(part[block]))
+        digest.update(of_part.digest())
     return digest.hexdigest()
 
 

@@ -52,6 +52,22 @@ def to_ints(cells: Cells) -> list[int]:
     return [to_signed(int.from_bytes(raw[at : at + 32], "little")) for at in range(0, len(raw), 32)]
 
 
+def big_endian_elements(cells: Cells) -> bytes:
+    """Returns each cell as a field element of 32 bytes, with the most significant first."""
+    if cells.ndim == 2:
+        return cells[:, ::-1].tobytes()
+    words = np.zeros((len(cells), 4), ">u8")
+    words[:, 3] = cells.astype(np.uint64)
+    if cells.dtype.kind == "i" and (is_negative := cells < 0).any():
+        # The element is the modulus plus the cell, and the last word already holds the cell modulo 2^64.
+        modulus = np.frombuffer(FIELD_MODULUS.to_bytes(32, "big"), ">u8")
+        words[is_negative, :3] = modulus[:3]
+        words[is_negative, 3] += modulus[3]
+        must_borrow = cells.astype(np.int64, copy=False) < -int(modulus[3])
+        words[must_borrow, 2] -= 1  # That word of the modulus is not 0.
+    return words.tobytes()
+
+
 def float_codes(values: npt.NDArray[np.float64]) -> npt.NDArray[np.uint64]:
     """Order-preserving codes: sign bit flipped for positive numbers, all bits for negative ones.
 
