@@ -105,6 +105,40 @@ def test_a_sort_by_a_unique_column_replaces_a_lost_order(folder, cells, grade):
         assert trail_of(notebook).grade == grade
 
 
+@pytest.mark.slow("workflows", one_in=3)
+@pytest.mark.parametrize(
+    ("saving", "reading"),
+    [
+        ('older.to_parquet("f")', 'pd.read_parquet("f")'),
+        ('older.reset_index(drop=True).to_csv("f", index=False)', 'pd.read_csv("f")'),
+        ('import pickle\nwith open("f", "wb") as file:\n    pickle.dump(older, file)', 'pd.read_pickle("f")'),
+    ],
+)
+def test_a_saved_frame_is_split_exactly_in_a_second_notebook(folder, saving, reading):
+    with kernel(
+        TRACK, READ, "paid = staff.dropna()", "older = paid[paid.age >= 30]", saving, "%zkp_track wait"
+    ):
+        pass
+    with kernel(TRACK, f"older = {reading}", "out = older.sample(frac=0.5, random_state=0)") as notebook:
+        trail = trail_of(notebook)
+    assert (trail.grade, trail.counts) == ("proven", {"proven": 3})
+
+
+@pytest.mark.slow("workflows", one_in=2)
+@pytest.mark.parametrize("tracks", [True, False])
+def test_the_rest_of_a_sample_is_exact_after_a_filter(folder, tracks):
+    cells = [
+        "paid = staff.dropna()",
+        "train = paid.sample(frac=0.8, random_state=0)",
+        "out = paid.drop(train.index)",
+    ]
+    if not tracks:
+        cells = ["staff.zkp.commit()", cells[0], "paid.zkp.prove()", cells[1], "train.zkp.prove()", cells[2]]
+    with kernel(TRACK * tracks, READ, *cells) as notebook:
+        assert trail_of(notebook).grade == "proven"
+        assert "its size follows from the fraction 0.8" in notebook.run("out.zkp.prove()").sentence
+
+
 @pytest.mark.slow("workflows")
 def test_a_delivered_frame_has_a_proven_order(folder):
     with kernel(

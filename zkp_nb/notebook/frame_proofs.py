@@ -6,20 +6,21 @@ import sys
 from collections.abc import Callable, Collection, Iterator, Mapping, Sequence
 from contextlib import suppress
 from dataclasses import replace
+from functools import partial
 from typing import TYPE_CHECKING, Final
 
 from zkp_nb.circuits.rows.subsets import MAX_SPLIT
 from zkp_nb.errors import ParentMissing, TableError
 from zkp_nb.notebook import session
 from zkp_nb.notebook.code.literals import query_literals
-from zkp_nb.notebook.derivations import from_code
+from zkp_nb.notebook.derivations import FromCode, from_code
 from zkp_nb.notebook.shell import (
     current_shell,
     variables,
 )
 from zkp_nb.notebook.sql.running import Queried, queried
 from zkp_nb.notebook.state import at_this_moment, variable_of, written_for
-from zkp_nb.notebook.steps import FrameStep, prove_step
+from zkp_nb.notebook.steps import FrameStep, eldest_parents, prove_step
 from zkp_nb.notebook.tracking.versions import is_followed
 from zkp_nb.notebook.untracked_steps import UnsupportedStatements
 from zkp_nb.progress import Progress, progress_bar
@@ -114,6 +115,9 @@ def prove(
         step = FrameStep(
             frame, name, parents=parents, claims=wanted, derivation=asked, written=written, code=code
         )
+        eldest = {at: made_from[at] for at in eldest_parents(session.project(), made_from)}
+        if eldest and variable is not None and isinstance(asked, FromCode):
+            step = replace(step, from_earlier=[partial(_step_from, step, asked, variable, eldest)])
         try:
             return prove_step(session.project(), step, progress)
         except ParentMissing:
@@ -121,6 +125,20 @@ def prove(
                 raise
             commit_beginnings(at_this_moment(variable), frame, progress)
             return prove_step(session.project(), step, progress)
+
+
+def _step_from(
+    step: FrameStep, code: FromCode, variable: str, parents: Mapping[VariableAt, str]
+) -> FrameStep:
+    """The same step from some of its parents, given by the ids of their datasets."""
+    tables = session.project().workspace.tables
+    return replace(
+        step,
+        parents=[tables[dataset_id].record for dataset_id in dict.fromkeys(parents.values())],
+        derivation=replace(code, parents=parents),
+        written=written_for(variable, parents),
+        chosen=(),
+    )
 
 
 def _prove_earlier_steps(variable: VariableAt, frame: object, *, quiet: bool) -> None:

@@ -2,7 +2,7 @@
 
 from __future__ import annotations
 
-from collections.abc import Callable, Sequence
+from collections.abc import Callable, Collection, Sequence
 from contextlib import suppress
 from dataclasses import dataclass, field, replace
 from typing import TYPE_CHECKING
@@ -15,6 +15,7 @@ if TYPE_CHECKING:
     from zkp_nb.proving.claim import Claim
     from zkp_nb.proving.disclosure.written import Written
     from zkp_nb.proving.project import Project
+    from zkp_nb.proving.project.committed_tables import VariableAt
     from zkp_nb.proving.project.derivations import Derivation
     from zkp_nb.receipt import Receipt
 
@@ -24,9 +25,9 @@ class FrameStep:
     """A frame with what is known of its making. All attributes but the last are as in `Project.prove`.
 
     Attributes:
-        from_sources: gives the same step from earlier frames. A step sees only what its parents have committed, and
-            that can be too little: after `paid = staff.dropna()`, the labels that `paid.reset_index()` turns into a
-            column follow only from `staff`.
+        from_earlier: each gives the same step from earlier frames. A step sees only what its parents have committed,
+            and that can be too little: after `paid = staff.dropna()`, the labels that `paid.reset_index()` turns into
+            a column follow only from `staff`.
     """
 
     frame: object = field(repr=False)
@@ -38,17 +39,35 @@ class FrameStep:
     code: str = field(default="", repr=False)
     chosen: Chosen = None
     hints: Sequence[Claim] = ()
-    from_sources: Callable[[], FrameStep] | None = None
+    from_earlier: Sequence[Callable[[], FrameStep]] = ()
+
+
+def eldest_parents(project: Project, parents: Collection[VariableAt]) -> list[VariableAt]:
+    """Of a step's parents, those that come from none of the others; empty if that is true of all.
+
+    In `flown.drop(train.index)`, only the code that made `train` from `flown` says which rows its labels name.
+    """
+    if len(parents) < 2:
+        return []
+    eldest = [
+        parent
+        for parent in parents
+        if not project.parentage.made_from([parent], [other for other in parents if other != parent]).get(
+            parent
+        )
+    ]
+    return eldest if len(eldest) < len(parents) else []
 
 
 def prove_step(project: Project, step: FrameStep, progress: Progress | None) -> Receipt:
     """Logs the strongest statement about a step: an exact one from its parents or its sources, or else what holds."""
-    if step.from_sources and isinstance(step.derivation, FromCode):
-        whole = replace(step, derivation=replace(step.derivation, must_be_whole=True), from_sources=None)
+    if step.from_earlier and isinstance(step.derivation, FromCode):
+        whole = replace(step, derivation=replace(step.derivation, must_be_whole=True), from_earlier=())
         with suppress(PartlyTranslated):
             return prove_step(project, whole, progress)
-        if not isinstance(receipt := prove_exactly(project, step.from_sources(), progress), str):
-            return receipt
+        for earlier_step in step.from_earlier:
+            if not isinstance(receipt := prove_exactly(project, earlier_step(), progress), str):
+                return receipt
     return project.prove(
         step.frame,
         step.claims,

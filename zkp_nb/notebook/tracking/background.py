@@ -8,7 +8,7 @@ import threading
 import time
 from bisect import insort
 from collections.abc import Callable, Collection, Iterator, Sequence
-from contextlib import contextmanager, nullcontext
+from contextlib import contextmanager, nullcontext, suppress
 from typing import Final
 
 from zkp_nb.circuits.naming import fence
@@ -20,6 +20,7 @@ from zkp_nb.notebook.tracking.isolation import Isolation, become_background, iso
 from zkp_nb.notebook.tracking.job_proofs import JobProof, job_proof
 from zkp_nb.notebook.tracking.jobs import Job
 from zkp_nb.notebook.tracking.preloading import preload
+from zkp_nb.notebook.tracking.saved_frames import SavedFrames
 from zkp_nb.notebook.tracking.scheduling import Schedule
 from zkp_nb.notebook.tracking.snapshots import MAX_PENDING_BYTES
 from zkp_nb.notebook.tracking.versions import Version, Versions, can_say_more, committed
@@ -66,6 +67,7 @@ class Worker:
         skipped_looks: how many displayed results were left out as looks.
         unwritten: jobs that failed because the vault or the ledger could not be written.
         unlogged: why the latest optional results were not logged, a line each.
+        saved: the frames that cells have saved. Their orders are proven when no job is ready.
     """
 
     def __init__(self, versions: Versions, count: Callable[[], None], redraw: Callable[[], None]) -> None:
@@ -87,6 +89,7 @@ class Worker:
         self.skipped_looks = 0
         self.unwritten: list[Job] = []
         self.unlogged: list[str] = []
+        self.saved = SavedFrames()
 
     def set_budget(self, budget: float | None) -> None:
         """See `Schedule.budget`. With one, the prover is loaded now, so that no later cell waits for that."""
@@ -180,6 +183,7 @@ class Worker:
                 self._thread.join()
             self._thread = None
         self.unwritten.clear()
+        self.saved.clear()
         with self._editing() as schedule:
             for job in schedule.jobs:
                 self._cancel(job, self.outage.what if self.outage else _SWITCHED_OFF)
@@ -215,12 +219,20 @@ class Worker:
         while not self._stop.is_set():
             if self._needs_redraw and (time.monotonic() >= self._next_redraw or not self._next_job()):
                 self._redraw_now()
+            if not (self.outage or self._next_job()):
+                self._prove_saved_orders()
             with self._changed:
                 job = self._next_job()
                 if job is None:
                     self._changed.wait(0.2)
                     continue
             self._run(job)
+
+    def _prove_saved_orders(self) -> None:
+        # As in `_run`, the thread outlives any error.
+        with suppress(BaseException), Watchdog(self._stop, math.inf).watching():
+            if self.saved.prove_orders(self._progress):
+                self._needs_redraw = True
 
     def _next_job(self) -> Job | None:
         with self._changed:

@@ -17,7 +17,14 @@ from zkp_nb.formats.records import ProofEntry
 from zkp_nb.notebook.derivations import FromCode, derivation_of
 from zkp_nb.notebook.noting import save_note
 from zkp_nb.notebook.state import SessionState
-from zkp_nb.notebook.steps import FrameStep, assert_step, begin_step, prove_exactly, prove_step
+from zkp_nb.notebook.steps import (
+    FrameStep,
+    assert_step,
+    begin_step,
+    eldest_parents,
+    prove_exactly,
+    prove_step,
+)
 from zkp_nb.notebook.tracking.preloading import is_delivered
 from zkp_nb.notebook.tracking.snapshots import MAX_PENDING_BYTES, Borrowed
 from zkp_nb.notebook.tracking.versions import Version, Versions, committed
@@ -228,8 +235,8 @@ class JobProof:
             return split if isinstance(receipt, str) else receipt
         if parts:
             step = replace(step, hints=[claims.split(*(part.dataset for part in parts))])
-        if sources := self._sources_behind():
-            step = replace(step, from_sources=partial(self._step_from, sources))
+        starts = filter(None, (self._sources_behind(), self._eldest_parents()))
+        step = replace(step, from_earlier=[partial(self._step_from, start) for start in starts])
         receipt = prove_step(project, step, self._progress)
         if self._missing and not receipt.exact:
             names = listed(map(fence, self._missing))
@@ -322,6 +329,10 @@ class JobProof:
             variables = (at for at in source.variables if at.cell <= self._captured.variable.cell)
             datasets |= dict.fromkeys(variables, source.dataset)
         return dict(sorted(datasets.items()))
+
+    def _eldest_parents(self) -> dict[VariableAt, Dataset]:
+        held = {at: version.dataset for at, version in self._captured.held.items() if version.dataset}
+        return {at: held[at] for at in eldest_parents(self._project, held)}
 
     def _step_from(self, sources: Mapping[VariableAt, Dataset]) -> FrameStep:
         assert self._derivation is not None

@@ -27,6 +27,7 @@ from zkp_nb.notebook.tracking.digests import Digests, not_tracked
 from zkp_nb.notebook.tracking.earlier_steps import earlier_steps
 from zkp_nb.notebook.tracking.finished_cell import CellEffects, FinishedCell, effects_of
 from zkp_nb.notebook.tracking.origins import Origin, Origins
+from zkp_nb.notebook.tracking.saved_frames import saved_names
 from zkp_nb.notebook.tracking.scanning import Memory, Scan, frames_of
 from zkp_nb.notebook.tracking.shown import (
     is_plain_column,
@@ -152,6 +153,7 @@ class Tracker:
             LedgerError: the server is away. The steps go on waiting for it.
         """
         self._worker.wait(progress, None if logs_looks else self._used_by_running_cell())
+        self._worker.saved.prove_orders(progress)
 
     def require_logged(self) -> None:
         """Raises `ZkpError` if a step has failed: the first time, and for as long as a variable depends on it."""
@@ -199,6 +201,7 @@ class Tracker:
             self.scan_running_cell()  # It may have run their steps again, to start them at the signed table.
         unfinished = [job.version for job in self._worker.jobs() if job.version.state != "failed"]
         if not unfinished:
+            self._worker.saved.prove_orders(progress)
             return
         wanted: list[Version] = []
         needed: list[Version] = []
@@ -210,6 +213,7 @@ class Tracker:
                 wanted += (other for other in unfinished if not other.optional)
                 needed += self._used_by_running_cell()
         self._worker.wait_for(wanted, needed, progress)
+        self._worker.saved.prove_orders(progress)
 
     def _predate_a_signature(self, frames: Collection[object]) -> bool:
         """Whether one of these frames, or a new one's parent, may have been proven before a reply was adopted."""
@@ -345,6 +349,11 @@ class Tracker:
                 if self.logs_steps:
                     scan.take_others(effects, cell, takes_shown=self._displayed)
         self._memory = scan.memory(effects)
+        if self._worker.has_budget:  # Only a notebook has one.
+            saved = (
+                self._memory.sources.get(name, ()) for name in saved_names(code[-1]) if name in scan.frames
+            )
+            self._worker.saved.add(frozenset[Version]().union(*saved), project_folder())
 
     def _scan_unannounced(
         self, made: Mapping[str, Made], *, code: Sequence[str] | None = None, is_first: bool = False
