@@ -50,7 +50,6 @@ validation:
   anchors: warn
 not_in_nav: |
   tutorials/*.md
-  reference/changes-in-0.2.md
 nav:
   - Home: index.md
   - Check in your browser: check-receipts.html
@@ -97,6 +96,8 @@ nav:
   - Development:
       - Architecture: architecture.md
       - Contributing: contributing.md
+      - extending.md
+      - testing.md
       - Changelog: changes.md
   - Specification:
       - Proofs:

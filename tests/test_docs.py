@@ -24,8 +24,10 @@ PAGES = [
 NOT_GUIDES = {
     # Their commands need servers or a download. The job `backups` runs those for a local cluster.
     *("backups", "ceremony", "deployment", "regions", "register"),
-    # Its commands run benchmarks.
-    "benchmarks",
+    # Their commands run benchmarks and tests.
+    *("benchmarks", "testing"),
+    # Its examples are parts of the package's source.
+    "extending",
     # A test of its own runs it.
     "four-steps",
 }

@@ -1,4 +1,4 @@
-"""The scalar functions of plans, apart from their circuits. CONTRIBUTING.md shows how to add one."""
+"""The scalar functions of plans, apart from their circuits. docs/extending.md shows how to add one."""
 
 from __future__ import annotations
 
