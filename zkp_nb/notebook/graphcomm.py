@@ -12,8 +12,10 @@ The kernel's main thread never asks a server here, since all cells would wait wi
 
 The buttons of cards use it too:
 
-    page to kernel: {"question": number, "action": "trail" or "signature", "dataset": id}
-    kernel to page: {"answer": number} with an "error", or the tree to be "shown" and any "fileName" with its bytes
+    page to kernel: {"question": number, "action": "trail", "signature" or "offer", "dataset": id}; after an offer,
+                    the action "deliver" with a "folder" and "names"
+    kernel to page: {"answer": number} with an "error", an "offer", or the tree to be "shown" and any "fileName" with
+                    its bytes
 """
 
 from __future__ import annotations
@@ -148,21 +150,23 @@ class GraphComm:
         with suppress(ZkpError, OSError):
             self._comm.send({"receipt": entry}, buffers=[session.graph().receipt(entry)])
 
-    def _answer(self, question: int, action: str, dataset_id: str) -> None:
-        from zkp_nb.notebook.card_actions import (  # They import the reports.
-            prepare_trail,
-            request_signature_of,
-        )
+    def _answer(self, request: dict[str, Any]) -> None:
+        from zkp_nb.notebook import card_actions  # It imports the reports.
 
-        reply: dict[str, Any] = {"answer": question}
+        reply: dict[str, Any] = {"answer": request["question"]}
         buffers = []
         try:
-            if action == "trail":
-                file = prepare_trail(dataset_id)
-                reply |= {"shown": file.preview, "fileName": file.name}
-                buffers.append(file.content)
-            else:
-                reply["shown"] = request_signature_of(dataset_id)
+            match request:
+                case {"action": "trail", "dataset": dataset_id}:
+                    file = card_actions.prepare_trail(dataset_id)
+                    reply |= {"shown": file.preview, "fileName": file.name}
+                    buffers.append(file.content)
+                case {"action": "offer", "dataset": dataset_id}:
+                    reply["offer"] = card_actions.offer_delivery(dataset_id)._asdict()
+                case {"action": "deliver", "folder": str(folder), "names": list(names)}:
+                    reply["shown"] = card_actions.deliver_variables(folder, names)
+                case _:
+                    reply["shown"] = card_actions.request_signature_of(request["dataset"])
         except ZkpError as error:
             reply["error"] = str(error)
         except Exception as error:  # noqa: BLE001 - the page waits for an answer, and the text may hold a value
@@ -171,11 +175,9 @@ class GraphComm:
 
     def _asked(self, message: Any) -> None:
         data = message["content"]["data"]
-        if isinstance(question := data.get("question"), int) and _DATASET_ID.fullmatch(
-            str(data.get("dataset"))
-        ):
+        if isinstance(data.get("question"), int) and _DATASET_ID.fullmatch(str(data.get("dataset"))):
             import_module("zkp_nb.notebook.card_actions")  # An errand's thread must not.
-            self._read_ledger(partial(self._answer, question, str(data.get("action")), data["dataset"]))
+            self._read_ledger(partial(self._answer, data))
         entry = data.get("receipt")
         if isinstance(entry, int):
             self._read_ledger(partial(self._send_receipt, entry))
