@@ -57,18 +57,20 @@ nav:
       - tutorials/00-a-frames-trail.md
       - tutorials/01-a-signed-story.md
       - All tutorials: tutorials/index.md
-  - Prove where a frame came from:
+  - Track, sign, deliver, check:
       - notebook.md
+      - signers.md
       - trails.md
       - disclosure.md
-      - large-tables.md
+  - Prove more:
+      - steps-and-facts.md
+      - scripts.md
       - models.md
+      - large-tables.md
       - integrations.md
-  - Publish a story:
+  - Publish or check a story:
       - publishing.md
       - sites.md
-  - Sign or check someone's work:
-      - signers.md
       - audit.md
   - Agree on a method:
       - four-steps.md

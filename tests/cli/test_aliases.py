@@ -16,17 +16,18 @@ def test_help_lists_only_the_main_commands(capsys):
     text = capsys.readouterr().out
     assert re.findall(r"^  (\w+)  ", text, re.M) == [
         "demo",
-        "publish",
-        "prove",
-        "run",
         "key",
         "sign",
         "adopt",
+        "check",
+        "publish",
+        "run",
+        "verify",
         "agree",
         "handover",
-        "check",
-        "verify",
+        "prove",
     ]
+    assert text.index("%zkp_track on") < text.index("zkp.deliver(") < text.index("zkp check out")
     assert "zkp --help-all" in text
 
 

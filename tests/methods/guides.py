@@ -117,7 +117,8 @@ size = session.project().ledger.size
 """,
     ),
     "index": Guide(
-        "zkp.check_result('older.html').verdict == 'draft'", "shutil.copy(ROOT / 'notebooks/staff.csv', '.')"
+        "zkp.check_result('out', signers=Path('editor.pub').read_text().strip()).verdict == 'confirmed'",
+        OWN_CACHE + "shutil.copy(ROOT / 'notebooks/staff.csv', '.')",
     ),
     "integrations": Guide("zkp.trace(folder).came_from('adults', 'loans')"),
     "large-tables": Guide(
@@ -170,13 +171,15 @@ assert zkp.verify("out/table.csv.zkp").exact
 zkp.trace("receipts").came_from("model predictions", "visits").exact
 """
     ),
-    "notebook": Guide(
+    "notebook": Guide("totals.zkp.verify().exact and zkp.check_result('out').verdict == 'draft'", OWN_CACHE),
+    "steps-and-facts": Guide(
+        "receipt.status == 'proven' and len(zkp.verify('out/by_state.csv.zkp').published.rows) == 2",
+        OWN_CACHE,
+    ),
+    "scripts": Guide(
         """
-%zkp_track off
-assert receipt.status == "proven"
-assert len(zkp.verify("out/by_state.csv.zkp").published.rows) == 2
-assert len(zkp.verify("costly.parquet.zkp").published.rows) == 2
-totals.zkp.verify().exact and zkp.verify("costly.parquet.zkp").exact
+verdict = zkp.verify("costly.parquet.zkp")
+verdict.exact and len(verdict.published.rows) == 2
 """,
         OWN_CACHE,
     ),

@@ -48,7 +48,7 @@ def run_commands(code):
     """A block of plain `zkp` commands runs in this process, which saves seconds for each."""
     lines = code.replace("\\\n", "").splitlines()
     # `zkp run` needs an interpreter without a notebook.
-    if not all(re.fullmatch(r"zkp (?!run)[^*|&]*", line) for line in lines):
+    if not all(re.fullmatch(r"zkp (?!run|.*\$\()[^*|&]*", line) for line in lines):
         run_shell(code, os.environ)
         return
     for line in lines:
