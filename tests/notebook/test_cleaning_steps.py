@@ -159,7 +159,9 @@ def test_a_restart_without_tracking_need_not_repeat_earlier_proofs(notebook):
 
 def test_running_all_cells_mends_a_split_of_a_saved_frame(notebook):
     split = "train, test = train_test_split(paid, random_state=0)"
-    start(notebook, "paid = staff.dropna()", "paid.to_parquet('paid.parquet')")
+    start(notebook, "paid = staff.dropna()")
+    notebook.run("%zkp_track off")  # Otherwise saving it would prove its order.
+    notebook.run("paid.to_parquet('paid.parquet')")
     restart(notebook)
     for cell in (IMPORTS, "%zkp_track on", "paid = pd.read_parquet('paid.parquet')", split, WAIT):
         notebook.run(cell)

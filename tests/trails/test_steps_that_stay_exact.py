@@ -5,6 +5,7 @@ import pandas as pd
 import pytest
 
 from tests.trails.conftest import READ, check, have_signed, kernel, staff
+from zkp_nb.formats.plan import shuffles
 from zkp_nb.notebook import session
 
 TRACK = "%zkp_track on"
@@ -161,6 +162,24 @@ def test_a_stratified_split_is_told_its_cause_and_the_remedy_helps(folder):
         notebook.run("zkp.set_disclosure(publish=['class-sizes'])")
         notebook.run(split)
         assert trail_of(notebook).grade == "proven"
+
+
+@pytest.mark.slow("workflows", one_in=4)
+@pytest.mark.parametrize(
+    "draw",
+    [
+        "out = staff.sample(9, random_state=0)",
+        "out = staff.sample(frac=1, random_state=0).head(9)",
+        "out, rest = train_test_split(staff, random_state=0)",
+        "out, _, _, _ = train_test_split(staff[['age']], staff.team, random_state=0)",
+    ],
+)
+def test_a_draw_beyond_the_limit_is_told_that_cause(folder, monkeypatch, draw):
+    monkeypatch.setattr(shuffles, "MAX_ROWS", 40)
+    with kernel(TRACK, IMPORTS, READ, draw) as notebook:
+        told = str(trail_of(notebook).first_link)
+    assert "at most 40 rows" in told
+    assert "Draw the rows" not in told
 
 
 @pytest.mark.slow("workflows", one_in=2)
