@@ -97,6 +97,7 @@ nav:
       - security.md
   - Development:
       - Architecture: architecture.md
+      - design.md
       - Contributing: contributing.md
       - extending.md
       - testing.md
