@@ -13,7 +13,7 @@ ledger:
     # s3_bucket: ledger                     # must be there
     # backup_passphrase, also in the vault, encrypts them
     # Everything in ledger/defaults/main.yml can be set here, and every setting of a node:
-    node_settings: {ZKP_LEDGER_SECURITY__STRICT_REGISTER: "true"}
+    # node_settings: {ZKP_LEDGER_SECURITY__RATE_LIMIT_REQUESTS_PER_MINUTE: "2000"}
 
 # The machine of Prometheus, if there is to be one: one of those above, or another one.
 monitoring:

@@ -74,7 +74,7 @@ data:
     rate_limit_requests_per_minute = 1000
     rate_limit_storage = "memory://"
     public_reads = false
-    strict_register = false               # turn it on in a new deployment
+    strict_register = true                # a result with an unaccepted privacy finding needs a token
     jwt_issuer = "zkp-ledger"
     jwt_audience = "zkp-ledger"
     jwt_algorithms = ["HS256", "Ed25519", "ES256"]

@@ -83,7 +83,7 @@ def test_a_request_and_the_note_on_a_source(story):
     assert "`staff.csv`" in note
     assert note in publication.lines()
     assert "git add" in write_preview(publication, Path("preview.html")).read_text("utf-8")
-    assert not publication.needs_acceptance
+    assert not publication.warnings
     Path(".gitignore").write_text("*.csv\n")
     assert not replace(publication).git_notes
     write_request(publication, out=Path("new"))

@@ -69,7 +69,7 @@ _custodian_option = click.option(
 @click.option(
     "--on-findings",
     type=click.Choice(["publish", "leave-out", "stop"]),
-    help="Answer for all findings that --accept does not name, without being asked.",
+    help="Answer for all findings that --accept does not name. Default: ask, or stop if nobody can be asked.",
 )
 @click.option("--ask/--no-ask", default=None, help="Ask about the review's findings. Default: in a terminal.")
 @click.option(
@@ -128,7 +128,7 @@ def handover(
     and every figure, note and bad cell.
 
     Several files, --to and --out need an agreement. With --withdraw, --name chooses the source. --unpublish works
-    alone, or with --correction or --withdraw.
+    alone, or with --correction. A withdrawal always unpublishes.
     """
     from zkp_nb.cli.handover_output import HandoverPrinter, print_refusal
     from zkp_nb.formats.bundles import bundle_kind
@@ -161,7 +161,7 @@ def handover(
             option = "--unpublish without FILE" if withdrawal is None else "--withdraw"
             raise click.UsageError(f"{option} needs --method, and takes only --name besides.")
         if withdrawal is not None:
-            withdraw(method, withdrawal, name, ask=ask and not unpublish)
+            withdraw(method, withdrawal, name)
         if unpublish:
             unpublish_earlier(method, current=unpublish_all)
         return 0

@@ -102,11 +102,13 @@ class HandoverPrinter:
 def _review_advice(decision: Decision, *, is_signed: bool) -> Iterator[str]:
     options = []
     if decision.open_findings:
-        yield f'Readers get the results with a "!"{_register_clause(decision)}.'
-        yield "If you cannot allow that, send no handover."
-    if decision.open_findings and decision.unaccepted:
+        if decision.standing:
+            yield f'Readers get the results with a "!"{_register_clause(decision)}.'
+        else:
+            yield 'Nothing is signed until each line with a "!" is accepted, or its result left out.'
+    if decision.open_findings and (decision.unaccepted or not decision.standing):
         kinds = dict.fromkeys(f"--accept {finding.kind}" for finding in decision.open_findings)
-        options.append(f"{' '.join(kinds)} to show them on those pages")
+        options.append(f"{' '.join(kinds)} to publish them")
     if optional := [
         finding.result for finding in decision.open_findings if finding.result in decision.optional
     ]:
@@ -122,7 +124,7 @@ def _review_advice(decision: Decision, *, is_signed: bool) -> Iterator[str]:
 def _register_clause(decision: Decision) -> str:
     if not decision.unaccepted:
         return ""
-    return ". The register's public pages omit them, but an open register may let anyone download their file"
+    return ", but the register serves them and their file only to readers with a token"
 
 
 def _print_statements(handover: HandoverFile, *, details: bool) -> None:

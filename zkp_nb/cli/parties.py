@@ -100,14 +100,14 @@ def agree(
         say(f"Wrote the example {example}, which shows dummy rows and the script.")
 
 
-def withdraw(agreement: Path, reason: str, source: str | None, *, ask: bool) -> None:
+def withdraw(agreement: Path, reason: str, source: str | None) -> None:
     """`zkp handover --withdraw`."""
     from zkp_nb.circuits.naming import fence
     from zkp_nb.formats.methods.document import Method
     from zkp_nb.parties.register import withdraw_handover
 
-    for name in withdraw_handover(agreement, reason, sources=source or (), ask=ask):
-        tell("✓", f"The handover of {fence(name)} is withdrawn, so no result from it is current.")
+    for name in withdraw_handover(agreement, reason, sources=source or ()):
+        tell("✓", f"The handover of {fence(name)} is withdrawn, and its results are off the public pages.")
     method = Method.read(agreement)
     if method.author_vouches:
         say("To replace it at the same link, publish the notebook again with --edition REASON.")

@@ -22,7 +22,7 @@ _SECTIONS: Final = {
     "Publish a notebook": ("--preview", "--without", "--with-code", "--by", "--title", "--setup", "--yes"),
     "Have its data signed first": ("--ask-signer", "--to", "--table", "--organisation", "--period"),
     "Give it a link": ("--site", "--url"),
-    "Correct it": ("--edition", "--edition-of", "--withdraw"),
+    "Correct it": ("--edition", "--edition-of", "--include", "--earlier-figures", "--withdraw"),
     "For any job": ("--out", "--dry-run", "--project", "--quiet"),
 }
 
@@ -58,6 +58,17 @@ _OPTIONS: Final = (
         "Replace the last publication, at its link if it has one. The reason is public.",
     ),
     _value("--edition-of", "LINK", "With --edition, the link or result of the publication to replace."),
+    _value(
+        "--include",
+        "NAME",
+        "Publish this result, or row-counts, although the last publication left it out.",
+        multiple=True,
+    ),
+    click.Option(
+        ["--earlier-figures"],
+        type=click.Choice(["keep", "delete"]),
+        help="Whether earlier editions are still served. An edition that removes a result needs it.",
+    ),
     _value(
         "--withdraw",
         "REASON",

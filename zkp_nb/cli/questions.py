@@ -82,7 +82,7 @@ def answer_question(path: Path, moved: Sequence[Path], options: Mapping[str, Any
             if has_terminal() and not click.confirm("Allow this?"):
                 say("You declined, so nothing was computed or published.")
                 return
-        # A dry run proves nothing, and released programs run it without a terminal.
+        # A dry run proves nothing, so it needs no consent to what a proof would reveal.
         if not (options["dry_run"] and all(map(concerns_only_the_proof, question.consents))):
             _require_terminal()
     with progress_bar(quiet) as progress:

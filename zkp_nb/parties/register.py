@@ -12,7 +12,7 @@ from zkp_nb.formats.bundles import open_bundle, with_history
 from zkp_nb.formats.methods.document import AnyMethod, Method
 from zkp_nb.formats.register import RegisterError, UnpublishRequest, WithdrawalEvent
 from zkp_nb.ledger.keys import own_signer, required_signer
-from zkp_nb.parties.custody.questions import may_ask, wants_to_unpublish
+from zkp_nb.parties.custody.questions import wants_to_unpublish
 from zkp_nb.parties.filing import register_client
 from zkp_nb.signing.reasons import parse_reason
 from zkp_nb.util.files import save
@@ -52,17 +52,17 @@ def file_agreement(method: Method, path: Path | None) -> list[str]:
 
 
 def withdraw_handover(
-    agreement: AnyMethod, reason: str, *, sources: str | Sequence[str] = (), ask: bool | None = None
+    agreement: AnyMethod, reason: str, *, sources: str | Sequence[str] = ()
 ) -> tuple[str, ...]:
     """Withdraws your current handovers in the agreement's ledger, and returns the names of their sources.
 
-    From then on, no result from those tables is confirmed online. A later handover must be a correction.
+    From then on, no result from those tables is confirmed online, or served without a token. A later handover must be
+    a correction.
 
     Args:
         agreement: the file of `agree`.
         reason: what was wrong. Every reader sees it.
         sources: which to withdraw; by default all of which you are a custodian.
-        ask: whether to offer `unpublish_results`; by default only in a notebook.
 
     Raises:
         ZkpError: the agreement names no ledger, or you have no current handover in it.
@@ -91,8 +91,7 @@ def withdraw_handover(
             f"You have no current handover of {fence(others[0])}.", todo=f"Name one such as {fence(own[0])}."
         )
     register.file_custody([WithdrawalEvent.sign(signer, current[source], reason) for source in chosen])
-    if may_ask(ask):
-        offer_to_unpublish(method)
+    unpublish_results(method)
     return chosen
 
 

@@ -13,6 +13,7 @@ from zkp_nb.errors import LedgerError
 from zkp_nb.server.backups.command import backups
 
 if TYPE_CHECKING:
+    from zkp_nb.ledger.store import LogStore
     from zkp_nb.server.state import SqlState
 
 _ROLES = ("reader", "submitter", "prover", "auditor", "admin")
@@ -183,14 +184,41 @@ def _set_public(config: Path | None, name: str, *, is_public: bool) -> None:
 @namespaces.command("list")
 @_config
 def list_namespaces(config: Path | None) -> None:
-    """List all namespaces, the home namespace first."""
+    """List all namespaces, the home namespace first.
+
+    A note on standard error names each current result that a strict register keeps from readers without a token.
+    """
     from zkp_nb import server
 
     settings = server.Settings.load(config)
     from zkp_nb.server.storage import open_storage
 
     with closing(open_storage(settings)) as storage:
-        click.echo("\n".join(dict.fromkeys([settings.server.namespace, *storage.directory.names()])))
+        for name in dict.fromkeys([settings.server.namespace, *storage.directory.names()]):
+            click.echo(name)
+            if not settings.security.strict_register:
+                continue
+            if name == settings.server.namespace:
+                _note_unaccepted(storage.written)
+            else:
+                with closing(storage.directory.open(name)) as own:
+                    _note_unaccepted(own.written)
+
+
+def _note_unaccepted(log: LogStore) -> None:
+    from zkp_nb.server.register.service import unaccepted_results
+    from zkp_nb.server.register.tables import RegisterTables
+    from zkp_nb.util.text import printable
+
+    with log.writing() as writer:  # No node may have started yet.
+        RegisterTables(writer).create()
+    with log.reading() as reader:
+        for row in unaccepted_results(reader):
+            note = (
+                f"  Note: the result of {row.organisation}, {row.period} (register/{row.reference}) needs a token. "
+                "Its custodian can accept its findings with `zkp handover --correction REASON --accept FINDING`."
+            )
+            click.echo(printable(note), err=True)
 
 
 commands: tuple[click.Command, ...] = (serve, backups, keys, namespaces)

@@ -209,7 +209,7 @@ class SecuritySection(_Section):
     rate_limit_storage: Annotated[str, Field(pattern=r"^(memory://$|rediss?(\+sentinel)?://.)")] = "memory://"
     client_authority: Path | None = None
     public_reads: bool = False
-    strict_register: bool = False
+    strict_register: bool = True
     jwt_issuer: Annotated[str, Field(min_length=1)] = "zkp-ledger"
     jwt_audience: Annotated[str, Field(min_length=1)] = "zkp-ledger"
     jwt_algorithms: tuple[Literal["HS256", "Ed25519", "EdDSA", "ES256", "RS256"], ...] = (

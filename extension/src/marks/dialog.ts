@@ -17,6 +17,10 @@ interface IReview {
   readonly author: string;
   /** The results that have a warning. */
   readonly flagged: readonly string[];
+  /** What is left out. */
+  readonly without: readonly string[];
+  /** The results that the earlier edition serves, and this one lacks. */
+  readonly removed: readonly string[];
   readonly setups: readonly (readonly [value: string, label: string])[];
   /** The story's tables, and whether a signer usually gets each. */
   readonly tables: readonly (readonly [name: string, isUsual: boolean])[];
@@ -73,7 +77,7 @@ export class PublishDialog {
   static open(panel: NotebookPanel, link: KernelLink, contents: Contents.IManager): void {
     document.querySelector<HTMLDialogElement>(`dialog.${DOCKED}:not([aria-busy='true'])`)?.close();
     if (!document.querySelector('body > dialog.zkp-publish[open]')) {
-      void new PublishDialog(panel, link, contents)._review([]);
+      void new PublishDialog(panel, link, contents)._review(null);
     }
   }
 
@@ -95,8 +99,9 @@ export class PublishDialog {
     this._node.showModal();
   }
 
-  private async _review(without: string[]): Promise<void> {
-    this._without = without;
+  /** Without a list, the kernel leaves out what the last publication left out. */
+  private async _review(without: string[] | null): Promise<void> {
+    this._without = without ?? [];
     this._actions.replaceChildren(); // If this review fails, the earlier one must not be published.
     await this._call('review', () => {
       const { name, content } = snapshot(this._panel);
@@ -212,6 +217,7 @@ export class PublishDialog {
 
   private _showReview(review: IReview): void {
     const { card, author, flagged, setups } = review;
+    this._without = [...review.without];
     this._showCard(card);
     const name = add(add(this._choices, 'label', 'Your public name'), 'input');
     name.value = author;
@@ -220,12 +226,14 @@ export class PublishDialog {
     const choices = () => ({ author: name.value, setup: setup.value });
     const site = this._addSiteChoice(review);
     const reason = this._earlier ? this._addEditionChoice() : null;
+    const figures = reason && review.removed.length > 0 ? this._addFiguresChoice(review.removed) : null;
     button(this._actions, 'Publish', () => {
       const options = { ...choices(), folder: site[0], url: site[1] };
       if (reason === null || reason.disabled) {
         void this._call('publish', () => options);
-      } else if (reason.reportValidity()) {
-        void this._call('publish', () => ({ ...options, reason: reason.value }));
+      } else if (reason.reportValidity() && (figures?.reportValidity() ?? true)) {
+        const edition = { reason: reason.value, earlier_figures: figures?.value ?? null };
+        void this._call('publish', () => ({ ...options, ...edition }));
       }
     });
     if (flagged.length > 0) {
@@ -287,6 +295,15 @@ export class PublishDialog {
     reason.oninput = () => (this._reason = reason.value);
     kind.onchange = () => (reason.disabled = this._isSeparate = kind.selectedIndex > 0);
     return reason;
+  }
+
+  /** Returns the field for what becomes of the earlier figures. It has no default, since both choices have a cost. */
+  private _addFiguresChoice(removed: readonly string[]): HTMLSelectElement {
+    const field = add(add(this._choices, 'label', `The earlier edition still has ${removed.join(', ')}`), 'select');
+    field.add(new Option('Choose…', ''));
+    field.add(new Option('Delete the earlier figures', 'delete'));
+    field.add(new Option('Keep them public', 'keep'));
+    return Object.assign(field, { required: true });
   }
 
   private _addReason(label: string): HTMLInputElement {

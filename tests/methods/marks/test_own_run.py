@@ -252,4 +252,4 @@ def test_the_names_of_managers_do_not_stop_a_program(tmp_path):
     publication = prepare(run_notebook(tmp_path, [READ, cell]), is_attended=False)
     assert any("shows names" in warning for warning in publication.warnings)
     assert any("name 'Bo Bell'" in warning for warning in publication.warnings)
-    assert not publication.needs_acceptance
+    assert not publication.warnings

@@ -49,6 +49,7 @@ class ShownOptions(NamedTuple):
         with_code: the method holds the text of the code.
         with_rows: the names of results to publish although they show rows of the data.
         without: the names of results to leave out.
+        kept_out, included: patterns of further names to leave out, which need not exist, and exceptions from them.
         has_rule: an output rule guards every row, and cannot follow the shortening of a long table.
         is_reviewed: a handover will review them on the real data, so only rows by construction are withheld.
         drawn_cells: in these, a table of aggregates may stand for an unsupported chart; see `shown.input_tables`.
@@ -63,6 +64,13 @@ class ShownOptions(NamedTuple):
     is_reviewed: bool = False
     drawn_cells: tuple[int, ...] = ()
     finer_columns: tuple[_FinerColumn, ...] = ()
+    kept_out: tuple[str, ...] = ()
+    included: tuple[str, ...] = ()
+
+    def leaves_out(self, name: str) -> bool:
+        """Whether the user leaves out the result with this name."""
+        is_kept_out = any(fnmatchcase(name, pattern) for pattern in self.kept_out)
+        return name in self.without or (is_kept_out and name not in self.included)
 
     @staticmethod
     def of(shown: bool, with_code: bool, with_rows: Sequence[str], without: Sequence[str]) -> ShownOptions:

@@ -209,7 +209,7 @@ def _mark_result(draft: NotebookDraft, compiled: CompiledResult) -> Mark:
 def _is_left_out(draft: NotebookDraft, compiled: CompiledResult) -> bool:
     """Whether the author has asked to leave a result out."""
     is_removed = compiled.site.statement.cell in draft.removed_cells and not compiled.result.file
-    return is_removed or compiled.result.name in draft.script.shown.without
+    return is_removed or draft.script.shown.leaves_out(compiled.result.name)
 
 
 def _prepared_rows_detail(draft: NotebookDraft, compiled: CompiledResult) -> str:

@@ -66,7 +66,7 @@ def doubtful_lines(draft: NotebookDraft, review: Review) -> dict[str, Outcome]:
 def why_left_out(draft: NotebookDraft, compiled: CompiledResult) -> str:
     """The cause, for the author."""
     name = compiled.result.name
-    if name in draft.script.shown.without:
+    if draft.script.shown.leaves_out(name):
         return "You have left it out."
     if outcome := draft.outcomes.get(name):
         return outcome.detail

@@ -22,6 +22,7 @@ from zkp_nb.formats.records import DatasetRecord
 from zkp_nb.formats.register import CustodyEvent, HandoverEvent, WithdrawalEvent
 from zkp_nb.ledger.endorser import Endorser
 from zkp_nb.ledger.keys import required_signer
+from zkp_nb.methods.checks.review.findings import ReviewFinding
 from zkp_nb.proving.project.handover_terms import HandoverTerms
 from zkp_nb.signing.reasons import parse_reason
 from zkp_nb.table import Table
@@ -32,6 +33,8 @@ DIFFERENCING_RISK: Final = (
     "Whoever has both the earlier and the corrected result can compare them. If only a few rows changed, "
     "that can reveal those people's values, even where small groups are suppressed."
 )
+CORRECTED: Final = ReviewFinding("correction", "", DIFFERENCING_RISK)
+"""The earlier rows are gone, so the review cannot count those that a correction changes."""
 
 
 class ResultLists(NamedTuple):
@@ -87,6 +90,13 @@ class StatementSigner:
             digest = self._digest_of(previous, source, terms)
             if isinstance(previous, WithdrawalEvent) or digest not in ("", table.digest.hex()):
                 raise _needs_correction(source, previous, is_different=True)
+
+    def changes_values(self, source: str, table: Table, terms: HandoverTerms) -> bool:
+        """Whether it corrects a table that had, or may have had, other values."""
+        if not self._reason or self._previous(source, terms) is None:
+            return False
+        signed = self._remembered(source, terms)
+        return signed is None or signed.digest != table.digest.hex()
 
     def standing_statement(self, source: str, terms: HandoverTerms) -> HandoverStatement | None:
         """The statement that this handover repeats, if it has passed `check` and is no correction."""

@@ -79,10 +79,9 @@ class Decision:
 
     @property
     def unaccepted(self) -> list[str]:
-        """The results that the agreement's register keeps off its public pages."""
-        if self.standing:
-            return sorted({name for statement in self.standing.values() for name in statement.unaccepted})
-        return sorted({finding.result for finding in self.open_findings}) if self.method.ledger else []
+        """The results that a stored statement keeps off the register's public pages. A new one has none."""
+        statements = self.standing.values() if self.standing else ()
+        return sorted({name for statement in statements for name in statement.unaccepted})
 
     def with_choices(self, accept: Iterable[str] = (), leave_out: Iterable[str] = ()) -> Decision:
         """The decision with further choices."""
@@ -93,12 +92,10 @@ class Decision:
         if self.standing:
             return ResultLists.of(self.standing[source])
         own = results_reading(self.method, source)
-        unaccepted = tuple(name for name in self.unaccepted if name in own)
         return ResultLists(
             tuple(
                 LeftOut(result=name, reason=reason) for name, reason in self.left_out.items() if name in own
-            ),
-            unaccepted,
+            )
         )
 
     def unused_acceptances(self) -> list[str]:

@@ -11,7 +11,8 @@ from zkp_nb.errors import MethodError, TableError
 from zkp_nb.formats.handovers import HandoverStatement
 from zkp_nb.formats.methods.document import Method
 from zkp_nb.ledger.keys import required_signer
-from zkp_nb.parties.custody.corrections import DIFFERENCING_RISK, ResultLists, StatementSigner
+from zkp_nb.methods.checks.review.findings import ReviewFinding
+from zkp_nb.parties.custody.corrections import CORRECTED, ResultLists, StatementSigner
 from zkp_nb.parties.custody.decision import Decision, as_names, is_review_finding, optional_results
 from zkp_nb.parties.custody.handover import Handover, sign_source
 from zkp_nb.parties.custody.inspection import InspectedSource, Inspection
@@ -29,7 +30,6 @@ from zkp_nb.srs import MAX_ROWS
 from zkp_nb.table import DataFile, Table, from_frame
 from zkp_nb.table.recorded.columns import typed_table
 from zkp_nb.table.recorded.stored import StoredReading
-from zkp_nb.util.reasons import Reason
 from zkp_nb.util.shared_work import sharing_work
 from zkp_nb.verification.agreed_setup import require_setup
 
@@ -122,7 +122,12 @@ def hand_over(
     lists = dict.fromkeys(sources, ResultLists())
     if trial:
         standing = {name: own for name in sources if (own := signer.standing_statement(name, terms))}
-        preview = _decide(trial, sources, notes, standing, options, progress)
+        has_figures = filed is None or filed.last_result is not None
+        is_changed = any(
+            signer.changes_values(name, source.table.cells, terms) for name, source in sources.items()
+        )
+        findings = (*trial.review.findings, *([CORRECTED] if has_figures and is_changed else []))
+        preview = _decide(trial, findings, sources, notes, standing, options, progress)
         notes += preview._doubts
         lists = {name: preview._decision.lists_for(name) for name in sources}
     for name in sources:
@@ -156,17 +161,16 @@ def _trial_of(
 
 def _decide(
     trial: Trial,
+    findings: tuple[ReviewFinding, ...],
     sources: Mapping[str, InspectedSource],
     notes: Sequence[str],
     standing: Mapping[str, HandoverStatement],
     options: HandoverOptions,
     progress: Progress | None,
 ) -> HandoverPreview:
-    """Settles what is published, and asks the custodian if there is someone to ask."""
+    """Settles what is published, and asks the custodian. If nobody can be asked, an open finding stops it."""
     accept = frozenset(filter(is_review_finding, options.accept))
-    decision = Decision(
-        trial.method, trial.review.findings, trial.optional, accept, as_names(options.leave_out)
-    )
+    decision = Decision(trial.method, findings, trial.optional, accept, as_names(options.leave_out))
     # A dry run must still show the figures at which a handover would stop.
     if options.on_findings and not (options.dry_run and options.on_findings == "stop"):
         decision = answer_findings(decision, options.on_findings)
@@ -178,15 +182,15 @@ def _decide(
         *trial.doubt_warnings(decision.left_out),
         *(f"There is no finding {fence(name)} to accept." for name in decision.unused_acceptances()),
     ]
-    if options.correction:
-        advice = "Compare the figures yourself before the analyst gets this correction."
-        notes.insert(0, Reason(DIFFERENCING_RISK, advice, code="differencing-risk"))
     preview = make_preview(trial.method, sources, trial.review, decision, notes)
     if options.show_review and not (options.dry_run or options.on_findings) and needs_answer(decision):
         clear_bar(progress)
         options.show_review(preview)
         decision = ask_about(decision)
         preview = make_preview(trial.method, sources, trial.review, decision, notes)
+    # A handover that is only sent again was decided when it was signed.
+    if not (options.dry_run or decision.standing):
+        answer_findings(decision, "stop")
     trial.check_published(preview._covered)
     return replace(preview, _doubts=tuple(trial.doubt_warnings(decision.left_out)))
 

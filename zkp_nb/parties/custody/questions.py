@@ -60,10 +60,14 @@ def answer_findings(decision: Decision, answer: OnFindings) -> Decision:
         decision = decision.with_choices(leave_out=optional[:1])
     if findings := decision.open_findings:
         causes = " ".join(finding.sentence for finding in findings)
+        options = " ".join(f"--accept {name}" for name in dict.fromkeys(finding.name for finding in findings))
+        todo = f"See the figures with --dry-run. To publish them, add {options} (accept= in Python)."
+        if optional := [finding.result for finding in findings if finding.result in decision.optional]:
+            todo += f" To leave a result out, add --leave-out {optional[0]}."
         raise MethodError(
-            "The privacy review has findings, so nothing is signed.",
-            why=causes if answer == "stop" else f"{causes} A written table cannot be left out.",
-            todo=f"See the figures with --dry-run and no --on-findings, or add --accept {findings[0].name}.",
+            "The privacy review has findings that nobody has accepted, so nothing is signed.",
+            why=causes if answer == "stop" else f"{causes} No result can be left out for that.",
+            todo=todo,
         )
     return decision
 
@@ -87,7 +91,7 @@ def ask_about(decision: Decision) -> Decision:
         choice = answer
         if own and answer == "e":
             options = {"p": "publish", "l": "leave out"} if result in optional else {"p": "publish"}
-            choice = _choose(f"{fence(result)}?", options)
+            choice = _choose(f"{fence(result)}?" if result else "The corrected figures?", options)
         if choice == "p":
             decision = decision.with_choices(accept=[finding.name for finding in own])
         elif own:

@@ -40,6 +40,8 @@ def publish_notebook(
     fresh_id: bool = False,
     edition: str | None = None,
     edition_of: str | None = None,
+    earlier_figures: Literal["keep", "delete"] | None = None,
+    include: str | Sequence[str] = (),
     site: _Path | Literal[False] | None = None,
     url: str | None = None,
     accept_warnings: bool = False,
@@ -65,6 +67,9 @@ def publish_notebook(
         edition_of: the link or the result of the publication to replace, if it is another.
         site: the folder of your site, which any web host can serve. It is remembered for the notebook; False ends that.
         url: the permanent address at which readers will find that folder. A new site needs it.
+        earlier_figures: whether a site or a register goes on serving the results of earlier editions. An edition
+            that removes a result needs it.
+        include: results to publish although the notebook's last publication left them out, or "row-counts".
         accept_warnings: publish in spite of the warnings of the review.
         out: the result; by default beside the notebook. The page has its name with `.html` added.
         project: the folder of your project; by default `.zkp` beside the notebook.
@@ -93,6 +98,8 @@ def publish_notebook(
         "fresh_id": fresh_id,
         "edition": edition,
         "edition_of": edition_of,
+        "earlier_figures": earlier_figures,
+        "include": include,
         "site": site,
         "url": url,
         "no_site": site is False,
@@ -105,7 +112,7 @@ def publish_notebook(
         publication = request.prepare(
             Path(path), progress, can_ask=False, connection=session.open_connection()
         )
-        if publication.needs_acceptance and not accept_warnings:
+        if publication.warnings and not accept_warnings:
             raise MethodError(
                 "Nothing was published, because nobody has accepted these warnings.",
                 why=" ".join(publication.warnings),

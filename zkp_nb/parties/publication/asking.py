@@ -10,6 +10,7 @@ from pathlib import Path
 from typing import Final, NamedTuple
 
 from zkp_nb.circuits.naming import fence
+from zkp_nb.circuits.wording import listed
 from zkp_nb.errors import MethodError
 from zkp_nb.formats.methods.headline import headline_of
 from zkp_nb.parties.publication.editions import replaceable_publication
@@ -88,7 +89,7 @@ def publish_after_asking(
     if ask and not ask("Publish it?"):
         say("Nothing was published.")
         return None
-    if publication.needs_acceptance and not (ask or request.yes):
+    if publication.warnings and not (ask or request.yes):
         raise MethodError(
             "Nothing was published, because nobody has accepted the lines marked with !.",
             todo="Add --yes to accept them. --without NAME leaves a result out.",
@@ -96,6 +97,16 @@ def publish_after_asking(
     request = replace(request, setup=request.setup or signed_setup or _choose_setup(publication, say, ask))
     if request.edition is None:
         request = replace(request, edition=_offer_edition(publication, say, ask, console.prompt))
+    if (
+        ask
+        and request.edition is not None
+        and request.earlier_figures is None
+        and publication.removed_results
+    ):
+        say(
+            f"This edition removes {listed(publication.removed_results)}, which the earlier one still serves."
+        )
+        request = replace(request, earlier_figures="delete" if ask("Delete the earlier figures?") else "keep")
     with _saying_notes(say), console.progress_bar() as progress:
         published = request.publish(publication, progress)
     for line in published.lines():

@@ -60,7 +60,6 @@ class ArticleDraft(Draft):
         self.marked = source.marked
         self.method = source.marked.row_counts.added_to(source.method)
         self.content_warnings: list[str] = []
-        self.content_advice: list[str] = []
 
     def evaluation(self) -> Evaluation:
         """See `Draft`."""
@@ -96,7 +95,6 @@ def check_earlier_editions(draft: ArticleDraft, progress: Progress | None) -> No
 def check_names(draft: ArticleDraft, progress: Progress | None) -> None:
     """Warns of the names of people in the public steps."""
     draft.content_warnings += naming_warnings(draft.method, draft.marked)
-    draft.content_advice += naming_warnings(draft.method, draft.marked, only_advisory=True)
 
 
 def check_kept_outputs(draft: ArticleDraft, progress: Progress | None) -> None:

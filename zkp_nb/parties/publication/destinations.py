@@ -30,7 +30,7 @@ from zkp_nb.parties.register import file_agreement, file_result, unpublish_resul
 from zkp_nb.parties.result_files import page_beside, replacing_result
 from zkp_nb.parties.sites.choice import Site
 from zkp_nb.parties.sites.register import SiteRegister
-from zkp_nb.parties.sites.updating import file_in_site, withdraw_from_site
+from zkp_nb.parties.sites.updating import delete_results, file_in_site, withdraw_from_site
 from zkp_nb.proving.project import Project
 from zkp_nb.util.connection import current_connection
 from zkp_nb.verification.auditing import Audit
@@ -139,6 +139,10 @@ class Register(Destination):
     def take_down(self, methods: Sequence[Method], reason: str) -> list[str]:
         """Withdraws some parts of one story, takes their figures off its pages, and returns what remains to say."""
 
+    @abstractmethod
+    def delete_figures(self, editions: Sequence[Method]) -> str:
+        """Stops serving the results of editions that were replaced, and returns what to tell the author."""
+
 
 class InSite(Register):
     """A folder that any web host can serve. It files only finished results."""
@@ -203,6 +207,11 @@ class InSite(Register):
             "are gone. Until then, readers see the story as it was.",
         ]
 
+    def delete_figures(self, editions: Sequence[Method]) -> str:
+        """See `Register`."""
+        delete_results(self._site, editions)
+        return "The earlier figures are deleted from the site. When you upload it, have the host delete them too."
+
 
 class OnServer(Register):
     """The register of a server, which files the method and the statements before the proofs are made."""
@@ -259,11 +268,17 @@ class OnServer(Register):
         """See `Register`."""
         for method in methods:
             if self.state(method).handovers:
-                withdraw_handover(method, reason, ask=False)
+                withdraw_handover(method, reason)
             unpublish_results(method)
         return [
             "Its figures are off the register's public pages. Its text and steps stay, and readers keep their copies."
         ]
+
+    def delete_figures(self, editions: Sequence[Method]) -> str:
+        """See `Register`."""
+        for edition in editions:
+            unpublish_results(edition, current=True)
+        return "The earlier figures are off the register's public pages. Readers keep their copies."
 
 
 def _write_result(target: Path, content: bytes) -> None:

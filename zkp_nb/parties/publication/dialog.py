@@ -14,6 +14,7 @@ from typing import Any, Final, NamedTuple
 from zkp_nb.errors import LedgerError, ProvingInterrupted, ZkpError
 from zkp_nb.formats.methods.headline import headline_of
 from zkp_nb.methods.marks.marking import Editing, KernelValues
+from zkp_nb.parties.publication.choices import ROW_COUNTS
 from zkp_nb.parties.publication.editions import replaceable_publication
 from zkp_nb.parties.publication.preparing import (
     LINKING,
@@ -47,10 +48,9 @@ _OTHER_SITE: Final = (
     "Nothing is published yet. That site has earlier work on this story, so review it once more."
 )
 
-_ROW_COUNTS: Final = "row-counts"
 _PRIVATE_CODE: Final = "private-code"
 _OPTIONS: Final = {
-    _ROW_COUNTS: "Publish how many rows each step leaves",
+    ROW_COUNTS: "Publish how many rows each step leaves",
     _PRIVATE_CODE: "Keep the code private",
 }
 """These have switches like those of the results, and are on unless `without` names them."""
@@ -116,17 +116,24 @@ class Dialog:
             session.send({"error": " ".join([text, *getattr(error, "__notes__", ())])})
 
     def _review(
-        self, session: Session, notebook: str, content: str, without: Sequence[str], frames: Mapping[str, str]
+        self,
+        session: Session,
+        notebook: str,
+        content: str,
+        without: Sequence[str] | None,
+        frames: Mapping[str, str],
     ) -> dict[str, object]:
+        """Without a list of what to leave out, it starts from the choices of the last publication."""
         self._publication = None
+        keeps_choices = without is None
+        without = without or ()
         # It is sent first, so that a notebook whose review fails can still be withdrawn.
-        self._without = without
         self._announce_earlier(
             Path(notebook), chosen_site(SiteRequest(), Path(notebook), session.project), session
         )
         options = {
             "with_code": _PRIVATE_CODE in without,
-            "no_row_counts": _ROW_COUNTS in without,
+            "no_row_counts": ROW_COUNTS in without,
             "without": [name for name in without if name not in _OPTIONS],
             "project": session.project,
         }
@@ -139,7 +146,9 @@ class Dialog:
             frames={variable: Path(file) for variable, file in frames.items()},
             kernel_values=session.kernel_values,
             editing=session.editing,
+            keeps_choices=keeps_choices,
         )
+        self._without = [*without, *self._publication.kept_out]
         return self._review_update()
 
     def _review_update(self, notice: str = "") -> dict[str, object]:
@@ -148,6 +157,8 @@ class Dialog:
         review = {
             "card": _review_card(publication, self._without, notice),
             "author": publication.author,
+            "without": list(self._without),
+            "removed": publication.removed_results,
             "setups": _setup_choices(publication),
             "tables": [(name, name in usual_tables(publication)) for name in publication.method.sources],
             "site": _site_fields(publication),
@@ -176,6 +187,7 @@ class Dialog:
         reason: str | None = None,
         folder: str = "",
         url: str = "",
+        earlier_figures: str | None = None,
     ) -> dict[str, object]:
         progress = _Reporter(session)
         reviewed = self._reviewed()
@@ -184,6 +196,7 @@ class Dialog:
             "setup": setup.removesuffix(_FRESH),
             "fresh_id": setup.endswith(_FRESH),
             "edition": reason,
+            "earlier_figures": earlier_figures,
         }
         request = read_request(options | _site_options(reviewed, folder.strip(), url.strip()))
         publication = _with_site(reviewed, request)
@@ -268,6 +281,7 @@ def _card(*content: Content) -> Element:
 def _review_card(publication: Publication, without: Sequence[str], notice: str) -> Element:
     return _card(
         warnings([notice]) if notice else None,
+        [element("p", prose(sentence)) for sentence in publication.edition_sentences()],
         preview_content(publication, without),
         [element("p", switch(name, words, words, name not in without)) for name, words in _OPTIONS.items()],
         element("p", element("strong", "Datasets")),

@@ -94,16 +94,9 @@ def method_value_sentences(method: Method, typed: Collection[object] | None = No
         yield f"These texts in the steps: {listed(map(repr, others))}."
 
 
-def naming_warnings(method: Method, marked: MarkedNotebook, *, only_advisory: bool = False) -> Iterator[str]:
-    """Yields a warning for each column of names that has a value in the steps, as in a filter that drops someone.
-
-    Args:
-        only_advisory: only for the people in charge of places or classes, whose names stop no command.
-    """
-    people = {
-        name: own for name, own in marked.review._people.items() if own.lists_groups or not only_advisory
-    }
-    return named_people_warnings(method, marked.tables, people)
+def naming_warnings(method: Method, marked: MarkedNotebook) -> Iterator[str]:
+    """Yields a warning for each column of names that has a value in the steps, as in a filter that drops someone."""
+    return named_people_warnings(method, marked.tables, marked.review._people)
 
 
 def named_people_warnings(method: Method, tables: Tables, by_source: Mapping[str, People]) -> Iterator[str]:

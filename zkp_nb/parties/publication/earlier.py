@@ -9,7 +9,7 @@ from pathlib import Path
 
 from zkp_nb.circuits.naming import fence
 from zkp_nb.circuits.wording import count_of
-from zkp_nb.errors import ZkpError
+from zkp_nb.errors import MethodError, ZkpError
 from zkp_nb.formats.methods.document import Method
 from zkp_nb.methods.checks.cumulative.comparing import cumulative_findings
 from zkp_nb.methods.checks.cumulative.footprint import Footprint
@@ -109,18 +109,15 @@ def lacking_footprints(project: Path, references: Collection[str]) -> list[str]:
 
 
 def with_earlier_findings(review: Review, footprint: Footprint, project: Path) -> Review:
-    """The review of an article, with what its figures tell together with those published before.
-
-    These findings are warnings that stop no program, since an update of the data must stay publishable.
-    """
+    """The review of an article, with what its figures tell together with those published before."""
     findings = cumulative_findings(footprint, earlier_footprints(project), is_strict=False)
     advice = (replace(finding, _is_advisory=True) for finding in findings)
     return replace(review, findings=(*review.findings, *advice))
 
 
 @contextmanager
-def reviewing_again(review: Review, footprint: Footprint, project: Path) -> Iterator[list[str]]:
-    """Holds the lock while an article is published, and yields a note for each finding that its review lacks."""
+def reviewing_again(review: Review, footprint: Footprint, project: Path) -> Iterator[None]:
+    """Holds the lock while an article is published. Raises `MethodError` for a finding that its review lacks."""
     with ExitStack() as stack:
         # A new project must start in an empty folder. One that cannot be written has its own warning.
         if is_project(project):
@@ -128,9 +125,13 @@ def reviewing_again(review: Review, footprint: Footprint, project: Path) -> Iter
                 stack.enter_context(publishing_lock(project))
         seen = set(map(str, review.findings))
         findings = cumulative_findings(footprint, earlier_footprints(project), is_strict=False)
-        yield [
-            f"Warning, new since the review: {finding}" for finding in findings if str(finding) not in seen
-        ]
+        if unseen := [str(finding) for finding in findings if str(finding) not in seen]:
+            raise MethodError(
+                "Nothing was published, because the project has published other figures since the review.",
+                why=" ".join(unseen),
+                todo="Review it again.",
+            )
+        yield
 
 
 def _name_of(record: PublicationRecord) -> str:

@@ -5,7 +5,7 @@ from __future__ import annotations
 from collections.abc import Iterator
 from contextlib import suppress
 from pathlib import Path
-from typing import NamedTuple
+from typing import Literal, NamedTuple, TypeAlias
 
 from zkp_nb.errors import MethodError, ZkpError
 from zkp_nb.formats.bundles import bundle_kind, open_bundle
@@ -20,6 +20,8 @@ from zkp_nb.verification.register.links import is_link, parse_link
 from zkp_nb.verification.register.rules import check_later_edition
 from zkp_nb.verification.register.wording import verdict_link
 
+EarlierFigures: TypeAlias = Literal["keep", "delete"]
+
 
 class EditionRequest(NamedTuple):
     """An author's wish to replace a publication.
@@ -27,10 +29,13 @@ class EditionRequest(NamedTuple):
     Attributes:
         reason: what changed and why. Every reader sees it.
         of: the link or the result file of any of its editions; by default the notebook's last publication.
+        earlier_figures: what becomes of the results of earlier editions in a site or a register. The author must say
+            if the edition removes a result.
     """
 
     reason: str
     of: str = ""
+    earlier_figures: EarlierFigures | None = None
 
 
 class EditionPlan(NamedTuple):
@@ -41,15 +46,19 @@ class EditionPlan(NamedTuple):
     replaces: tuple[EarlierEdition, ...]
 
 
-def edition_request(reason: str | None, of: str | None, *, is_proposal: bool) -> EditionRequest | None:
-    """The values of --edition and --edition-of, which are checked before any long work."""
+def edition_request(
+    reason: str | None, of: str | None, earlier_figures: EarlierFigures | None, *, is_proposal: bool
+) -> EditionRequest | None:
+    """The values of --edition, --edition-of and --earlier-figures, which are checked before any long work."""
     if reason is None:
-        if of:
+        if of or earlier_figures:
             raise MethodError("An edition needs a reason.", todo="Add --edition REASON.")
         return None
     if is_proposal:
         raise MethodError("A proposal is no edition.", todo="Leave out --edition or --propose.")
-    return EditionRequest(parse_reason(reason), of or "")
+    if earlier_figures not in (None, "keep", "delete"):
+        raise MethodError(f"earlier_figures cannot be {earlier_figures!r}.", todo='Give "keep" or "delete".')
+    return EditionRequest(parse_reason(reason), of or "", earlier_figures)
 
 
 def plan_edition(request: EditionRequest, notebook: Path, registers: Registers) -> EditionPlan:

@@ -4,15 +4,17 @@ from __future__ import annotations
 
 import os
 import time
-from collections.abc import Callable, Iterator, Mapping, Sequence
-from dataclasses import dataclass, replace
+from collections.abc import Callable, Collection, Iterator, Mapping, Sequence
+from dataclasses import dataclass, field, replace
 from functools import cached_property, partial
 from math import ceil
 from pathlib import Path
 from typing import Final
 
 from zkp_nb.circuits.naming import fence
+from zkp_nb.circuits.wording import listed
 from zkp_nb.formats.methods.document import Method
+from zkp_nb.frontends.python.document import read_document
 from zkp_nb.frontends.python.script import ShownOptions
 from zkp_nb.methods.assembly.assembling import ScriptRefused
 from zkp_nb.methods.checks.cumulative.footprint import Footprint
@@ -26,6 +28,13 @@ from zkp_nb.methods.marks.mark import tally
 from zkp_nb.methods.marks.marking import Editing, KernelValues, mark_notebook
 from zkp_nb.methods.marks.purposes import PUBLICATION, unattended, without_row_counts
 from zkp_nb.parties.publication.checks import ARTICLE, ArticleSource
+from zkp_nb.parties.publication.choices import (
+    ROW_COUNTS,
+    Choices,
+    changed_results,
+    earlier_choices,
+    previous_publication,
+)
 from zkp_nb.parties.publication.datasets import DatasetPlan, plan_datasets
 from zkp_nb.parties.publication.disclosure import disclosed_sentences
 from zkp_nb.parties.publication.earlier import lost_answer_warnings, uncompared_editions
@@ -70,7 +79,10 @@ class Publication:
         given_project: the folder of the author's project, if they named one.
         site: the one in which it will be filed. No server is then used.
         uncompared: warnings of earlier editions whose figures the review lacks.
-        content_warnings, content_advice: on the steps and the kept outputs, and those of them that stop no command.
+        content_warnings: on the steps and the kept outputs.
+        choices: what is left out of it.
+        previous: the last publication of the notebook, or the one that it replaces.
+        kept_out: what is left out only because that publication left it out.
     """
 
     notebook: Path
@@ -89,7 +101,9 @@ class Publication:
     site: Site | None = None
     uncompared: Sequence[str] = ()
     content_warnings: Sequence[str] = ()
-    content_advice: Sequence[str] = ()
+    choices: Choices = field(default_factory=Choices)
+    previous: Method | None = None
+    kept_out: Sequence[str] = ()
 
     def in_site(self, site: Site) -> Publication:
         """The publication for a site, which takes the place of any server."""
@@ -197,16 +211,6 @@ class Publication:
             if would_commit(path)
         ]
 
-    @property
-    def needs_acceptance(self) -> bool:
-        """Whether some warning stops a command that cannot ask."""
-        if not all(finding._is_advisory for finding in self.review.findings):
-            return True
-        advice = set(warning_sentences(self.review.findings))
-        advice.update(self.content_advice)
-        advice.update(self.uncompared)
-        return not advice.issuperset(self.warnings)
-
     @cached_property
     def download_bytes(self) -> int:
         """The size of the public setup; 0 if it is installed."""
@@ -222,6 +226,19 @@ class Publication:
             "Without it, the result is marked as a draft."
         )
 
+    @property
+    def removed_results(self) -> list[str]:
+        """The results that a site or a register serves with the previous publication, and that this one lacks."""
+        is_served = self.previous is not None and self.previous.ledger is not None
+        return changed_results(self.previous, self.method).removed if self.previous and is_served else []
+
+    def edition_sentences(self) -> Iterator[str]:
+        """Yields how its results differ from those of the previous publication."""
+        if self.kept_out:
+            yield f"As in your last publication, this is left out: {listed(self.kept_out)}."
+        if self.previous and (added := changed_results(self.previous, self.method).added):
+            yield f"Compared with your last publication, it adds {listed(added)}."
+
     def lines(self, setup: SetupChoice | None = None, *, fresh_id: bool = False) -> Iterator[str]:
         """Yields the review as text, with the warnings last."""
         marks = self.marked.marks
@@ -230,6 +247,9 @@ class Publication:
         yield from self.marked.cautions
         yield from self.marked.own_content.dropped
         yield f"Results: {tally(marks)}."
+        yield from self.edition_sentences()
+        if self.kept_out:
+            yield f"To publish one of them, add --include {self.kept_out[0]}."
         yield "This becomes public:"
         yield from (f"  - {sentence}" for sentence in self.disclosed)
         yield "Datasets:"
@@ -264,6 +284,8 @@ def prepare(
     editing: Editing | None = None,
     site: SiteRequest | None = None,
     edition: EditionRequest | None = None,
+    include: Collection[str] = (),
+    keeps_choices: bool = True,
 ) -> Publication:
     """Runs a notebook again on its real files, and reviews its results.
 
@@ -273,12 +295,29 @@ def prepare(
         row_counts: also count the rows that each step leaves.
         site: by default the one that the project remembers for the notebook.
         edition: what it will replace, so that the review can warn of editions that it lacks.
+        include: what to publish although the previous publication left it out.
+        keeps_choices: False if the caller has shown the author those earlier choices, and passes them all.
         connection: by default that of the environment. The other arguments are those of `mark_notebook`.
 
     Raises:
         ZkpError: no result can be confirmed, or a data file cannot be signed.
     """
     chosen = chosen_site(site or SiteRequest(), notebook, project_of(notebook, project))
+    connection = connection or current_connection()
+    if chosen:
+        connection = _without_server(connection)
+    registers = Registers(project_of(notebook, project), chosen)
+    with using_connection(connection):
+        previous = previous_publication(notebook, registers, edition)
+
+    shown = shown or ShownOptions(is_on=True)
+    asked_out = {*shown.without, *([] if row_counts else [ROW_COUNTS])}
+    cells = tuple(cell.source for cell in read_document(notebook, content).code_cells.values())
+    if previous and keeps_choices:
+        earlier = earlier_choices(previous, registers.project).moved_to(cells)
+        shown = shown._replace(kept_out=earlier, included=(*include, *shown.with_rows))
+        row_counts = row_counts and not shown.leaves_out(ROW_COUNTS)
+
     mark = partial(
         mark_notebook,
         notebook,
@@ -294,10 +333,9 @@ def prepare(
         purpose = without_row_counts(purpose)
     started = time.time()
     marked = mark(purpose, progress=progress, kernel_values=kernel_values, editing=editing)
-    connection = connection or current_connection()
-    if chosen:
-        connection = _without_server(connection)
-    registers = Registers(project_of(notebook, project), chosen)
+    names = dict.fromkeys(result.name for result in marked.marks)
+    left_out = [*filter(shown.leaves_out, names), *([] if row_counts else [ROW_COUNTS])]
+    choices = Choices(cells=cells, left_out=tuple(left_out))
     source = ArticleSource(notebook, marked, required_method(notebook, marked), started, registers, edition)
     with using_connection(connection):
         draft = make(source, ARTICLE, progress)
@@ -319,7 +357,9 @@ def prepare(
         site=chosen,
         uncompared=draft.uncompared,
         content_warnings=draft.content_warnings,
-        content_advice=draft.content_advice,
+        choices=choices,
+        previous=previous,
+        kept_out=[name for name in choices.left_out if name not in asked_out],
     )
 
 

@@ -2,19 +2,22 @@
 
 from __future__ import annotations
 
-from collections.abc import Mapping
+from collections.abc import Mapping, Sequence
 from contextlib import suppress
 from dataclasses import replace
 from datetime import date
 from pathlib import Path
 from typing import TypeVar
 
-from zkp_nb.errors import ZkpError
+from zkp_nb.circuits.wording import listed
+from zkp_nb.errors import MethodError, ZkpError
 from zkp_nb.formats.bundles import bundle_path
+from zkp_nb.formats.methods.document import Method
 from zkp_nb.ledger.keys import key_path
+from zkp_nb.parties.publication.choices import changed_results, keep_choices
 from zkp_nb.parties.publication.datasets import DatasetPlan, with_datasets
 from zkp_nb.parties.publication.earlier import reviewing_again
-from zkp_nb.parties.publication.editions import EditionRequest, plan_edition
+from zkp_nb.parties.publication.editions import EditionPlan, EditionRequest, plan_edition
 from zkp_nb.parties.publication.preparing import Publication
 from zkp_nb.parties.publication.published import Published as Published
 from zkp_nb.parties.publication.registers import Registers
@@ -63,6 +66,11 @@ def publish(
         private_files = (publication.notebook, publication.project, key_path(), target)
         destination.check_private([*private_files, *publication.marked.data_files])
         earlier = plan_edition(edition, publication.notebook, registers) if edition else None
+        deleted = (
+            _editions_to_delete(publication.method, earlier, edition, registers)
+            if earlier and edition
+            else []
+        )
         if earlier and author == publication.author:
             organisation = organisation or earlier.previous.organisation
         organisation = organisation or signed_organisation or author
@@ -81,12 +89,44 @@ def publish(
             replaces=earlier.replaces if earlier else (),
             link=earlier.link if earlier else "",
         )
-    with reviewing_again(publication.review, publication.footprint, publication.project) as notes:
+    with reviewing_again(publication.review, publication.footprint, publication.project):
         published = publish_reviewed(_reviewed(publication, plan, is_fresh=fresh_id), terms, progress)
+    with suppress(OSError, ZkpError):  # The next edition then takes the names from the method.
+        keep_choices(publication.choices, published.method, publication.project)
+    with using_connection(publication.connection):
+        notes = _delete_figures(deleted, registers)
     if not publication.site:
         with suppress(OSError, ZkpError):  # It is published, so nothing may fail any more.
             forget_site(publication.notebook, publication.project)
-    return replace(published, notes=(*notes, *published.notes), marks=tuple(publication.marked.marks))
+    return replace(published, notes=(*published.notes, *notes), marks=tuple(publication.marked.marks))
+
+
+def _editions_to_delete(
+    method: Method, plan: EditionPlan, request: EditionRequest, registers: Registers
+) -> list[Method]:
+    """Returns the editions whose figures the author wants off the register. Raises `MethodError` if they must say."""
+    if plan.previous.ledger is None or request.earlier_figures == "keep":
+        return []
+    if request.earlier_figures == "delete":
+        return [registers.method(plan.previous, edition.reference) for edition in plan.replaces]
+    if removed := changed_results(plan.previous, method).removed:
+        raise MethodError(
+            f"Nothing was published. This edition removes {listed(removed)}, which the earlier one still serves.",
+            todo="Add --earlier-figures delete, or --earlier-figures keep (earlier_figures= in Python).",
+        )
+    return []
+
+
+def _delete_figures(editions: Sequence[Method], registers: Registers) -> list[str]:
+    """Returns a note on the outcome. The new edition is published, so nothing may fail any more."""
+    if not editions:
+        return []
+    try:
+        return [registers.of(editions[0]).delete_figures(editions)]
+    except ZkpError as error:
+        return [
+            f"Warning: the earlier figures are still served. {error} To remove all figures, use --withdraw REASON."
+        ]
 
 
 def _reviewed(publication: Publication, plan: DatasetPlan, *, is_fresh: bool) -> Reviewed:

@@ -12,7 +12,7 @@ from zkp_nb.circuits.wording import listed
 from zkp_nb.errors import MethodError
 from zkp_nb.frontends.python.script import ShownOptions
 from zkp_nb.methods.marks.marking import Editing, KernelValues
-from zkp_nb.parties.publication.editions import EditionRequest, edition_request
+from zkp_nb.parties.publication.editions import EarlierFigures, EditionRequest, edition_request
 from zkp_nb.parties.publication.preparing import Publication, prepare, project_of
 from zkp_nb.parties.publication.published import Published
 from zkp_nb.parties.publication.publishing import publish
@@ -27,7 +27,7 @@ from zkp_nb.util.connection import Connection
 
 Job: TypeAlias = Literal["withdraw", "dry_run", "ask_signer", "propose", "publish"]
 
-_LISTS: Final = frozenset({"public", "person", "without", "with_rows", "to", "table"})
+_LISTS: Final = frozenset({"public", "person", "without", "include", "with_rows", "to", "table"})
 _PATHS: Final = frozenset({"site", "preview", "out", "project"})
 
 _FOR_WITHDRAWAL: Final = frozenset({"withdraw", "site", "project", "yes"})
@@ -36,6 +36,7 @@ _NOT_FOR_SIGNER: Final = {
         "propose",
         "edition",
         "edition_of",
+        "earlier_figures",
         "fresh_id",
         "dry_run",
         "site",
@@ -68,12 +69,14 @@ class PublishRequest:
     public: tuple[str, ...] = ()
     person: tuple[str, ...] = ()
     without: tuple[str, ...] = ()
+    include: tuple[str, ...] = ()
     with_rows: tuple[str, ...] = ()
     with_code: bool = False
     no_row_counts: bool = False
     fresh_id: bool = False
     edition: str | None = None
     edition_of: str | None = None
+    earlier_figures: EarlierFigures | None = None
     site: Path | None = None
     url: str | None = None
     no_site: bool = False
@@ -90,7 +93,7 @@ class PublishRequest:
 
     @property
     def job(self) -> Job:
-        """What is to be done. Of two jobs that the magic has let pass, the first one here counts."""
+        """What is to be done."""
         if self.withdraw is not None:
             return "withdraw"
         if self.dry_run:
@@ -101,7 +104,7 @@ class PublishRequest:
 
     def edition_request(self) -> EditionRequest | None:
         """Returns the publication to replace, if there is one."""
-        return edition_request(self.edition, self.edition_of, is_proposal=self.propose)
+        return edition_request(self.edition, self.edition_of, self.earlier_figures, is_proposal=self.propose)
 
     def site_request(self) -> SiteRequest:
         """Returns what the author has said about a site."""
@@ -118,6 +121,7 @@ class PublishRequest:
         frames: Mapping[str, Path] | None = None,
         kernel_values: KernelValues | None = None,
         editing: Editing | None = None,
+        keeps_choices: bool = True,
     ) -> Publication:
         """Runs a notebook and reviews its results. The other arguments are those of the function `prepare`.
 
@@ -142,6 +146,8 @@ class PublishRequest:
             editing=editing,
             site=self.site_request(),
             edition=self.edition_request(),
+            include=self.include,
+            keeps_choices=keeps_choices,
         )
 
     def publish(self, publication: Publication, progress: Progress | None) -> Published:

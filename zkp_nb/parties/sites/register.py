@@ -166,6 +166,8 @@ class SiteRegister(Filings):
     def _read(self, name: str) -> bytes:
         if content := self.changes.get(name):
             return content
+        if name in self.changes:  # It is being deleted.
+            raise self._damaged(name)
         try:
             return (self.folder / name).read_bytes()
         except OSError:

@@ -2,7 +2,7 @@
 
 from __future__ import annotations
 
-from collections.abc import Iterable, Iterator, Mapping
+from collections.abc import Iterable, Iterator, Mapping, Sequence
 from contextlib import contextmanager, suppress
 from pathlib import Path
 
@@ -63,6 +63,15 @@ def withdraw_from_site(site: Site, methods: Iterable[Method], reason: str) -> No
             events = [WithdrawalEvent.sign(signer, statement, reason) for statement in statements]
             register.append({reference: events})
         _write(register, references[0], {})
+
+
+def delete_results(site: Site, editions: Sequence[Method]) -> None:
+    """Deletes the results of some replaced editions of one story. Their entries stay in the log."""
+    with _locked(site) as register:
+        for edition in editions:
+            if entry := register.state(edition.reference).last_result:
+                register.changes[result_name(entry)] = None
+        _write(register, editions[0].reference, {})
 
 
 @contextmanager

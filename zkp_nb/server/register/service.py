@@ -4,7 +4,7 @@ from __future__ import annotations
 
 from collections.abc import Iterator, Mapping, Sequence
 from contextlib import contextmanager
-from typing import TYPE_CHECKING
+from typing import TYPE_CHECKING, Final
 
 from zkp_nb.errors import ZkpError
 from zkp_nb.formats.bundles import HISTORY, open_bundle
@@ -23,12 +23,13 @@ from zkp_nb.formats.register import (
     RegisterError,
     ResultEvent,
     UnpublishRequest,
+    WithdrawalEvent,
 )
 from zkp_nb.ledger import tree
 from zkp_nb.ledger.filings import Filings, apply_events, check_answer, check_edition, result_events
 from zkp_nb.ledger.store import LogReader
 from zkp_nb.server.problems import Problem
-from zkp_nb.server.register.tables import RegisterTables
+from zkp_nb.server.register.tables import Listed, RegisterTables, Selection
 from zkp_nb.verification.auditing import Audit
 from zkp_nb.verification.register.rules import (
     AgreementState,
@@ -40,6 +41,8 @@ from zkp_nb.verification.result_check import check_result
 if TYPE_CHECKING:
     from zkp_nb.server.namespaces import Namespace
     from zkp_nb.server.node import Node
+
+_ALL: Final = 2**31 - 1
 
 
 class Register(Filings):
@@ -92,19 +95,13 @@ class Register(Filings):
             return tables.is_unpublished(entry.agreement, entry.position)
 
     def restriction(self, state: AgreementState, entry: RegisterEntry, *, is_for_page: bool) -> str:
-        """Why only a reader with a token gets a result; "" if anyone who sees the register does.
-
-        Programs rely on downloading every published result, so unaccepted findings restrict only the pages,
-        unless the register is strict.
-        """
-        assert isinstance(entry.event, ResultEvent)
+        """Why only a reader with a token gets a result; "" if anyone who sees the register does."""
         if self.is_unpublished(entry):
             return "The custodian took this result off the public pages."
-        events = (earlier.event for earlier in state.entries)
-        statements = (event.statement for event in events if isinstance(event, HandoverEvent))
-        unaccepted = {statement.id for statement in statements if statement.unaccepted}
+        if _is_withdrawn(state, entry):
+            return "The custodian withdrew the data of this result."
         is_strict = is_for_page or self._node.settings.security.strict_register
-        if is_strict and unaccepted.intersection(entry.event.handovers):
+        if is_strict and _lacks_acceptance(state, entry):
             return "The custodian has not accepted the privacy findings on this result."
         return ""
 
@@ -241,6 +238,30 @@ class Register(Filings):
         self._node.metrics.entries.labels("register").inc(len(places))
         if namespace is self._node.namespaces.home:
             self._node.metrics.log_size.set(namespace.sequencer.size)
+
+
+def _is_withdrawn(state: AgreementState, result: RegisterEntry) -> bool:
+    assert isinstance(result.event, ResultEvent)
+    events = (entry.event for entry in state.entries)
+    withdrawn = {event.withdraws for event in events if isinstance(event, WithdrawalEvent)}
+    return not withdrawn.isdisjoint(result.event.handovers)
+
+
+def _lacks_acceptance(state: AgreementState, result: RegisterEntry) -> bool:
+    assert isinstance(result.event, ResultEvent)
+    events = (entry.event for entry in state.entries)
+    statements = (event.statement for event in events if isinstance(event, HandoverEvent))
+    unaccepted = {statement.id for statement in statements if statement.unaccepted}
+    return not unaccepted.isdisjoint(result.event.handovers)
+
+
+def unaccepted_results(reader: LogReader) -> Iterator[Listed]:
+    """Yields the agreements whose current result a strict register serves only to readers with a token."""
+    tables = RegisterTables(reader)
+    for row in tables.select(Selection(reported=True), _ALL):
+        state = AgreementState(_entries(reader, row.reference).values())
+        if state.result and _lacks_acceptance(state, state.result):
+            yield row
 
 
 def audit_result(content: bytes, method: Method) -> Audit:

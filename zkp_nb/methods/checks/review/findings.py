@@ -14,9 +14,11 @@ from zkp_nb.formats.cells.vectors import Mask
 from zkp_nb.methods.checks.review.figures import Figures
 from zkp_nb.methods.checks.review.inferences import Inference
 
-Kind: TypeAlias = Literal["single-people", "small-group", "extreme", "difference", "unreviewed", "condition"]
+Kind: TypeAlias = Literal[
+    "single-people", "small-group", "extreme", "difference", "correction", "unreviewed", "condition"
+]
 
-ACCEPTABLE: Final = ("single-people", "small-group", "extreme", "difference", "unreviewed")
+ACCEPTABLE: Final = ("single-people", "small-group", "extreme", "difference", "correction", "unreviewed")
 """A result whose condition fails has no figures to accept."""
 
 _MAX_PLACES: Final = 50
@@ -27,11 +29,11 @@ class ReviewFinding:
     """A way in which a result could tell something about a person, or the reason why it has no figures.
 
     Attributes:
-        result: the name of a shown result, such as `cell_4`, or of a written table.
+        result: the name of a shown result, such as `cell_4`, or of a written table; "" if it concerns them all.
         sentence: it holds no value or label of the data.
         places: the first of the figures, with their labels.
         others: for a difference, the results that have the other figure.
-        _is_advisory: it never makes a command fail, since programs that publish such a result must keep working.
+        _is_advisory: it is less certain than others, so it is listed last and never costs a story its last result.
         _subject: the numbers of the people whom it is about, or for an extreme its columns. Empty if unknown.
         _fewest_people: behind one of its figures.
         _subtractions: for a difference, each pair of figures, by what they measure and by their rows.
@@ -50,7 +52,7 @@ class ReviewFinding:
     @property
     def name(self) -> str:
         """The value of `accept` for it."""
-        return f"{self.kind}:{self.result}"
+        return f"{self.kind}:{self.result}" if self.result else self.kind
 
     def is_accepted_by(self, names: Collection[str]) -> bool:
         """Whether some values of `accept` cover it. A kind alone covers all results."""

@@ -98,6 +98,14 @@ def zkp_marks(magics: _Magics, line: str) -> MarksTable | None:
 @argument("--no-row-counts", action="store_true", help="do not publish how many rows each step leaves")
 @argument("--fresh-id", action="store_true", help="new dataset ids, which link it to no other publication")
 @argument("--edition", type=unquoted, metavar="REASON", help="replace the last publication, at its link")
+@argument(
+    "--include",
+    action="append",
+    default=[],
+    metavar="RESULT",
+    help="publish what the last publication left out",
+)
+@argument("--earlier-figures", choices=["keep", "delete"], help="whether earlier editions are still served")
 @argument("--edition-of", type=unquoted, metavar="LINK", help="the publication that --edition replaces")
 @argument("--site", type=unquoted, metavar="FOLDER", help="add it to this folder, for any web host")
 @argument("--url", type=unquoted, metavar="ADDRESS", help="the permanent address of a new site")
