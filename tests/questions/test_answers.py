@@ -51,9 +51,9 @@ from zkp_nb.views.verdicts import audit_view, story_view
 STAFF = staff_table()
 
 
-def check(result, method, **options):
+def check(result, method, allow="draft", **options):
     with party("reader"):
-        return zkp.check_result(result, method, allow="draft", **options)
+        return zkp.check_result(result, method, allow=allow, **options)
 
 
 def failures(audit):
@@ -219,7 +219,7 @@ def test_a_query_in_another_encoding_is_named(story):
 def test_a_question_confirms_no_setup_and_no_key(story):
     question = story.question.method
     for given in (question.agreement_id, story.question.path, story.article.method.id):
-        assert check(story.answer.result, given).status == "unconfirmed"
+        assert check(story.answer.result, given, allow=()).status == "unconfirmed"
 
 
 def test_an_answer_to_another_question_is_refused(story):

@@ -11,7 +11,6 @@ from zkp_nb.circuits.wording import count_of, listed
 from zkp_nb.cli.output import say, tell
 from zkp_nb.cli.step_output import agreed_method_lines, filed_lines
 from zkp_nb.util.commands import shell_word
-from zkp_nb.util.reasons import as_reason
 from zkp_nb.verification.handovers import accepted_sentence, handover_sentence
 
 if TYPE_CHECKING:
@@ -67,9 +66,7 @@ class HandoverPrinter:
         """Prints what was signed without an agreement, and the next step."""
         if preview := outcome.preview:
             # The other notes are printed with the signed tables.
-            self._print_figures(
-                preview, [note for note in preview.notes if as_reason(note).code == "differencing-risk"]
-            )
+            self._print_figures(preview, [])
         first = outcome.of_single_file()
         _print_signed_tables([first, *first.others], file_name)
         if preview:

@@ -22,7 +22,7 @@ from zkp_nb.parties.example_page import check_has_example, write_example_page
 from zkp_nb.parties.in_notebook.cell_script import notebook_title, write_cells
 from zkp_nb.parties.keyword_advice import advising_keywords, with_keywords
 from zkp_nb.parties.methods import Arguments, Paths, parse_custodians, script_at
-from zkp_nb.parties.proposals import approved_ledger, unconfirmed_keys_warning, with_approved_custodians
+from zkp_nb.parties.proposals import approved_ledger, with_approved_custodians
 from zkp_nb.parties.register import file_agreement
 from zkp_nb.parties.setups import write_setup
 from zkp_nb.progress import Progress, with_progress_bar
@@ -140,20 +140,18 @@ def agree(
             raise MethodError("A method of version 1 cannot name a setup.", todo="Give its script.")
         organisation = organisation or proposal.organisation
         period = period or proposal.period
-    # An empty string, as from an unset variable, was meant to confirm a key.
-    takes_proposed_keys = not custodians and not isinstance(custodians, str)
-    key_warning: Sequence[str] = ()
-    if takes_proposed_keys and proposal and all(source.signed_by for source in proposal.sources.values()):
-        key_warning = unconfirmed_keys_warning(proposal)
-    elif not custodians:
+    if not custodians:
         raise MethodError(
             "An agreement needs a custodian.",
+            why="The keys in a proposal are its author's word, and may be the author's own."
+            if proposal
+            else "",
             todo="Ask each custodian for the key of their `zkp key create`, and give it with --custodian.",
         )
     signers = _custodian_keys(custodians)
     named_ledger = approved_ledger(ledger, proposal, organisation, period)
     if proposal:
-        method = with_approved_custodians(proposal, signers) if signers else proposal
+        method = with_approved_custodians(proposal, signers)
     else:
         job = script_at(path, arguments, variables, public, showing)
         if example:
@@ -197,7 +195,7 @@ def agree(
     if named_ledger:
         notes = [*notes, *file_agreement(agreed, target)]
     capacity = source_capacity(method, dummies, written.rows) if dummies else written.rows
-    notes = (*notes, *_missing_terms_warning(agreed), *written.notes, *key_warning)
+    notes = (*notes, *_missing_terms_warning(agreed), *written.notes)
     notes = tuple(with_keywords(note, agree) for note in notes)
     return Agreement(target, agreed.agreement_id, agreed, capacity, notes, _notes_list_left_out=not proposal)
 

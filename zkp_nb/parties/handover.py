@@ -242,7 +242,14 @@ def write_handover(
             warnings = [*plain_correction_warnings(replaced)] if is_plain_correction else []
             sources = [(file, name) for file, (name, _) in zip(files, named, strict=True)]
             outcome = hand_over(
-                opened, sources, method, options, progress, own_sources=own_sources, filed=filed
+                opened,
+                sources,
+                method,
+                options,
+                progress,
+                own_sources=own_sources,
+                filed=filed,
+                encloses_files=True,
             )
         assert outcome.preview
         preview = replace(outcome.preview, notes=(*warnings, *outcome.preview.notes))

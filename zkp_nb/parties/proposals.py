@@ -5,13 +5,10 @@ from __future__ import annotations
 from collections.abc import Sequence
 
 from zkp_nb.circuits.naming import fence
-from zkp_nb.circuits.wording import listed
 from zkp_nb.errors import MethodError
 from zkp_nb.formats.methods.document import Method
-from zkp_nb.formats.methods.heading_rules import match_key
 from zkp_nb.formats.methods.ledger import MethodLedger
 from zkp_nb.ledger.keys import required_signer
-from zkp_nb.util.reason_kinds import warning_note
 from zkp_nb.verification.handovers import signer_name
 
 
@@ -40,31 +37,6 @@ def with_approved_custodians(proposal: Method, custodians: Sequence[tuple[str, s
             todo="Leave that key out, or ask for a proposal that lists it.",
         )
     return proposal.with_custodians(keys)
-
-
-def unconfirmed_keys_warning(proposal: Method) -> list[str]:
-    """The lines for an approver who gave no keys. Raises `MethodError` if two keys of the proposal share a name."""
-    sources_by_key: dict[str, list[str]] = {}
-    for name, source in proposal.sources.items():
-        for key in source.signed_by:
-            sources_by_key.setdefault(key, []).append(fence(name))
-    keys_by_name: dict[str, str] = {}
-    for key in sources_by_key:
-        first = keys_by_name.setdefault(match_key(key.partition("+")[0]), key)
-        if first != key:
-            raise MethodError(
-                f"The proposal has two keys under one name: {signer_name(first)} and {signer_name(key)}.",
-                why="Anyone can make a key under any name, so one may be its author's.",
-                todo="Ask the custodian for their key, and give it with --custodian.",
-            )
-    return [
-        warning_note(
-            "you have not confirmed the custodians' keys. Whoever holds one of these can supply the data:"
-        ),
-        *(f"  {key} for {listed(sources)}" for key, sources in sources_by_key.items()),
-        "Anyone can make a key under any name. Before you give out the agreement id, "
-        "ask each custodian for their key and compare it.",
-    ]
 
 
 def approved_ledger(

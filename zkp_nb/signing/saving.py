@@ -20,6 +20,7 @@ from zkp_nb.circuits.wording import count_of, listed
 from zkp_nb.errors import TableError
 from zkp_nb.signing.values import Mask, Rows, Texts, ValueColumn
 from zkp_nb.util.files import write_private
+from zkp_nb.util.git import keep_from_git
 
 _SHEET_ROWS: Final = 1_048_575
 """Below the header. Further rows go into further sheets."""
@@ -156,6 +157,7 @@ def _write_once(path: Path, content: bytes, essence_of: Callable[[bytes], object
     try:
         if path.exists() and essence_of(path.read_bytes()) != essence_of(content):
             raise TableError(f"{path} exists already.", todo="Move it away, or name another folder.")
+        keep_from_git(path)
         write_private(path, content)
     except OSError as error:
         raise TableError(f"{path} cannot be written.", why=f"{error.strerror}.") from None

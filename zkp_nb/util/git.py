@@ -28,6 +28,14 @@ def keep_from_git(path: Path) -> None:
             _add_rule(folder, "/" + re.sub(r"[\\*?\[ ]", r"\\\g<0>", path.name))
 
 
+def keep_kind_from_git(folder: Path, suffix: str) -> None:
+    """As `keep_from_git`, for all files in a folder with a suffix. One rule serves, and it holds no file's name."""
+    folder = Path(os.path.abspath(folder))
+    with suppress(OSError):
+        if _is_in_repository(folder) and not _is_ignored(folder, f"any{suffix}"):
+            _add_rule(folder, f"*{suffix}")
+
+
 def would_commit(path: Path) -> bool:
     """Returns whether git tracks a file, or `git add .` would add it. One file of a folder or a pattern suffices."""
     path = Path(os.path.realpath(path))  # Of a link, git stores only the name of its target.

@@ -14,7 +14,6 @@ ReasonCode: TypeAlias = Literal[
     "about-order",
     "compared-output",
     "development-setup",
-    "differencing-risk",
     "differing-step",
     "display-only",
     "failed-condition",

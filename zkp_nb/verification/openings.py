@@ -144,12 +144,16 @@ class Opening(Document):
         return body + b"\n" + sha256_hex(body).encode() + b"\n"
 
     def save(self, path: str | os.PathLike[str]) -> Path:
-        """Writes the file, readable only by its owner; `.opening` is added to a name without a suffix.
+        """Writes the file, for its owner alone and not for git; `.opening` is added to a name without a suffix.
 
         Raises:
             ReceiptError: it cannot be written.
         """
-        return save(path, SUFFIX, self.to_bytes(), "The opening", private=True)
+        from zkp_nb.util.git import keep_from_git  # No check needs it.
+
+        saved = save(path, SUFFIX, self.to_bytes(), "The opening", private=True)
+        keep_from_git(saved)
+        return saved
 
     def with_default_reading(self) -> Opening:
         """Returns the opening without the fields that change how a file is read. No proof or seal covers those."""

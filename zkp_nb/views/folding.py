@@ -2,7 +2,7 @@
 
 from __future__ import annotations
 
-from collections.abc import Callable
+from collections.abc import Callable, Iterable
 from dataclasses import replace
 from typing import Final
 
@@ -44,13 +44,33 @@ def notebook_graph(graph: Graph) -> Graph | None:
     own = [node.id for node in graph.nodes if node._note and node._note.notebook == graph._notebook]
     if not graph._notebook or not own:
         return None
+    nodes = _with_ancestors(graph, own)
+    return replace(graph, nodes=nodes) if len(nodes) < len(graph.nodes) else None
+
+
+def saved_part(graph: Graph) -> Graph:
+    """Returns what a notebook's file may hold: its own frames, and their ancestors without their code and files."""
+    own = {node.id for node in graph.nodes if _is_of_notebook(node, graph)}
+    nodes = (node if node.id in own else replace(node, _note=None) for node in _with_ancestors(graph, own))
+    return replace(graph, nodes=tuple(nodes))
+
+
+def _is_of_notebook(node: Node, graph: Graph) -> bool:
+    """A kernel that nbconvert has started does not know its notebook. Then only the present run is surely its own."""
+    if node._note and node._note.notebook and graph._notebook:
+        return node._note.notebook == graph._notebook
+    if graph._of_this_run is not None:
+        return node.id in graph._of_this_run and node.kind != "publish"
+    return node.kind != "publish" and not (node._note and node._note.notebook)
+
+
+def _with_ancestors(graph: Graph, own: Iterable[str]) -> tuple[Node, ...]:
     shown = reachable(own, lambda key: graph._by_id[key].parents if key in graph._by_id else ())
     # A publication has no note of its own.
     shown |= {
         node.id for node in graph.nodes if node.kind == "publish" and not shown.isdisjoint(node.parents)
     }
-    nodes = tuple(node for node in graph.nodes if node.id in shown)
-    return replace(graph, nodes=nodes) if len(nodes) < len(graph.nodes) else None
+    return tuple(node for node in graph.nodes if node.id in shown)
 
 
 def _is_mere_look(node: Node) -> bool:

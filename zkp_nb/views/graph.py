@@ -85,7 +85,12 @@ def graph_of(
     earlier = {node.id for node in nodes if node.id != about and _is_earlier(node, run_start, project)}
     hidden = superseded_ids(nodes, earlier, {*map(_name, versions)}, notebook)
     shown = tuple(node for node in nodes if node.id not in hidden)
-    return Graph(shown, logged.unreadable, logged.complete, len(hidden), notebook)
+    met_again = {version.dataset.id for version in versions if version.dataset}
+    of_this_run = frozenset(node.id for node in shown if node.id not in earlier or node.id in met_again)
+    return Graph(
+        shown, logged.unreadable, logged.complete, len(hidden), notebook,
+        _of_this_run=None if run_start is None and about is None else of_this_run,
+    )  # fmt: skip
 
 
 def _as_known_here(node: Node, project: Project, notebook: str, origin: str) -> Node:

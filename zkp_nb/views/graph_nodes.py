@@ -164,6 +164,7 @@ class Graph:
         complete: false if others are left out because there are too many.
         superseded: how many frames of earlier runs are left out.
         _notebook: the path of the notebook that shows it, if that is known.
+        _of_this_run: the ids of the nodes that this run has made or met again; None without tracking.
         _setups: the id of each dataset's trusted setup, as `logged_graph` gives it.
     """
 
@@ -173,6 +174,7 @@ class Graph:
     superseded: int = 0
     _notebook: str = field(default="", repr=False)
     _setups: Mapping[str, str] = field(default_factory=dict, repr=False, compare=False)
+    _of_this_run: frozenset[str] | None = field(default=None, repr=False, compare=False)
 
     @property
     def note(self) -> str:

@@ -14,7 +14,7 @@ from typing import Any, Final
 from zkp_nb.util.collector import collecting_rarely
 from zkp_nb.util.modules import imported
 from zkp_nb.views.cards import Bundle, card
-from zkp_nb.views.folding import notebook_graph, opening_graph
+from zkp_nb.views.folding import notebook_graph, opening_graph, saved_part
 from zkp_nb.views.graph_details import node_json, outline_of, overview
 from zkp_nb.views.graph_nodes import Graph
 from zkp_nb.views.graph_words import GraphWords
@@ -47,8 +47,8 @@ class GraphView:
         return graph_text(self.read())
 
     def to_json(self) -> dict[str, Any]:
-        """What `showGraph` of static/graph.js draws."""
-        return graph_json(self.read())
+        """What `showGraph` of static/graph.js draws. A widget's state is saved and exported with its notebook."""
+        return graph_json(saved_part(self.read()))
 
     def _repr_mimebundle_(self, **_: object) -> Bundle:
         return graph_bundle(self)
@@ -69,7 +69,8 @@ def graph_bundle(view: GraphView) -> Bundle:
 
 @collecting_rarely()
 def _static_bundle(graph: Graph) -> Bundle:
-    picture = graph_svg(opening_graph(notebook_graph(graph) or graph))
+    graph = saved_part(graph)
+    picture = graph_svg(opening_graph(graph))
     return {
         "text/plain": graph_text(graph),
         "text/html": graph_html(graph, picture),

@@ -26,6 +26,7 @@ from zkp_nb.proving.project.handover_terms import HandoverTerms, terms_for
 from zkp_nb.proving.project.openings import SHARED_SETUP
 from zkp_nb.proving.project.output_rules import padding_for
 from zkp_nb.proving.project.source_files import ReadTable
+from zkp_nb.signing.files.unread_columns import UNREAD_COLUMNS, unread_sentence
 from zkp_nb.srs import MAX_ROWS
 from zkp_nb.table import DataFile, Table, from_frame
 from zkp_nb.table.recorded.columns import typed_table
@@ -85,6 +86,7 @@ def hand_over(
     *,
     own_sources: Collection[str] | None = None,
     filed: AgreementState | None = None,
+    encloses_files: bool = False,
 ) -> HandoverOutcome:
     """Checks and signs the tables in some files. Nothing is committed until every check has passed.
 
@@ -92,6 +94,7 @@ def hand_over(
         files: each with the name of its source, if that is given.
         own_sources: the only sources that the files may hold.
         filed: what the agreement's ledger holds, if it names one.
+        encloses_files: the caller packs the files whole, for the analyst.
     """
     signer = StatementSigner(project.endorser, method, options.correction, filed.latest if filed else None)
     terms = terms_for(method, options.organisation, options.period, options.any_method)
@@ -102,7 +105,8 @@ def hand_over(
         options.person or options.leave_out or any(map(is_review_finding, options.accept))
     ):
         raise MethodError("Without a method there are no results to review.", todo="Give the method.")
-    inspection = Inspection(method, [name for name in options.accept if not is_review_finding(name)])
+    on_files = [name for name in options.accept if not is_review_finding(name) and name != UNREAD_COLUMNS]
+    inspection = Inspection(method, on_files)
     names_by_file = [inspection.add(file, name) for file, name in files]
     sources = inspection.sources
     _check_size_and_owner(sources, own_sources)
@@ -114,6 +118,8 @@ def hand_over(
             trial = _trial_of(project, method, sources, terms, options)
             notes = inspection.conclude(trial.run)
         notes += (finding.summary() for finding in inspection.condition_findings(trial.violations))
+    if encloses_files and UNREAD_COLUMNS not in options.accept:
+        _refuse_unread_columns(sources)
     for name, source in sources.items():
         signer.check(name, source.table.cells, terms)
         _read_back(source.file, source.table)
@@ -204,6 +210,15 @@ def _check_size_and_owner(
         raise MethodError(
             f"The source {fence(min(foreign))} has another custodian.",
             todo="Leave its file out, or choose your source with --name.",
+        )
+
+
+def _refuse_unread_columns(sources: Mapping[str, InspectedSource]) -> None:
+    if sentence := unread_sentence({name: source.unread_columns for name, source in sources.items()}):
+        raise MethodError(
+            "The analyst would get more than the method reads, so nothing is signed.",
+            why=sentence,
+            todo=f"Hand over a copy without those columns, or add --accept {UNREAD_COLUMNS} (accept= in Python).",
         )
 
 

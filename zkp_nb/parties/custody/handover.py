@@ -24,7 +24,6 @@ from zkp_nb.table import DataFile
 from zkp_nb.table.files import data_file
 from zkp_nb.table.recorded.stored import read_as_signed
 from zkp_nb.util.files import save
-from zkp_nb.util.git import keep_from_git
 from zkp_nb.verification.openings import Opening
 from zkp_nb.verification.slips import check_signer
 
@@ -113,7 +112,6 @@ def sign_source(
     receipt_path = place_for(source.file, name, table.reading)
     dataset = _commit(project, name, table, progress)
     signed = sign_dataset(project, name, source, dataset, terms, signer, lists, progress)
-    keep_from_git(receipt_path.with_suffix(".opening"))
     opening_path = signed.opening.save(receipt_path.with_suffix(".opening"))
     save(receipt_path, "", signed.receipt.to_bytes(), "The receipt")
     return Handover(dataset, receipt_path, opening_path, tuple(table.notes), statement=signed.statement)

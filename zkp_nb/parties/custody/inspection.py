@@ -25,6 +25,7 @@ from zkp_nb.signing.files.raw import Mask, Positions
 from zkp_nb.signing.files.structure import (
     lone_text_rows,
 )
+from zkp_nb.signing.files.unread_columns import unread_columns
 from zkp_nb.signing.files.values import (
     infinity_findings,
 )
@@ -63,6 +64,7 @@ class InspectedSource:
     Attributes:
         cells: what the conditions are tested on. In it, the `unfit` cells, which the method cannot read, are null.
         sheet: the sheet that was read, or "".
+        unread_columns: those of its file that no source loads.
     """
 
     file: DataFile
@@ -71,6 +73,7 @@ class InspectedSource:
     findings: list[Finding] = field(default_factory=list)
     unfit: dict[str, Mask] = field(default_factory=dict)
     sheet: str = ""
+    unread_columns: Sequence[str] = ()
 
     @property
     def accepted(self) -> tuple[AcceptedFinding, ...]:
@@ -113,6 +116,11 @@ class Inspection:
             agreed = [source.reading.part for source in self.method.sources.values() if source.reading]
             for source, cells in located.items():
                 self.sources[source].sheet = sheets[source]
+                on_sheet = (other for name, other in located.items() if sheets[name] == sheets[source])
+                loaded = {column for other in on_sheet for column in other.frame.names}
+                self.sources[source].unread_columns = [
+                    name for name in unread_columns(cells) if name not in loaded
+                ]
                 self._inspect(self.method, source, cells, [*sheets.values(), *agreed])
         return names
 

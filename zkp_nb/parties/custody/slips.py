@@ -32,6 +32,7 @@ from zkp_nb.proving.statements.facts.opening import state_opening
 from zkp_nb.srs import setups_folder, using
 from zkp_nb.table import column_of
 from zkp_nb.util.files import save
+from zkp_nb.util.git import keep_kind_from_git
 from zkp_nb.verification.openings import cast_to_record
 
 _DEVICE: Final = re.compile(r"(?i)(con|prn|aux|nul|com\d|lpt\d)(\.|$)")
@@ -103,6 +104,7 @@ def make_slips(
     files = {key: Path(out, name) for key, name in zip(keys, file_names(keys), strict=True) if key in wanted}
     try:
         Path(out).mkdir(0o700, parents=True, exist_ok=True)
+        keep_kind_from_git(Path(out), SUFFIX)
     except OSError as error:
         raise ReceiptError(
             f"The folder {out} cannot be made.", why=f"{error.strerror}.", todo="Choose another place."

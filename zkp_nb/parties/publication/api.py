@@ -133,6 +133,7 @@ def request_signature(
     period: str = "",
     setup: SetupChoice | None = None,
     public: str | Sequence[str] = (),
+    accept_warnings: bool = False,
     out: _Path | None = None,
     project: _Path | None = None,
     progress: Progress | None = None,
@@ -145,6 +146,7 @@ def request_signature(
         tables: the names of the tables to send; by default all that are read from files. For a frame, its public name.
         organisation, period: what the signer is asked to state that the tables cover.
         setup: "public" keeps the datasets' ids, and may be a download. With "draft", the signer makes the setup.
+        accept_warnings: send a notebook's files even if they have columns that it never loads.
         out: the file; by default the name of the notebook or the frame with `.request`.
         by, public, project, progress: as in `publish_notebook`.
 
@@ -167,6 +169,7 @@ def request_signature(
         "period": period,
         "setup": setup,
         "public": public,
+        "yes": accept_warnings,
         "out": out,
         "project": project,
     }

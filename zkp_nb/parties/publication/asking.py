@@ -19,6 +19,7 @@ from zkp_nb.parties.publication.proposing import propose
 from zkp_nb.parties.publication.published import Published
 from zkp_nb.parties.publication.registers import Registers
 from zkp_nb.parties.publication.request import PublishRequest
+from zkp_nb.parties.publication.requesting import unread_warning
 from zkp_nb.progress import Progress
 from zkp_nb.signing.setups import SetupChoice
 from zkp_nb.util.connection import using_connection
@@ -50,6 +51,9 @@ def finish_job(publication: Publication, request: PublishRequest, console: Conso
         lines += _term_warnings(publication, request)
         lines.append("Dry run, nothing was published.")
     elif request.job == "ask_signer":
+        if console.confirm and not request.yes and (warning := unread_warning(publication, request.table)):
+            console.say(f"! {warning}")
+            request = replace(request, yes=console.confirm("Send those columns to the signer too?"))
         with console.progress_bar() as progress:
             for_signer = request.write_for_signer(publication, progress)
         files.append(for_signer.path)

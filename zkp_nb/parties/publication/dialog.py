@@ -26,7 +26,7 @@ from zkp_nb.parties.publication.preview import preview_content
 from zkp_nb.parties.publication.proposing import propose
 from zkp_nb.parties.publication.registers import Registers
 from zkp_nb.parties.publication.request import PublishRequest, read_request
-from zkp_nb.parties.publication.requesting import usual_tables
+from zkp_nb.parties.publication.requesting import unread_warning, usual_tables
 from zkp_nb.parties.sites.choice import Site, SiteRequest, chosen_site
 from zkp_nb.progress import REDRAW_S
 from zkp_nb.util.connection import Connection, using_connection
@@ -93,6 +93,7 @@ class Dialog:
         self._publication: Publication | None = None
         self._without: Sequence[str] = ()
         self._earlier_page = ""
+        self._unread_warning = ""
         self._site: Site | None = None
 
     def act(self, action: str, arguments: Mapping[str, Any], session: Session) -> None:
@@ -125,6 +126,7 @@ class Dialog:
     ) -> dict[str, object]:
         """Without a list of what to leave out, it starts from the choices of the last publication."""
         self._publication = None
+        self._unread_warning = ""
         keeps_choices = without is None
         without = without or ()
         # It is sent first, so that a notebook whose review fails can still be withdrawn.
@@ -228,12 +230,19 @@ class Dialog:
     def _request(
         self, session: Session, author: str, setup: str, tables: Sequence[str] = (), to: str = ""
     ) -> dict[str, object]:
+        warning = unread_warning(self._reviewed(), tables)
+        if warning and warning != self._unread_warning:
+            self._unread_warning = warning
+            raise ZkpError(
+                warning, todo="To send those columns to the signer too, choose Write the request again."
+            )
         options = {
             "ask_signer": True,
             "by": author,
             "setup": setup.removesuffix(_FRESH),
             "table": tables,
             "to": to.split(),
+            "yes": True,
         }
         for_signer = read_request(options).write_for_signer(self._reviewed(), _Reporter(session))
         return self._finish(list(for_signer.lines()))

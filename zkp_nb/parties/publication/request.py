@@ -175,6 +175,7 @@ class PublishRequest:
             organisation=self.organisation,
             period=self.period,
             out=self.out,
+            accept_warnings=self.yes,
             progress=progress,
         )
 

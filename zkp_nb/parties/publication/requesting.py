@@ -10,9 +10,10 @@ from zkp_nb.circuits.wording import listed
 from zkp_nb.errors import MethodError
 from zkp_nb.formats.bundles import bundle_path
 from zkp_nb.parties.publication.preparing import Publication
-from zkp_nb.parties.publication.sources import copy_source
+from zkp_nb.parties.publication.sources import copy_source, unread_columns_of
 from zkp_nb.progress import Progress
 from zkp_nb.proving.project.source_files import read_checked_source
+from zkp_nb.signing.files.unread_columns import unread_sentence
 from zkp_nb.signing.messages import (
     MAX_TABLES,
 )
@@ -29,6 +30,13 @@ def usual_tables(publication: Publication) -> list[str]:
     return [name for name, source in sources.items() if not source.prepared or source.prepared.is_committed]
 
 
+def unread_warning(publication: Publication, tables: Sequence[str] = ()) -> str:
+    """Says which columns a request for these tables would carry needlessly; "" if there are none."""
+    files = publication.marked.sources
+    names = _chosen_tables(publication, tables)
+    return unread_sentence({name: unread_columns_of(publication.method, name, files[name]) for name in names})
+
+
 @sharing_work()
 def write_request(
     publication: Publication,
@@ -40,12 +48,19 @@ def write_request(
     organisation: str = "",
     period: str = "",
     out: Path | None = None,
+    accept_warnings: bool = False,
     progress: Progress | None = None,
 ) -> SignatureRequest:
     """Writes the request for a reviewed notebook. The arguments are those of `request_signature`."""
     target = bundle_path(out or publication.notebook.with_suffix(".request"), "request")
     terms = RequestTerms.read(target, to, (by or "").strip() or publication.author, organisation, period)
     names = _chosen_tables(publication, tables)
+    if not accept_warnings and (warning := unread_warning(publication, tables)):
+        raise MethodError(
+            "The signer would get more than the notebook reads, so no request was written.",
+            why=warning,
+            todo="Read a copy without those columns, or add --yes (accept_warnings=True in Python).",
+        )
     choice = setup or publication.usual_setup()
     plan = publication.dataset_plan(choice)
     with confidential_folder() as scratch:

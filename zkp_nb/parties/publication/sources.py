@@ -15,6 +15,8 @@ from zkp_nb.proving.checked_setups import file_digest
 from zkp_nb.proving.project.source_files import read_checked_source
 from zkp_nb.signing.data_files import enclosed_files, relative_path
 from zkp_nb.signing.files.findings import DataRefused, Finding
+from zkp_nb.signing.files.located import LocatedTable
+from zkp_nb.signing.files.unread_columns import unread_columns
 from zkp_nb.signing.source_values import SourceValues
 from zkp_nb.table.files import data_file
 
@@ -46,6 +48,15 @@ def inspect_sources(
             table = read_checked_source(data_file(path), method, name)
         values[name] = SourceValues.of(path, table.cells)
     return findings, values
+
+
+def unread_columns_of(method: Method, name: str, path: Path) -> list[str]:
+    """Returns the columns in the file of a source that the notebook never loads."""
+    if method.sources[name].prepared:
+        return []
+    file = data_file(path)
+    read = read_checked_source(file, method, name)
+    return unread_columns(LocatedTable(file, read.reading, read.frame))
 
 
 def digest_of(source: Path) -> str:
