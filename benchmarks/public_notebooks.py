@@ -129,7 +129,18 @@ class Parties:
         files = (file for file in source.iterdir() if file.is_file() and file.suffix not in (".ipynb", ".py"))
         tables = sorted(file.name for file in files if file.name not in public)
         shutil.copytree(source, work / "real")
-        self.run("custodian", work / "real", "handover", *tables, "--method", agreement, "--out", handover)
+        self.run(
+            "custodian",
+            work / "real",
+            "handover",
+            *tables,
+            "--method",
+            agreement,
+            "--out",
+            handover,
+            "--on-findings",
+            "publish",
+        )
         self.run("analyst", work / "proven", "prove", handover, "--out", result)
         self.run("reader", work / "checked", "check", result, "--method", agreement, "--notebook", notebook)
         return notebook

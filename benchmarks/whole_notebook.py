@@ -90,7 +90,7 @@ def measure_route(work: Path, rows: int) -> None:
         "`zkp agree`": zkp(
             "reader", "agree", "job.py", "--by", "Reader", "--custodian", key, "--rows", str(rows)
         ),
-        "`zkp handover`": zkp("custodian", "handover", "survey.csv", *method),
+        "`zkp handover`": zkp("custodian", "handover", "survey.csv", *method, "--on-findings", "publish"),
         "`zkp prove`": zkp("analyst", "prove", "../custodian/survey.handover"),
         "`zkp check`": zkp("reader", "check", str(result), *method),
     }

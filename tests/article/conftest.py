@@ -62,7 +62,9 @@ def published(server, tmp_path_factory):
             with member_of(server, "author"):
                 agreement = zkp.agree(method._with_fields(**fields), period=name, out=name, **terms)
                 payroll = pd.DataFrame({"sex": ["F", LABEL] * 20, "pay": range(1000, 5000, 100)})
-                result = zkp.prove_result(zkp.make_handover(payroll, agreement, out=name), out=name)
+                result = zkp.prove_result(
+                    zkp.make_handover(payroll, agreement, out=name, on_findings="publish"), out=name
+                )
             return SimpleNamespace(
                 path=result.path, id=agreement.id, method=agreement.method, publish=publish
             )

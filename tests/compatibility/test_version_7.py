@@ -61,7 +61,7 @@ def test_a_handover_is_proven_again_with_the_same_file(files, job):
 
 def test_a_custodian_hands_the_same_table_over_for_an_agreement(files):
     with party("custodian"):
-        handover = zkp.make_handover("staff.csv", "pivot.agreement", out="again")
+        handover = zkp.make_handover("staff.csv", "pivot.agreement", out="again", on_findings="publish")
         slip = zkp.make_slips(handover.files[0], by="id", only=[12]).files["12"]
     checked = zkp.check_slip(slip, custodian=EXPECTED["custodian"], receipts="pivot.result")
     assert (checked.values["team"], checked.results) == ("é", ("pay",))

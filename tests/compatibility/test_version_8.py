@@ -96,7 +96,7 @@ def test_a_slip_shows_its_row_and_the_accepted_findings(files):
 def test_a_custodian_remembers_what_was_handed_over(files):
     sales = Path("sales.csv")
     with party("custodian"):
-        zkp.make_handover(sales, "wide.agreement", out="same")
+        zkp.make_handover(sales, "wide.agreement", out="same", on_findings="publish")
         sales.write_text(sales.read_text().replace("4", "5"))
         with pytest.raises(zkp.ZkpError, match="correction"):
             zkp.make_handover(sales, "wide.agreement", out="other")
@@ -125,7 +125,9 @@ def test_a_register_starts_with_its_records(server):
 
 def test_a_register_takes_a_further_correction(server):
     with member_of(server, "custodian"):
-        handover = zkp.make_handover(PAYROLL.assign(pay=5555), "total.agreement", correction="Back pay")
+        handover = zkp.make_handover(
+            PAYROLL.assign(pay=5555), "total.agreement", correction="Back pay", on_findings="publish"
+        )
     with member_of(server, "analyst"):
         result = zkp.prove_result(handover)
     assert (state_of("third.result"), state_of(result)) == ("corrected", "current")

@@ -88,7 +88,9 @@ def test_a_gap_excuses_no_other_table_beside_a_slip(files, decoy):
 
 def test_a_slip_of_an_unread_source_is_behind_no_result(server):
     with member_of(server, "custodian"):
-        zkp.make_handover("fines.csv", "partial.agreement", leave_out="cell_5")  # It installs the setup.
+        zkp.make_handover(
+            "fines.csv", "partial.agreement", leave_out="cell_5", on_findings="publish"
+        )  # It installs the setup.
         zkp.make_slips("fines.csv", by="amount", only=["100"], out="fines")
     with pytest.raises(zkp.ZkpError, match="not shown to be behind `cell_"):
         zkp.check_slip("fines/100.slip", receipts="partial.result")
@@ -115,6 +117,8 @@ def test_a_reviewed_handover_is_proven_again_with_the_same_gaps(server):
 def test_a_custodian_remembers_to_encrypt_a_correction(server):
     STAFF.assign(pay=STAFF.pay + 100).to_csv("staff.csv", index=False)
     with member_of(server, "custodian"):
-        handover = zkp.make_handover("staff.csv", "partial.agreement", correction="Back pay")
+        handover = zkp.make_handover(
+            "staff.csv", "partial.agreement", correction="Back pay", on_findings="publish"
+        )
     assert is_encrypted(handover.path)
     assert zkp.check_result("partial.result", EXPECTED["partial"], online=True).standing.state == "corrected"

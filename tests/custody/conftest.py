@@ -35,7 +35,10 @@ def sign(file, text=None, method=None):
         key = create_key("hr@example.org")
         with closing(Project(file.parent / "custodian" / "project")) as project:
             outcome = hand_over(
-                project, [(data_file(file), None)], method and Method.read(method), HandoverOptions()
+                project,
+                [(data_file(file), None)],
+                method and Method.read(method),
+                HandoverOptions(on_findings="publish"),
             )
             return Signed(file, key, outcome.of_single_file().dataset.id)
 

@@ -53,7 +53,10 @@ class Route:
     def sign(self, file, method, name=None, **terms):
         with chdir(self.folder / "custodian"), self.project("custodian") as project:
             return hand_over(
-                project, [(data_file(file), name)], method, HandoverOptions(**terms)
+                project,
+                [(data_file(file), name)],
+                method,
+                HandoverOptions(**{"on_findings": "publish"} | terms),
             ).of_single_file()
 
     def adopt(self, file):

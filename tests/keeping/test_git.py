@@ -68,8 +68,12 @@ def test_nothing_is_written_without_need():
 def test_a_readable_handover_and_its_opening(job):
     git("init")
     PAYROLL.to_csv("payroll.csv", index=False)
-    zkp.make_handover("payroll.csv", "total.agreement", out="plain", correction="Now from a file")
-    zkp.make_handover("payroll.csv", "total.agreement", out="closed", to=zkp.encryption_key())
+    zkp.make_handover(
+        "payroll.csv", "total.agreement", out="plain", correction="Now from a file", on_findings="publish"
+    )
+    zkp.make_handover(
+        "payroll.csv", "total.agreement", out="closed", to=zkp.encryption_key(), on_findings="publish"
+    )
     (opening,) = Path().glob("*.opening")
     names = staged()
     assert "closed.handover" in names

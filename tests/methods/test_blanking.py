@@ -169,7 +169,7 @@ def test_a_shown_table_with_blanks_is_confirmed():
         key = zkp.create_key("payroll@example.org")
         agreement = zkp.agree("job.py", by="Union", custodians=key, rule="acro,blank", rows=100)
         write_staff(40, 25, 3)
-        result = zkp.prove_result(zkp.make_handover("staff.csv", agreement))
+        result = zkp.prove_result(zkp.make_handover("staff.csv", agreement, on_findings="publish"))
         audit = zkp.check_result(result, agreement)
     assert audit.status == "confirmed"
     assert "may be blank" in str(audit)

@@ -105,7 +105,7 @@ def test_the_agreed_rows_can_be_handed_over_and_proven(script):
         agreement = zkp.agree(script(CLEANING).path, by="Union", custodians=key, rows=500, check=False)
         assert agreement.rows >= 500
         assert any("costly step" in note for note in agreement.notes)
-        result = zkp.prove_result(zkp.make_handover(staff(500), agreement))
+        result = zkp.prove_result(zkp.make_handover(staff(500), agreement, on_findings="publish"))
     assert zkp.check_result(result, agreement.id).ok
 
 

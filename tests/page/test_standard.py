@@ -23,7 +23,9 @@ def test_from_a_workbook_to_a_confirmed_page(name, page, tmp_path, monkeypatch, 
         agreement = zkp.agree(name, settings, by="Union", custodians=key, organisation="Acme", period="2026")
     people(5000).to_excel("people.xlsx", sheet_name="April", index=False)
     with party("custodian"):
-        assert run(["handover", "people.xlsx", "--method", str(agreement.path)]) == 0
+        assert (
+            run(["handover", "people.xlsx", "--method", str(agreement.path), "--on-findings", "publish"]) == 0
+        )
     with party("analyst"):
         result = zkp.prove_result("people.handover").path.resolve()
     with party("reader"):

@@ -56,7 +56,7 @@ def finished_job(tmp_path_factory):
         with party("union"):
             agreement = zkp.agree("total.py", by="Union", custodians=key, period="2026", check=False)
         with party("custodian"):
-            handover = zkp.make_handover(PAYROLL, agreement)
+            handover = zkp.make_handover(PAYROLL, agreement, on_findings="publish")
         with party("analyst"):
             result = zkp.prove_result(handover, progress=lambda stage, *_: stages.add(stage))
     return SimpleNamespace(

@@ -135,7 +135,9 @@ def test_a_narrow_setup_proves_its_method_and_refuses_a_medium_table_early(job, 
     narrow = zkp.agree("total.py", rows=100_000, out="narrow", **options)
     assert Path(narrow).stat().st_size < 12_000_000
     payroll = pd.DataFrame({"sex": [*"FM"] * 20_000, "pay": range(40_000)})
-    handover = zkp.make_handover(payroll, narrow, project="narrow project", out="narrow")
+    handover = zkp.make_handover(
+        payroll, narrow, project="narrow project", out="narrow", on_findings="publish"
+    )
     assert zkp.check_result(zkp.prove_result(handover, out="narrow"), narrow).status == "confirmed"
 
     stacking = Path("total.py").read_text().replace("payroll.groupby", "pd.concat([payroll] * 2).groupby")

@@ -49,7 +49,9 @@ def test_only_the_analyst_can_prove_an_encrypted_handover(job, temporary):
         key = zkp.encryption_key()
         assert zkp.encryption_key() == key
     colleague = pyrage.x25519.Identity.generate()
-    handover = zkp.make_handover(PAYROLL, job.agreement, to=[key, str(colleague.to_public())])
+    handover = zkp.make_handover(
+        PAYROLL, job.agreement, to=[key, str(colleague.to_public())], on_findings="publish"
+    )
     content = handover.path.read_bytes()
     assert b"Lovelace" not in content
     assert b"Lovelace" in pyrage.decrypt(content, [colleague])
@@ -71,17 +73,19 @@ def test_only_the_analyst_can_prove_an_encrypted_handover(job, temporary):
 
 def test_a_correction_is_encrypted_to_the_earlier_recipients(job):
     analyst = pyrage.x25519.Identity.generate()
-    first = zkp.make_handover(PAYROLL, job.agreement, to=str(analyst.to_public()))
+    first = zkp.make_handover(PAYROLL, job.agreement, to=str(analyst.to_public()), on_findings="publish")
     sent = first.path.read_bytes()
     for dry_run in (True, False):
         with pytest.raises(zkp.ZkpError, match=r"Nothing was signed.*--to KEY"):
             zkp.make_handover(PAYROLL, job.agreement, dry_run=dry_run)
     assert first.path.read_bytes() == sent
     first.path.unlink()
-    assert not zkp.make_handover(PAYROLL, job.agreement).recipients
+    assert not zkp.make_handover(PAYROLL, job.agreement, on_findings="publish").recipients
     (earlier,) = first.statements
     for pay, out in enumerate([None, "renamed"]):
-        corrected = zkp.make_handover(PAYROLL.assign(pay=pay), job.agreement, correction="A rise", out=out)
+        corrected = zkp.make_handover(
+            PAYROLL.assign(pay=pay), job.agreement, correction="A rise", out=out, on_findings="publish"
+        )
         assert b"Lovelace" in pyrage.decrypt(corrected.path.read_bytes(), [analyst])
         (statement,) = corrected.statements
         assert (statement.corrects, statement.reason) == (earlier.id, "A rise")
@@ -96,7 +100,7 @@ def test_tables_with_different_recipients_stay_encrypted(tmp_path):
 
 
 def test_without_recorded_recipients_a_plain_correction_warns(job):
-    first = zkp.make_handover(PAYROLL, job.agreement, to=zkp.encryption_key())
+    first = zkp.make_handover(PAYROLL, job.agreement, to=zkp.encryption_key(), on_findings="publish")
     sent = first.path.read_bytes()
     (recipients,) = Path("custodian/handovers").glob("*.recipients")
     recipients.unlink()  # Earlier releases wrote none.
@@ -104,7 +108,9 @@ def test_without_recorded_recipients_a_plain_correction_warns(job):
     with pytest.raises(zkp.ZkpError, match=r"Nothing was signed.*--to KEY"):
         zkp.make_handover(raised, job.agreement, correction="A rise")
     assert first.path.read_bytes() == sent
-    renamed = zkp.make_handover(raised, job.agreement, correction="A rise", out="renamed")
+    renamed = zkp.make_handover(
+        raised, job.agreement, correction="A rise", out="renamed", on_findings="publish"
+    )
     assert "no record of whether" in renamed.notes[0]
 
 
@@ -141,7 +147,16 @@ def test_a_damaged_setup_names_the_agreement(job, temporary):
 
 def test_a_wrong_key_never_gives_an_unencrypted_handover(job, capsys):
     private = str(pyrage.x25519.Identity.generate())
-    command = ["handover", "payroll.csv", "--method", str(job.agreement.path), "--out", "new"]
+    command = [
+        "handover",
+        "payroll.csv",
+        "--method",
+        str(job.agreement.path),
+        "--out",
+        "new",
+        "--on-findings",
+        "publish",
+    ]
     for key in ("", job.key, zkp.encryption_key()[:-1], private):
         assert run([*command, "--to", key]) == 1
         message = capsys.readouterr().err

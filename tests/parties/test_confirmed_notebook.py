@@ -77,7 +77,7 @@ def proven(finished_job, tmp_path_factory):
                 "pay.method", by="Union", custodians=finished_job.key, setup="total.agreement", out="pay"
             )
         with party("custodian"):
-            handover = zkp.make_handover(PAYROLL, agreement, out="pay")
+            handover = zkp.make_handover(PAYROLL, agreement, out="pay", on_findings="publish")
         with party("analyst"):
             result = zkp.prove_result(handover, out=folder / "pay")
     return result

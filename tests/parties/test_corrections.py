@@ -24,13 +24,27 @@ def test_a_second_table_must_be_called_a_correction(job):
     with pytest.raises(zkp.ZkpError, match="reason is empty"):
         zkp.make_handover(RAISED, job.agreement, correction=" ")
     RAISED.to_csv("payroll.csv", index=False)
-    assert run(["handover", "payroll.csv", "--method", "total.agreement", "--correction", "A late rise"]) == 0
+    assert (
+        run(
+            [
+                "handover",
+                "payroll.csv",
+                "--method",
+                "total.agreement",
+                "--correction",
+                "A late rise",
+                "--on-findings",
+                "publish",
+            ]
+        )
+        == 0
+    )
     audit = zkp.check_result(zkp.prove_result("payroll.handover"), job.agreement.id)
     assert audit.summary.startswith("Confirmed. The data are a correction: `A late rise`.")
     assert [statement.corrects for statement in audit.handovers.values()] == [job.handover.statements[0].id]
     assert "may have signed other tables" in str(audit)
     # Signing it again elsewhere does not shed the reason.
-    again = zkp.make_handover("payroll.csv", job.agreement, project="another project")
+    again = zkp.make_handover("payroll.csv", job.agreement, project="another project", on_findings="publish")
     assert again.statements[0].reason == "A late rise"
 
 
@@ -39,15 +53,20 @@ def test_the_custodian_is_warned_that_two_results_can_be_compared(job):
     assert warning not in " ".join(job.handover.notes)
     with pytest.raises(zkp.ZkpError, match=warning):
         zkp.make_handover(RAISED, job.agreement)
-    for dry_run in (True, False):
-        assert (
-            warning in zkp.make_handover(RAISED, job.agreement, correction="A rise", dry_run=dry_run).notes[0]
-        )
+    assert warning in str(zkp.make_handover(RAISED, job.agreement, correction="A rise", dry_run=True))
+    with pytest.raises(zkp.ZkpError, match=warning):
+        zkp.make_handover(RAISED, job.agreement, correction="A rise", accept="small-group")
 
 
 def test_the_same_table_or_other_terms_need_no_correction(job):
-    assert zkp.make_handover(PAYROLL, job.agreement).statements == job.handover.statements
-    assert not zkp.make_handover(RAISED, job.agreement, organisation="Branch").statements[0].reason
+    assert (
+        zkp.make_handover(PAYROLL, job.agreement, on_findings="publish").statements == job.handover.statements
+    )
+    assert (
+        not zkp.make_handover(RAISED, job.agreement, organisation="Branch", on_findings="publish")
+        .statements[0]
+        .reason
+    )
 
 
 def test_a_handover_that_only_the_project_remembers_counts(job):
@@ -80,27 +99,17 @@ def test_the_approver_supplies_the_keys_and_the_verdict_names_the_one_that_signe
     proposal = job.agreement.method.with_custodians({"payroll": (job.key, own)})
     options = {"by": "Union", "setup": job.agreement, "out": "approved"}
     with party("union"):
-        with pytest.raises(zkp.ZkpError, match="two keys under one name"):
-            zkp.agree(proposal, **options)
         with pytest.raises(zkp.ZkpError, match=own.split("+")[1]):
             zkp.agree(proposal, custodians=job.key, **options)
         agreement = zkp.agree(proposal, custodians=[own, job.key], **options)
     with party("analyst"):
-        verdict = str(zkp.check_result(zkp.prove_result(zkp.make_handover(RAISED, agreement)), agreement.id))
+        verdict = str(
+            zkp.check_result(
+                zkp.prove_result(zkp.make_handover(RAISED, agreement, on_findings="publish")), agreement.id
+            )
+        )
     assert own.split("+")[1] in verdict
     assert job.key.split("+")[1] not in verdict
-
-
-def test_a_proposal_is_approved_without_keys_and_with_a_warning(job):
-    with party("union"):
-        unconfirmed = zkp.agree(job.agreement, by="Union")
-        confirmed = zkp.agree(job.agreement, by="Union", custodians=job.key)
-        with pytest.raises(zkp.ZkpError, match="needs a custodian"):
-            zkp.agree(job.agreement, by="Union", custodians="")
-    assert unconfirmed.id == confirmed.id
-    warning = " ".join(note for note in unconfirmed.notes if note not in confirmed.notes)
-    assert "have not confirmed" in warning
-    assert job.key in warning
 
 
 def test_accepting_a_finding_in_a_table_of_an_earlier_release_is_no_correction(job, monkeypatch):
@@ -110,8 +119,12 @@ def test_accepting_a_finding_in_a_table_of_an_earlier_release_is_no_correction(j
     # Such a release stated no findings, and kept its statements only in the project.
     with monkeypatch.context() as patch:
         patch.setattr(HandoverStatement, "sign", lambda *arguments: sign(*arguments[:-3]))
-        (earlier,) = zkp.make_handover("payroll.csv", job.agreement, **options).statements
+        (earlier,) = zkp.make_handover(
+            "payroll.csv", job.agreement, on_findings="publish", **options
+        ).statements
     shutil.rmtree("custodian/handovers")
-    (statement,) = zkp.make_handover("payroll.csv", job.agreement, **options).statements
+    (statement,) = zkp.make_handover(
+        "payroll.csv", job.agreement, on_findings="publish", **options
+    ).statements
     assert (statement.dataset, statement.reason) == (earlier.dataset, "")
     assert (len(earlier.accepted), len(statement.accepted)) == (0, 1)

@@ -59,7 +59,7 @@ def shared_job(finished_job, tmp_path_factory):
             setup = finished_job.folder / "total.agreement"
             agreement = zkp.agree("total.py", by="Union", custodians=key, setup=setup, check=False)
         with party("custodian"):
-            handover = zkp.make_handover(PAYROLL, agreement)
+            handover = zkp.make_handover(PAYROLL, agreement, on_findings="publish")
         with party("analyst"):
             zkp.prove_result(handover)
     return folder

@@ -62,7 +62,7 @@ def proven(finished_job, tmp_path_factory):
             terms = {"by": "Union", "custodians": finished_job.key, "setup": "total.agreement"}
             zkp.agree(with_open_choices(method), out="staff", **terms)
         with party("custodian"):
-            zkp.make_handover("staff.csv", "staff.agreement")
+            zkp.make_handover("staff.csv", "staff.agreement", on_findings="publish")
         with party("analyst"):
             zkp.prove_result("staff.handover", out="staff")
     return folder

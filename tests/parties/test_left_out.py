@@ -46,7 +46,7 @@ def finished(finished_job, tmp_path_factory):
                 "job.ipynb", by="Union", custodians=finished_job.key, setup="total.agreement", check=False
             )
         with party("custodian"):
-            handover = zkp.make_handover(TABLES, agreement, leave_out="cell_5")
+            handover = zkp.make_handover(TABLES, agreement, leave_out="cell_5", on_findings="publish")
         with party("analyst"):
             result = zkp.prove_result(handover)
     return SimpleNamespace(
@@ -134,7 +134,9 @@ def test_another_list_is_a_correction(job):
     choices = {"accept": "single-people:cell_2", "leave_out": "cell_5"}
     with pytest.raises(MethodError, match="--correction"):
         zkp.make_handover(TABLES, "job.agreement", **choices)
-    corrected = zkp.make_handover(TABLES, "job.agreement", correction="All consented", **choices)
+    corrected = zkp.make_handover(
+        TABLES, "job.agreement", correction="All consented", on_findings="publish", **choices
+    )
     assert corrected.statements[0].corrects == job.handover.statements[0].id
     assert [item.result for item in corrected.statements[0].left_out] == ["cell_5", "cell_6"]
 
@@ -154,7 +156,7 @@ def test_what_cannot_be_left_out_is_refused(job, pay, leave_out, message):
 
 def test_a_handover_without_any_result_goes_on_and_confirms_no_figure(job, capsys):
     agreement = agree_on(job, "df.groupby('name').pay.sum()")
-    handover = zkp.make_handover(REAL, agreement)
+    handover = zkp.make_handover(REAL, agreement, on_findings="publish")
     assert "No result remains, so readers get no figure." in handover.notes
     with party("analyst"):
         assert run(["prove", str(handover.path)]) == 0
@@ -237,11 +239,14 @@ def test_the_remaining_results_prove_the_rule_together(job):
     assert method_overlaps(remaining, {name: {} for name in remaining.outputs})
     real = staff(140, seed=4)
     checked = zkp.check_result(
-        zkp.prove_result(zkp.make_handover(real, agreement, leave_out="cell_2")), agreement.id
+        zkp.prove_result(zkp.make_handover(real, agreement, leave_out="cell_2", on_findings="publish")),
+        agreement.id,
     )
     assert (checked.status, checked.left_out) == ("confirmed", {"cell_2": "choice"})
     assert "No difference of exact row counts" in str(checked)
-    nothing = zkp.make_handover(real, agreement, correction="None", leave_out=[*agreement.method.outputs])
+    nothing = zkp.make_handover(
+        real, agreement, correction="None", leave_out=[*agreement.method.outputs], on_findings="publish"
+    )
     assert zkp.check_result(zkp.prove_result(nothing), agreement.id).ok
 
 
@@ -249,7 +254,7 @@ def test_the_remaining_results_prove_the_rule_together(job):
 def test_a_text_file_marks_its_gap(job):
     code = "with open('report.txt', 'w') as file:\n    print(df.pay.max(), file=file)\n    print(len(df), file=file)"
     agreement = agree_on(job, code, shown=True)
-    result = zkp.prove_result(zkp.make_handover(REAL, agreement, leave_out="cell_2"))
+    result = zkp.prove_result(zkp.make_handover(REAL, agreement, leave_out="cell_2", on_findings="publish"))
     assert zkp.check_result(result, agreement.id).status == "confirmed"
     assert members_of(result)["files/report.txt"] == b"[The custodian left out cell_2.]\n42\n"
 
@@ -262,7 +267,21 @@ def test_a_run_without_an_agreement_leaves_out_the_same(tmp_path, monkeypatch, o
     with party("custodian"):
         key = zkp.create_key("payroll@example.org")
         assert run(["method", "make", "--custodian", key, "--no-check", "job.ipynb"]) == 0
-        assert run(["handover", "staff.csv", "--method", "job.method", "--leave-out", "cell_2"]) == 0
+        assert (
+            run(
+                [
+                    "handover",
+                    "staff.csv",
+                    "--method",
+                    "job.method",
+                    "--leave-out",
+                    "cell_2",
+                    "--on-findings",
+                    "publish",
+                ]
+            )
+            == 0
+        )
     with party("analyst"):
         assert run(["adopt", "staff.csv"]) == 0
         command = ["run", "--method", "job.method", "--out", "proven"]

@@ -29,7 +29,7 @@ def test_a_written_table_is_confirmed_with_a_warning(tmp_path, monkeypatch, caps
         agreement = zkp.agree("first.py", by="Union", custodians=key, check=False)
         Path("days.csv").write_text(DAYS + "today\n")
         with warnings.catch_warnings(action="error", category=UserWarning):
-            handover = zkp.make_handover("days.csv", agreement)
+            handover = zkp.make_handover("days.csv", agreement, on_findings="publish")
         assert "`first` may differ" in capsys.readouterr().err
         result = zkp.prove_result(handover)
         assert zkp.check_result(result, agreement).status == "confirmed"

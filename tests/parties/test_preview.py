@@ -47,7 +47,7 @@ def test_an_accepted_finding_reaches_the_reader_without_its_cells(job, capsys):
     assert "Nothing was signed" in capsys.readouterr().out
     assert custodian_files() == before
 
-    assert run([*HANDOVER, "--accept", "totals-row"]) == 0
+    assert run([*HANDOVER, "--accept", "totals-row", "--on-findings", "publish"]) == 0
     printed = "".join(capsys.readouterr())
     assert "Send payroll.handover only to the analyst" in printed
     assert len(printed[printed.index("The method reads 3 rows") :].splitlines()) <= 12 + 4

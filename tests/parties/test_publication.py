@@ -283,7 +283,7 @@ def test_a_proposal_goes_through_the_four_steps(tmp_path):
     with party("reader"):
         agreement = zkp.agree("pay.method", by="Union", custodians=key)
     with party("custodian"):
-        handover = zkp.make_handover("staff.csv", agreement)
+        handover = zkp.make_handover("staff.csv", agreement, on_findings="publish")
     checked = zkp.check_result(zkp.prove_result(handover), agreement.id)
     assert checked.status == "confirmed"
     assert not checked.method.author_vouches

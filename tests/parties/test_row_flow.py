@@ -220,7 +220,7 @@ def test_an_agreement_has_rounded_counts_on_request(tmp_path, monkeypatch):
             patch.setenv("ZKP_NB_OUTPUTS_ONLY", "1")
             with pytest.raises(ZkpError, match="undo the padding"):
                 zkp.make_handover(staff, agreement, dry_run=True)
-        handover = zkp.make_handover(staff, agreement)
+        handover = zkp.make_handover(staff, agreement, on_findings="publish")
     with party("analyst"):
         result = zkp.prove_result(handover, script="pay.py")
     lines = list(zkp.check_result(result.path, agreement.id).lines())

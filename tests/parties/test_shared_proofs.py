@@ -45,7 +45,9 @@ def finished(finished_job, tmp_path_factory):
                 "many.py", by="Union", custodians=finished_job.key, setup="total.agreement", check=False
             )
         with party("custodian"):
-            handover = zkp.make_handover(PAYROLL, agreement, project="many project", out="many")
+            handover = zkp.make_handover(
+                PAYROLL, agreement, project="many project", out="many", on_findings="publish"
+            )
         with party("analyst"):
             result = zkp.prove_result(handover)
         with ZipFile(result) as archive:
@@ -179,7 +181,9 @@ def test_outputs_under_a_rule_share_a_circuit_that_discloses_nothing(job, monkey
     agreement = zkp.agree(
         "ruled.py", by="Union", custodians=job.key, setup="total.agreement", rule="acro", check=False
     )
-    result = zkp.prove_result(zkp.make_handover(payroll, agreement, project="ruled project", out="ruled"))
+    result = zkp.prove_result(
+        zkp.make_handover(payroll, agreement, project="ruled project", out="ruled", on_findings="publish")
+    )
     audit = zkp.check_result(result, agreement.id)
     assert (audit.status, len(audit.trace.receipts)) == ("confirmed", 1)
     assert members_of(result)["files/sum.csv"].split() == [b"sex,sum", b"F,2380", b"M,2400"]
@@ -200,7 +204,9 @@ def test_a_few_shown_results_have_a_receipt_each(result, finished_job):
         "few.py", by="Union", custodians=finished_job.key, setup="total.agreement", check=False
     )
     with party("custodian"):
-        handover = zkp.make_handover(PAYROLL, agreement, project="few project", out="few")
+        handover = zkp.make_handover(
+            PAYROLL, agreement, project="few project", out="few", on_findings="publish"
+        )
     with party("analyst"):
         few = zkp.prove_result(handover)
     assert sum(name.endswith(".zkp") for name in members_of(few)) == 2

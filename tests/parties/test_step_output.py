@@ -140,7 +140,7 @@ def test_the_steps_of_the_uk_method_print_few_lines(agree, printed):
     agreed = agree(f"uk-gender-pay-gap {UK} --organisation Acme --period 2026")
     assert len(beside_method(agreed)) <= MAX_LINES
     assert len(agreed.split()) < 600
-    handed_over = printed("handover staff.csv --method new.agreement")
+    handed_over = printed("handover staff.csv --method new.agreement --on-findings publish")
     assert len(beside_method(handed_over)) <= MAX_LINES
     assert re.search("Note: staff.csv: Skipped .*'Sex'.*'Leave'", handed_over)
     for command in (

@@ -56,7 +56,7 @@ def test_proving_needs_no_notebook_session(job):
 def test_a_pandas_job_needs_no_other_data_libraries(job):
     code = """import sys
 from zkp_nb.cli import run
-assert run("handover payroll.csv --method total.agreement --correction other -q".split()) == 0
+assert run("handover payroll.csv --method total.agreement --correction other -q --on-findings publish".split()) == 0
 assert run("prove payroll.handover -q".split()) == 0
 assert run([*"agree --by Union --no-check --out new --custodian".split(), sys.argv[1], "total.py"]) == 0
 sys.exit(" ".join({"polars", "duckdb", "sqlglot"} & {*sys.modules}) or 0)"""
@@ -167,9 +167,14 @@ def test_two_custodians_with_a_pattern_a_file_and_a_frame(job):
         agreement = zkp.agree("all.py", by="Union", custodians=keys, setup=job.agreement, check=False)
     with pytest.raises(zkp.ZkpError, match="another custodian"):
         zkp.make_handover("temps.csv", agreement)
-    assert run(["handover", "pay-*.csv", "payroll.csv", "--method", "all.agreement"]) == 0
+    assert (
+        run(["handover", "pay-*.csv", "payroll.csv", "--method", "all.agreement", "--on-findings", "publish"])
+        == 0
+    )
     with party("agency"):
-        temps = zkp.make_handover({"temps": pl.DataFrame({"sex": ["F"], "pay": [10]})}, agreement)
+        temps = zkp.make_handover(
+            {"temps": pl.DataFrame({"sex": ["F"], "pay": [10]})}, agreement, on_findings="publish"
+        )
     with party("analyst"):
         with pytest.raises(zkp.ZkpError, match="exactly one table for `temps`"):
             zkp.prove_result("pay.handover")
@@ -190,7 +195,9 @@ def test_an_agreement_with_a_rule_pads_its_source_and_proves_the_rule(job):
         agreement = zkp.agree(
             "n.py", by="Union", custodians=job.key, rule="threshold=10", setup=job.agreement, check=False
         )
-    audit = zkp.check_result(zkp.prove_result(zkp.make_handover("payroll.csv", agreement)), agreement.id)
+    audit = zkp.check_result(
+        zkp.prove_result(zkp.make_handover("payroll.csv", agreement, on_findings="publish")), agreement.id
+    )
     assert audit.status == "confirmed"
     assert "output" in {finding.rule for finding in audit.findings}
     assert "at most 256 rows" in str(audit)

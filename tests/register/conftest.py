@@ -9,6 +9,7 @@ import pytest
 import zkp_nb as zkp
 from tests.parties.conftest import DUMMY, PAYROLL, SCRIPT, party
 from tests.server.conftest import JWT_SECRET, bearer, serving, token
+from zkp_nb.parties.custody.decision import Decision
 from zkp_nb.server import Settings, create_app
 from zkp_nb.server.register.service import Register
 
@@ -38,6 +39,21 @@ def running_node(folder):
         yield SimpleNamespace(
             url=url, client=client, anyone=anyone, node=node, register=register, folder=folder
         )
+
+
+@contextmanager
+def signing_unaccepted():
+    """A handover signs despite its findings, and lists their results, as stored statements of 0.5.0 do."""
+    lists_for = Decision.lists_for
+
+    def with_unaccepted(decision, source):
+        results = sorted({finding.result for finding in decision.open_findings} - {""})
+        return lists_for(decision, source)._replace(unaccepted=tuple(results))
+
+    with pytest.MonkeyPatch.context() as patch:
+        patch.setattr("zkp_nb.parties.custody.driver.answer_findings", lambda decision, _: decision)
+        patch.setattr(Decision, "lists_for", with_unaccepted)
+        yield
 
 
 @contextmanager
@@ -75,7 +91,7 @@ def corrected_job(server, tmp_path_factory):
             with member_of(server, "custodian"), pytest.MonkeyPatch.context() as profile:
                 profile.setenv("ZKP_NB_PROVER", "remote")  # It must not upload the table.
                 handover = zkp.make_handover(
-                    table, agreement, correction=reason, accept="small-group", out=name
+                    table, agreement, correction=reason, accept="small-group", out=name, on_findings="publish"
                 )
             with member_of(server, "analyst"):
                 zkp.prove_result(handover, out=name)

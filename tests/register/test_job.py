@@ -187,7 +187,7 @@ def test_the_ledger_refuses_an_outdated_or_doctored_result(job, server):
 def test_the_ledger_remembers_what_the_custodian_forgot(job, server):
     shutil.rmtree("custodian/handovers")
     with member_of(server, "custodian"):
-        again = zkp.make_handover(PAYROLL.assign(pay=3333), "total.agreement")
+        again = zkp.make_handover(PAYROLL.assign(pay=3333), "total.agreement", on_findings="publish")
         assert [*again.statements] == [*server.register.state(job.method.reference).handovers.values()]
         shutil.rmtree("custodian/handovers")
         with pytest.raises(zkp.ZkpError, match="already handed over"):
@@ -202,7 +202,7 @@ def test_a_result_is_filed_late_and_then_withdrawn(job, server, monkeypatch):
             zkp.agree("total.agreement", **options)
         agreement = zkp.agree("total.agreement", ledger=server.url, **options)
     with member_of(server, "custodian"):
-        handover = zkp.make_handover(PAYROLL, agreement)
+        handover = zkp.make_handover(PAYROLL, agreement, on_findings="publish")
 
     def fail(*_):
         raise zkp.errors.LedgerError("The server cannot be reached.")

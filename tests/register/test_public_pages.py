@@ -6,10 +6,11 @@ import pytest
 
 import zkp_nb as zkp
 from tests.methods.shown.notebooks import staff, write_notebook
-from tests.register.conftest import member_of
+from tests.register.conftest import member_of, signing_unaccepted
 from zkp_nb.cli import run
 from zkp_nb.formats.register import UnpublishRequest
 from zkp_nb.ledger.keys import required_signer
+from zkp_nb.server.register.service import unaccepted_results
 
 WRITTEN = [
     "df.groupby('sex').pay.sum().to_csv('totals.csv')",
@@ -28,7 +29,7 @@ def file_result_of(job, server, cells, real):
             "setup": "total.agreement",
         }
         agreement = zkp.agree("job.ipynb", by="Union", custodians=job.key, check=False, **terms)
-    with member_of(server, "custodian"):
+    with member_of(server, "custodian"), signing_unaccepted():
         handover = zkp.make_handover(real, agreement)
     with member_of(server, "analyst"):
         result = zkp.prove_result(handover)
@@ -81,15 +82,17 @@ def test_a_finding_that_nobody_accepted_stays_off_the_public_page(job, server, c
     for_page = {"Zkp-For-Page": "1"}
     assert server.anyone.get(f"{page}/2.result", headers=for_page).status_code == 401
     assert server.client.get(f"{page}/2.result", headers=for_page).status_code == 200
-    assert server.anyone.get(f"{page}/2.result").status_code == 200  # Released programs rely on it.
     assert server.anyone.get("/api/v1/tile/entries/000.p/1").status_code == 401
-
-    strict = server.node.settings.security.model_copy(update={"strict_register": True})
-    monkeypatch.setattr(server.node, "settings", server.node.settings.model_copy(update={"security": strict}))
     assert server.anyone.get(f"{page}/2.result").status_code == 401
     assert server.anyone.get(f"{page}/latest.result").status_code == 401
     assert server.client.get(f"{page}/2.result").status_code == 200
     assert server.anyone.get(f"{job.method.page}/2.result").status_code == 200
+    with server.node.namespaces.home.store.reading() as reader:
+        assert page.rpartition("/")[2] in {row.reference for row in unaccepted_results(reader)}
+
+    lax = server.node.settings.security.model_copy(update={"strict_register": False})
+    monkeypatch.setattr(server.node, "settings", server.node.settings.model_copy(update={"security": lax}))
+    assert server.anyone.get(f"{page}/2.result").status_code == 200
 
 
 def test_one_answer_for_all_findings(job, server):
@@ -98,7 +101,7 @@ def test_one_answer_for_all_findings(job, server):
     agreement = zkp.agree("job.ipynb", by="Union", custodians=job.key, check=False, **terms)
     real = staff(42, seed=3)
     with member_of(server, "custodian"):
-        with pytest.raises(zkp.ZkpError, match="has findings, so nothing is signed"):
+        with pytest.raises(zkp.ZkpError, match="nobody has accepted, so nothing is signed"):
             zkp.make_handover(real, agreement, on_findings="stop")
         with pytest.raises(zkp.ZkpError, match="cannot be 'skip'"):
             zkp.make_handover(real, agreement, on_findings="skip")
@@ -108,7 +111,7 @@ def test_one_answer_for_all_findings(job, server):
     assert [(gap.result, gap.reason) for gap in statement.left_out] == [("cell_3", "choice")]
 
 
-def test_only_a_custodian_unpublishes_and_only_results(job, server, monkeypatch):
+def test_only_a_custodian_unpublishes_and_only_results(job, server):
     def served():
         return [server.anyone.get(f"{job.method.page}/{position}.result").is_success for position in (2, 4)]
 
@@ -122,8 +125,7 @@ def test_only_a_custodian_unpublishes_and_only_results(job, server, monkeypatch)
     with member_of(server, "custodian"):
         assert run(["handover", "--method", "total.agreement", "--unpublish"]) == 0
         assert served() == [False, True]
-        monkeypatch.setattr("builtins.input", lambda _: "y")
-        assert run(["handover", "--method", "total.agreement", "--withdraw", "Wrong year", "--ask"]) == 0
+        assert run(["handover", "--method", "total.agreement", "--withdraw", "Wrong year"]) == 0
     assert served() == [False, False]
     assert "took this result off the public pages" in server.anyone.get(job.method.page).text
     assert server.register.state(job.method.reference).earlier_results == (2, 4)

@@ -152,7 +152,9 @@ def test_the_check_accepts_a_result_of_its_own_release(tmp_path, monkeypatch):
     Path("payroll.csv").write_text(DUMMY)
     terms = {"organisation": "Acme", "period": "2026"}
     agreement = zkp.agree("total.py", by="Union", custodians=zkp.create_key("payroll"), check=False, **terms)
-    content = Path(zkp.prove_result(zkp.make_handover(PAYROLL, agreement))).read_bytes()
+    content = Path(
+        zkp.prove_result(zkp.make_handover(PAYROLL, agreement, on_findings="publish"))
+    ).read_bytes()
     parse_file = runpy.run_path(ROOT / "scripts/deploy/check_data.py")["parse_file"]
     parse_file(content)
     with pytest.raises(ZkpError):

@@ -80,7 +80,7 @@ def test_an_answer_stands_while_the_newest_edition_has_its_data(story, capsys):
             notebook = run_notebook(Path.cwd(), [READ, "print(len(staff))"])
             publication = prepare(notebook)
             assert "it takes down the answer `And the mean?`" in " ".join(publication.lines())
-            publish(publication, edition=EditionRequest("One has left"))
+            publish(publication, edition=EditionRequest("One has left", earlier_figures="keep"))
         finally:
             for file in filter(Path.is_file, (story.base / "corrected").iterdir()):
                 shutil.copy(file, file.name)

@@ -201,7 +201,7 @@ def test_after_a_job_in_the_register_a_rollback_works_or_replaces_nothing(checko
     method = zkp.make_method("total.py", custodians=key, check=False)
     method = method._with_fields(author_vouches=True)  # A field of the newest format.
     agreement = zkp.agree(method, by="Union", custodians=key, **terms)
-    result = zkp.prove_result(zkp.make_handover(PAYROLL, agreement))
+    result = zkp.prove_result(zkp.make_handover(PAYROLL, agreement, on_findings="publish"))
 
     before = restarts()
     with client.writing():

@@ -84,7 +84,7 @@ def test_the_job_goes_on(tmp_path, monkeypatch, cells):
     key = zkp.create_key("custodian@example.org")
     agreement = zkp.agree("job.ipynb", by="Reader", custodians=key, rows=200, check=False)
     TENTHS.to_csv("staff.csv", index=False)
-    result = zkp.prove_result(zkp.make_handover("staff.csv", agreement))
+    result = zkp.prove_result(zkp.make_handover("staff.csv", agreement, on_findings="publish"))
     checked = zkp.check_result(result, agreement.id)
     assert checked.status == "confirmed"
     assert checked.summary.startswith("No figures" if len(cells) == 1 else "Confirmed")

@@ -24,7 +24,7 @@ def test_the_script_is_compared_on_the_signed_table(tmp_path, monkeypatch):
         agreement = zkp.agree(
             "job.py", by="Union", custodians=zkp.create_key("hr@example.org"), check=False, rows=100
         )
-        handover = zkp.make_handover("real.csv", agreement)
+        handover = zkp.make_handover("real.csv", agreement, on_findings="publish")
         with pytest.raises(MethodError, match=r"the script gives 2, the method 2\.68"):
             zkp.prove_result(handover, script="same_on_dummy.py")
         assert not [*tmp_path.glob("*.result")]

@@ -29,7 +29,7 @@ def test_a_further_column_is_refused_by_the_custodian_and_by_the_reader(tmp_path
             zkp.make_handover(wider, agreement)
         with monkeypatch.context() as careless:
             careless.setattr(MethodSource, "header_difference", lambda *_: "")
-            result = zkp.prove_result(zkp.make_handover(wider, agreement))
+            result = zkp.prove_result(zkp.make_handover(wider, agreement, on_findings="publish"))
         checked = zkp.check_result(result, agreement)
     assert not checked.ok
     assert "has the further column 'bonus'" in checked.failures[0].detail

@@ -111,7 +111,10 @@ class Decision:
         """What `zkp prove` says of the figures; None if it must count their rows itself."""
         if any(finding.kind == "unreviewed" for finding in self.findings):
             return None
-        sentences = [*map(str, self.open_findings)]
+        published = (
+            finding for finding in self.findings if finding.result and finding.result not in self.left_out
+        )
+        sentences = [*map(str, published)]
         return [*sentences, "Such figures can identify individuals."] if sentences else []
 
     def _relevant_findings(self) -> Iterator[ReviewFinding]:

@@ -14,7 +14,7 @@ from hypothesis import strategies as st
 
 import zkp_nb as zkp
 from tests.methods.shown.notebooks import make
-from tests.register.conftest import member_of, running_node
+from tests.register.conftest import member_of, running_node, signing_unaccepted
 from zkp_nb.formats.methods.left_out import narrowed
 from zkp_nb.methods.checks.review import review_method
 from zkp_nb.parties.custody.decision import Decision, optional_results
@@ -127,7 +127,10 @@ def test_nothing_personal_reaches_an_open_register(method, tmp_path, monkeypatch
         page = agreement.method.page
         for seed, (chiefs, months) in enumerate([(1, 1), (3, 12), (12, 3)]):
             payroll = generate_payroll(seed, 30, chiefs, months)
-            handover = zkp.make_handover(payroll, agreement, correction="Another payroll" if seed else None)
+            with signing_unaccepted():
+                handover = zkp.make_handover(
+                    payroll, agreement, correction="Another payroll" if seed else None
+                )
             checked = zkp.check_result(zkp.prove_result(handover), agreement.id, online=True)
             assert checked.status == "confirmed"
 
