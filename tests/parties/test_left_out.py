@@ -133,7 +133,7 @@ def test_another_list_is_a_correction(job):
     assert zkp.make_handover(TABLES, "job.agreement").statements == job.handover.statements
     choices = {"accept": "single-people:cell_2", "leave_out": "cell_5"}
     with pytest.raises(MethodError, match="--correction"):
-        zkp.make_handover(TABLES, "job.agreement", **choices)
+        zkp.make_handover(TABLES, "job.agreement", on_findings="publish", **choices)
     corrected = zkp.make_handover(
         TABLES, "job.agreement", correction="All consented", on_findings="publish", **choices
     )
