@@ -5,6 +5,7 @@ from random import Random
 import nbformat
 import pandas as pd
 
+from zkp_nb.methods.evaluation.outputs import Evaluation
 from zkp_nb.methods.marks.marking import mark_notebook
 from zkp_nb.verification.result_lines import ResultLines
 from zkp_nb.verification.row_flow import RowFlow
@@ -46,12 +47,13 @@ def former_table():
 
 
 class Story:
-    """The cells are `cell_2`, `cell_3` and so on."""
+    """The cells are `cell_2`, `cell_3` and so on. `tables` replace those of the same name."""
 
-    def __init__(self, folder, cells):
-        staff_table().to_csv(folder / "staff.csv", index=False)
-        former_table().to_csv(folder / "former.csv", index=False)
-        (folder / "desks.csv").write_text("desk,floor\ncity,upper\nsport,upper\narts,lower\n")
+    def __init__(self, folder, cells, **tables):
+        desks = pd.DataFrame({"desk": ["city", "sport", "arts"], "floor": ["upper", "upper", "lower"]})
+        self.tables = {"staff": staff_table(), "former": former_table(), "desks": desks} | tables
+        for name, table in self.tables.items():
+            table.to_csv(folder / f"{name}.csv", index=False)
         (folder / "scale.csv").write_text("sex,salary,label\nF,50712,Men\nM,50498,Women\n")
         notebook = nbformat.v4.new_notebook(
             cells=[nbformat.v4.new_code_cell(cell) for cell in (READ, *cells)]
@@ -66,3 +68,7 @@ class Story:
     def line(self, cell, method=None):
         """Without row counts, so that they cannot tell two results apart."""
         return ResultLines(RowFlow(method or self.method, self.records)).of_result(self.results[cell])
+
+    def counted_flow(self):
+        """The flow of rows that readers get, with the counts that publishing would prove."""
+        return self.marked.row_counts.flow_of(Evaluation(self.marked.method, {}, self.marked.tables))

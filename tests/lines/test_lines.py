@@ -3,9 +3,11 @@
 import pytest
 
 from tests.lines.stories import Story
+from tests.lines.test_true_lines import BY_HAND
 from zkp_nb.formats.methods.notebook import ShownResult
 from zkp_nb.formats.plan import operators as op
 from zkp_nb.formats.plan.expressions import rewrite
+from zkp_nb.verification.joined_figures import joins_figures
 from zkp_nb.verification.output_files.shown import Figure, Showing
 from zkp_nb.verification.result_lines import ResultLines
 from zkp_nb.verification.row_flow import RowFlow
@@ -14,7 +16,8 @@ from zkp_nb.verification.shown_cells import _passages_of
 MEANS = "staff.groupby('sex').pay.mean()"
 ALL = "on all 120 rows of `staff`"
 SOME = "on an uncounted part of the 120 rows of `staff`"
-BOTH = "on an uncounted part of the 160 rows of `former` and `staff`"
+BOTH = "on an uncounted part of the 160 rows of `staff` and `former`"
+JOINED_ROWS = "on uncounted rows that may repeat some and omit others of the 120 of `staff`"
 
 COMPLETE = {
     MEANS: f"Mean of `pay` by `sex`, {ALL}.",
@@ -35,9 +38,9 @@ COMPLETE = {
     ),
     "staff.isna().sum()": f"Number of missing values of every column, {ALL}.",
     "staff.age.hist(bins=4)": f"Number of rows by `age` in 4 equal bins, {ALL}.",
-    "staff[['age', 'pay']].corr()": f"Correlations between `age` and `pay`, {SOME}.",
+    "staff[['age', 'pay']].corr()": f"Correlations between `age` and `pay`, {ALL}.",
     "staff.merge(desks, on='desk').groupby('floor').size()": (
-        f"Number of rows by `floor`, {SOME}, joined with `desks` by `desk`."
+        f"Number of rows by `floor`, {JOINED_ROWS}, joined with `desks` by `desk`."
     ),
     "staff.groupby(staff.age // 20 * 20).size().reset_index()": (
         f"Number of rows by (`age` / 20, rounded down) * 20, {SOME}."
@@ -56,22 +59,47 @@ COMPLETE = {
     "staff[(staff.ill > 0) | (staff.age > 50) | (staff.bonus > 50)].pay.mean()": (
         f"Mean of `pay`, {SOME}, where `ill` is more than 0 or `age` is more than 50 or `bonus` is more than 50."
     ),
-    "(staff.bonus.astype('Float64') > 300).sum()": f"Number of rows where `bonus` is more than 300, {SOME}.",
-    "pd.concat([staff, former]).isna().sum()": f"Number of missing values of every column, {BOTH}.",
+    "(staff.bonus.astype('Float64') > 300).sum()": f"Number of rows where `bonus` is more than 300, {ALL}.",
+    "pd.concat([staff, former]).isna().sum()": (
+        "Number of missing values of every column, on all 160 rows of `staff` and `former`."
+    ),
     "pd.concat([staff, former]).drop_duplicates().pay.mean()": (
         f"Mean of `pay`, {BOTH}, where it is the first row (of `staff`, then `former`) "
         "with the same values in every column."
     ),
     "pd.concat([former, staff]).drop_duplicates('id', keep='last').pay.mean()": (
-        f"Mean of `pay`, {BOTH}, where it is the last row (of `former`, then `staff`) with the same `id`."
+        "Mean of `pay`, on an uncounted part of the 160 rows of `former` and `staff`, "
+        "where it is the last row (of `former`, then `staff`) with the same `id`."
     ),
     "staff.merge(desks, on='desk').drop_duplicates('floor', keep='last').pay.mean()": (
-        f"Mean of `pay`, {SOME}, joined with `desks` by `desk`, where it is the last row with the same `floor`."
+        f"Mean of `pay`, {JOINED_ROWS}, joined with `desks` by `desk`, "
+        "where it is the last row with the same `floor`."
     ),
-    "staff.merge(former, on='id').pay_x.mean()": f"Mean of `pay`, {SOME}, joined with `former` by `id`.",
+    "staff.merge(former, on='id').pay_x.mean()": f"Mean of `pay`, {JOINED_ROWS}, joined with `former` by `id`.",
     "staff.merge(former, on='id').pay_y.mean()": (
-        f"Mean of `pay` of `former`, {SOME}, joined with `former` by `id`."
+        f"Mean of `pay` of `former`, {JOINED_ROWS}, joined with `former` by `id`."
     ),
+    "former.merge(staff[['id']], on='id').pay.mean()": (
+        "Mean of `pay`, on uncounted rows that may repeat some and omit others of the 40 of `former`, "
+        "joined with `staff` by `id`."
+    ),
+    "staff.grade.unique()": f"Values of `grade` (also if missing), {ALL}.",
+    "staff.bonus.isna().sum()": f"Number of missing values of `bonus`, {ALL}.",
+    "staff.groupby('sex').pay.sum().drop('M').sum()": f"Total of `pay`, {SOME}, where `sex` is not 'M'.",
+    "staff.bonus.hist(bins=[200, 400.0, 600])": (
+        f"Number of rows by `bonus` in bins with the edges 200, 400 and 600, {SOME}."
+    ),
+    "pd.cut(staff.age, [25, 35, np.inf], labels=['young', 'old']).value_counts(normalize=True)": (
+        "Share of rows by `age` in bands at 25, 35 and infinity (upper end included, named 'young' and 'old'), "
+        f"{SOME}."
+    ),
+    "staff.groupby('age').pay.mean().plot().invert_yaxis();": (
+        f"Mean of `pay` by `age`, with its values on a reversed axis, {ALL}."
+    ),
+    "staff.groupby('age').pay.mean().plot().invert_xaxis();": (
+        f"Mean of `pay` by `age`, with its labels on a reversed axis, {ALL}."
+    ),
+    f"{MEANS}.plot.barh();": f"Mean of `pay` by `sex`, {ALL}.",
 }
 FIRST_PARTNERS = "staff.merge(former, on='desk').drop_duplicates('desk').pay_x.mean()"
 FIRST_STACKED = "pd.concat([staff, former]).drop_duplicates('id').pay.mean()"
@@ -81,9 +109,16 @@ LONGER = [
     "staff.groupby((staff.age // 5).map(dict(zip(range(4, 12), 'abcdefhg')))).pay.mean()",
     "staff[staff.id.isin(range(1000, 1120, 2))].pay.mean()",
     f"{MEANS}.tolist()",
+    "staff[staff.ill == 1].desk.value_counts() / len(staff)",
+    "print(len(staff), len(former))",
+    "staff.groupby(staff.age % 7).size()",
+    "staff.groupby(np.select([staff.age < 40, staff.age < 30], ['a', 'b'], 'c')).size()",
+    BY_HAND.format(rows="staff", number="age"),
     "pd.concat([staff, staff[staff.pay > 50_000]]).pay.mean()",
     "from scipy import stats\nstats.ttest_ind(staff[staff.ill == 1].pay, staff[staff.ill == 0].pay).pvalue",
 ]
+OVERWRITTEN = "moved = staff.copy()\nmoved.loc[0:59, 'desk'] = 'arts'\n"
+RELABELLED = f"means = {MEANS}\nmeans.index = ['Men', 'Women']\nmeans"
 TYPED = {
     "staff.assign(pay=staff.sex.map({'F': 41000, 'M': 42000})).groupby('sex').pay.mean()": "typed 41,000 and 42,000.",
     "staff.merge(scale, on='sex').groupby('sex').salary.mean()": "the public file `scale.csv`",
@@ -97,9 +132,15 @@ TYPED = {
     "staff.merge(pd.DataFrame({'sex': ['F', 'M'], 'fair': [1, 0]}), on='sex').fair.mean()": "typed 1 and 0.",
     "len(pd.concat([staff[['sex']], pd.DataFrame({'sex': ['F'] * 12})]))": "rows that the author typed",
     "staff.merge(pd.DataFrame({'sex': ['F', 'F', 'M']}), on='sex').pay.mean()": "rows that the author typed",
+    f"{OVERWRITTEN}moved.desk.value_counts()": "by their position, and wrote 'arts' over their values.",
+    f"{OVERWRITTEN}moved[moved.desk == 'arts'].pay.mean()": "wrote 'arts'",
+    "moved = staff.copy()\nmoved.loc[(moved.index < 50) & (moved.ill == 1), 'age'] = 20\n"
+    "moved.groupby('age').size()": "wrote 20",
     f"{MEANS}.mul(1.21).rename('(rows)')": "typed 1.21.",
 }
 UNTYPED = [
+    f"{OVERWRITTEN}moved.pay.mean()",
+    "staff.head(50).pay.mean()",
     "staff.bonus.fillna(0).sum()",
     "(staff.pay * 1.21 > 50_000).mean()",
     "100 - 100 * (staff.age > 40).mean()",
@@ -112,6 +153,9 @@ JOINED = {
     "print(f'The gap is -{staff.pay.max()}.')": True,
     "print(f'They earn {staff.age.max()},000.')": True,
     "print(f'They earn 5\\u200b{len(staff)}.')": True,
+    "print(f'They earn 1\\u034f{len(staff)}.')": True,
+    "from IPython.display import Markdown\nMarkdown(f'They earn &#49;{len(staff)}.')": True,
+    "Markdown(f'They are **{len(staff)}**, &ndash; or so.')": False,
     "print(f'In 2024, {len(staff)} were aged {staff.age.min()}-{staff.age.max()}.')": False,
 }
 TEXTS = [
@@ -122,7 +166,7 @@ TEXTS = [
 
 @pytest.fixture(scope="module")
 def story(tmp_path_factory):
-    cells = [*COMPLETE, *LONGER, *TYPED, *UNTYPED, *JOINED, *TEXTS, FIRST_PARTNERS, FIRST_STACKED]
+    cells = [*COMPLETE, *LONGER, *TYPED, *UNTYPED, *JOINED, *TEXTS, FIRST_PARTNERS, FIRST_STACKED, RELABELLED]
     return Story(tmp_path_factory.mktemp("story"), cells)
 
 
@@ -160,6 +204,12 @@ def test_a_first_row_must_be_first_in_the_order_of_the_files(story, cell, reorde
     assert story.line(cell, story.method.model_copy(update={"outputs": outputs})).grade == "longer"
 
 
+def test_labels_that_are_typed_over_groups_are_named_in_their_order(story):
+    assert (
+        "in ascending order of `sex`: 'Men' at place 1 and 'Women' at place 2." in story.line(RELABELLED).text
+    )
+
+
 @pytest.mark.parametrize("cell", TYPED)
 def test_the_authors_numbers_and_rows_are_named(story, cell):
     line = story.line(cell)
@@ -175,6 +225,34 @@ def test_units_thresholds_and_the_compilers_constants_are_not_the_authors(story,
 @pytest.mark.parametrize("cell", JOINED)
 def test_digits_or_a_sign_that_touch_a_figure_cost_the_tick(story, cell):
     assert story.line(cell).grade == ("longer" if JOINED[cell] else "complete")
+
+
+@pytest.mark.parametrize(
+    "before",
+    [
+        *("&minus;", "&#x31;", "[1](https://example.org/)", "\\-", "$-$", "$1\\,$", "~~~1~~~"),
+        *(
+            f"1<!-- {'> ' * 200}-->",
+            "<b>1</b>",
+            "\uff0d",
+            "\u2796",
+            "\uff11",
+            "\u00b9",
+            "1\u202f",
+            "1\u3164",
+            "-\u00a5",
+        ),
+    ],
+)
+def test_no_spelling_hides_a_digit_or_a_sign_before_a_figure(before):
+    assert joins_figures([f"Pay changed by {before}", None, "."], is_markdown=True)
+
+
+@pytest.mark.parametrize(
+    "before", ["- ", "1. ", "In 2024: **", "| 2024 | ", "2024<br>", "2024\n\n", "$", "caf\u00e9 "]
+)
+def test_a_digit_or_a_sign_that_stands_apart_joins_no_figure(before):
+    assert not joins_figures([before, None, " people"], is_markdown=True)
 
 
 @pytest.mark.parametrize(

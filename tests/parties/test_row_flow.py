@@ -112,7 +112,10 @@ def test_a_reader_is_told_that_the_counts_are_off(notebook):
     publication = prepare(notebook, row_counts=False)
     assert list(publication.method.outputs) == ["cell_2"]
     page = words_of(preview_content(publication))
-    assert "on an uncounted part of the 80 rows of staff, joined with floors" in page
+    assert (
+        "on uncounted rows that may repeat some and omit others of the 80 of staff, joined with floors"
+        in page
+    )
     assert "No row counts were published" in page
 
 

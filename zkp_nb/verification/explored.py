@@ -91,7 +91,7 @@ def exploration_of(table: ShownTable, flow: RowFlow) -> Exploration:
     """
     assert table.explored
     if explanation := flow.explanations.get(table.explored.output):
-        with flow._working():
+        with flow.working():
             return _analyse(table, explanation.translation, flow.sizes)
     raise NotExplorable("its steps are too long to be analysed. Compute it in fewer steps")
 

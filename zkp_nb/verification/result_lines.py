@@ -16,10 +16,12 @@ from functools import cached_property
 from typing import Final, Literal, NamedTuple, TypeAlias
 
 from zkp_nb.circuits.wording import first_few, listed
+from zkp_nb.formats.methods.charts import Chart
 from zkp_nb.formats.methods.explanation import terms as t
 from zkp_nb.formats.methods.explanation.brief import source_columns
-from zkp_nb.formats.methods.explanation.formulas import given_name
+from zkp_nb.formats.methods.explanation.formulas import constant_phrase, given_name
 from zkp_nb.formats.methods.explanation.lines.composing import complete_line
+from zkp_nb.formats.methods.explanation.lines.idioms import value_of
 from zkp_nb.formats.methods.explanation.lines.series import Display, ShownColumn
 from zkp_nb.formats.methods.explanation.lookalikes import spell_out
 from zkp_nb.formats.methods.files import FileTable
@@ -32,8 +34,9 @@ from zkp_nb.formats.methods.notebook import (
     decimals_of,
 )
 from zkp_nb.formats.methods.questions import writer_of
-from zkp_nb.verification.authors_numbers.figures import origin_of, typed_figures
-from zkp_nb.verification.authors_numbers.plans import Typed
+from zkp_nb.verification.authors_numbers.figures import TypedFigures, origin_of, typed_figures
+from zkp_nb.verification.joined_figures import joins_figures
+from zkp_nb.verification.line_rows import LineRows
 from zkp_nb.verification.row_flow import RowFlow
 
 Grade: TypeAlias = Literal["text", "complete", "longer", "typed"]
@@ -46,19 +49,6 @@ _MAX_NAMED: Final = 4
 _MAX_NUMBER_LENGTH: Final = 24
 _NUMBER: Final = re.compile(r"[0-9][0-9.]*")
 
-_FIGURE: Final = "\0"
-_UNSEEN: Final = re.compile(
-    r"\x1b\[[0-9;]*m|<[^<>]{0,200}>|"
-    r"[*_`\0-\x08\xad\u200b-\u200f\u202a-\u202e\u2060-\u206f\ufe00-\ufe0f\ufeff]"
-)
-"""Colours, markup and invisible characters, which do not keep a digit and a figure apart."""
-
-_JOINED: Final = re.compile(
-    r"[\d\0][.,']?\0"  # Digits or another figure before it
-    r"|\0[.,']?\d"  # Digits after it
-    r"|(?<![\w\0)%])[-.\u2010-\u2013\u2212][$€£]?\0"  # A minus sign or a point, but not the dash of a range
-)
-
 
 class ResultLine(NamedTuple):
     """What a reader is told of a result, in whole sentences."""
@@ -70,12 +60,6 @@ class ResultLine(NamedTuple):
 def common_grade(lines: Iterable[ResultLine]) -> Grade | None:
     """The grade of some results that share a mark; None without lines."""
     return max((line.grade for line in lines), key=_GRADES.index, default=None)
-
-
-def joins_figures(pieces: Iterable[str | None]) -> bool:
-    """Whether a text makes a figure read as another number, as in "-0.«85»". None stands for a figure."""
-    text = "".join(_FIGURE if piece is None else _UNSEEN.sub("", piece) for piece in pieces)
-    return bool(_JOINED.search(text))
 
 
 def with_joined_figures(line: ResultLine) -> ResultLine:
@@ -104,7 +88,8 @@ class ResultLines:
                 for part in result.parts
                 if not isinstance(part, TablePart)
             )
-            self._lines[result.name] = with_joined_figures(line) if joins_figures(pieces) else line
+            is_joined = joins_figures(pieces, is_markdown=result.is_markdown)
+            self._lines[result.name] = with_joined_figures(line) if is_joined else line
         return self._lines[result.name]
 
     def of_output(self, output: str) -> ResultLine:
@@ -145,7 +130,8 @@ class ResultLines:
             (part.chart.position, part.chart.series, part.chart.panel, part.chart.value) if part.chart else ()
         )
         label_names = [name for scale in scales for name in scale.names]
-        return Display(columns, layout.column_levels if has_headings else (None,), shortening, label_names)
+        levels = layout.column_levels if has_headings else (None,)
+        return Display(columns, levels, shortening, label_names, _reversed_axes(part.chart))
 
     def _line(self, outputs: Sequence[str], displays: Sequence[tuple[str, Display]]) -> ResultLine:
         writer = writer_of(self._method)
@@ -156,7 +142,7 @@ class ResultLines:
         is_complete = bool(sentences) and all(sentences)
         text = " ".join(sentences) if is_complete else self._outline(outputs)
         if origin == "typed":
-            typed = [column for output in outputs for column in self._typed[output].typed.values()]
+            typed = [self._typed[output] for output in outputs]
             text = " ".join([text, *self._typed_sentences(typed, writer)])
         if not is_complete:
             text = f"{text} {_READ_ON}"
@@ -168,15 +154,16 @@ class ResultLines:
         flow = self._flow
         explanation = flow.explanations.get(output)
         names = {column.name for column in self._method.outputs[output].plan.columns}
-        if (
-            explanation
-            and names.issuperset(column.name for column in display.columns)
-            and (rows := flow.amount(output))
-        ):
-            with flow._working():
+        if explanation and flow.is_told and names.issuperset(column.name for column in display.columns):
+            with flow.working():
                 line = complete_line(explanation.translation, display, flow.sizes.presence, self._columns)
+                rows = self._rows.text(line.row_sets)
                 return ", ".join(filter(None, [line.subject, f"on {rows}", line.conditions])) + "."
         return ""
+
+    @cached_property
+    def _rows(self) -> LineRows:
+        return LineRows(self._flow.records, self._flow.sizes)
 
     @cached_property
     def _columns(self) -> dict[str, list[str]]:
@@ -185,23 +172,30 @@ class ResultLines:
         }
 
     def _outline(self, outputs: Sequence[str]) -> str:
-        """What can be said of any calculation: the columns that it reads, and its rows."""
+        """What can be said of any calculation: the columns that it reads, its rows, and labels over its keys."""
         flow = self._flow
         figures: list[t.Value] = []
-        labels: list[t.Value] = []
+        shown: list[t.Value] = []
         for output in filter(flow.paths.__contains__, outputs):
             figures += (value for _, value in flow.paths[output].figures)
             blocks = flow.explanations[output].translation.blocks
-            labels += (value for block in blocks for value in block.values if isinstance(value, t.Key))
+            shown += (value for block in blocks for value in block.values)
         text = "A longer calculation"
-        with flow._working():
-            keys = source_columns(labels)
+        remarks: list[str] = []
+        with flow.working():
+            remarks += dict.fromkeys(filter(None, map(_labels_by_place, shown)))
+            keys = source_columns([value for value in shown if isinstance(value, t.Key)])
             operands = [name for name in source_columns(figures) if name not in keys]
             text += f" from {_some(operands)}" if operands else ""
             text += f"{',' if operands else ''} by {_some(keys)}" if keys else ""
-        return f"{text}. {flow.summary(outputs)}".rstrip()
+        return " ".join(filter(None, [f"{text}.", flow.summary(outputs), *remarks[:_MAX_NAMED]]))
 
-    def _typed_sentences(self, columns: Sequence[Typed], writer: str) -> Iterator[str]:
+    def _typed_sentences(self, outputs: Sequence[TypedFigures], writer: str) -> Iterator[str]:
+        columns = [column for output in outputs for column in output.typed.values()]
+        literals = [literal for output in outputs for literal in output.overwritten]
+        written = [_constant_text(literal.type, literal.value) for literal in literals]
+        if written:
+            yield f"The {writer} chose some rows by their position, and wrote {_some(written)} over their values."
         numbers = list(dict.fromkeys(number for column in columns for number in column.numbers))
         files = [
             path
@@ -217,7 +211,7 @@ class ResultLines:
             paths = [given_name(file.path) for file in self._method.public_files]
             origin = f", or took from the public file {_some(paths, 'or')}" if paths and not files else ""
             yield f"It also counts rows that the {writer} typed{origin}."
-        elif not numbers:
+        elif not (numbers or written):
             yield f"The {writer} typed some of its figures."
 
     @cached_property
@@ -225,6 +219,38 @@ class ResultLines:
         """Plans hold the values of a public file like typed ones, so only its text shows where they are from."""
         files = self._method.public_files
         return {file.path: set(map(_digits, _NUMBER.findall(file.text))) for file in files}
+
+
+def _reversed_axes(chart: Chart | None) -> list[str]:
+    """The axes on which a rise would look like a fall. The order of categories means nothing."""
+    if chart is None:
+        return []
+    axes = {"values": chart.value.is_reversed, "labels": chart.is_continuous and chart.position.is_reversed}
+    return [name for name, is_reversed in axes.items() if is_reversed]
+
+
+def _labels_by_place(value: t.Value) -> str:
+    """A sentence on labels that are typed over the groups in their order, as by `means.index = [...]`, or ""."""
+    match value:
+        case t.Apply("map", (t.Apply("-", (t.Statistic("row_number") as place, t.ONE)), *pairs, _)):
+            constants = [part for part in pairs if isinstance(part, t.Constant)]
+            if constants == pairs and place.order:
+                named = [
+                    f"{_constant_text(label.type, label.text)} at place {value_of(number) + 1}"
+                    for number, label in zip(constants[::2], constants[1::2], strict=False)
+                ]
+                first = place.order[0]
+                order = _some(source_columns([first.value])) or "their figures"
+                direction = "descending" if first.descending else "ascending"
+                return f"Its groups have typed labels, in {direction} order of {order}: {_some(named)}."
+    return ""
+
+
+def _constant_text(kind: str, text: str) -> str:
+    if kind == "string" and len(text) > _MAX_NUMBER_LENGTH:
+        text = f"{text[:_MAX_NUMBER_LENGTH]}..."
+    with t.limited_work():
+        return constant_phrase(t.Constant(kind, text)).text
 
 
 def _digits(number: str) -> str:

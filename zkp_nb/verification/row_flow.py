@@ -144,7 +144,7 @@ class RowFlow:
         """The steps whose sizes follow from nothing else, each after its inputs, with an output that has it."""
         outputs = {rows: name for name, path in self.paths.items() for rows in path.steps}
         wanted: dict[t.Rows, str] = {}
-        with self._working():
+        with self.working():
             for rows, name in outputs.items():
                 for counted in self.sizes.counts_for(rows):
                     wanted.setdefault(counted, name)
@@ -156,29 +156,21 @@ class RowFlow:
         if self.is_told and key not in self._summaries:
             self._summaries[key] = _NO_PATH
             if self.paths.keys() >= set(outputs):
-                with self._working():
+                with self.working():
                     self._summaries[key] = self._summary([self.paths[name] for name in outputs])
         return self._summaries.get(key, "")
-
-    def amount(self, output: str) -> str:
-        """The rows behind an output, such as "180 of 240 rows of `visits`"; "" if that is not known."""
-        if self.is_told and output in self.paths:
-            with self._working():
-                shares = self._shares([self.paths[output]])
-                return listed(shares) if shares else ""
-        return ""
 
     def definition(self, outputs: Sequence[str]) -> Steps | None:
         """The steps of some outputs that are shown together; None if one of them has no path."""
         if self.paths.keys() >= set(outputs):
-            with self._working():
+            with self.working():
                 return self._steps_of({name: self.paths[name] for name in outputs}, is_whole=False)
         return None
 
     def graph(self) -> Steps | None:
         """The steps of all outputs up to their first grouping; None if they are too many for words."""
         if self.paths:
-            with self._working():
+            with self.working():
                 return self._steps_of(self.paths, is_whole=True)
         return None
 
@@ -210,7 +202,7 @@ class RowFlow:
         return {}
 
     @contextmanager
-    def _working(self) -> Iterator[None]:
+    def working(self) -> Iterator[None]:
         """Ends its block once the flow as a whole has taken too much work, as that of a hostile method would."""
         with self._allowance.spending(), suppress(t.NoWording, RecursionError):
             yield
@@ -259,17 +251,17 @@ class RowFlow:
             return f"an uncounted part of the {count_of(total, 'row')} of {names}"
         bounds = Bounds(min(own.low for own in known), max(own.high for own in known))
         if any(map(self.sizes.may_repeat, bases)):
-            return f"{_number_text(bounds)} rows that may repeat some and omit others of the {total:,} of {names}"
+            return f"{bounds.text} rows that may repeat some and omit others of the {total:,} of {names}"
         if bounds == (total, total):
             return f"all {count_of(total, 'row')} of {names}"
         bounds = Bounds(bounds.low, min(bounds.high, total))
         if is_combined and len(bases) > 1:
             ending = "each" if len(set(known)) == 1 else "per set"
-            return f"{len(bases)} sets among the {total:,} rows of {names}, with {_number_text(bounds)} rows {ending}"
+            return f"{len(bases)} sets among the {total:,} rows of {names}, with {bounds.text} rows {ending}"
         varies = ""
         if len(bases) > 1:
             varies = ", depending on the figure" if len(set(known)) > 1 else " for each figure"
-        return f"{_number_text(bounds)} of {count_of(total, 'row')} of {names}{varies}"
+        return f"{bounds.text} of {count_of(total, 'row')} of {names}{varies}"
 
     def _steps_of(self, paths: Mapping[str, RowPath], *, is_whole: bool) -> Steps:
         used_rows = {term: rows for path in paths.values() for term, rows in path.used_rows.items()}
@@ -362,12 +354,12 @@ class RowFlow:
             is_expected = self.method.row_counts and (is_detailed(rows) or may_drop_groups(rows))
             return "not counted" if is_expected else ""
         noun = noun_for(rows)
-        amount = count_of(bounds.low, noun) if bounds.is_exact else f"{_number_text(bounds)} {noun}s"
+        amount = count_of(bounds.low, noun) if bounds.is_exact else f"{bounds.text} {noun}s"
         parent = self.sizes.main_input(rows) if isinstance(rows, t.Subset) else None
         before = self.sizes.bounds(parent) if parent else None
         matched = self.sizes.matched(rows)
         if matched and (partnered := self.sizes.bounds(matched)) and partnered != bounds:
-            return f"{amount}, made from the {_number_text(partnered)} that have a partner"
+            return f"{amount}, made from the {partnered.text} that have a partner"
         if not (before and before.is_exact) or bounds == before:
             return amount
         if bounds.is_exact:
@@ -402,9 +394,3 @@ def _with_inputs(wanted: Iterable[t.Rows], steps: Iterable[t.Rows]) -> list[t.Ro
     """The wanted steps and all that they use, in the order of `steps`."""
     needed = set(t.reachable(wanted))
     return [rows for rows in steps if rows in needed]
-
-
-def _number_text(bounds: Bounds) -> str:
-    if bounds.is_exact:
-        return f"{bounds.low:,}"
-    return f"{bounds.low:,} to {bounds.high:,}" if bounds.low else f"at most {bounds.high:,}"

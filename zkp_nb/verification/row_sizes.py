@@ -21,12 +21,13 @@ class StepSizes:
     """The sizes of steps. Its methods must run under a limit on work, and raise `NoWording` beyond it.
 
     Attributes:
+        proven: the bounds of the steps that are counted.
         presence: knows the columns that are committed without nulls.
     """
 
     def __init__(self, records: Mapping[str, DatasetRecord], proven: Mapping[t.Rows, Bounds]) -> None:
         self._records = records
-        self._proven = proven
+        self.proven = proven
         complete = {
             (name, column.name)
             for name, record in records.items()
@@ -43,9 +44,9 @@ class StepSizes:
         if isinstance(rows, t.Source):
             record = self._records.get(rows.name)
             return Bounds(0 if record.is_padded else record.n_rows, record.n_rows) if record else None
-        if rows not in self._proven and self._keeps_all_rows(rows):
+        if rows not in self.proven and self._keeps_all_rows(rows):
             return self.bounds(inputs_of(rows)[0])
-        return self._proven.get(rows)
+        return self.proven.get(rows)
 
     def counts_for(self, rows: t.Rows) -> Iterator[t.Rows]:
         """Yields what must be counted for a reader to know what a step does to the rows."""

@@ -26,6 +26,7 @@ from zkp_nb.formats.methods.notebook import (
 )
 from zkp_nb.formats.methods.questions import writer_of
 from zkp_nb.formats.records import DatasetRecord
+from zkp_nb.verification.joined_figures import joins_figures
 from zkp_nb.verification.output_files.grid import Published
 from zkp_nb.verification.output_files.proven_digits import ProvenDigits
 from zkp_nb.verification.output_files.shown import Block, Figure, Showing, showings_of
@@ -37,7 +38,6 @@ from zkp_nb.verification.result_lines import (
     ResultLine,
     ResultLines,
     common_grade,
-    joins_figures,
     with_joined_figures,
 )
 from zkp_nb.verification.row_flow import RowFlow
@@ -321,7 +321,7 @@ def _passages_of(
     for passage in passages:  # Results that are printed with `end=""` share a line of text.
         printed = (block for block in passage.blocks if not isinstance(block, ShownTable))
         pieces = (block if isinstance(block, str) else None for block in printed)
-        if passage.grade == "complete" and joins_figures(pieces):
+        if passage.grade == "complete" and joins_figures(pieces, is_markdown=passage.is_markdown):
             passage.lines = list(map(with_joined_figures, passage.lines))
     return [passage for passage in passages if not _is_blank(passage)]
 

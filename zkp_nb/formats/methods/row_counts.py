@@ -29,6 +29,13 @@ class Bounds(NamedTuple):
         """Whether it is one number."""
         return self.low == self.high
 
+    @property
+    def text(self) -> str:
+        """Such as "180", "171 to 180" or "at most 9"."""
+        if self.is_exact:
+            return f"{self.low:,}"
+        return f"{self.low:,} to {self.high:,}" if self.low else f"at most {self.high:,}"
+
 
 class Precision(NamedTuple):
     """A count is published as `(count + shift) // width`, which tells the interval that it lies in."""

@@ -8,9 +8,12 @@ from typing import Final, Literal, NamedTuple
 
 from zkp_nb.formats.methods.document import Method
 from zkp_nb.formats.methods.notebook import IS_SHOWN, LAYOUT_COLUMNS, ValuePart
+from zkp_nb.formats.plan import expressions as ex
 from zkp_nb.formats.plan import operators as op
+from zkp_nb.verification.authors_numbers.overwritten import OverwrittenRows
 from zkp_nb.verification.authors_numbers.plans import AuthorsPart, AuthorsWalk, Typed
 
+_OVERWRITTEN: Final = Typed((), has_rows=False, is_constant=False)
 _UNKNOWN: Final = Typed((), has_rows=True, is_constant=False)
 
 
@@ -21,11 +24,13 @@ class TypedFigures(NamedTuple):
         figures: its columns other than labels, typed text and layout.
         typed: those of them that the author's numbers or rows enter.
         words: its columns that may hold typed text.
+        overwritten: the constants that replace the values of some rows, which the author chose by position.
     """
 
     figures: Sequence[str]
     typed: Mapping[str, Typed]
     words: frozenset[str] = frozenset()
+    overwritten: Sequence[ex.Literal] = ()
 
 
 def origin_of(outputs: Sequence[TypedFigures]) -> Literal["data", "typed", "text"]:
@@ -70,16 +75,17 @@ def _analyse(
     schemas: tuple[tuple[str, tuple[str, ...]], ...],
 ) -> dict[str, TypedFigures]:
     walk = AuthorsWalk(dict(schemas))
+    overwritten = OverwrittenRows(dict(schemas))
     figures = {}
     for output, plan, columns in plans:
         try:
-            figures[output] = _figures_of(walk.part_of(plan), columns)
+            figures[output] = _figures_of(walk.part_of(plan), columns, overwritten.written_in(plan))
         except (KeyError, ValueError):  # A stranger's template may name its columns only once it is expanded.
             figures[output] = TypedFigures(columns, dict.fromkeys(columns, _UNKNOWN))
     return figures
 
 
-def _figures_of(part: AuthorsPart, columns: Sequence[str]) -> TypedFigures:
+def _figures_of(part: AuthorsPart, columns: Sequence[str], overwritten: Sequence[ex.Literal]) -> TypedFigures:
     candidates = part.columns
     figures = []
     typed = {}
@@ -93,5 +99,7 @@ def _figures_of(part: AuthorsPart, columns: Sequence[str]) -> TypedFigures:
         # The numbers in a computed key, as in `age // 5 * 5`, only group rows.
         if name in candidates and (value.is_typed or not value.is_key):
             typed[name] = candidates[name]
+        elif overwritten:
+            typed[name] = _OVERWRITTEN
     words = frozenset(name for name, value in part.values.items() if value.may_be_words)
-    return TypedFigures(figures, typed, words)
+    return TypedFigures(figures, typed, words, overwritten)

@@ -8,17 +8,25 @@ from itertools import chain
 from typing import Final
 
 from zkp_nb.formats.methods.explanation import terms as t
-from zkp_nb.formats.methods.explanation.lines.idioms import number
-from zkp_nb.formats.methods.explanation.lines.scopes import are_distinct, statistics_in
+from zkp_nb.formats.methods.explanation.lines.idioms import is_present, number
+from zkp_nb.formats.methods.explanation.lines.scopes import are_distinct, conjuncts
 from zkp_nb.formats.methods.explanation.rewrites import operands_of
 
 _HUNDRED: Final = number(100)
+_PRESENT_AND_NOT: Final = "present_and_not"
+_PRESENT_AND_DIFFERENT: Final = "present_and_different"
+"""It has no words, so it must become pandas' `!=`."""
 
 
 def plain_call(
     function: str, args: tuple[t.Value, ...], is_never_missing: Callable[[t.Value], bool]
 ) -> t.Value:
     """The plain form of a call whose arguments are plain."""
+
+    def may_lack(value: t.Value) -> bool:
+        is_count = isinstance(value, t.Statistic) and value.function in ("count", "total", "row_number")
+        return not (is_count or is_never_missing(value))
+
     match function, args:
         case "coalesce", (first, *others) if is_never_missing(first) or set(others) == {first}:
             return first
@@ -39,24 +47,37 @@ def plain_call(
         case "or", (test, t.Apply("is_null", (operand,))) if is_never_missing(operand):
             return test
         # pandas keeps a missing value under `!=`, as the words "is not" suggest. SQL does not.
-        case "!=", (operand, t.Constant("string" | "number")) if not (
-            statistics_in(operand) or is_never_missing(operand)
-        ):
-            return t.Apply("present_and_not", args)
-        case "or", (t.Apply("present_and_not", (operand, other)), t.Apply("is_null", (same,))) if (
+        case "!=", (operand, t.Constant()) if may_lack(operand):
+            return t.Apply(_PRESENT_AND_NOT, args)
+        case "!=", _ if any(map(may_lack, args)):
+            return t.Apply(_PRESENT_AND_DIFFERENT, args)
+        case "not", (t.Apply("in", (operand, *options)),) if may_lack(operand) and t.NULL not in options:
+            return t.Apply(_PRESENT_AND_NOT, (operand, *options))
+        case "or", (t.Apply("present_and_not", (operand, *options)), t.Apply("is_null", (same,))) if (
             same is operand
         ):
-            return t.Apply("!=", (operand, other))
+            if len(options) == 1:
+                return t.Apply("!=", (operand, *options))
+            return t.Apply("or", (t.Apply("not", (t.Apply("in", (operand, *options)),)), args[1]))
+        case "coalesce", (t.Apply("present_and_different", operands), t.TRUE):
+            return t.Apply("!=", operands)
+        # "Is present and not" is false for a missing value, where the plan's test is unknown.
+        case ("not" | "is_null", (test,)) | ("coalesce", (test, t.TRUE)) if _may_be_unknown(test):
+            raise t.NoWording
+        case "is_null", (t.Apply("neg", (operand,)),):
+            return t.Apply("is_null", (operand,))
         case "or", (_, _, *_) if (tests := tuple(map(_without_default, args))) != args and all(
             map(is_never_missing, args)
         ):
             return t.Apply("coalesce", (t.Apply("or", tests), t.FALSE))
-        case ">=", (t.Apply("neg", (operand,)), t.Constant("number", text)) if text.startswith("-"):
-            return t.Apply("<=", (operand, number(text[1:])))
+        case ">=", (t.Apply("neg", (operand,)), t.Constant("number", text)):
+            return t.Apply("<=", (operand, number(text[1:] if text.startswith("-") else f"-{text}")))
         case "/", (t.Apply("*", factors), divisor) if len(factors) == 2 and _HUNDRED in factors:
             dividend = factors[1] if factors[0] is _HUNDRED else factors[0]
             return t.Apply("*", (t.Apply("/", (dividend, divisor)), _HUNDRED))
-        case "case", (blanking, t.NULL, t.Statistic() as figure) if _tests_for_null_keys(blanking, figure):
+        case "case", (blanking, t.NULL, t.Statistic() as figure) if _blanks_no_group(
+            blanking, figure, is_never_missing
+        ):
             return figure
         case "map", (operand, *pairs, default) if default is operand and are_distinct(pairs[::2]):
             changed = [
@@ -74,5 +95,25 @@ def _without_default(test: t.Value) -> t.Value:
     return test
 
 
-def _tests_for_null_keys(test: t.Value, figure: t.Statistic) -> bool:
-    return set(operands_of("or", test)) <= {t.Apply("is_null", (key,)) for key in figure.partition}
+def _may_be_unknown(test: t.Value) -> bool:
+    """Whether a test has a part whose words are false where that part is unknown."""
+    t.charge(1)
+    if not isinstance(test, t.Apply):
+        return False
+    is_logic = test.function in ("and", "or")
+    return test.function == _PRESENT_AND_NOT or (is_logic and any(map(_may_be_unknown, test.args)))
+
+
+def _blanks_no_group(test: t.Value, figure: t.Statistic, is_never_missing: Callable[[t.Value], bool]) -> bool:
+    """Whether a test only looks for missing keys, which none of a statistic's rows has."""
+    tests = conjuncts(figure.where)
+    keys = (key for key in figure.partition if is_never_missing(key) or is_present(key) in tests)
+    return set(operands_of("or", test)) <= {t.Apply("is_null", (key,)) for key in keys}
+
+
+def counted_test(measure: t.Statistic) -> t.Value | None:
+    """The test whose rows a total counts, if it adds up a value that is 1 for them, and else 0 or missing."""
+    match measure:
+        case t.Statistic("total", arg=t.Apply("case", (test, t.ONE, _, t.ZERO, t.NULL)), distinct=False):
+            return test
+    return None

@@ -1,4 +1,4 @@
-"""Writes the line of an output from its blocks: its figures, its keys, its units, and then its rows."""
+"""Writes the line of an output from its form: its figures, its keys, its units, and then its rows."""
 
 from __future__ import annotations
 
@@ -9,13 +9,13 @@ from zkp_nb.formats.methods.explanation import terms as t
 from zkp_nb.formats.methods.explanation.formulas import given_name
 from zkp_nb.formats.methods.explanation.idioms import Presence
 from zkp_nb.formats.methods.explanation.lines.figures import TOTALS, Figure, figure_list, figure_of
+from zkp_nb.formats.methods.explanation.lines.form import Form, RowSet, form_of, key_of
 from zkp_nb.formats.methods.explanation.lines.idioms import is_present, spells_month
 from zkp_nb.formats.methods.explanation.lines.plain_forms import PlainForms
 from zkp_nb.formats.methods.explanation.lines.scopes import (
     Listing,
     Ranking,
-    Scope,
-    operands_in,
+    scope_of,
     statistics_in,
     with_operands,
 )
@@ -27,7 +27,6 @@ from zkp_nb.formats.methods.explanation.lines.words import (
     Words,
     column_name,
     listed,
-    scope_of,
 )
 from zkp_nb.formats.methods.explanation.translation import Translation
 
@@ -36,10 +35,11 @@ _ITS_FIGURE: Final = t.Category("its figure")
 
 
 class CompleteLine(NamedTuple):
-    """What an output is, and the conditions on its rows, which may be empty. Neither has a full stop."""
+    """What an output is, the conditions on its rows, which may be empty, and the rows that its measures use."""
 
     subject: str
     conditions: str
+    row_sets: Sequence[RowSet]
 
 
 def complete_line(
@@ -56,7 +56,8 @@ def complete_line(
     """
     forms = PlainForms(translation.terms, complete)
     blocks = blocks_of(translation, display, forms)
-    words = Words(_context_of(blocks, forms), columns)
+    form = form_of(blocks, forms)
+    words = Words(form.scope, columns)
     figures, totals = _figures_of(blocks, words)
     main = blocks[0]
     keys = _key_texts(main, [level for level in display.levels if level], words, forms)
@@ -72,39 +73,13 @@ def complete_line(
     if display.label_names:
         remarks.append(f"with its labels also named {listed(list(map(given_name, display.label_names)))}")
     remarks += _choices(blocks, words)
+    if display.reversed_axes:
+        remarks.append(f"with its {listed(display.reversed_axes)} on a reversed axis")
     subject = ", ".join([subject[:1].upper() + subject[1:], *remarks])
-    conditions = ", ".join(filter(None, [*words.joins(words.context.table), _row_conditions(words)]))
+    conditions = ", ".join(filter(None, [*words.joins(form.table), _row_conditions(form, words)]))
     if len(f"{subject}{conditions}".replace("`", "")) > MAX_LENGTH:
         raise t.NoWording
-    return CompleteLine(subject, conditions)
-
-
-def _context_of(blocks: Sequence[Block], forms: PlainForms) -> Scope:
-    """The rows and keys that the line states once: those of the groups, or else those that all figures share."""
-    main = blocks[0].scope
-    scopes = [
-        scope_of(measure)
-        for block in blocks
-        for series in block.series
-        for measure in statistics_in(series.figure, block.scope.keys)
-    ]
-    if main.table is None:
-        if not scopes or any(block.scope.table for block in blocks):
-            raise t.NoWording
-        if len({scope.table for scope in scopes}) > 1:
-            return Scope(None)
-        shared = (test for test in scopes[0].tests if all(test in scope.tests for scope in scopes))
-        return Scope(scopes[0].table, tuple(shared))
-    # A grouping that gives no figure could only hide groups.
-    if not main.joined <= {frozenset(scope.tests) for scope in scopes}:
-        raise t.NoWording
-    pivots = list(dict.fromkeys(series.pivot for series in blocks[0].series if series.pivot))
-    required = [test for pivot in pivots for test in forms.presence_tests(pivot)]
-    if len(pivots) > 1 or set(pivots) & set(main.keys):
-        raise t.NoWording
-    # The line has the keys in the order of their labels, which may have no headings.
-    keys = dict.fromkeys([*(_key_of(label, main.keys) for label in blocks[0].labels), *main.keys, *pivots])
-    return Scope(main.table, main.tests, tuple(keys)).with_tests(required)
+    return CompleteLine(subject, conditions, form.row_sets(forms))
 
 
 def _figures_of(blocks: Sequence[Block], words: Words) -> tuple[list[Figure], list[str]]:
@@ -145,7 +120,7 @@ def _key_texts(main: Block, levels: Sequence[str], words: Words, forms: PlainFor
     """Each key, with its heading if that is not its own name. A key without a label would leave the groups unnamed."""
     texts = []
     for key in words.context.keys:
-        headings = [label.heading for label in main.labels if _key_of(label, main.scope.keys) is key]
+        headings = [label.heading for label in main.labels if key_of(label, main.scope.keys) is key]
         if key in main.scope.keys and not headings:
             raise t.NoWording
         names = (
@@ -164,16 +139,9 @@ def _key_texts(main: Block, levels: Sequence[str], words: Words, forms: PlainFor
 
 
 def _is_required(key: t.Value, tests: Collection[t.Value]) -> bool:
-    """A bin is missing only if its operand is."""
+    """The form has checked that every row has a bin."""
     is_bin = isinstance(key, t.Apply) and key.function in ("equal_bins", "listed_bins")
     return is_bin or is_present(key) in tests
-
-
-def _key_of(label: Label, keys: Collection[t.Value]) -> t.Value:
-    read = [part for part in operands_in(label.value, keys) if part in keys]
-    if len(read) != 1:
-        raise t.NoWording
-    return read[0]
 
 
 def _column_names(value: t.Value) -> list[str]:
@@ -185,7 +153,7 @@ def _label_changes(labels: Sequence[Label], words: Words) -> list[str]:
     remarks = []
     keys = words.context.keys
     for label in labels:
-        key = _key_of(label, keys)
+        key = key_of(label, keys)
         value = label.value
         if value is key or value is t.Apply("to_string", (key,)) or spells_month(value, key):
             continue
@@ -219,15 +187,10 @@ def _choices(blocks: Sequence[Block], words: Words) -> list[str]:
 
 
 def _choice_text(choice: t.Value | Listing | Ranking, block: Block, words: Words) -> str:
-    # A choice is made before the columns of a pivot are told apart.
-    words = words._replace(context=words.context._replace(keys=block.scope.keys), subject=_ITS_FIGURE)
+    words = words._replace(subject=_ITS_FIGURE)
     if isinstance(choice, Listing):
         return f"only for {listed([f'{words.phrase(value)}' for value in choice.values])}"
-    own = (
-        figure_of(block.series[0], words).core
-        if len(block.series) == 1 and not block.series[0].pivot
-        else None
-    )
+    own = figure_of(block.series[0], words).core if len(block.series) == 1 else None
     has_unit = own is not None and figure_of(block.series[0], words).has_unit
 
     def abbreviated(value: t.Value) -> t.Value:
@@ -241,10 +204,10 @@ def _choice_text(choice: t.Value | Listing | Ranking, block: Block, words: Words
     return text.replace(SUBJECT, "that figure")
 
 
-def _row_conditions(words: Words) -> str:
+def _row_conditions(form: Form, words: Words) -> str:
     """A grouping leaves out the rows without a key. That goes without saying, unless a later test depends on it."""
-    tests = list(words.context.tests)
-    implied = set(map(is_present, words.context.keys))
+    tests = form.tests
+    implied = form.implied
     last = max(
         (place for place, test in enumerate(tests) if test not in implied and statistics_in(test)), default=-1
     )

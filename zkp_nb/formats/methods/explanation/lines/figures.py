@@ -11,9 +11,9 @@ from typing import Final, NamedTuple
 
 from zkp_nb.formats.methods.explanation import terms as t
 from zkp_nb.formats.methods.explanation.formulas import given_name
-from zkp_nb.formats.methods.explanation.lines.scopes import operands_in, statistics_in
+from zkp_nb.formats.methods.explanation.lines.scopes import operands_in, scope_of, statistics_in
 from zkp_nb.formats.methods.explanation.lines.series import Series
-from zkp_nb.formats.methods.explanation.lines.words import SUBJECT, Words, column_name, listed, scope_of
+from zkp_nb.formats.methods.explanation.lines.words import SUBJECT, Words, column_name, listed
 
 TOTALS: Final = frozenset({"All", "Total"})
 

@@ -4,6 +4,7 @@ from __future__ import annotations
 
 from collections.abc import Sequence
 from dataclasses import replace
+from decimal import Decimal
 from itertools import pairwise
 from typing import Final, NamedTuple
 
@@ -21,6 +22,41 @@ class Bins(NamedTuple):
     name: t.Value
     start: t.Value
     end: t.Value
+
+
+class Bands(NamedTuple):
+    """The bands into which a `case` sorts one value.
+
+    Attributes:
+        edges: ascending. None stands for an open end.
+        labels: one for each band.
+        includes_upper: a band includes its upper edge, and otherwise its lower one.
+        includes_lowest: the first band includes both of its edges.
+        takes_missing: a missing value gets the last label too.
+    """
+
+    operand: t.Value
+    edges: Sequence[t.Constant | None]
+    labels: Sequence[t.Constant]
+    includes_upper: bool
+    includes_lowest: bool
+    takes_missing: bool
+
+    @property
+    def has_intervals(self) -> bool:
+        """Whether each band is labelled with its own edges, as in "(19, 40]"."""
+        brackets = "(]" if self.includes_upper else "[)"
+        first, *others = self.edges
+        edges = [first.text if first else "-inf", *(edge.text if edge else "inf" for edge in others)]
+        intervals = [f"{brackets[0]}{low}, {high}{brackets[1]}" for low, high in pairwise(edges)]
+        return [label.text for label in self.labels] == intervals and not self.includes_lowest
+
+
+def value_of(constant: t.Value) -> Decimal:
+    """Returns the number that a constant is. Raises `NoWording` for any other value."""
+    if not (isinstance(constant, t.Constant) and constant.type == "number"):
+        raise t.NoWording
+    return Decimal(constant.text)
 
 
 def number(value: object) -> t.Constant:
@@ -46,7 +82,7 @@ def named_formula(value: t.Value) -> t.Value | None:
                 t.NULL,
             ),
         ):
-            return replace(variance, function="corr", arg=t.Apply("pair", (arg, arg)))
+            return replace(variance, function="corr", arg=t.Apply("pair", (arg, arg)), distinct=False)
         case t.Apply("sqrt", (t.Statistic("var_samp" | "var_pop") as variance,)):
             return replace(variance, function=variance.function.replace("var", "std"))
         case t.Statistic(
@@ -101,7 +137,7 @@ def _correlation(value: t.Value, both: t.Value, first: t.Value, second: t.Value)
         isinstance(both, t.Statistic) and isinstance(first, t.Statistic) and isinstance(second, t.Statistic)
     ):
         return None
-    if not (first.arg and second.arg):
+    if not (first.arg and second.arg) or both.distinct:
         return None
     pairs = ((first.arg, second.arg), (second.arg, first.arg))
     summands = tuple(apply("case", is_present(other), own, t.NULL) for own, other in pairs)
@@ -163,35 +199,51 @@ def _equal_bins(key: t.Key, operand: t.Value, start: t.Value, count: t.Constant)
 def _listed_bins(key: t.Key, operand: t.Value, edges: Sequence[t.Value]) -> Bins | None:
     tests = ((apply("<", operand, edge), number(place)) for place, edge in enumerate(edges[1:-1]))
     numbering = t.Apply("case", (*(part for test in tests for part in test), number(len(edges) - 2)))
-    if key.value is not numbering or not all(isinstance(edge, t.Constant) for edge in edges):
+    if key.value is not numbering or not _are_ascending(edges):
         return None
     return Bins(
         t.Apply("listed_bins", (operand, *edges)), _numbered(key, edges[:-1]), _numbered(key, edges[1:])
     )
 
 
-def bands_of(value: t.Apply) -> tuple[t.Value, str, list[t.Constant], list[t.Value]] | None:
-    """The operand, the comparison, the limits and the labels of a `case` that sorts one value into bands."""
-    tests = value.args[:-1:2]
+def bands_of(value: t.Apply) -> Bands | None:
+    """The bands of a `case` that compares one value with ascending limits, and gives each band a constant."""
+    tests = list(value.args[:-1:2])
+    labels = [*value.args[1::2], value.args[-1]]
+    if not (isinstance(tests[0], t.Apply) and tests[0].args):
+        return None
+    operand = tests[0].args[0]
+    takes_missing = labels[-1] is not t.NULL
+    if tests[-1] is is_present(operand) and not takes_missing:  # A last band without an upper edge
+        del tests[-1], labels[-1]
+    comparisons = []
     limits = []
-    compared = set()
     for test in tests:
         match test:
-            case t.Apply("<" | "<=" as comparison, (operand, t.Constant("number") as limit)):
-                compared.add((operand, comparison))
+            case t.Apply("<" | "<=", (same, t.Constant() as limit)) if same is operand:
+                comparisons.append(test.function)
                 limits.append(limit)
             case _:
                 return None
-    if len(compared) != 1 or len(limits) < 2:
+    if not (limits and _are_ascending(limits)):
         return None
-    return *compared.pop(), limits, [*value.args[1::2], value.args[-1]]
+    edges: list[t.Constant | None] = [None, *limits, None]
+    includes_upper = comparisons[-1] == "<="
+    includes_lowest = labels[0] is t.NULL and includes_upper and comparisons[0] == "<"
+    if len(set(comparisons[includes_lowest:])) > 1:
+        return None
+    for end in (0, -1):
+        if labels and labels[end] is t.NULL:
+            del labels[end], edges[end]
+    names = [label for label in labels if isinstance(label, t.Constant) and label is not t.NULL]
+    if not names or names != labels or (takes_missing and edges[0]):
+        return None
+    return Bands(operand, edges, names, includes_upper, includes_lowest, takes_missing)
 
 
-def are_intervals(comparison: str, limits: Sequence[t.Constant], labels: Sequence[t.Value]) -> bool:
-    """Whether each band is labelled with its own limits, as in "(19, 40]", and other values have no label."""
-    pattern = "({}, {}]" if comparison == "<=" else "[{}, {})"
-    intervals = (t.Constant("string", pattern.format(low.text, high.text)) for low, high in pairwise(limits))
-    return list(labels) == [t.NULL, *intervals, t.NULL]
+def _are_ascending(limits: Sequence[t.Value]) -> bool:
+    are_numbers = all(isinstance(limit, t.Constant) and limit.type == "number" for limit in limits)
+    return are_numbers and all(low < high for low, high in pairwise(map(value_of, limits)))
 
 
 def _numbered(key: t.Value, values: Sequence[t.Value], first: int = 0) -> t.Value:

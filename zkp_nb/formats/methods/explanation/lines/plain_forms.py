@@ -16,7 +16,7 @@ from typing import Final
 
 from zkp_nb.formats.methods.explanation import terms as t
 from zkp_nb.formats.methods.explanation.idioms import Presence, join_keys, required_values, shortening_of
-from zkp_nb.formats.methods.explanation.lines.calls import plain_call
+from zkp_nb.formats.methods.explanation.lines.calls import counted_test, plain_call
 from zkp_nb.formats.methods.explanation.lines.idioms import is_present, named_formula, number
 from zkp_nb.formats.methods.explanation.lines.padding import padded_stacks, skips_padding
 from zkp_nb.formats.methods.explanation.lines.scopes import (
@@ -238,6 +238,9 @@ class PlainForms:
             raise t.NoWording
         order = self._row_order(measure.order, scope.table) if measure.function == "row_number" else ()
         plain = replace(measure, arg=measure.arg and self.value(measure.arg), order=order)
+        if counted := counted_test(plain):
+            plain = replace(plain, function="count", arg=None)
+            tests += conjuncts(as_test(counted))
         return self._within(plain, scope.with_tests(tests)._replace(keys=keys))
 
     def _within(self, measure: t.Statistic, scope: Scope) -> t.Statistic:
@@ -296,6 +299,9 @@ class PlainForms:
             return self._within(arg, outer.with_tests([*conjuncts(arg.where), *tests]))
         # Here it would matter how a group without rows is shown.
         if not is_detailed(groups.table.members) or padded_stacks(groups.table.members):
+            raise t.NoWording
+        # "The groups by" a key have none for a missing value.
+        if any(test not in inner.tests for key in inner.keys for test in self.presence_tests(key)):
             raise t.NoWording
         rows = t.Groups(t.Filtered(inner.table, all_of(outer.tests)), inner.keys, ())
         order: tuple[t.OrderKey, ...] = ()

@@ -41,8 +41,18 @@ class Scope(NamedTuple):
     shortenings: tuple[t.Filtered, ...] = ()
 
     def with_tests(self, tests: Iterable[t.Value]) -> Scope:
-        """The scope with further tests."""
-        return self._replace(tests=tuple(dict.fromkeys([*self.tests, *tests])))
+        """The scope with further tests. A test loses its exception for a missing value that no row has any more."""
+        known = dict.fromkeys(self.tests)
+        for test in tests:
+            known[_without_exception(test, known)] = None
+        return self._replace(tests=tuple(known))
+
+
+def _without_exception(test: t.Value, known: Collection[t.Value]) -> t.Value:
+    match test:
+        case t.Apply("or", (main, t.Apply("is_null") as exception)) if t.Apply("not", (exception,)) in known:
+            return main
+    return test
 
 
 def conjuncts(test: t.Value) -> tuple[t.Value, ...]:
@@ -88,3 +98,24 @@ def with_operands(value: t.Value, change: Callable[[t.Value], t.Value | None]) -
 def are_distinct(terms: Sequence[t.Term]) -> bool:
     """Whether no term occurs twice."""
     return len(set(terms)) == len(terms)
+
+
+def sources_of(table: t.Rows | None) -> list[t.Source]:
+    """The sources of a plain table."""
+    if isinstance(table, t.Joined):
+        return [source for side in table.parent.sides for source in sources_of(side)]
+    parts = table.parts if isinstance(table, t.Stack) else [table]
+    return [part for part in parts if isinstance(part, t.Source)]
+
+
+def scope_of(measure: t.Statistic) -> Scope:
+    """The rows that a plain statistic takes."""
+    if isinstance(measure.rows, t.Groups) and isinstance(measure.rows.members, t.Filtered):
+        members = measure.rows.members
+        return Scope(members.parent, conjuncts(members.test), measure.partition)
+    return Scope(measure.rows, conjuncts(measure.where), measure.partition)
+
+
+def main_table(table: t.Rows | None) -> t.Rows | None:
+    """The source or the stack to which any other sources are joined."""
+    return main_table(table.parent.sides[0]) if isinstance(table, t.Joined) else table

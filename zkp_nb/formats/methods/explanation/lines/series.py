@@ -14,7 +14,7 @@ from zkp_nb.formats.methods.explanation.lines.idioms import bins_of
 from zkp_nb.formats.methods.explanation.lines.plain_forms import PlainForms
 from zkp_nb.formats.methods.explanation.lines.scopes import Scope, depends_only_on, statistics_in
 from zkp_nb.formats.methods.explanation.paths import is_detailed
-from zkp_nb.formats.methods.explanation.rewrites import filter_rows, substitute
+from zkp_nb.formats.methods.explanation.rewrites import filter_rows, operands_of, substitute
 from zkp_nb.formats.methods.explanation.translation import Translation
 from zkp_nb.formats.methods.looks import MAX_DECIMALS
 
@@ -47,12 +47,14 @@ class Display(NamedTuple):
         levels: the name of each row of headings.
         shortening: the limits with which a long table is shortened, and the column with its full length.
         label_names: the author's own names for its labels, which a chart shows beside them.
+        reversed_axes: `values` or `labels`, if a chart draws them from the highest to the lowest.
     """
 
     columns: Sequence[ShownColumn]
     levels: Sequence[str | None] = (None,)
     shortening: tuple[int, int, str] | None = None
     label_names: Sequence[str] = ()
+    reversed_axes: Sequence[str] = ()
 
 
 class Series(NamedTuple):
@@ -183,6 +185,10 @@ def _read_block(
             figures.append((column, plain))
         else:
             raise t.NoWording
+    blanked = {_without_blanks(figure, scope.keys)[1] for _, figure in figures}
+    if len(blanked) == 1 and not scope.choices:
+        scope = scope.with_tests(test for key in blanked.pop() for test in forms.presence_tests(key))
+        figures = [(column, _without_blanks(figure, scope.keys)[0]) for column, figure in figures]
     series = []
     for column, figure in figures:
         headings = _split_heading(column.heading, len(display.levels))
@@ -193,6 +199,20 @@ def _read_block(
             headings = [heading for heading in headings if heading != f"{{{rule}}}"]
         series.append(Series(figure, (*headings, *fixed_labels), column.decimals, pivot))
     return Block(scope, labels, series, captions)
+
+
+def _without_blanks(figure: t.Value, keys: Sequence[t.Value]) -> tuple[t.Value, tuple[t.Value, ...]]:
+    """A figure, and the keys without which it is blank. A chart keeps such groups only for the order of its labels."""
+    match figure:
+        case t.Apply("round_even", (inner, places)):
+            inner, required = _without_blanks(inner, keys)
+            return t.Apply("round_even", (inner, places)), required
+        case t.Apply("case", (blanking, t.NULL, inner)):
+            tests = set(operands_of("or", blanking))
+            required = tuple(key for key in keys if t.Apply("is_null", (key,)) in tests)
+            if len(required) == len(tests):
+                return inner, required
+    return figure, ()
 
 
 def _numbers_rows(label: t.Value) -> bool:

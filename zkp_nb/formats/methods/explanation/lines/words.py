@@ -3,7 +3,6 @@
 from __future__ import annotations
 
 from collections.abc import Collection, Mapping, Sequence
-from dataclasses import replace
 from functools import cache
 from typing import Final, NamedTuple
 
@@ -16,15 +15,17 @@ from zkp_nb.formats.methods.explanation.formulas import (
     given_name,
 )
 from zkp_nb.formats.methods.explanation.idioms import required_values
-from zkp_nb.formats.methods.explanation.lines.idioms import are_intervals, bands_of, is_present, number
+from zkp_nb.formats.methods.explanation.lines.idioms import Bands, bands_of, is_present, number
 from zkp_nb.formats.methods.explanation.lines.scopes import (
     Scope,
     conjuncts,
     depends_only_on,
-    operands_in,
+    main_table,
+    scope_of,
+    sources_of,
     statistics_in,
 )
-from zkp_nb.formats.methods.explanation.rewrites import all_of
+from zkp_nb.formats.plan.character_sets import DESCRIPTIONS, PYTHON_WHITESPACE, UNICODE_WHITESPACE
 from zkp_nb.formats.plan.functions import FUNCTIONS
 
 MAX_LENGTH: Final = 300
@@ -45,20 +46,23 @@ STATISTICS: Final = {
 _QUANTILES: Final = {"0.25": "lower quartile", "0.5": "median", "0.75": "upper quartile"}
 _ISO_DATE: Final = t.Constant("string", "%Y-%m-%d")
 _MAX_EXCEPTIONS: Final = 3
+_ARITIES: Final = {
+    **dict.fromkeys(("not", "is_null", "is_finite", "neg", "abs", "sqrt", "ln", "floor", "ceil"), 1),
+    **dict.fromkeys(("to_number", "to_string", "lower", "upper", "length"), 1),
+    **dict.fromkeys(("year", "quarter", "month", "day", "hour", "weekday"), 1),
+    **dict.fromkeys(("=", "!=", "<", "<=", ">", ">=", "+", "-", "*", "/", "floor_div", "pow"), 2),
+    **dict.fromkeys(("round", "round_even", "coalesce", "strptime", "date_trunc"), 2),
+    **dict.fromkeys(("starts_with", "ends_with", "contains", "regexp_matches"), 2),
+    **dict.fromkeys(("case", "read_time"), 3),
+}
+"""The functions that a line has words for, beside lists and idioms. It never falls back on SQL."""
+
 _COLUMN_TESTS: Final = ("=", "<", "<=", ">", ">=", "contains")
 
 
 def listed(texts: Sequence[str], word: str = "and") -> str:
     """All the texts, with commas and a last word between them."""
     return f"{', '.join(texts[:-1])} {word} {texts[-1]}" if len(texts) > 1 else "".join(texts)
-
-
-def sources_of(table: t.Rows | None) -> list[t.Source]:
-    """The sources of a plain table."""
-    if isinstance(table, t.Joined):
-        return [source for side in table.parent.sides for source in sources_of(side)]
-    parts = table.parts if isinstance(table, t.Stack) else [table]
-    return [part for part in parts if isinstance(part, t.Source)]
 
 
 def column_name(value: t.Value) -> str | None:
@@ -175,7 +179,7 @@ class Words(NamedTuple):
                 return constant_phrase(value)
             case t.Field(t.Source() as source, name):
                 # In a join, a name alone is a column of the source whose rows the line counts.
-                is_main = source is _main_table(self.context.table)
+                is_main = source is main_table(self.context.table)
                 others = (
                     [] if is_main else [own for own in sources_of(self.context.table) if own is not source]
                 )
@@ -197,12 +201,10 @@ class Words(NamedTuple):
                 return share
             case "=" | "!=" | "<=", (t.Statistic("row_number") as place, t.Constant("number") as limit):
                 return self._place(call.function, place, limit)
-            case "present_and_not", (operand, other):
-                return Phrase(
-                    f"{self.phrase(operand):SUM} is present and not {self.phrase(other):SUM}",
-                    Binding.TEST,
-                    is_test=True,
-                )
+            case "present_and_not", (operand, *options) if t.NULL not in options:
+                texts = listed([f"{self.phrase(option):SUM}" for option in options], "or")
+                text = f"{self.phrase(operand):SUM} is present and not {texts}"
+                return Phrase(text, Binding.TEST if len(options) == 1 else Binding.LOGIC, is_test=True)
             case "or", (t.Apply("=" | "contains" as function, (operand, _)), *_) if options := _options_of(
                 call, function, operand
             ):
@@ -229,11 +231,9 @@ class Words(NamedTuple):
                 return Phrase(
                     f"{self.phrase(operand):ATOM} with {self.changes(call, 'taken')}", Binding.CLAUSE
                 )
-            case "case", _ if bands := bands_of(call):
-                return self._bands(*bands)
-            case "case", args if len(args) > 2 * MAX_CHANGES + 1:
-                raise t.NoWording
-        if call.function not in FUNCTIONS and call.function != "signed_text":
+            case "case", (_, _, _, _, _, *_) if bands := bands_of(call):
+                return self._bands(bands)
+        if not _has_words(call):
             raise t.NoWording
         return call_phrase(call, cache(self.phrase))
 
@@ -261,20 +261,23 @@ class Words(NamedTuple):
             )
         return listed(texts)
 
-    def _bands(
-        self, operand: t.Value, comparison: str, limits: Sequence[t.Constant], labels: Sequence[t.Value]
-    ) -> Phrase:
-        subject = f"{self.phrase(operand):ATOM}"
-        if are_intervals(comparison, limits, labels):
-            edges = listed([f"{self.phrase(limit)}" for limit in limits])
-            closed = "upper" if comparison == "<=" else "lower"
-            return Phrase(f"{subject} in bands at {edges} ({closed} end included)", Binding.NOUN)
-        if len(set(labels) - {t.NULL}) > MAX_CHANGES:
+    def _bands(self, bands: Bands) -> Phrase:
+        subject = f"{self.phrase(bands.operand):ATOM}"
+        names = [f"{self.phrase(label)}" for label in bands.labels]
+        if len(names) > MAX_CHANGES and (bands.takes_missing or not bands.has_intervals):
             raise t.NoWording
-        names = ["missing" if label is t.NULL else f"{self.phrase(label):SUM}" for label in labels]
-        reach = "up to" if comparison == "<=" else "below"
-        bands = [f"{name} {reach} {self.phrase(limit)}" for name, limit in zip(names, limits, strict=False)]
-        return Phrase(f"{subject} as {', '.join(bands)}, else {names[-1]}", Binding.CLAUSE)
+        first, *others = (edge and f"{self.phrase(edge)}" for edge in bands.edges)
+        if bands.takes_missing:
+            reach = "up to" if bands.includes_upper else "below"
+            limited = [f"{name} {reach} {limit}" for name, limit in zip(names[:-1], others, strict=False)]
+            return Phrase(f"{subject} as {', '.join(limited)}, else {names[-1]}", Binding.CLAUSE)
+        edges = [first or "minus infinity", *(edge or "infinity" for edge in others)]
+        remarks = ["upper end included" if bands.includes_upper else "lower end included"]
+        if bands.includes_lowest:
+            remarks.append(f"and also {first}")
+        if not bands.has_intervals:
+            remarks.append(f"named {listed(names)}")
+        return Phrase(f"{subject} in bands at {listed(edges)} ({', '.join(remarks)})", Binding.NOUN)
 
     def _place(self, comparison: str, place: t.Statistic, limit: t.Constant) -> Phrase:
         """A test of a row's place among the rows. The last key of its order says how the file's order breaks ties."""
@@ -284,7 +287,7 @@ class Words(NamedTuple):
             raise t.NoWording
         texts = {"=": f"it is the {end} row", "!=": f"it is not the {end} row"}
         text = texts.get(comparison, f"it is among the {end} {self.phrase(limit)} rows")
-        if isinstance(stack := _main_table(place.rows), t.Stack):
+        if isinstance(stack := main_table(place.rows), t.Stack):
             text += f" (of {', then '.join(given_name(source.name) for source in sources_of(stack))})"
         if keys and in_file.descending:
             raise t.NoWording
@@ -308,9 +311,6 @@ class Words(NamedTuple):
                 return Phrase(
                     f"number of missing values of {operand.phrase(value):ATOM}{scope}", Binding.NOUN
                 )
-            case "total", t.Value() as flag, _ if (test := _test_behind(flag)) and not measure.distinct:
-                where = all_of([measure.where, test])
-                return self._statistic(replace(measure, function="count", arg=None, where=where))
             case "fraction", t.Apply("is_null", (value,)), _:
                 text = f"share of missing values of {operand.phrase(value):ATOM}"
             case "count", None, _ if not measure.distinct:
@@ -318,7 +318,8 @@ class Words(NamedTuple):
             case "any" | "none", None, _:
                 text = f"there is {'a' if measure.function == 'any' else 'no'} row{self._scope(measure)}"
                 return Phrase(text, Binding.CLAUSE, is_test=True)
-            case "fraction", t.Value() as test, _:
+            # With other keys, the same words would mean a group's part of a wider count.
+            case "fraction", t.Value() as test, list() if set(measure.partition) == set(self.context.keys):
                 scope = self._scope(measure)
                 text = f"share of rows where {operand.phrase(test).as_test():LOGIC}"
                 return Phrase(
@@ -430,25 +431,18 @@ class Words(NamedTuple):
         return f"{text} where {self.conditions(tests, earlier)}" if tests else text
 
 
-def scope_of(measure: t.Statistic) -> Scope:
-    """The rows that a plain statistic takes."""
-    if isinstance(measure.rows, t.Groups) and isinstance(measure.rows.members, t.Filtered):
-        members = measure.rows.members
-        return Scope(members.parent, conjuncts(members.test), measure.partition)
-    return Scope(measure.rows, conjuncts(measure.where), measure.partition)
-
-
-def _main_table(table: t.Rows | None) -> t.Rows | None:
-    """The source or the stack to which any other sources are joined."""
-    return _main_table(table.parent.sides[0]) if isinstance(table, t.Joined) else table
-
-
-def _test_behind(flag: t.Value) -> t.Value | None:
-    """The test for which a value is 1, if it is otherwise 0 or missing, and depends on nothing else."""
-    match flag:
-        case t.Apply("case", (test, t.ONE, opposite, t.ZERO, t.NULL)):
-            return test if depends_only_on(opposite, operands_in(test)) else None
-    return None
+def _has_words(call: t.Apply) -> bool:
+    """Whether `call_phrase` spells a call in words that a line may have."""
+    match call.function, call.args:
+        case "=" | "!=" | "in", operands if t.NULL in operands:
+            return False
+        case "and" | "or" | "in", (_, _, *_):
+            return True
+        case "trim", (_, t.Constant(text=characters)):
+            return characters in (PYTHON_WHITESPACE, UNICODE_WHITESPACE)
+        case "regexp_matches", (_, t.Constant(text=pattern)) if pattern in DESCRIPTIONS:
+            return False
+    return _ARITIES.get(call.function) == len(call.args)
 
 
 def _tested_columns(call: t.Apply) -> list[t.Value]:
