@@ -3,14 +3,15 @@
 from __future__ import annotations
 
 import shutil
-import subprocess
-import sys
 from pathlib import Path
 from typing import Final
 
 import pyarrow.parquet as pq
 
-from zkp_nb.errors import ZkpError
+from zkp_nb.notebook import session
+from zkp_nb.notebook.scripts.shell import ScriptShell
+from zkp_nb.notebook.shell import following_script
+from zkp_nb.notebook.tracking.tracker import tracker
 
 FOLDER: Final = "training-set"
 SCRIPT: Final = "prepare.py"
@@ -20,19 +21,28 @@ import zkp_nb as zkp
 
 departures = pd.read_csv("departures.csv")
 flown = departures.dropna(subset=["dep_delay"])
-train, test = flown[flown.day <= 5], flown[flown.day > 5]
-X_train, y_train = train[["day", "carrier", "origin", "distance"]], train.dep_delay
-X_test, y_test = test[["day", "carrier", "origin", "distance"]], test.dep_delay
+features = ["day", "carrier", "origin", "distance"]
+X_train, y_train = flown.loc[flown.day <= 5, features], flown.dep_delay[flown.day <= 5]
+X_test, y_test = flown.loc[flown.day > 5, features], flown.dep_delay[flown.day > 5]
 zkp.deliver("{FOLDER}", X_train=X_train, y_train=y_train, X_test=X_test, y_test=y_test)
 """
 
 
 def deliver_split() -> None:
-    """Runs the `SCRIPT` in the working directory. It gets a process of its own, since a process has one session."""
-    command = [sys.executable, "-m", "zkp_nb", "run", SCRIPT]
-    done = subprocess.run(command, capture_output=True, text=True, check=False)
-    if done.returncode:
-        raise ZkpError(f"The demo's script {SCRIPT} has failed.", why=done.stderr.strip())
+    """Runs the `CODE` with tracking, in the working directory. `zkp run` would need a process of its own."""
+    shell = ScriptShell()
+    variables: dict[str, object] = {}
+    with following_script(shell):
+        tracking = tracker(shell)
+        tracking.start()
+        try:
+            for line in CODE.splitlines():
+                exec(line, variables)  # noqa: S102 - the code is the constant above
+                shell.ran(line, variables)
+        finally:
+            tracking.stop()
+            session.tracking = None
+            session.close()
 
 
 def write_reordered_copy(folder: Path) -> None:

@@ -7,7 +7,8 @@ import linecache
 import os
 import re
 import sys
-from collections.abc import Collection, Mapping, Sequence
+from collections.abc import Collection, Iterator, Mapping, Sequence
+from contextlib import contextmanager
 from dataclasses import dataclass, field
 from datetime import UTC, datetime
 from functools import lru_cache
@@ -85,6 +86,18 @@ def follow_script(shell: Any) -> None:
     global _script
     _script = shell
     watch_cells(shell)
+
+
+@contextmanager
+def following_script(shell: Any) -> Iterator[None]:
+    """As `follow_script`, for a process that goes on with other work afterwards."""
+    global _script
+    follow_script(shell)
+    try:
+        yield
+    finally:
+        _script = None
+        _cells.clear()
 
 
 def shell_of(shell: Any) -> Any:
