@@ -8,7 +8,7 @@ from typing import Final, NamedTuple
 
 from zkp_nb.formats.plan import operators as op
 from zkp_nb.formats.plan.column_walk import ColumnWalk
-from zkp_nb.formats.plan.expressions import NULL, Call, Expr, Literal
+from zkp_nb.formats.plan.expressions import NULL, TRUE, Call, Expr, Literal
 from zkp_nb.verification.authors_numbers.formulas import Terms
 from zkp_nb.verification.authors_numbers.values import (
     FALSE,
@@ -268,6 +268,9 @@ class AuthorsWalk(ColumnWalk[Value]):
         are_details = any(side.are_details for side in sides)
         has_typed = any(side.has_typed for side in sides)
         columns = [dict(side) for side in inputs]
+        if read and join.how == "left":  # As in `isin`, whose flag says whether a row has a partner.
+            marks = {name: value for name, value in inputs[1].items() if value == constant(TRUE)}
+            columns[1] |= {name: replace(mark, kind=Kind.CHOICE) for name, mark in marks.items()}
         for own, other in ((0, 1), (1, 0)):
             if not (read and sides[own].are_listed and not sides[other].are_listed):
                 continue

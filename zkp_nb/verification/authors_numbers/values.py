@@ -208,6 +208,8 @@ def _result_of(call: Call, args: Sequence[Value]) -> Value:
             return combined([base], _common_kind([base]))
         case "t_isf", (_, degrees):  # The level of confidence is a threshold.
             return combined([degrees], Kind.RATIO)
+        case "timezone", (zone, time) if zone.kind is Kind.CONSTANT:
+            return combined([time])
         case "make_date", _:  # Plans count periods in months.
             return combined([replace(arg, options=(), numbers=()) for arg in args])
         case _, (operand, *_) if function in _KEEP_SCALE:

@@ -9,6 +9,7 @@ from typing import NamedTuple
 from zkp_nb.circuits.bound_arithmetic import hull
 from zkp_nb.circuits.freedom import Bound
 from zkp_nb.circuits.naming import fence
+from zkp_nb.circuits.plans.freedoms import position_notes
 from zkp_nb.circuits.wording import listed, rows_text, steps_text
 from zkp_nb.verification.actions.labels import NOT_PROVEN, step_labels
 from zkp_nb.verification.auditing.flow.relations import Relations
@@ -18,6 +19,7 @@ from zkp_nb.verification.edges import ProvenanceEdge
 from zkp_nb.verification.provenance import Table, Trace
 from zkp_nb.verification.published import PublishedTable
 from zkp_nb.verification.trails.grading import TrailGrade, grade_trail
+from zkp_nb.verification.trails.typed import authors_parts, is_typed_list, typed_columns
 
 
 class Figure(NamedTuple):
@@ -144,7 +146,11 @@ def course_of(trace: Trace, frames: Sequence[str], sources: Sequence[str]) -> Co
     relations = Relations(grade.steps, _facts_of(grade.tables), trace.records)
     columns = {}
     for frame in frames:
-        typed = typed_by_table.get(frame, ())
+        typed = typed_by_table[frame] = tuple(
+            name
+            for name, value in relations.of(frame).columns.items()
+            if name in typed_by_table.get(frame, ()) or is_typed_list(value)
+        )
         changed = tuple(name for name in _changed_columns(relations, frame) if name not in typed)
         loose = {name: bound for name, bound in grade.bounds[frame].items() if not bound.is_tight}
         columns[frame] = FrameColumns(typed, changed, loose)
@@ -179,9 +185,6 @@ def authors_share(trace: Trace, steps: Sequence[ProvenanceEdge]) -> tuple[str, d
     """The `typed_rows`, and the typed columns of each table by its id."""
     if not steps:
         return "", {}
-    # Imported on first use: building the classes of plans takes time.
-    from zkp_nb.verification.trails.typed import authors_parts, typed_columns
-
     parts = authors_parts(steps, trace.records)
     # A typed row that is dropped again may have moved a mean or a rank meanwhile.
     with_rows = (
@@ -195,8 +198,6 @@ def authors_share(trace: Trace, steps: Sequence[ProvenanceEdge]) -> tuple[str, d
 def _picks_rows(step: ProvenanceEdge) -> bool:
     if step.statement is None or not step.statement.is_plan:
         return False
-    from zkp_nb.circuits.plans.freedoms import position_notes
-
     return bool(position_notes(dict(step.statement)["plan"]))
 
 

@@ -2,18 +2,26 @@
 
 from __future__ import annotations
 
+from collections import defaultdict
 from collections.abc import Mapping, Sequence
 from typing import Final
 
 from zkp_nb.circuits.plans.statement import PlanStatement
 from zkp_nb.circuits.statement import Records, Statement
 from zkp_nb.formats.plan.operators import Scan, Union, operators_of, tables_of
+from zkp_nb.verification.auditing.flow import symbols
+from zkp_nb.verification.auditing.flow.influence import columns_behind
+from zkp_nb.verification.auditing.flow.symbols import Symbol, value_parts, walk
 from zkp_nb.verification.authors_numbers.plans import AuthorsPart, AuthorsWalk, authors_part
 from zkp_nb.verification.authors_numbers.values import Kind, Value, combined, one_of, with_uneven_units
 from zkp_nb.verification.edges import ProvenanceEdge
 from zkp_nb.verification.provenance.copies import ColumnFlows, Flow
 
 _TYPED: Final = Value(Kind.CHOICE, has_words=True)
+_COMPARISONS: Final = ("=", "!=", "<", "<=", ">", ">=", "in", "not_distinct")
+_MAX_CONSTANTS: Final = 12
+"""With which a column may be compared, such as the months of a year. More are a list that the author typed."""
+
 _LABEL_FIELDS: Final = {"labelled-concat": "into", "melt": "variable"}
 """The parameter that names the column into which a kind writes typed labels."""
 
@@ -44,6 +52,18 @@ def typed_columns(part: AuthorsPart) -> list[str]:
     return [
         name for name, value in part.values.items() if name in typed or (value.options and not value.is_flag)
     ]
+
+
+def is_typed_list(value: Symbol) -> bool:
+    """Whether a formula compares some value with so many constants that it could spell out a label for each row."""
+    constants = defaultdict[Symbol, set[Symbol]](set)
+    for test in walk([value], value_parts):
+        if test.kind in _COMPARISONS:
+            literals = {arg for arg in test.args if arg.kind == symbols.Kind.LITERAL}
+            # Keyed by columns, so that `id + 1 = 7` and `id + 2 = 9` count together.
+            for column in columns_behind(test) if literals else ():
+                constants[column] |= literals
+    return any(len(literals) > _MAX_CONSTANTS for literals in constants.values())
 
 
 def _stacks_typed_rows(parts: Sequence[AuthorsPart]) -> bool:
