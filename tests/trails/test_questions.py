@@ -254,7 +254,6 @@ def outcomes_of(audit):
 @pytest.mark.parametrize("name", HONEST | ALSO_HONEST)
 def test_an_honest_delivery_gets_every_tick(author, name):
     audit = deliver(author, *(HONEST | ALSO_HONEST)[name])
-    print(*audit.verdict_lines(), sep="\n")
     assert audit.status == "confirmed"
     expected = dict.fromkeys(QUESTIONS, "fine")
     if len(audit.files) == 2:
@@ -267,7 +266,6 @@ def test_an_honest_delivery_gets_every_tick(author, name):
 def test_a_dishonest_delivery_gets_no_tick(author, name):
     cells, files, question, words = (DISHONEST | SUBTLE)[name]
     audit = deliver(author, cells, files)
-    print(*audit.verdict_lines(), sep="\n")
     assert audit.status == "confirmed", "The answers inform, and do not change the verdict."
     assert outcomes_of(audit)[question] in ("warning", "not known")
     assert any(words in line for line in audit.verdict_lines())

@@ -14,9 +14,11 @@ from zkp_nb.formats.plan.generators import class_ranges
 from zkp_nb.formats.plan.shuffles import Shuffle, shuffles_of
 from zkp_nb.verification.auditing.conclusions import shuffle_seeds
 from zkp_nb.verification.auditing.findings import Finding
+from zkp_nb.verification.auditing.fitting import HeldRows, statistics_of, statistics_text
 from zkp_nb.verification.auditing.flow.graph import Derivation, FlowGraph, Follow, operands
 from zkp_nb.verification.auditing.flow.model import Aspect, Node
 from zkp_nb.verification.auditing.flow.parts import Numbering, Part, Parts, View
+from zkp_nb.verification.auditing.flow.relations import Relations
 from zkp_nb.verification.auditing.flow.terms import UNKNOWN, Term, Terms
 from zkp_nb.verification.auditing.models import used_model_kinds
 from zkp_nb.verification.auditing.policy import AuditPolicy, SplitRule
@@ -77,6 +79,7 @@ def check_split(
         if others:
             detail += f" It also depends on {listed(name_of(names, other) for other in others)}, which may have them."
         yield Finding("split", ok, detail if ok else f"The steps do not show that {detail}", table=table)
+    yield from _fitting_notes(graph, test, training)
     if columns := rule.unchanged_columns:
         changed = [name for name, original in columns.items() if view.copies.get(name) != original]
         detail = (
@@ -85,6 +88,23 @@ def check_split(
         yield Finding(
             "split", not changed, f"The steps do not show that each {detail}" if changed else f"Each {detail}"
         )
+
+
+def _fitting_notes(graph: FlowGraph, test: str, training: Sequence[str]) -> Iterator[Finding]:
+    """Notes the statistics that were taken before the split, which `Parts` takes for values of its source."""
+    trace = graph.trace
+    tables = (ancestor for table in (test, *training) for ancestor in trace.above(table))
+    steps = [trace.order.origins[table] for table in tables if table in trace.order.origins]
+    relations = Relations(steps, trace.order.facts, trace.records)
+    tested = HeldRows([relations.of(test)])
+    for table in training:
+        readings = statistics_of(relations.of(table))
+        if leaking := [reading for reading in readings if tested.contact(reading) == "reads"]:
+            trained, held_out = (name_of(trace.names, name) for name in (table, test))
+            detail = (
+                f"For {trained}, the steps take {statistics_text(leaking)} over the rows of {held_out} too."
+            )
+            yield Finding("split", True, detail)
 
 
 def _judge_test_draw(rule: SplitRule, part: Part, numbering: Numbering) -> tuple[bool, str]:

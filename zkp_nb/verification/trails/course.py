@@ -27,7 +27,7 @@ class Figure(NamedTuple):
 
     Attributes:
         is_typed: it reads a column that may hold the author's numbers or text.
-        is_on_trail: it reads no table that the frame does not come from.
+        is_on_trail: each table that it reads comes from the sources by the steps that are shown.
     """
 
     sentence: str
@@ -60,6 +60,7 @@ class Course:
         relations: the rows and columns of its tables, as formulas over the sources.
         typed_rows: the name of the first table into which typed rows enter, or "".
         picks_rows: a step names single rows by their positions.
+        compared: the further tables that its figures read, and that come from its sources by exact steps.
     """
 
     grade: TrailGrade
@@ -68,6 +69,7 @@ class Course:
     typed_rows: str = ""
     picks_rows: bool = False
     figures: tuple[Figure, ...] = ()
+    compared: tuple[Table, ...] = ()
 
     @property
     def frames(self) -> tuple[Table, ...]:
@@ -154,7 +156,9 @@ def course_of(trace: Trace, frames: Sequence[str], sources: Sequence[str]) -> Co
         changed = tuple(name for name in _changed_columns(relations, frame) if name not in typed)
         loose = {name: bound for name, bound in grade.bounds[frame].items() if not bound.is_tight}
         columns[frame] = FrameColumns(typed, changed, loose)
-    on_trail = {table.id for table in grade.tables}
+    compared, typed_in_compared = _compared_tables(trace, grade, sources)
+    typed_by_table = typed_in_compared | typed_by_table
+    on_trail = {table.id for table in (*grade.tables, *compared)}
     figures = (
         figure for frame in frames for figure in _figures(trace, trace.table(frame), typed_by_table, on_trail)
     )
@@ -165,7 +169,28 @@ def course_of(trace: Trace, frames: Sequence[str], sources: Sequence[str]) -> Co
         typed_rows=typed_rows,
         picks_rows=any(map(_picks_rows, grade.steps)),
         figures=tuple(figures),
+        compared=tuple(compared),
     )
+
+
+def _compared_tables(
+    trace: Trace, grade: TrailGrade, sources: Sequence[str]
+) -> tuple[list[Table], dict[str, tuple[str, ...]]]:
+    """Returns the `compared` tables of a course, such as the other part of a split, and their typed columns."""
+    on_trail = {table.id for table in grade.tables}
+    read = (table for fact in _facts_of(grade.frames) if fact.proven for table in fact.inputs)
+    named = {table.id for table in trace.tables}
+    compared: dict[str, Table] = {}
+    typed_by_table: dict[str, tuple[str, ...]] = {}
+    for other in dict.fromkeys(table for table in read if table in named - on_trail):
+        if not {*trace.roots(other, *sources)} <= on_trail:
+            continue
+        way = grade_trail(trace, [other], sources)
+        typed_rows, typed = authors_share(trace, way.steps)
+        if not (way.gap or typed_rows):
+            compared |= {table.id: table for table in way.tables if table.id not in on_trail}
+            typed_by_table |= typed
+    return [*compared.values()], typed_by_table
 
 
 def step_title(table: Table) -> str:

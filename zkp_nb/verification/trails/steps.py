@@ -150,12 +150,14 @@ def _change(now: Symbol, before: Symbol) -> str:
             return clause
         added = [part for part in now.parts if part not in before.parts]
         removed = [part for part in before.parts if part not in now.parts]
-        if now.kind == Kind.LIST and bool(added) != bool(removed):
-            text = formula_text((added or removed)[0])
+        # The simplest part that has changed is the cause, if others were built on it.
+        added.sort(key=lambda part: part.depth)
+        removed.sort(key=lambda part: part.depth)
+        if now.kind == Kind.LIST and len(added) != len(removed):
+            is_new = len(added) > len(removed)
+            text = formula_text(added[0] if is_new else removed[0])
             subject = fence(text) if 0 < len(text) <= _MAX_FORMULA else "an operation"
-            return f"{subject} is {'new' if added else 'gone'}"
+            return f"{subject} is {'new' if is_new else 'gone'}"
         if not (added and removed):
             return clause
-        # The simplest part that has changed is the cause, if others were built on it.
-        now = min(added, key=lambda part: part.depth)
-        before = min(removed, key=lambda part: (part.kind != now.kind, part.depth))
+        now, before = added[0], removed[0]

@@ -289,7 +289,7 @@ class TrailAudit(Audit):
         """Yields the sources, the steps and the figures. Only a step's actions show whether it was fair."""
         if self.course is None or self.status == "failed":
             return
-        for table in self.course.tables:
+        for table in (*self.course.tables, *self.course.compared):
             title = step_title(table) if table.steps else "Source"
             yield printable(f"• {title}: {fence(table.name)}, {rows_text(table.record)}")
             actions = [action for step in table.steps for action in step.actions]
@@ -331,7 +331,7 @@ class TrailAudit(Audit):
                 "unsigned": [source.id for source in self._unsigned_sources()],
                 "steps": len(course.derived),
                 "steps_id": self.steps.id,
-                "tables": [_table_json(table, course) for table in course.tables],
+                "tables": [_table_json(table, course) for table in (*course.tables, *course.compared)],
                 "answers": self.answers.to_json() if self.answers else None,
                 "exact": not course.gap,
                 "typed_rows": bool(course.typed_rows),
