@@ -34,7 +34,11 @@ CHANGES = {
     "fraction": ("0.25", "0.4", "0.4"),
     "seed": ("state=0", "state=1", "seed 1"),
     "filter": (">= 200", ">= 300", "`distance >= 300` has replaced `distance >= 200`"),
-    "further filter": (">= 200", ">= 200][known.hour < 20", "`hour < 20` is new"),
+    "further filter": (
+        "known.distance >= 200",
+        "(known.distance >= 200) & (known.hour < 20)",
+        "`hour < 20` is new",
+    ),
     "statistic": ("Xa.distance.min()", "Xb.distance.min()", "`distance` of `X_train`"),
     "exchanged files": (
         "y_train=ya, X_test=Xb, y_test=yb",
@@ -125,10 +129,11 @@ def test_a_changed_step_cannot_be_passed_off_under_the_earlier_id(months, tmp_pa
     assert steps_id(claiming, months.editor) == changed
     # A threshold that the trail does not show could be another each month.
     Path("limit.json").write_text("61")
-    months.notebook.run('import json\nlimit = json.load(open("limit.json"))')
+    months.notebook.run('import json, pathlib\nlimit = json.loads(pathlib.Path("limit.json").read_text())')
     monkeypatch.undo()
     deliver(months.notebook, "private", "> 15", "> limit")
-    assert check("private", months.editor, steps=honest).status == "failed"
+    assert check("private").to_json()["trail"]["steps_id"] is None
+    assert "whose values the author supplied" in check("private", steps=honest).first_line
 
 
 @pytest.mark.slow("workflows")

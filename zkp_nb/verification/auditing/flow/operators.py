@@ -14,6 +14,7 @@ from zkp_nb.formats.plan.positions import top_sort
 from zkp_nb.verification.auditing.flow.symbols import (
     NOTHING,
     ONE,
+    ONE_ROW,
     OR_NULL,
     YES,
     Kind,
@@ -287,7 +288,12 @@ def joined(left: Relation, right: Relation, how: str, on: Expr, *, is_unique: bo
     rows = left.rows if is_single else replace(left.rows, links=(*left.rows.links, link))
     padding = OR_NULL if how == "left" else ""
     taken = {name: Symbol(Kind.JOINED, (value, link), padding) for name, value in right.columns.items()}
-    return Relation(rows.where(matched) if how == "inner" else rows, {**left.columns, **taken})
+    always_matches = (
+        condition == YES and right.rows == Rows(right.rows.unit) and right.rows.unit.name == ONE_ROW
+    )
+    return Relation(
+        rows.where(matched) if how == "inner" and not always_matches else rows, {**left.columns, **taken}
+    )
 
 
 def _with_numbered_columns(relation: Relation) -> Relation:
@@ -333,5 +339,7 @@ def _has_one_partner(condition: Symbol, right: Rows) -> bool:
     if any(identifies(key, right) for key in keys):
         return True
     unit = right.unit
+    if unit.name == ONE_ROW and not right.links:
+        return True
     is_grouped = unit.kind == Kind.GROUPS and not right.links
     return is_grouped and all(Symbol(Kind.GROUP_KEY, (key, unit)) in keys for key in unit.args)

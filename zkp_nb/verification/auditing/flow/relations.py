@@ -32,7 +32,7 @@ from zkp_nb.verification.auditing.flow.operators import (
     symbol_of,
     whole_step,
 )
-from zkp_nb.verification.auditing.flow.symbols import ONE, Kind, Rows, Symbol, list_of, number_of
+from zkp_nb.verification.auditing.flow.symbols import ONE, ONE_ROW, Kind, Rows, Symbol, list_of, number_of
 from zkp_nb.verification.edges import ProvenanceEdge
 
 _FOLLOWED_CHOICES: Final = (Cause.SPLIT, Cause.ORDER, Cause.ASSERTED, Cause.TOLERANCE)
@@ -79,10 +79,12 @@ class Relations:
     def of(self, table: str) -> Relation:
         """Returns the relation of a table, given its id."""
         if table not in self.tables:
-            rows = Rows(Symbol(Kind.SOURCE, table=(self._source_names or {}).get(table, table)))
+            record, known_as = self.records[table], (self._source_names or {}).get(table, table)
+            size = ONE_ROW if record.n_rows == 1 and not record.is_padded else ""
+            rows = Rows(Symbol(Kind.SOURCE, name=size, table=known_as))
             columns = {
                 column.name: Symbol(Kind.COLUMN, name=column.name, rows=rows, is_nullable=column.nullable)
-                for column in self.records[table].data_columns
+                for column in record.data_columns
             }
             self.tables[table] = Relation(rows, columns, (Symbol(Kind.POSITION, rows=rows),))
         return self.tables[table]

@@ -22,6 +22,7 @@ from zkp_nb.formats.plan.expression_text import Sql, identifier, to_sql
 from zkp_nb.formats.plan.expressions import NULL, TRUE, Column, Literal, call
 
 OR_NULL: Final = "or null"
+ONE_ROW: Final = "one row"
 
 _MAX_TEXT: Final = 400
 _ROWS_OF_SHARE: Final = re.compile(" of rows [0-9a-f]{64}")
@@ -32,6 +33,7 @@ class Kind(StrEnum):
 
     # Units
     SOURCE = "<source>"
+    """It has the name `ONE_ROW` if it has exactly one, as a table of constants does."""
     GROUPS = "<groups>"
     """One row for each value of its arguments in `rows`. Without arguments, exactly one row."""
     UNION = "<union>"
