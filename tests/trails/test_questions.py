@@ -164,11 +164,23 @@ SUBTLE = {
         "columns",
         "is not the column of the source",
     ),
+    "a label that is a join's key": (
+        ['keyed = patients.merge(outcomes[["died"]].drop_duplicates(), left_on="ill", right_on="died")'],
+        'X=keyed[["age", "city"]], y=keyed.died',
+        "columns",
+        "is not shown to be a column of a source",
+    ),
+    "a flag from the test rows": (
+        ["seen = Xa.assign(seen=Xa.age.isin(Xb.age))"],
+        "train=seen, test=Xb",
+        "fitted",
+        "over the rows of `test`",
+    ),
     "labels of other patients": (
         ['shifted = patients.merge(outcomes.assign(pid=outcomes.pid + 1), on="pid")'],
         'X=shifted[["age", "bmi"]], y=shifted.died',
         "columns",
-        "is not the column of the source",
+        "is not shown to be a column of a source",
     ),
 }
 

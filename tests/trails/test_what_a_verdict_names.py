@@ -60,3 +60,13 @@ def test_details_show_a_shortened_step_in_full(signed):
     audit = saved(signed, f"frame = staff[(staff.age >= 18) & ({padding} | (staff.pay < 54321))]")
     assert "    --details shows this step in full." in audit.course_lines()
     assert any("54321" in line for line in audit.lines())
+
+
+def test_a_join_hides_no_changed_column(signed):
+    pd.DataFrame({"team": ["north", "south", "west"], "floor": [3, 1, 2]}).to_csv("teams.csv", index=False)
+    cells = ['teams = pd.read_csv("teams.csv")', 'frame = staff.merge(teams, on="team")']
+    with kernel("%zkp_track on", READ, *cells, 'frame.zkp.save_trail("honest.html")') as notebook:
+        notebook.run('rigged = frame.assign(floor=frame.age)\nrigged.zkp.save_trail("rigged.html")')
+    honest, rigged = check("honest.html"), check("rigged.html")
+    assert (honest.course.changed_columns, rigged.course.replaced_columns) == ([], ["floor"])
+    assert "  A join on `team` brings in `floor`." in honest.verdict_lines()

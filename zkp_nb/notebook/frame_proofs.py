@@ -73,7 +73,8 @@ def prove(
         return prove_split(parts, parents=parents, quiet=quiet)
     named = [*parents] if isinstance(parents, (list, tuple)) else [parents]
     others = (other for claim in wanted if isinstance(claim, Claim) for other in claim.others)
-    session.wait_for(frame, *named, *others, quiet=quiet)
+    compared = (claim.compared.frame for claim in wanted if isinstance(claim, Claim) and claim.compared)
+    session.wait_for(frame, *named, *others, *compared, quiet=quiet)
     with session.watched(quiet) as progress:
         session.project().workspace.gate.check_scope()
         written = None

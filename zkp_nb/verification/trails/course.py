@@ -12,8 +12,9 @@ from zkp_nb.circuits.naming import fence
 from zkp_nb.circuits.plans.freedoms import position_notes
 from zkp_nb.circuits.wording import listed, rows_text, steps_text
 from zkp_nb.verification.actions.labels import NOT_PROVEN, step_labels
+from zkp_nb.verification.auditing.flow.copies import join_keys_text, outgrows_its_sources, unchanged_columns
 from zkp_nb.verification.auditing.flow.relations import Relations
-from zkp_nb.verification.auditing.flow.row_sets import copied_column, may_repeat, sources_of
+from zkp_nb.verification.auditing.flow.row_sets import may_repeat
 from zkp_nb.verification.auditing.precision import strings_in_fact
 from zkp_nb.verification.edges import ProvenanceEdge
 from zkp_nb.verification.provenance import Table, Trace
@@ -110,6 +111,16 @@ class Course:
     def changed_columns(self) -> list[str]:
         """The columns that are changed in any frame."""
         return [*dict.fromkeys(name for columns in self.columns.values() for name in columns.changed)]
+
+    @property
+    def joined_columns(self) -> dict[str, list[str]]:
+        """The unchanged columns that a join has brought into a frame, by the words for its keys."""
+        names_by_keys: dict[str, list[str]] = {}
+        for frame, columns in self.columns.items():
+            for name, value in self.relations.of(frame).columns.items():
+                if name not in (*columns.changed, *columns.typed) and (keys := join_keys_text(value)):
+                    names_by_keys.setdefault(keys, []).append(name)
+        return names_by_keys
 
     @property
     def replaced_columns(self) -> list[str]:
@@ -231,12 +242,11 @@ def _facts_of(tables: Sequence[Table]) -> list[ProvenanceEdge]:
 
 
 def _changed_columns(relations: Relations, frame: str) -> list[str]:
-    relation, records = relations.of(frame), relations.records
-    largest = max((records[source.table].n_rows for source in sources_of(relation.rows)), default=0)
-    if may_repeat(relation.rows) or (relation.rows.links and records[frame].n_rows > largest):
-        return [*relation.columns]
-    copies = {name: copied_column(value) for name, value in relation.columns.items()}
-    return [name for name, column in copies.items() if column is None or column.name != name]
+    rows, columns, _ = relations.of(frame)
+    if may_repeat(rows) or outgrows_its_sources(rows, relations.records[frame].n_rows, relations):
+        return [*columns]
+    unchanged = unchanged_columns(frame, relations)
+    return [name for name in columns if name not in unchanged]
 
 
 def _figures(

@@ -197,6 +197,8 @@ class TrailAudit(Audit):
                 yield Note(str(line), "a warning about the files" if line.mark == Mark.WARNING else "")
         elif added and not course.gap:
             yield Note(_changed_sentence(first_few(added, _MAX_NAMES)), "changed columns")
+        for keys, names in ({} if self.answers or course.gap else course.joined_columns).items():
+            yield Note(f"A join on {keys} brings in {listed(first_few([*map(fence, names)], _MAX_NAMES))}.")
         yield from (Note(signature.sentence) for signature in signed.signatures if signature.is_known)
         if any(signature.counts for signature in signed.signatures):
             yield Note(SCOPE)

@@ -161,12 +161,16 @@ class Reading(NamedTuple):
 
 def readings_of(values: Iterable[Symbol], conditions: Iterable[Symbol] = ()) -> list[Reading]:
     """Returns the statistics and the values of other rows that enter some values, or decide which rows there are."""
+    values = [*values]
     in_values = walk(values, _fitted_parts)
+    # A flag of `isin` reads the other table. As a condition, it is how a split leaves out the other part.
+    flags = (part for part in walk(values, value_parts) if part.kind == Kind.JOINED and part.args[0].literal)
     # Which row is drawn, or is the first of its key, is not fitted.
     tests = (test for test in conditions if not (places_tested(test) or duplicate_keys(test)))
     in_tests = (part for part in walk(tests, _fitted_parts) if part.kind != Kind.NUMBER)
     readings = ((symbol, _rows_read_by(symbol)) for symbol in dict.fromkeys([*in_values, *in_tests]))
-    return [Reading(symbol, rows) for symbol, rows in readings if rows]
+    of_flags = ((flag, flag.args[1].rows) for flag in flags)
+    return [Reading(symbol, rows) for symbol, rows in (*readings, *of_flags) if rows]
 
 
 def _fitted_parts(symbol: Symbol) -> Sequence[Symbol]:

@@ -15,7 +15,7 @@ from zkp_nb.verification.auditing.flow.symbols import (
     NOTHING,
     ONE,
     ONE_ROW,
-    OR_NULL,
+    SINGLE,
     YES,
     Kind,
     Rows,
@@ -279,15 +279,17 @@ def joined(left: Relation, right: Relation, how: str, on: Expr, *, is_unique: bo
         ):
             return Relation(left.rows.where(*right.rows.conditions), {**left.columns, **right.columns})
     is_single = is_unique or how in ("semi", "anti") or _has_one_partner(condition, right.rows)
-    link = Symbol(Kind.LINK, (condition, *([] if is_single else left.rows.links)), rows=right.rows)
+    if is_single:
+        link = Symbol(Kind.LINK, (condition,), SINGLE, right.rows)
+    else:
+        link = Symbol(Kind.LINK, (condition, *left.rows.links), rows=right.rows)
     matched = Symbol(Kind.MATCHED, (link,))
     if how in ("semi", "anti"):
         return Relation(
             left.rows.where(matched if how == "semi" else Symbol("not", (matched,))), left.columns
         )
     rows = left.rows if is_single else replace(left.rows, links=(*left.rows.links, link))
-    padding = OR_NULL if how == "left" else ""
-    taken = {name: Symbol(Kind.JOINED, (value, link), padding) for name, value in right.columns.items()}
+    taken = {name: Symbol(Kind.JOINED, (value, link)) for name, value in right.columns.items()}
     always_matches = (
         condition == YES and right.rows == Rows(right.rows.unit) and right.rows.unit.name == ONE_ROW
     )

@@ -63,6 +63,8 @@ class Relations:
         self.records, self._source_names = records, source_names
         self._is_general = source_names is not None
         self.tables: dict[str, Relation] = {}
+        self.single_links: set[Symbol] = set()
+        """The links that give no row two partners, as the row counts show."""
         self._sorts = {
             fact.inputs[0]: fact.statement for fact in facts if fact.statement and fact.statement.sort_key
         }
@@ -227,6 +229,7 @@ class Relations:
             before.conditions == after.conditions and before.links == after.links[: len(before.links)]
         )
         if only_filters or only_joins:
+            self.single_links.update(after.links[len(before.links) :])
             return Relation(before, relation.columns, order_by(relation.order, before))
         return relation
 

@@ -13,7 +13,7 @@ from typing import Any, Final, TypeAlias
 
 from zkp_nb.formats.plan.shuffles import Shuffle
 from zkp_nb.verification.auditing.flow.operators import join_keys
-from zkp_nb.verification.auditing.flow.symbols import NO, OR_NULL, YES, Kind, Rows, Symbol, value_parts, walk
+from zkp_nb.verification.auditing.flow.symbols import NO, YES, Kind, Rows, Symbol, walk
 
 Outcomes: TypeAlias = frozenset[bool | None]
 """The truth values that a test may have. None is null."""
@@ -105,10 +105,8 @@ def copied_column(value: Symbol) -> Symbol | None:
         case Symbol(Kind.STACKED, branches):
             first, *others = map(copied_column, branches)
             return first if first and all(column and column.name == first.name for column in others) else None
-        case Symbol(Kind.JOINED, (right, link)) if is_keyed(link) and link.rows:
-            # A filter on a column, and then a left join, blanks the values of the author's choice.
-            is_blanked = value.name == OR_NULL and right in walk(link.rows.conditions, value_parts)
-            return None if is_blanked else copied_column(right)
+        case Symbol(Kind.JOINED, (right, link)) if is_keyed(link):
+            return copied_column(right)
     return None
 
 
@@ -240,7 +238,7 @@ def _order_key(symbol: Symbol, *, only_equalities: bool) -> tuple[object, Any] |
     match value:
         case bool():
             return bool, value
-        case int() | Decimal() if abs(value) < 10**38:
+        case int() | Decimal() if -(10**38) < value < 10**38:
             return float, struct.unpack("f", struct.pack("f", float(value)))[0]
         case datetime():
             return (datetime, value.tzinfo is None), value.replace(microsecond=0)

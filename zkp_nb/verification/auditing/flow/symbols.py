@@ -21,7 +21,7 @@ from typing import Final
 from zkp_nb.formats.plan.expression_text import Sql, identifier, to_sql
 from zkp_nb.formats.plan.expressions import NULL, TRUE, Column, Literal, call
 
-OR_NULL: Final = "or null"
+SINGLE: Final = "single"
 ONE_ROW: Final = "one row"
 
 _MAX_TEXT: Final = 400
@@ -55,10 +55,7 @@ class Kind(StrEnum):
     STACKED = "<stacked>"
     """A column of a union, with an argument for each branch."""
     JOINED = "<joined>"
-    """The value of its first argument in the partner that its second, a `LINK`, gives a row.
-
-    It has the name `OR_NULL` if a row without a partner is kept.
-    """
+    """The value of its first argument in the partner that its second, a `LINK`, gives a row."""
     MATCHED = "<matched>"
     """Whether its argument, a `LINK`, gives a row a partner."""
     ROUNDED = "<rounded>"
@@ -84,7 +81,10 @@ class Kind(StrEnum):
 
     # Parts of other symbols
     LINK = "<link>"
-    """A join with `rows`. Its arguments are its condition, and the links that the left rows have so far."""
+    """A join with `rows`. Its arguments are its condition, and the links that the left rows have so far.
+
+    It has the name `SINGLE` if no row can have two partners.
+    """
     RIGHT = "<right>"
     """In the condition of a link, a value of the right row."""
     LIST = "<list>"

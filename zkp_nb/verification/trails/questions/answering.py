@@ -44,6 +44,7 @@ def answer_questions(
     files = [
         File(
             name,
+            dataset,
             trace.records[dataset].n_rows,
             course.relations.of(dataset),
             typed=course.columns[dataset].typed,

@@ -6,9 +6,7 @@ from collections.abc import Iterator
 from typing import Final
 
 from zkp_nb.circuits.naming import fence
-from zkp_nb.circuits.wording import listed
-from zkp_nb.verification.auditing.flow.operators import join_keys
-from zkp_nb.verification.auditing.flow.row_sets import copied_column
+from zkp_nb.verification.auditing.flow.copies import join_keys_text, source_column, unchanged_columns
 from zkp_nb.verification.auditing.flow.symbols import Kind, Symbol, formula_text, value_parts, walk
 from zkp_nb.verification.trails.questions.answers import Answer, Line, Mark
 from zkp_nb.verification.trails.questions.delivered import Delivered, File, files_text, names_text
@@ -35,13 +33,12 @@ def answer_columns(delivered: Delivered) -> Answer:
         for (name, value), files in files_by_label.items()
     ]
     lines += _feature_lines(delivered, is_whole_answer=not lines)
-    unchanged = {file.name: _unchanged(file) for file in delivered.files}
+    unchanged = {file.name: _unchanged(delivered, file) for file in delivered.files}
     return Answer(tuple(lines), {"unchanged": unchanged})
 
 
-def _unchanged(file: File) -> list[str]:
-    columns = ((name, copied_column(value)) for name, value in file.relation.columns.items())
-    return [name for name, column in columns if column and column.name == name]
+def _unchanged(delivered: Delivered, file: File) -> list[str]:
+    return unchanged_columns(file.dataset, delivered.relations)
 
 
 def _is_signed(delivered: Delivered, value: Symbol) -> bool:
@@ -51,33 +48,30 @@ def _is_signed(delivered: Delivered, value: Symbol) -> bool:
 
 def _label_line(delivered: Delivered, name: str, value: Symbol, files: list[File], *, is_taken: bool) -> Line:
     """`is_taken` says that a source has a column of that name, for which this one could pass."""
-    subject, column = f"{fence(name)} in {files_text(files)}", copied_column(value)
+    subject, column = f"{fence(name)} in {files_text(files)}", source_column(value, delivered.relations)
     if column and (column.name == name or not is_taken):
         origin = "the signed column" if _is_signed(delivered, value) else "the source's column"
+        keys = join_keys_text(value)
+        source = delivered.table_name(column.rows.unit.table) if column.rows else ""
+        joined = f", and joined from {source} on {keys}" if keys else ""
         renamed = "" if column.name == name else f" {fence(column.name)}"
-        return Line(Mark.FINE, f"{subject} is {origin}{renamed}, unchanged{_join_text(delivered, value)}.")
+        return Line(Mark.FINE, f"{subject} is {origin}{renamed}, unchanged{joined}.")
     if not all(file.is_proven for file in files):
         return Line(Mark.UNKNOWN, f"It is not known where {subject} came from: a step has no proof.")
     formula = formula_text(value)
     is_shown = 0 < len(formula) <= _MAX_FORMULA and formula != name
-    how = f"The steps calculate it as {fence(formula)}." if is_shown else "The steps say how it is made."
+    if not is_shown:
+        return Line(
+            Mark.WARNING, f"{subject} is not shown to be a column of a source. Read the steps that make it."
+        )
+    how = f"The steps calculate it as {fence(formula)}."
     return Line(Mark.WARNING, f"{subject} is not {'the' if is_taken else 'a'} column of the source. {how}")
-
-
-def _join_text(delivered: Delivered, value: Symbol) -> str:
-    column = copied_column(value)
-    if value.kind != Kind.JOINED or column is None or column.rows is None:
-        return ""
-    link = value.args[1]
-    keys = []
-    for ours, theirs in filter(None, join_keys(link.args[0])):
-        keys.append(fence(" = ".join(dict.fromkeys(map(formula_text, (ours, theirs))))))
-    return f", and joined from {delivered.table_name(column.rows.unit.table)} on {listed(keys)}"
 
 
 def _feature_lines(delivered: Delivered, *, is_whole_answer: bool) -> Iterator[Line]:
     files = [file for file in delivered.files if file.label is None]
-    changed = [name for file in files for name in file.relation.columns if name not in _unchanged(file)]
+    unchanged = {file: {*_unchanged(delivered, file)} for file in files}
+    changed = [name for file in files for name in file.relation.columns if name not in unchanged[file]]
     kept = [name for file in files for name in file.relation.columns if name not in changed]
     is_signed = all(
         _is_signed(delivered, value)

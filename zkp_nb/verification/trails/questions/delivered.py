@@ -28,6 +28,7 @@ class File:
     """
 
     name: str
+    dataset: str
     count: int
     relation: Relation
     typed: Collection[str] = ()

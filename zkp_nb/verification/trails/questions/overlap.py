@@ -8,9 +8,11 @@ from typing import Final, NamedTuple
 
 from zkp_nb.circuits.naming import fence
 from zkp_nb.circuits.wording import count_of, first_few, listed
+from zkp_nb.verification.auditing.flow.copies import outgrows_its_sources
 from zkp_nb.verification.auditing.flow.influence import duplicate_keys, missing_value_test
 from zkp_nb.verification.auditing.flow.row_sets import (
     are_disjoint,
+    branches_of,
     contains,
     count_shared,
     may_repeat,
@@ -109,7 +111,7 @@ def _overlap_line(delivered: Delivered, one: Part, other: Part) -> Line | None:
     if shared is None and whole:
         shared = count_shared(one.rows, other.rows, whole.rows, whole.size)
     if shared == 0:
-        if one.rows.unit == other.rows.unit and _may_hold_copies(delivered, one.rows, other.rows, whole):
+        if _may_hold_copies(delivered, one.rows, other.rows):
             return Line(Mark.UNKNOWN, f"{unknown}: before the split, the steps may have repeated rows.")
         return None
     if shared:
@@ -125,14 +127,20 @@ def _overlap_line(delivered: Delivered, one: Part, other: Part) -> Line | None:
     return Line(Mark.UNKNOWN, f"{unknown}.")
 
 
-def _may_hold_copies(delivered: Delivered, one: Rows, other: Rows, whole: _Whole | None) -> bool:
+def _may_hold_copies(delivered: Delivered, one: Rows, other: Rows) -> bool:
     """Whether different rows of the table that was split may be copies of one row of a source."""
-    shared_links = tuple(link for link in one.links if link in other.links)
-    split = Rows(one.unit, shared_links)
-    if may_repeat(split):
-        return True
-    largest = max(delivered.trace.records[source.table].n_rows for source in sources_of(split))
-    return bool(shared_links and whole and whole.size > largest)
+    if sources_of(one).isdisjoint(sources_of(other)):
+        return False
+    if one.unit != other.unit:  # A part was stacked or grouped after the split.
+        later, earlier = sorted((one, other), key=lambda rows: rows.unit.depth, reverse=True)
+        return any(_may_hold_copies(delivered, rows, earlier) for rows in branches_of(later))
+    split = Rows(one.unit, tuple(link for link in one.links if link in other.links))
+    joins = ((table, relation.rows) for table, relation in delivered.relations.tables.items())
+    return may_repeat(split) or any(
+        outgrows_its_sources(rows, delivered.trace.records[table].n_rows, delivered.relations)
+        for table, rows in joins
+        if (rows.unit, rows.links) == (split.unit, split.links)
+    )
 
 
 def _have_disjoint_keys(delivered: Delivered, one: Rows, other: Rows) -> bool:

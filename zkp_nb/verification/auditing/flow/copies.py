@@ -1,0 +1,87 @@
+"""Which columns of a table are those of a source, also after a join.
+
+A join can hide a new label. If its key is shared by many rows, or its right side is a few chosen rows, the author
+decides which signed value each row gets. So a joined column counts only if neither is seen.
+"""
+
+from __future__ import annotations
+
+from zkp_nb.circuits.naming import fence
+from zkp_nb.circuits.wording import listed
+from zkp_nb.verification.auditing.flow.influence import missing_value_test
+from zkp_nb.verification.auditing.flow.operators import join_keys
+from zkp_nb.verification.auditing.flow.relations import Relations
+from zkp_nb.verification.auditing.flow.row_sets import copied_column, is_keyed, sources_of
+from zkp_nb.verification.auditing.flow.symbols import (
+    SINGLE,
+    Kind,
+    Rows,
+    Symbol,
+    formula_text,
+    value_parts,
+    walk,
+)
+
+
+def source_column(value: Symbol, relations: Relations) -> Symbol | None:
+    """Returns the column of a source that a value is shown to be."""
+    column = copied_column(value)
+    is_plain = column is not None and all(
+        _is_plain_lookup(lookup, relations) for lookup in _lookups_in(value)
+    )
+    return column if is_plain else None
+
+
+def unchanged_columns(table: str, relations: Relations) -> list[str]:
+    """Returns the columns of a table that are a source's column of the same name, given its id."""
+    copies = ((name, source_column(value, relations)) for name, value in relations.of(table).columns.items())
+    return [name for name, column in copies if column and column.name == name]
+
+
+def join_keys_text(value: Symbol) -> str:
+    """Returns the keys on which a copied column was joined, for a sentence; "" if it was not."""
+    pairs = (pair for lookup in _lookups_in(value) for pair in join_keys(lookup.args[1].args[0]) if pair)
+    keys = dict.fromkeys(
+        " = ".join(dict.fromkeys(formula_text(key) or "…" for key in pair)) for pair in pairs
+    )
+    return listed(map(fence, keys)) if keys else ""
+
+
+def outgrows_its_sources(rows: Rows, count: int, relations: Relations) -> bool:
+    """Whether so many rows of a join are more than any of its sources has."""
+    sizes = (relations.records[source.table].n_rows for source in sources_of(rows))
+    return bool(rows.links) and count > max(sizes, default=0)
+
+
+def _lookups_in(value: Symbol) -> list[Symbol]:
+    return [part for part in walk([value], value_parts) if part.kind == Kind.JOINED]
+
+
+def _is_plain_lookup(lookup: Symbol, relations: Relations) -> bool:
+    value, link = lookup.args
+    right = link.rows
+    if right is None or right.unit.kind != Kind.SOURCE or not all(map(_picks_no_partner, right.conditions)):
+        return False
+    # A key has the values of the left column, whatever it is called.
+    for ours, theirs in filter(None, join_keys(link.args[0])):
+        if theirs == value and formula_text(ours) != formula_text(theirs):
+            return False
+    if link.name == SINGLE or link in relations.single_links:
+        return True
+    for table, relation in relations.tables.items():
+        rows = relation.rows
+        if link in rows.links and not outgrows_its_sources(rows, relations.records[table].n_rows, relations):
+            picking = (test for test in rows.conditions if not _picks_no_partner(test))
+            if link not in walk(picking):
+                return True
+    return False
+
+
+def _picks_no_partner(condition: Symbol) -> bool:
+    tested = missing_value_test(condition)
+    if tested is not None:
+        return copied_column(tested) is not None
+    if condition.kind != Kind.MATCHED:
+        return False
+    (link,) = condition.args
+    return is_keyed(link) and link.rows is not None and all(map(_picks_no_partner, link.rows.conditions))
