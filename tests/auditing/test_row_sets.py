@@ -8,7 +8,7 @@ from hypothesis import given, settings
 from hypothesis import strategies as st
 
 from zkp_nb.formats.plan.expressions import Literal
-from zkp_nb.verification.auditing.flow.row_sets import are_disjoint
+from zkp_nb.verification.auditing.flow.row_sets import are_disjoint, contains, copied_column, may_repeat
 from zkp_nb.verification.auditing.flow.symbols import NO, Kind, Rows, Symbol, literal_of, number_of
 
 ALL = Rows(Symbol(Kind.SOURCE, table="table"))
@@ -93,3 +93,15 @@ def literal(kind, value):
 )
 def test_which_filters_exclude_each_other(one, other, is_shown):
     assert are_disjoint(ALL.where(one), ALL.where(other)) is is_shown
+
+
+def test_rows_that_are_split_and_stacked_again_and_again_are_followed_in_bounded_work():
+    rows, value = ALL, A
+    for _ in range(2000):
+        low, high = rows.where(call("<", value, 3)), rows.where(call(">=", value, 3))
+        rows = Rows(Symbol(Kind.UNION, (low.symbol, high.symbol)))
+        value = Symbol(Kind.STACKED, (value, value), rows=rows)
+    assert copied_column(value) == A
+    assert may_repeat(rows), "Beyond the limit, nothing is shown."
+    assert not are_disjoint(rows, ALL.where(call("<", B, 0)))
+    assert not contains(ALL.where(call("<", B, 0)), rows)

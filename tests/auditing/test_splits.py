@@ -97,6 +97,16 @@ def test_a_seeded_split_passes_a_strict_policy_and_nothing_else_does(sender):
     assert "do not show that each row" in sender.failures(test="mixed", unchanged_columns={"label": "ill"})
 
 
+def test_a_mean_that_was_taken_before_the_split_is_noted(sender):
+    sender.run(
+        "centred = patients.assign(age=patients.age - patients.age.mean())",
+        "train, scored = train_test_split(centred, random_state=7)",
+    )
+    audit = sender.audit(splits=[{"source": "centred", "test": "scored", "train": "train"}])
+    assert "For `train`, the steps take the mean of `age` over the rows of `scored` too." in str(audit)
+    assert not audit.failures
+
+
 def test_training_labels_are_no_leakage_but_test_labels_are(sender):
     sender.run(
         "train, test = train_test_split(patients, random_state=7)",

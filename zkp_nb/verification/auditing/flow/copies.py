@@ -6,6 +6,8 @@ decides which signed value each row gets. So a joined column counts only if neit
 
 from __future__ import annotations
 
+from collections.abc import Iterable
+
 from zkp_nb.circuits.naming import fence
 from zkp_nb.circuits.wording import listed
 from zkp_nb.verification.auditing.flow.influence import missing_value_test
@@ -60,7 +62,7 @@ def _lookups_in(value: Symbol) -> list[Symbol]:
 def _is_plain_lookup(lookup: Symbol, relations: Relations) -> bool:
     value, link = lookup.args
     right = link.rows
-    if right is None or right.unit.kind != Kind.SOURCE or not all(map(_picks_no_partner, right.conditions)):
+    if right is None or right.unit.kind != Kind.SOURCE or _may_pick_partners(right.conditions):
         return False
     # A key has the values of the left column, whatever it is called.
     for ours, theirs in filter(None, join_keys(link.args[0])):
@@ -71,17 +73,22 @@ def _is_plain_lookup(lookup: Symbol, relations: Relations) -> bool:
     for table, relation in relations.tables.items():
         rows = relation.rows
         if link in rows.links and not outgrows_its_sources(rows, relations.records[table].n_rows, relations):
-            picking = (test for test in rows.conditions if not _picks_no_partner(test))
+            picking = (test for test in rows.conditions if _may_pick_partners([test]))
             if link not in walk(picking):
                 return True
     return False
 
 
-def _picks_no_partner(condition: Symbol) -> bool:
-    tested = missing_value_test(condition)
-    if tested is not None:
-        return copied_column(tested) is not None
-    if condition.kind != Kind.MATCHED:
-        return False
-    (link,) = condition.args
-    return is_keyed(link) and link.rows is not None and all(map(_picks_no_partner, link.rows.conditions))
+def _may_pick_partners(conditions: Iterable[Symbol]) -> bool:
+    """Whether any does more than drop rows with a missing value, or without a partner in a join on keys."""
+
+    def inner_conditions(test: Symbol) -> Iterable[Symbol]:
+        right = test.args[0].rows if test.kind == Kind.MATCHED else None
+        return right.conditions if right else ()
+
+    for test in walk(conditions, inner_conditions):
+        tested = missing_value_test(test)
+        is_plain = is_keyed(test.args[0]) if test.kind == Kind.MATCHED else tested and copied_column(tested)
+        if not is_plain:
+            return True
+    return False

@@ -7,13 +7,14 @@ from collections import defaultdict
 from collections.abc import Collection, Iterable, Iterator, Mapping, Sequence
 from datetime import date, datetime
 from decimal import Decimal
-from functools import reduce
+from functools import cache, reduce
 from itertools import combinations, product
+from math import comb
 from typing import Any, Final, TypeAlias
 
 from zkp_nb.formats.plan.shuffles import Shuffle
 from zkp_nb.verification.auditing.flow.operators import join_keys
-from zkp_nb.verification.auditing.flow.symbols import NO, YES, Kind, Rows, Symbol, walk
+from zkp_nb.verification.auditing.flow.symbols import NO, YES, Kind, Rows, Symbol, value_parts, walk
 
 Outcomes: TypeAlias = frozenset[bool | None]
 """The truth values that a test may have. None is null."""
@@ -24,7 +25,10 @@ _OPPOSITES: Final = {"<": ">=", ">=": "<", ">": "<=", "<=": ">", "=": "!=", "!="
 _SIGNS: Final = {"<": (-1,), "<=": (-1, 0), "=": (0,), "!=": (-1, 1), ">=": (0, 1), ">": (1,), "in": (0,)}
 """For each comparison with a literal, the signs of the difference for which it is true."""
 
+# Limits on the work that a sender can cause. Beyond them, nothing is shown.
 _MAX_WORK: Final = 200_000
+_MAX_PAIRS: Final = 300
+_MAX_DEPTH: Final = 50
 
 
 def branches_of(rows: Rows) -> list[Rows]:
@@ -56,66 +60,110 @@ def _partner_links(rows: Rows) -> list[Symbol]:
 
 def contains(whole: Rows, part: Rows) -> bool:
     """Whether every row of `part` is, or is made of, rows of `whole`."""
-    if whole.unit == part.unit:
-        return whole.links == part.links[: len(whole.links)] and whole.conditions <= part.conditions
-    if whole.unit.kind == Kind.GROUPS and not whole.conditions and whole.unit.rows:
-        return contains(whole.unit.rows, part)
-    if any(link.rows and contains(whole, link.rows) for link in _partner_links(part)):
-        return True
-    branches = branches_of(part)
-    return bool(branches) and all(contains(whole, branch) for branch in branches)
+
+    @cache
+    def is_within(inner: Rows, outer: Rows, depth: int) -> bool:
+        if outer.unit == inner.unit:
+            return outer.links == inner.links[: len(outer.links)] and outer.conditions <= inner.conditions
+        if depth > _MAX_DEPTH:
+            return False
+        if outer.unit.kind == Kind.GROUPS and not outer.conditions and outer.unit.rows:
+            return is_within(inner, outer.unit.rows, depth + 1)
+        if any(link.rows and is_within(link.rows, outer, depth + 1) for link in _partner_links(inner)):
+            return True
+        branches = branches_of(inner)
+        return bool(branches) and all(is_within(branch, outer, depth + 1) for branch in branches)
+
+    return is_within(part, whole, 0)
 
 
 def are_disjoint(one: Rows, other: Rows) -> bool:
     """Whether no row is in both, nor are two of their rows made of the same one."""
-    if one.unit == other.unit:
-        return _exclude_each_other(one, other)
-    if sources_of(one).isdisjoint(sources_of(other)):
-        return True
-    # The later unit may be made of the earlier one.
-    later, earlier = sorted((one, other), key=lambda rows: rows.unit.depth, reverse=True)
-    if later.unit.kind not in (Kind.GROUPS, Kind.UNION):
-        return False
-    made_of = [*branches_of(later), *(link.rows for link in _partner_links(later) if link.rows)]
-    return all(are_disjoint(rows, earlier) for rows in made_of)
+    pairs = [(one, other)]
+    seen = {*pairs}
+    for first, second in pairs:
+        if len(pairs) > _MAX_PAIRS:
+            return False
+        if first.unit == second.unit:
+            if not _exclude_each_other(first, second):
+                return False
+        elif not sources_of(first).isdisjoint(sources_of(second)):
+            # The later unit may be made of the earlier one.
+            earlier, later = sorted((first, second), key=lambda rows: rows.unit.depth)
+            if later.unit.kind not in (Kind.GROUPS, Kind.UNION):
+                return False
+            made_of = [*branches_of(later), *(link.rows for link in _partner_links(later) if link.rows)]
+            further = {(rows, earlier) for rows in made_of} - seen
+            pairs += further
+            seen |= further
+    return True
 
 
 def may_repeat(rows: Rows) -> bool:
     """Whether the steps stack a row twice, join a table with itself, or make rows in a way that is not followed."""
+
+    def parts_of(symbol: Symbol) -> list[Symbol]:
+        made_of = (
+            (*branches_of(symbol.rows), *(link.rows for link in symbol.rows.links)) if symbol.rows else ()
+        )
+        return [inner.symbol for inner in made_of if inner]
+
+    made = [symbol.rows for symbol in walk([rows.symbol], parts_of) if symbol.rows]
+    pairs = sum(comb(len(branches_of(inner)), 2) for inner in made)
+    return pairs > _MAX_PAIRS or any(map(_repeats_in_last_step, made))
+
+
+def _repeats_in_last_step(rows: Rows) -> bool:
     if rows.unit.kind == Kind.STEP:
         return True
     seen = sources_of(Rows(rows.unit))
     for link in rows.links:
-        if not is_keyed(link) or not link.rows or may_repeat(link.rows) or seen & sources_of(link.rows):
+        if not is_keyed(link) or not link.rows or seen & sources_of(link.rows):
             return True
         seen |= sources_of(link.rows)
-    branches = branches_of(rows)
-    return any(map(may_repeat, branches)) or not all(
-        are_disjoint(*pair) for pair in combinations(branches, 2)
-    )
+    return not all(are_disjoint(*pair) for pair in combinations(branches_of(rows), 2))
 
 
 def copied_column(value: Symbol) -> Symbol | None:
     """Returns the column of a source that a value is, if each row has it from its own row or by a join on keys."""
-    match value:
-        case Symbol(Kind.COLUMN):
-            return value
-        case Symbol(Kind.GROUP_KEY, (key, _)):
-            return copied_column(key)
-        case Symbol(Kind.STACKED, branches):
-            first, *others = map(copied_column, branches)
-            return first if first and all(column and column.name == first.name for column in others) else None
-        case Symbol(Kind.JOINED, (right, link)) if is_keyed(link):
-            return copied_column(right)
-    return None
+    return _copies_in([value]).get(value)
 
 
 def is_keyed(link: Symbol) -> bool:
     """Whether a join only compares unchanged columns of different sources, or the positions in two sources."""
+    return _is_keyed(link, _copies_in(_keys_of(link)))
+
+
+def _keys_of(link: Symbol) -> list[Symbol]:
+    return [key for pair in join_keys(link.args[0]) for key in pair or ()]
+
+
+def _copies_in(values: Iterable[Symbol]) -> dict[Symbol, Symbol]:
+    """The source column of each of these values, and of their parts, that has one."""
+
+    def parts_of(value: Symbol) -> Sequence[Symbol]:
+        if value.kind == Kind.JOINED:
+            return (value.args[0], *_keys_of(value.args[1]))
+        return value_parts(value) if value.kind in (Kind.GROUP_KEY, Kind.STACKED) else ()
+
+    copies: dict[Symbol, Symbol] = {}
+    for value in walk(values, parts_of):
+        if value.kind == Kind.COLUMN:
+            copies[value] = value
+        elif value.kind in (Kind.GROUP_KEY, Kind.STACKED) or (
+            value.kind == Kind.JOINED and _is_keyed(value.args[1], copies)
+        ):
+            first, *others = map(copies.get, value_parts(value))
+            if first and all(column and column.name == first.name for column in others):
+                copies[value] = first
+    return copies
+
+
+def _is_keyed(link: Symbol, copies: Mapping[Symbol, Symbol]) -> bool:
     for pair in join_keys(link.args[0]):
         if pair is None:
             return False
-        ours, theirs = (key if key.kind == Kind.POSITION else copied_column(key) for key in pair)
+        ours, theirs = (key if key.kind == Kind.POSITION else copies.get(key) for key in pair)
         if not (ours and theirs) or ours.kind != theirs.kind or ours.rows == theirs.rows:
             return False
     return True

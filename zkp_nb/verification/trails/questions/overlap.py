@@ -12,7 +12,6 @@ from zkp_nb.verification.auditing.flow.copies import outgrows_its_sources
 from zkp_nb.verification.auditing.flow.influence import duplicate_keys, missing_value_test
 from zkp_nb.verification.auditing.flow.row_sets import (
     are_disjoint,
-    branches_of,
     contains,
     count_shared,
     may_repeat,
@@ -131,9 +130,10 @@ def _may_hold_copies(delivered: Delivered, one: Rows, other: Rows) -> bool:
     """Whether different rows of the table that was split may be copies of one row of a source."""
     if sources_of(one).isdisjoint(sources_of(other)):
         return False
-    if one.unit != other.unit:  # A part was stacked or grouped after the split.
-        later, earlier = sorted((one, other), key=lambda rows: rows.unit.depth, reverse=True)
-        return any(_may_hold_copies(delivered, rows, earlier) for rows in branches_of(later))
+    if (
+        one.unit != other.unit
+    ):  # A part was stacked or grouped after the split, so the earlier unit was split.
+        one = other = min(one, other, key=lambda rows: rows.unit.depth)
     split = Rows(one.unit, tuple(link for link in one.links if link in other.links))
     joins = ((table, relation.rows) for table, relation in delivered.relations.tables.items())
     return may_repeat(split) or any(
