@@ -121,6 +121,7 @@ nav:
           - specification/key-backups.md
           - specification/signed-datasets.md
           - specification/trails.md
+          - specification/deliveries.md
           - specification/questions.md
           - specification/privacy-review.md
           - specification/output-rules.md

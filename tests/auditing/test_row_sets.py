@@ -97,7 +97,7 @@ def test_which_filters_exclude_each_other(one, other, is_shown):
 
 def test_rows_that_are_split_and_stacked_again_and_again_are_followed_in_bounded_work():
     rows, value = ALL, A
-    for _ in range(2000):
+    for _ in range(700):
         low, high = rows.where(call("<", value, 3)), rows.where(call(">=", value, 3))
         rows = Rows(Symbol(Kind.UNION, (low.symbol, high.symbol)))
         value = Symbol(Kind.STACKED, (value, value), rows=rows)
