@@ -253,6 +253,14 @@ def test_a_changed_file_beside_its_receipt_fails_and_one_without_an_opening_is_n
     assert cli.run(["verify", "loans.csv.zkp"]) == 1
 
 
+def test_verify_refuses_a_result_whose_table_was_changed(sent):
+    members = members_of(sent["story"].path)
+    del members[MANIFEST]
+    table = min(name for name in members if name.endswith(".csv"))
+    write_bundle(Path("changed.result"), "result", members | {table: members[table].rstrip() + b"7\n"})
+    assert [cli.run(["verify", str(path)]) for path in (sent["story"].path, "changed.result")] == [0, 1]
+
+
 def test_a_slip_is_confirmed_only_with_its_custodian_and_a_setup_that_is_accepted():
     LOANS.assign(id=[7, 8, 9]).to_csv("payroll.csv", index=False)
     with stranger():

@@ -77,7 +77,7 @@ def test_the_receipts_in_a_report_are_verified(tmp_path: Path, capsys: pytest.Ca
     assert str(RELEASED) not in _section(report, "receipts")
     capsys.readouterr()
     assert run(["verify", str(report)]) == 0
-    assert "not its text" in capsys.readouterr().out
+    assert report.name in capsys.readouterr().out
 
     honest = given[0].read_bytes()
     forged = honest.replace(b"-18793841336", b"-18793841337")

@@ -158,7 +158,6 @@ def verify(
     """
     from zkp_nb.circuits.naming import fence
     from zkp_nb.formats.bundles import bundle_kind
-    from zkp_nb.formats.embedded import is_html
     from zkp_nb.verification.files_beside import check_files_beside
     from zkp_nb.verification.openings import SUFFIX
     from zkp_nb.verification.provenance.reading import receipts_at
@@ -201,17 +200,26 @@ def verify(
                 "Note: the log key identifies the ledger that recorded a receipt. To check whose ledger it is, "
                 "ask its owner for the key that zkp log prints, and add --ledger-key KEY."
             )
-        if any(map(is_html, paths)):
-            say(
-                "Note: the receipts in the HTML file were verified, not its text. `zkp audit` checks its values."
-            )
     for file, verdict in verdicts:
         if not verdict.valid:
             say(f"Error: {file} is not accepted. {_complaint(file, verdict)}", err=True)
     if not all(verdict.valid for _, verdict in verdicts):
         return 1
+    if table is None and not all(_holds_proven_files(path, verifier) for path in paths if bundle_kind(path)):
+        return 1
     reservations = [reservation for _, verdict in verdicts for reservation in verdict.reservations]
     return _conclude(reservations, any(verdict.is_own_draft for _, verdict in verdicts), as_json=as_json)
+
+
+def _holds_proven_files(result: Path, verifier: Verifier) -> bool:
+    """Whether the files in a result are those that its receipts prove. If not, it prints why."""
+    from zkp_nb.verification.result_check import check_result
+
+    failures = check_result(result, verifier=verifier, online=False).failures
+    on_files = [finding for finding in failures if finding.rule == "file"]
+    for finding in on_files:
+        say(f"Error: {result} is not accepted. {finding.detail}", err=True)
+    return not on_files
 
 
 def _conclude(reservations: Sequence[Reservation], is_own_draft: bool, *, as_json: bool) -> int:

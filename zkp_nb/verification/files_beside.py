@@ -7,8 +7,10 @@ from dataclasses import replace
 from pathlib import Path
 from typing import NamedTuple
 
+from zkp_nb.formats.embedded import is_html
 from zkp_nb.verification.auditing.files import FileCheck
 from zkp_nb.verification.auditing.findings import Finding
+from zkp_nb.verification.auditing.reports import check_report
 from zkp_nb.verification.outcome import Check, Verdict
 from zkp_nb.verification.provenance.reading import link_receipts
 from zkp_nb.verification.verdict import AnyReceipt, Verifier
@@ -29,7 +31,7 @@ def check_files_beside(
     *,
     compared: Path | None = None,
 ) -> FilesBeside:
-    """Checks every table file in the folders, and the file that each receipt is named after.
+    """Checks the table files in the folders, the file that each receipt is named after, and the values in each report.
 
     A finding concerns the receipt of its file. One on a file without a receipt concerns them all.
 
@@ -37,8 +39,10 @@ def check_files_beside(
         paths: the receipts and folders that the reader named.
         compared: a file that was already compared with the receipts.
     """
-    check = FileCheck(link_receipts(receipts, verdicts.values()), None, False, verifier)
-    findings = list(check.findings(paths, skipped=compared))
+    trace = link_receipts(receipts, verdicts.values())
+    findings = list(FileCheck(trace, None, False, verifier).findings(paths, skipped=compared))
+    if all(verdict.valid for verdict in verdicts.values()):
+        findings += (check_report(path, trace) for path in paths if is_html(path))
     judged = dict(verdicts)
     for finding in findings:
         own = [name for name in judged if Path(name).with_suffix("") in finding.files]
