@@ -133,7 +133,7 @@ def test_an_unsupported_loop_does_not_blame_the_data(notebook):
     start(notebook, loop)
     reason = weakness(notebook, "out")
     assert "`eval`" in reason.cause
-    assert "df[condition]" in reason.rewrite
+    assert "compare columns" in reason.rewrite
 
 
 def test_a_step_that_needs_the_labels_is_proven_from_the_source(notebook):

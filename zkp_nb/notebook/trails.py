@@ -64,6 +64,7 @@ class SavedTrail(Report):
         return card(self.view())
 
 
+@sharing_work()
 def save_trail(frame: object, path: str | PathLike[str], *, quiet: bool = False) -> SavedTrail:
     """See `df.zkp.save_trail`."""
     trail = collect_trail(record_of(frame, quiet=quiet))

@@ -28,7 +28,8 @@ _FIX_ORDER: Final = (
 )
 _REMEDIES: Final = {
     Cause.ROWS: (
-        "Select the rows by a condition on columns, as in df[condition]. "
+        "To select rows, compare columns with each other or with values that are written in the code, "
+        "as in df[df.age >= 18]. "
         "Get the statistics of groups from groupby(...).transform or a merge."
     ),
     Cause.SPLIT: "Draw the rows with `train_test_split` or `sample`, and an integer `random_state`.",
