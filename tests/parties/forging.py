@@ -41,6 +41,7 @@ OTHER_VALUES = {
     "PlanStatement.renamed": lambda _: ("pay", "sex"),
     "PlanStatement.rounded": lambda _: (("pay", 0),),
     "PlanStatement.scans": lambda _: "none",
+    "PlanStatement.shares": lambda _: ((0, "ceil 0.25"),),
     "PlanStatement.shortcuts": lambda _: (0,),
     "PlanStatement.ties": lambda _: (0,),
     "ProofEntry.parts": lambda entry: (

@@ -292,6 +292,7 @@ def test_no_field_of_a_plan_escapes_the_verifier(stated):
         (1, {"withholds_choices": True}),
         (1, {"tight_windows": True}),
         (1, {"scans": "none"}),
+        (1, {"shares": ((0, "ceil 0.25"),)}),
         (1, {"renamed": ("other",)}),
         (1, {"has_rowid": True}),
         (2, {"ordered_by": 2}),

@@ -81,7 +81,9 @@ def _plans_of(conjunction: Statement) -> list[PlanStatement]:
 
 
 def _is_plain(plan: PlanStatement) -> bool:
-    return plan.strict and plan.scans == "all" and plan.max_proof == MAX_LARGE_PROOF and not plan.narrow
+    if plan.narrow or plan.shares:
+        return False
+    return plan.strict and plan.scans == "all" and plan.max_proof == MAX_LARGE_PROOF
 
 
 def _sources_of(plans: Sequence[PlanStatement], builder: Builder) -> dict[str, Source]:
