@@ -10,10 +10,12 @@ import sys
 from html.parser import HTMLParser
 from pathlib import Path
 
+import click
 import pytest
 
 import zkp_nb as zkp
 from tests.methods.guides import GUIDES, code_blocks
+from zkp_nb.cli import cli
 from zkp_nb.notebook.magics import ZkpMagics
 
 ROOT = Path(__file__).parents[1]
@@ -103,6 +105,42 @@ def mentioned(pattern: str) -> set[tuple[str, str]]:
 def test_files_in_the_text_exist() -> None:
     paths = mentioned(r"(?<![\w/.-])(?![\w/.-]*[*<{])((?:benchmarks|scripts|tests|\.ci)/[\w/.-]*\.\w+)")
     assert {(page, path) for page, path in paths if not (ROOT / path).exists()} == set()
+
+
+def test_source_files_in_the_text_exist() -> None:
+    # A page may leave out the first folders of a path.
+    folders = ("zkp_nb", "tests", "deploy", "benchmarks", "scripts", "docs")
+    sources = [path.as_posix() for folder in folders for path in (ROOT / folder).rglob("*.py")]
+    paths = mentioned(r"`(?!extension/)(\w+/[\w/]*\.py)`")
+    missing = {
+        (page, path) for page, path in paths if not any(source.endswith(f"/{path}") for source in sources)
+    }
+    assert missing == set()
+
+
+def test_tests_in_the_text_exist() -> None:
+    sources = (path.read_text("utf-8") for path in (ROOT / "tests").rglob("test_*.py"))
+    defined = {name for source in sources for name in re.findall(r"def (test_\w+)", source)}
+    assert {(page, name) for page, name in mentioned(r"`(test_\w+_\w+)`") if name not in defined} == set()
+
+
+def unknown_words(line: str) -> list[str]:
+    """The subcommand or the options of a command line that `zkp` does not have."""
+    words = line.partition(" #")[0].partition("&&")[0].split()
+    command: click.Command = cli
+    while isinstance(command, click.Group) and words and re.fullmatch(r"[a-z][a-z-]*", words[0]):
+        if words[0] not in command.commands:
+            return words[:1]
+        command = command.commands[words.pop(0)]
+    options = {"--help"}.union(*([*option.opts, *option.secondary_opts] for option in command.params))
+    return [word for word in words if word.startswith("--") and word.partition("=")[0] not in options]
+
+
+def test_commands_and_options_in_the_text_exist() -> None:
+    assert unknown_words("key crate") == ["crate"]
+    assert unknown_words("check out --signer KEY --singer KEY") == ["--singer"]
+    lines = mentioned(r"(?m)(?:`|^|^\$ )zkp ([^`\n|]*)")
+    assert {(page, line) for page, line in lines if unknown_words(line)} == set()
 
 
 def test_the_python_reference_has_every_export() -> None:
