@@ -142,7 +142,7 @@ class ReceivedFile:
             if pc.any(pc.is_nan(column)).as_py():
                 contents.with_nan[name] = None
         elif pa.types.is_integer(column.type) and 0 < column.null_count < len(column):
-            ends = pc.min_max(column).as_py().values()
+            ends = _least_and_greatest(column)
             if max(map(abs, ends)) > EXACT_FLOATS:
                 contents.with_rounded_integers[name] = None
 
@@ -287,7 +287,7 @@ def _extremes(array: Any, chunk: Chunk) -> Extremes:
         values = values.cast(pa.int32() if values.type.bit_width == 32 else pa.int64())
     elif pa.types.is_decimal(values.type):
         values = values.cast(pa.decimal256(76, values.type.scale))
-    ends = list(pc.min_max(values).as_py().values())
+    ends = _least_and_greatest(values)
     if ends[0] is None or ends[0] != ends[0]:  # Nothing but nulls and NaN.
         return Extremes(None, None, values.null_count)
     if isinstance(ends[0], Decimal):
@@ -295,3 +295,8 @@ def _extremes(array: Any, chunk: Chunk) -> Extremes:
     elif unit:
         ends = [end * UNITS[stored.unit] // UNITS[unit] for end in ends]
     return Extremes(ends[0], ends[1], values.null_count)
+
+
+def _least_and_greatest(values: Any) -> list[Any]:
+    ends: Any = pc.min_max(values)
+    return [ends["min"].as_py(), ends["max"].as_py()]
