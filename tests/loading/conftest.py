@@ -109,7 +109,7 @@ def columns_of(frame):
 
 def loaded_columns(path):
     """What each library loads with its defaults, or the error that it raises."""
-    is_csv = path.suffix == ".csv"
+    is_csv = path.suffix.lower() == ".csv"
     loaders = {
         "pandas": lambda: pd.read_csv(path) if is_csv else pd.read_parquet(path),
         "polars": lambda: (pl.read_csv(path) if is_csv else pl.read_parquet(path)).to_arrow(),

@@ -1,5 +1,7 @@
 """A CSV file that a library loads otherwise is refused, or the verdict says so."""
 
+import csv
+
 import polars as pl
 import pytest
 
@@ -49,10 +51,11 @@ def test_a_file_that_silently_loads_otherwise_is_not_the_table(patients, path, t
         (TEXT.encode("utf-16"), "not in UTF-8", True),
         (TEXT.replace("\n", "\n\n", 3).encode(), "3 blank lines", False),
         (PATIENTS.to_csv(index=False, na_rep="NA").encode(), "other types or values of `bmi`", True),
+        (PATIENTS.to_csv(index=False, quoting=csv.QUOTE_ALL).encode(), "in quotes", True),
         (PATIENTS.to_csv().encode(), "row numbers in its first column", True),
         (PATIENTS.set_axis(ROWS[::-1]).to_csv().encode(), "row numbers in its first column", False),
     ],
-    ids=["semicolons", "UTF-16", "blank lines", "NA", "positions", "row numbers"],
+    ids=["semicolons", "UTF-16", "blank lines", "NA", "quotes", "positions", "row numbers"],
 )
 def test_a_difference_is_named(patients, path, data, note, is_in_order):
     path.write_bytes(data)

@@ -41,6 +41,8 @@ _NOT_TEXT: Final = re.compile(
 )
 """A string that a library takes for a number, a time or a boolean, if the others in its column are such too."""
 
+_QUOTED_VALUE: Final = re.compile(rb'(?i)[,;|\t\n]"(?:[-+.\de]*|-?inf|true|false)"(?![^,;|\t\r\n])')
+
 _NO_PLAIN_HEADER: Final = Reason(
     "Its first line is not its whole header, so a library needs options to load it.", code="other-order"
 )
@@ -88,6 +90,8 @@ def _rows(text: bytes, delimiter: str) -> Iterator[list[str]]:
 def _text_notes(data: bytes, text: bytes) -> Iterator[str]:
     if data.removeprefix(codecs.BOM_UTF8) != text:
         yield "It is not in UTF-8. Give its encoding when you load it."
+    if b'"' in text and _QUOTED_VALUE.search(text, text.find(b"\n")):
+        yield "It has numbers or empty fields in quotes, which polars loads as text."
     n_crlf = text.count(b"\r\n")
     if text.count(b"\r") != n_crlf or 0 < n_crlf < text.count(b"\n"):
         yield "It has line breaks of an old kind, or of two kinds, which polars and DuckDB may misread."
