@@ -114,7 +114,8 @@ def test_written_labels_are_stated_as_positions(notebook):
         "out = paid.drop(paid[paid.age > 40].index.tolist())",
     ],
 )
-def test_rows_by_label_are_exact_from_their_parent(notebook, cell):
+def test_rows_by_label_are_exact_from_their_parent(notebook, cell, monkeypatch):
+    monkeypatch.setenv("ZKP_NB_PUBLISH", "people")
     start(notebook, "paid = staff.dropna()", cell)
     assert origin(notebook, "out").exact
     assert "paid" in notebook.run("out.zkp.prove()").sentence

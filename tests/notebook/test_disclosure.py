@@ -180,7 +180,7 @@ def test_real_receipts(patients, case):
 
 
 def test_tracking(notebook):
-    notebook.run("%zkp_track on")
+    notebook.run("%zkp_track on --log-all")
     try:
         notebook.run(PATIENTS)
         notebook.run(NAMES + "ill = src[src.name.isin(names)]")

@@ -87,7 +87,7 @@ def test_a_policy_fails_for_one_row_too_many(shop):
 
 @pytest.mark.parametrize("is_tracked", [False, True])
 def test_each_question_has_its_own_answer(shop, is_tracked):
-    shop.run("%zkp_track on" if is_tracked else "pass")
+    shop.run("%zkp_track on --log-all" if is_tracked else "pass")
     for name, test in (("low", "id < 0"), ("high", "id > 9"), ("low", "id < 1")):
         shop.run(f"{name} = sales[sales.{test}]")
         if is_tracked:

@@ -8,6 +8,7 @@ from contextlib import contextmanager
 import pytest
 
 from tests.notebook.conftest import Notebook
+from zkp_nb.errors import ZkpError
 from zkp_nb.notebook import session
 
 resource = pytest.importorskip("resource", reason="limits are those of POSIX")
@@ -30,7 +31,9 @@ def test_steps_are_proven_when_there_is_room_again(notebook: Notebook) -> None:
     with files_of_at_most(30_000):
         notebook.run("older = ages[ages.age > 20]")
         notebook.run("twice = older.assign(twice=older.age * 2)")
-        said = repr(notebook.run("%zkp_track wait"))
+        with pytest.raises(ZkpError, match="could not log `older` and `twice`"):
+            notebook.run("%zkp_track wait")
+        said = repr(notebook.run("%zkp_track status"))
     assert "1 committed, 2 failed" in said
     assert "cannot be written" in said
     assert "%zkp_track wait tries again" in said

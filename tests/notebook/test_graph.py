@@ -35,7 +35,7 @@ CELLS = (
 
 @pytest.fixture
 def followed(notebook: Notebook) -> Notebook:
-    notebook.run("%zkp_track on")
+    notebook.run("%zkp_track on --log-all")
     for cell in CELLS:
         notebook.run(cell)
     notebook.run("%zkp_track wait")

@@ -1,8 +1,11 @@
 """Looking at rows, or at a few people, leaves no trace in the ledger."""
 
+import re
+
 import pandas as pd
 import pytest
 
+from zkp_nb.errors import ZkpError
 from zkp_nb.notebook import session
 from zkp_nb.notebook.tracking.tracker import current
 
@@ -88,8 +91,7 @@ def test_a_variable_about_a_few_people_waits_with_its_descendants(tracked, capsy
     tracked.run("rest.zkp.prove()")
     assert [state for _, state in settled(tracked)][:4] == ["proven", "proven", "deferred", "deferred"]
     assert "steps about a few people: `one`." in capsys.readouterr().err
-    assert {state for _, state in settled(tracked, "%zkp_track wait")} == {"proven"}
-    assert "steps about a few people: `theirs` and `total`." in capsys.readouterr().err
+    assert [state for _, state in settled(tracked, "%zkp_track wait")][2:4] == ["deferred", "deferred"]
 
 
 def test_asking_for_another_frame_does_not_log_a_look(tracked):
@@ -102,3 +104,58 @@ def test_asking_for_another_frame_does_not_log_a_look(tracked):
     tracked.run("zkp.set_disclosure(label_rows=20)")
     assert [state for _, state in settled(tracked)] == ["deferred", "deferred", "proven", "proven"]
     assert "7042" not in logged()
+
+
+NAMING = [
+    ("out.loc[out.name == 'Person 7', 'pay'] = 41234", "names a few people by `name`"),
+    ("out = out[out.employee_id != 7042]", "names a few people by `employee_id`"),
+    ("out['ill'] = out.ill.where(out.employee_id.isin([7003, 7004]), 0)", "by `employee_id`"),
+    ("out['name'] = out.name.replace({'Person 7': 'Person Seven'})", "by `name`"),
+    ("out.iloc[6, 2] = 41234", "corrects cells by their position"),
+    ("out.loc[(out.team == 1) & (out.pay == 30037), 'pay'] = 41234", "corrects `pay`"),
+]
+PEOPLE = STAFF.rename(columns={"number": "employee_id"}).assign(name=[f"Person {row}" for row in range(120)])
+
+
+@pytest.mark.parametrize(("cell", "finding"), NAMING)
+def test_a_step_that_names_people_needs_consent(notebook, cell, finding):
+    notebook.set(people=PEOPLE.copy())
+    notebook.run(f"%zkp_commit people\nout = people.copy()\n{cell}")
+    with pytest.raises(ZkpError, match=finding) as raised:
+        notebook.run("out.zkp.prove()")
+    assert not re.search("41234|7042|Person", str(raised.value))
+    assert session.project().ledger.size == 1
+
+
+def test_thresholds_and_categories_never_ask(notebook):
+    notebook.set(people=PEOPLE.copy())
+    notebook.run("%zkp_commit people")
+    notebook.run("out = people[(people.employee_id >= 7042) & (people.team == 1)].head(5)")
+    notebook.run("out.loc[out.pay > 30090, 'pay'] = 30090")
+    assert notebook.run("out.zkp.prove()").exact
+
+
+def test_a_correction_is_logged_only_on_request_and_with_consent(tracked):
+    tracked.set(people=PEOPLE.copy())
+    cells = NAMING[0][0].replace("out", "people"), "totals = people.groupby('team', as_index=False).pay.sum()"
+    states = settled(tracked, "pass", *cells, "%zkp_track wait")
+    assert states[1:] == [("people", "deferred"), ("totals", "deferred")]
+    for request in (
+        "totals.zkp.prove()",
+        "totals.zkp.save_trail('totals.html')",
+        "totals.zkp.publish('t.csv')",
+    ):
+        with pytest.raises(ZkpError, match="ZKP_NB_PUBLISH=people"):
+            tracked.run(request)
+    settled(tracked, "zkp.set_disclosure(publish=['people'])", "%zkp_track wait")
+    assert "41234" not in logged()
+    assert tracked.run("totals.zkp.prove()").exact
+    assert "41234" in logged()
+
+
+def test_a_frame_with_the_rows_of_an_earlier_one_has_its_own_step(tracked):
+    settled(tracked, "but_one = staff[staff.number != 7120]", "early = staff[staff.number < 7120]")
+    assert tracked.run("early.zkp.prove()").sentence.startswith(
+        "`early` is exactly the rows of `staff` with `number` <"
+    )
+    assert "but_one" not in tracked.run("early.zkp.save_trail('early.html')").path.read_text()

@@ -42,7 +42,7 @@ def test_a_query_in_the_notebook_is_one_exact_step(shop):
 
 
 def test_tracking_proves_it(shop):
-    shop.run("%zkp_track on")
+    shop.run("%zkp_track on --log-all")
     shop.run(f"out = duckdb.sql({NEARER!r}).df()")
     shop.run("%zkp_track wait")
     (version,) = (each for each in tracker(shop.shell).versions() if each.name == "out")

@@ -84,7 +84,7 @@ STEPS = [
 
 @pytest.fixture
 def tracked(notebook: Notebook) -> tuple[Notebook, Tracker]:
-    notebook.run("%zkp_track on")
+    notebook.run("%zkp_track on --log-all --skip-displayed")
     found = current()
     assert found is not None
     return notebook, found
@@ -264,7 +264,7 @@ def test_a_restart_keeps_what_is_logged_and_asserts_nothing_anew(tracked: tuple[
     session.close()
     again = Tracker(notebook.shell)
     notebook.shell.user_ns.pop("small")
-    again.start()
+    again.start(logs_all=True)
     notebook.run("small = base[base.x < 9]")
     again.wait()
     again.stop()

@@ -108,6 +108,7 @@ def test_no_stand_in_swallows_keyword_arguments():
         for child in ast.iter_child_nodes(node):
             yield from swallowing(child, names)
 
-    files = [*Path(frontends.__file__).parent.rglob("*.py")]
+    # script.py holds no stand-in: it runs a notebook as a script.
+    files = [file for file in Path(frontends.__file__).parent.rglob("*.py") if file.name != "script.py"]
     assert files
     assert [(it.name, each) for it in files for each in swallowing(ast.parse(it.read_text("utf-8")))] == []

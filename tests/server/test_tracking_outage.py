@@ -32,7 +32,9 @@ def test_steps_wait_and_are_logged_in_order_when_the_server_is_back(notebook, se
         failures.append(503)
         for cell in (AGES, "older = ages[ages.age > 20]", "oldest = older[older.age > 25]"):
             notebook.run(cell)
-        said = repr(notebook.run("%zkp_track wait"))
+        with pytest.raises(LedgerError, match="503"):
+            notebook.run("%zkp_track wait")
+        said = repr(notebook.run("%zkp_track status"))
         assert "3 pending" in said
         assert "logged when it is back" in said
         with pytest.raises(LedgerError, match="503"):

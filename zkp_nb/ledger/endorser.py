@@ -3,7 +3,8 @@
 from __future__ import annotations
 
 import base64
-from collections.abc import Callable, Sequence
+from collections.abc import Callable, Mapping, Sequence
+from contextlib import suppress
 from pathlib import Path
 from typing import Final
 
@@ -11,13 +12,15 @@ from zkp_nb.errors import LedgerError
 from zkp_nb.formats.documents import sha256_hex
 from zkp_nb.formats.endorsements import MAX_SIGNATURES, MAX_STAMPS, Signature, Stamp, TableSignature
 from zkp_nb.formats.handovers import HandoverStatement
-from zkp_nb.formats.note import Checkpoint, VerifierKey
+from zkp_nb.formats.note import Checkpoint, Signer, VerifierKey
 from zkp_nb.formats.receipt import MAX_RECEIPT_BYTES, ReceiptFile
 from zkp_nb.ledger.keys import own_signer
 from zkp_nb.ledger.log import AnyEntry
 from zkp_nb.storage.sql import Schema
 from zkp_nb.storage.sqlite import BUSY_TIMEOUT, Database
 from zkp_nb.verification.known import LogView
+
+_UNSIGNED: Final = "unsigned-"
 
 _TABLE_SIGNATURES: Final = """
     CREATE TABLE table_signatures (dataset TEXT NOT NULL, log TEXT NOT NULL, key TEXT NOT NULL,
@@ -67,16 +70,37 @@ class Endorser:
     def signing(self, entries: Sequence[AnyEntry], append: Callable[[], Sequence[int]]) -> Sequence[int]:
         """Calls `append`, which logs the entries and returns their indices, and signs them if the user has a key."""
         signer = own_signer()  # first, so that a damaged key leaves no unsigned entry in the log
+        if signer is None:
+            return append()
+        # If the process is killed after logging, these files say which entries `attach` must still sign.
+        reminders = [self._reminder(signer, entry.leaf()) for entry in entries]
+        for reminder in reminders:
+            with suppress(OSError):  # A full disk is reported by the ledger.
+                reminder.touch(0o600)
         indices = append()
-        if signer is not None:
-            placed = zip(entries, indices, strict=True)
-            made = (Signature.of(signer, self._key.name, index, entry.leaf()) for entry, index in placed)
-            rows = [(str(self._key), each.index, each.key, each.signature) for each in made]
-            with self._database.writing() as connection:
-                connection.executemany(
-                    "INSERT INTO signatures VALUES (?, ?, ?, ?) ON CONFLICT DO NOTHING", rows
-                )
+        self._sign(signer, {index: entry.leaf() for entry, index in zip(entries, indices, strict=True)})
         return indices
+
+    def _reminder(self, signer: Signer, leaf: bytes) -> Path:
+        return self._path.with_name(f"{_UNSIGNED}{sha256_hex(str(signer.key).encode() + leaf)}")
+
+    def _sign(self, signer: Signer, leaves: Mapping[int, bytes]) -> None:
+        made = (Signature.of(signer, self._key.name, index, leaf) for index, leaf in leaves.items())
+        rows = [(str(self._key), each.index, each.key, each.signature) for each in made]
+        with self._database.writing() as connection:
+            connection.executemany("INSERT INTO signatures VALUES (?, ?, ?, ?) ON CONFLICT DO NOTHING", rows)
+        for leaf in leaves.values():
+            self._reminder(signer, leaf).unlink(missing_ok=True)
+
+    def _sign_after_interruption(self, file: ReceiptFile) -> None:
+        """Signs the entries of a receipt that the user's key was about to sign when they were logged."""
+        if not any(self._path.parent.glob(f"{_UNSIGNED}*")) or (signer := own_signer()) is None:
+            return
+        leaves = {index: entry.leaf() for index, entry in file.leaves().items()}
+        if unsigned := {
+            index: leaf for index, leaf in leaves.items() if self._reminder(signer, leaf).exists()
+        }:
+            self._sign(signer, unsigned)
 
     def keep(self, signatures: Sequence[TableSignature]) -> None:
         """Keeps the verified signatures of an adopted table, for every receipt that names it."""
@@ -146,6 +170,7 @@ class Endorser:
 
     def attach(self, file: ReceiptFile) -> ReceiptFile:
         """The receipt with the signatures that it can carry, and each service's earliest stamp of each entry."""
+        self._sign_after_interruption(file)
         if not self._path.exists():
             return file
         log, size = str(self._key), Checkpoint.open(file.checkpoint.encode(), self._key).size

@@ -168,7 +168,7 @@ def evaluate(
         )
 
     if session.tracking is not None:
-        session.tracking.wait()
+        session.tracking.wait(needed=session.tracking.used_by_running_cell())
     with session.watched(quiet) as progress:
         project = session.project()
         project.workspace.gate.check_scope()

@@ -225,7 +225,7 @@ def commit_beginnings(
 ) -> None:
     """Commits the source frames of a variable that this session has not committed, as after a kernel restart.
 
-    An intermediate frame counts as a source if it was committed before.
+    An intermediate frame counts as a source if it was committed before, unless its own source has been signed since.
     """
     committed = session.project().parentage.variables()
     held = _held_frames(frame, is_table)
@@ -243,10 +243,24 @@ def commit_beginnings(
             seen.add(each)
             # A source that cannot be committed is skipped; it must not fail the proof of this frame.
             with suppress(TableError):
-                if sources(each, everything) and session.project().dataset(held[each]) is None:
+                if sources(each, everything) and not _can_begin(each, held[each], progress, is_table):
                     waiting.append(each)
                 else:
                     session.project().commit(held[each], progress=progress)
+
+
+def _can_begin(
+    variable: VariableAt, frame: object, progress: Progress | None, is_table: Callable[[object], bool]
+) -> bool:
+    """Whether a derived frame has a dataset from which a step may start."""
+    project = session.project()
+    if (dataset := project.dataset(frame)) is None:
+        return False
+    if not project.workspace.tables.setups.signed_datasets():
+        return True
+    # Its step may be from before the signer's reply. A step from it would then not lead to the signed table.
+    commit_beginnings(variable, frame, progress, is_table)
+    return not project.workspace.is_outdated(dataset.record, project.parentage.parents_in_code(variable))
 
 
 def prove_split(

@@ -303,10 +303,10 @@ class ZkpMagics(Magics):
     def zkp_track(self, line: str) -> TrackingStatus:
         """Controls tracking, which proves each cell's changes in the background, and returns its status.
 
-        `wait` blocks until every step found so far is logged, including those that were deferred for their cost or
-        because they are about a few people. It covers the earlier lines of its own cell, and retries steps that failed
-        on a full disk. It ends in an error if a step has failed or was refused, or if the server stays away; the
-        steps then stay pending. A weak or asserted step is no error.
+        `wait` blocks until every step found so far is logged, including those that were deferred for their cost, but
+        not those about a few people. It covers the earlier lines of its own cell, and retries steps that failed on a
+        full disk. It ends in an error if a step has failed or was refused, or if the server stays away; the steps then
+        stay pending. A weak, asserted or held-back step is no error.
 
         `on` commits the existing frames, and resets the options that it is not given; `--budget inf` defers
         nothing. `off` cancels running, pending and deferred proofs.

@@ -32,7 +32,7 @@ def commit_model(model: object, name: str | None = None, *, quiet: bool = False)
         ('coef_0', 'intercept_0')
     """
     if session.tracking is not None:
-        session.tracking.wait(logs_looks=False)  # for the training tables
+        session.tracking.wait(needed=session.tracking.behind(model))  # for the training tables
     with watched(quiet) as progress:
         return find_or_commit_model(model, name, progress)
 

@@ -161,7 +161,7 @@ def lineage_receipts(
     from zkp_nb.notebook import session
 
     if session.tracking is not None:
-        session.tracking.wait()
+        session.tracking.wait(needed=() if frame is None else session.tracking.behind(frame))
     with session.lock:
         if frame is None and not session.log_size():
             raise ReceiptError(

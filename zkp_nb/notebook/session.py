@@ -174,7 +174,8 @@ def set_disclosure(
         label_rows: a value that occurs in at least this many rows counts as a label and may be published.
         publish: "code" logs the full source of asserted steps; "values" allows private cell values in statements and
             names; "rows" leaves sources unpadded under `outputs_only`, and "properties" accepts the properties of
-            the data that a proof cannot withhold there; "class-sizes" makes stratified splits exact.
+            the data that a proof cannot withhold there; "class-sizes" makes stratified splits exact;
+            "people" lets a step that you ask for name a few people, or correct their cells.
         outputs_only: log only padded sources and whole outputs; see docs/disclosure.md. By default it stays as it is.
 
     Examples:
@@ -184,7 +185,7 @@ def set_disclosure(
     policy = Policy(label_rows, publish, is_outputs_only() if outputs_only is None else outputs_only)
     # Steps that tracking has found but not yet logged were run under the old settings.
     if tracking is not None:
-        tracking.wait(logs_looks=False)
+        tracking.wait()
     with lock:
         project().policy = policy
     return policy

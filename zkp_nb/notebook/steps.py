@@ -8,7 +8,9 @@ from dataclasses import dataclass, field, replace
 from typing import TYPE_CHECKING
 
 from zkp_nb.notebook.derivations import FromCode, PartlyTranslated
+from zkp_nb.proving.project.read_back import is_result_of_a_step
 from zkp_nb.proving.project.step import Chosen, Step
+from zkp_nb.verification.auditing.versions import split_version
 
 if TYPE_CHECKING:
     from zkp_nb.progress import Progress
@@ -17,7 +19,7 @@ if TYPE_CHECKING:
     from zkp_nb.proving.project import Project
     from zkp_nb.proving.project.committed_tables import VariableAt
     from zkp_nb.proving.project.derivations import Derivation
-    from zkp_nb.receipt import Receipt
+    from zkp_nb.receipt import Dataset, Receipt
 
 
 @dataclass(frozen=True, eq=False)
@@ -57,6 +59,25 @@ def eldest_parents(project: Project, parents: Collection[VariableAt]) -> list[Va
         )
     ]
     return eldest if len(eldest) < len(parents) else []
+
+
+def own_dataset(
+    project: Project, frame: object, variable: VariableAt, parents: Collection[str]
+) -> Dataset | None:
+    """Returns the dataset of a variable's frame. The result of another variable's step is none, even with equal rows.
+
+    Args:
+        parents: the ids of the datasets that its code has read.
+    """
+    dataset, workspace = project.dataset(frame), project.workspace
+    if dataset is None or not parents or split_version(dataset.name)[0] == variable.name:
+        return dataset
+    record = workspace.tables.find(frame, variable) or dataset.record
+    names = {split_version(record.name)[0], *(at.name for at in workspace.parentage.variables(record.id))}
+    if variable.name in names:
+        return dataset if record.id == dataset.id else workspace.recorder.dataset(record)
+    is_given = dataset.id in parents or dataset.id in workspace.tables.setups.signed_datasets()
+    return dataset if is_given or not is_result_of_a_step(workspace, dataset.id) else None
 
 
 def prove_step(project: Project, step: FrameStep, progress: Progress | None) -> Receipt:

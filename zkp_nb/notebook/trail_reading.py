@@ -98,7 +98,11 @@ def _source(project: Project, trail: LedgerTrail, table: Table) -> TrailSource:
     columns = (column.name for column in table.record.columns)
     is_data = not (table.model or is_parameter_table(table.name, table.rows, columns))
     signers = tuple(dict.fromkeys(trail.signers.get(table.id, ())))
-    return TrailSource(name, size, signers, tuple(filter(None, notes)), is_data)
+    basis = note.source_text if note and is_data and not signers else ""
+    if basis and note and note.is_doubtful:
+        notes.append(f"{fence(table.name)} begins the trail. {basis}")
+        basis = ""
+    return TrailSource(name, size, signers, tuple(filter(None, notes)), is_data, basis)
 
 
 def _link(project: Project, trail: LedgerTrail, flaw: Flaw) -> TrailLink:

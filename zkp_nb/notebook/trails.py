@@ -17,6 +17,7 @@ from zkp_nb.formats.trails import TrailManifest
 from zkp_nb.ledger.keys import required_signer
 from zkp_nb.notebook import frame_proofs, session, state
 from zkp_nb.notebook.reporting import Report, needed_entries, without_steps
+from zkp_nb.notebook.steps import own_dataset
 from zkp_nb.notebook.trail_reading import summarize_frames
 from zkp_nb.receipt import Dataset
 from zkp_nb.signing.author import default_author, ensure_key
@@ -147,15 +148,22 @@ def record_of(frame: object, *, quiet: bool) -> DatasetRecord:
     session.wait_for(frame, quiet=quiet)
     with session.lock:
         project = session.project()
-        dataset = project.dataset(frame)
+        dataset = _dataset_of(project, frame)
         is_ready = dataset is not None and not _lacks_step(project, dataset, frame)
     if not is_ready:
         variable = state.variable_of(frame)
         frame_proofs.prove(frame, (), name=None if dataset else variable, variable=variable, quiet=quiet)
         with session.lock:
-            dataset = project.dataset(frame)
+            dataset = _dataset_of(project, frame) or project.dataset(frame)
     assert dataset
     return dataset.record
+
+
+def _dataset_of(project: Project, frame: object) -> Dataset | None:
+    variable = project.workspace.variable_of(frame)
+    if variable is None:
+        return project.dataset(frame)
+    return own_dataset(project, frame, variable, project.parentage.parents_in_code(variable))
 
 
 def _lacks_step(project: Project, dataset: Dataset, frame: object) -> bool:

@@ -19,7 +19,7 @@ from zkp_nb.views.words import SHAPES, grade_words, type_words
 if TYPE_CHECKING:
     from zkp_nb.proving.vault.step_notes import StepNote
 
-HOW_TO_REQUEST: Final = "%zkp_track wait proves all deferred steps, and df.zkp.prove() those of one frame."
+HOW_TO_REQUEST: Final = "%zkp_track wait proves the costly steps, and df.zkp.prove() all those of one frame."
 
 State = Literal["proven", "weak", "asserted", "committed", "pending", "failed"]
 Lineage = Literal["unbroken", "partial", "broken"]

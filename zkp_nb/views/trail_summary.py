@@ -49,6 +49,7 @@ class TrailSource:
         signers: their domains, or the names on their keys.
         notes: sentences on why it is a new source, or lacks the signature that its values have.
         is_data: it is no model, and no table of a step's constants.
+        basis: a sentence on why it is a source, such as that it was read from a file.
     """
 
     name: str
@@ -56,6 +57,7 @@ class TrailSource:
     signers: tuple[str, ...] = ()
     notes: tuple[str, ...] = ()
     is_data: bool = True
+    basis: str = ""
 
     def __str__(self) -> str:
         signed = f", signed by {listed(map(fence, self.signers))}" if self.signers else ""
@@ -116,7 +118,7 @@ class TrailSummary:
         frames = listed(map(fence, self.frames.values()))
         sources = listed(first_few([*map(str, self.sources)], _MAX_NAMED))
         if not self.counts.total():
-            return f"{frames} is the source {sources}."
+            return f"{frames} is the source {sources}. {self.sources[0].basis}".rstrip()
         earlier = (
             f" {listed(map(fence, self.colleagues))} delivered the first of them." if self.colleagues else ""
         )
@@ -179,7 +181,7 @@ def card_trail(receipt: Receipt, summary: TrailSummary) -> CardTrail:
     sentence = printable(summary.sentence)
     if not summary.counts.total():
         source = summary.sources[0]
-        says_more = bool(source.signers) or source.name not in summary.frames.values()
+        says_more = bool(source.signers or source.basis) or source.name not in summary.frames.values()
         can_be_signed = isinstance(receipt.file.entry, DatasetEntry) and source.is_data and not source.signers
         return CardTrail(
             sentence if says_more else "",

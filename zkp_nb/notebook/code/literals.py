@@ -66,6 +66,7 @@ _SCALED_BY_EXTREMES: Final = _words("MaxAbsScaler MinMaxScaler minmax_scale")
 _CELLS: Final = _words(
     "at first iat iloc item last nlargest nsmallest squeeze to_dict to_list to_numpy tolist unique"
 )
+_FOREIGN: Final = _words("environ getenv input load loads open read read_text readline safe_load")
 _FORMATTING: Final = _words("add_prefix add_suffix format repr str")
 _GROUPED: Final = _words("agg aggregate cum_max expanding group_by groupby over resample rolling")
 _SPREADS: Final[Mapping[Spread, frozenset[str]]] = {
@@ -363,7 +364,8 @@ class _Reader:
             values=found.values | Written.of(calculated).values,
             words=found.words | identifiers,
             known=True,
-            closed=not (computed or extremes or reads_data),
+            closed=not (computed or extremes or reads_data or used & _FOREIGN),
+            foreign=bool(used & _FOREIGN) or any(map(self._is_foreign, computed)),
             outside=any(name in self._outside for name in computed),
             picks=any(map(self._is_picked, computed)),
             extremes=extremes,
@@ -461,13 +463,24 @@ class _Reader:
         held = plain(self._variables.get(name))
         if not isinstance(held, (int, float)) and not hasattr(held, "isoformat"):
             return False
+        names, nodes = self._code_behind(name)
+        used = {getattr(each, "attr", None) or called_name(each) for each in nodes}
+        return any(map(self._is_frame, names)) and not used & (_AGGREGATES | _EXTREMES)
+
+    def _is_foreign(self, name: str) -> bool:
+        """Whether a variable that is not made from literals holds numbers or settings that come from no frame."""
+        held = self._variables.get(name)
+        is_setting = isinstance(plain(held), int | float | dict | list | tuple) or hasattr(held, "isoformat")
+        return is_setting and not any(map(self._is_frame, self._code_behind(name)[0]))
+
+    def _code_behind(self, name: str) -> tuple[set[str], list[ast.AST]]:
+        """The variables and the code that lead to a variable, back to frames."""
         names, nodes = {name}, list[ast.AST]()
         for each in reversed(self._statements):
             if any(not self._is_frame(it) for it in each.writes & names):
                 names |= each.reads
                 nodes += ast.walk(each.node)
-        used = {getattr(each, "attr", None) or called_name(each) for each in nodes}
-        return any(map(self._is_frame, names)) and not used & (_AGGREGATES | _EXTREMES)
+        return names, nodes
 
     def _is_one_number(self, node: ast.expr) -> bool:
         held = self._variables.get(node.id) if isinstance(node, ast.Name) else getattr(node, "value", None)

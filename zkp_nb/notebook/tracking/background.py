@@ -9,6 +9,7 @@ import time
 from bisect import insort
 from collections.abc import Callable, Collection, Iterator, Sequence
 from contextlib import contextmanager, nullcontext, suppress
+from pathlib import Path
 from typing import Final
 
 from zkp_nb.circuits.naming import fence
@@ -23,10 +24,12 @@ from zkp_nb.notebook.tracking.preloading import preload
 from zkp_nb.notebook.tracking.saved_frames import SavedFrames
 from zkp_nb.notebook.tracking.scheduling import Schedule
 from zkp_nb.notebook.tracking.snapshots import MAX_PENDING_BYTES
-from zkp_nb.notebook.tracking.versions import Version, Versions, can_say_more, committed
+from zkp_nb.notebook.tracking.versions import Version, Versions, can_say_more, committed, with_ancestors
+from zkp_nb.notebook.trail_reading import flawed_steps
 from zkp_nb.progress import Progress
+from zkp_nb.proving.disclosure.people import ConsentNeeded
 from zkp_nb.receipt import Receipt
-from zkp_nb.util.interruption import Cancelled, OutOfTime, Watchdog
+from zkp_nb.util.interruption import Cancelled, OutOfTime, Watchdog, impatiently
 from zkp_nb.util.reasons import Reason
 from zkp_nb.util.text import printable
 from zkp_nb.verification.disclosure.small_groups import FEW_ROWS
@@ -132,15 +135,15 @@ class Worker:
             self._needs_redraw = True
             self._changed.notify_all()
 
-    def wait(self, progress: Progress | None, needed: Collection[Version] | None = None) -> None:
-        """Retries failed writes, and waits for all jobs. See `wait_for`; by default all versions are needed."""
+    def wait(self, progress: Progress | None, needed: Collection[Version]) -> None:
+        """Retries failed writes, and waits for all jobs that are not withheld. See `wait_for`."""
         self._finish_stopping()
         for job in sorted(self.unwritten, key=lambda failed: failed.number):
             self.unwritten.remove(job)
             job.version.state, job.version.trouble = "pending", ""
             self.put([job])
         versions = [job.version for job in [*self._schedule.jobs]]
-        self.wait_for(versions, versions if needed is None else needed, progress)
+        self.wait_for(versions, needed, progress)
 
     def wait_for(
         self, versions: Collection[Version], needed: Collection[Version], progress: Progress | None
@@ -152,6 +155,7 @@ class Worker:
 
         Raises:
             LedgerError: the server is away. The jobs go on waiting for it.
+            ConsentNeeded: one of those looks names people, and the policy does not allow that.
         """
         with self.isolation.paused(), self._changed:
             with self._editing() as schedule:
@@ -168,8 +172,12 @@ class Worker:
                     )
                 self._changed.wait(0.1)
             looks, self._logged_looks = self._logged_looks, []
+            ancestors = with_ancestors(needed)
+            refusals = [job.refusal for job in schedule.jobs if job.refusal and job.version in ancestors]
         if looks:
             print(printable(_looks_warning(looks)), file=sys.stderr)
+        if refusals:
+            raise refusals[0]
 
     def stop(self) -> None:
         """Interrupts the running step, drops the queued ones, and ends the thread."""
@@ -250,7 +258,7 @@ class Worker:
     def _run(self, job: Job) -> None:
         with self._editing() as schedule:
             self._running = job
-            max_seconds = schedule.limit(job)
+            max_seconds, was_needed = schedule.limit(job), job.is_needed
         is_postponed = False
         spent_before = job.spent
         try:
@@ -259,6 +267,8 @@ class Worker:
                 self._prove_locked(job, max_seconds)
         except TooCostly as estimate:
             job.seconds, is_postponed = estimate.seconds, True
+        except ConsentNeeded as refusal:
+            is_postponed = self._withhold(job, refusal, was_needed=was_needed)
         except _Withheld:
             is_postponed = True
         except (VaultError, LedgerError) as error:
@@ -279,10 +289,25 @@ class Worker:
         finally:
             self._finish(job, is_postponed=is_postponed)
 
+    def _withhold(self, job: Job, refusal: ConsentNeeded, *, was_needed: bool) -> bool:
+        """Holds back a job that names people. Returns False if it is dropped instead, as a displayed one is."""
+        if job.step.is_displayed:
+            self._drop(job.version)
+            self.skipped_looks += 1
+            return False
+        with self._changed:
+            # A request that has come in during this attempt gets another.
+            job.is_look, job.is_needed = True, job.is_needed and not was_needed
+            job.refusal = refusal.with_traceback(None)
+        return True
+
     def _finish(self, job: Job, *, is_postponed: bool) -> None:
         with self._editing() as schedule:
             self._running = None
             ends_a_wait = job.is_requested and schedule.count_requested() <= 1
+            is_last = ends_a_wait or all(other is job for other in schedule.active_jobs())
+        if is_last and self.outage is None:
+            self._grade(job.step.folder)
         self._needs_redraw = True
         self._count()
         if ends_a_wait:
@@ -290,6 +315,20 @@ class Worker:
         if not is_postponed:
             with self._editing() as schedule:
                 schedule.jobs.remove(job)
+
+    def _grade(self, folder: Path) -> None:
+        """Grades the steps as a reader does, who also sees flaws that lie between two receipts."""
+        logged = [version for version in self._versions.all() if version.state in ("proven", "asserted")]
+        # A later proof, as of a row order, can only mend a flaw.
+        ids = {
+            version: version.dataset.id for version in logged if version.dataset and not version.is_flawless
+        }
+        # The grade of the step's own receipt stands if the ledger does not answer. The thread outlives any error.
+        with suppress(Exception), impatiently():
+            flaws = flawed_steps(session.project_in(folder), [*ids.values()]) if ids else {}
+            for version, dataset_id in ids.items():
+                version.flaw = flaws.get(dataset_id)
+                version.is_flawless = version.flaw is None
 
     def _is_wanted(self, job: Job) -> bool:
         """Whether a job still has something to do when its turn comes."""
@@ -324,6 +363,7 @@ class Worker:
             project.workspace.tables.pinned = self._parent_ids
             watchdog = Watchdog(self._stop, self._schedule.time_limit(rows) - job.spent)
             with job_proof(job, project, self._versions, self._progress, max_seconds) as proof:
+                proof.allow_naming(self.logs_all or (job.is_needed and project.policy.names_people))
                 try:
                     with watchdog.watching():
                         self._prove(job, proof)
@@ -345,14 +385,13 @@ class Worker:
             self._fail(job, outcome)
             return
         name = proof.settle(outcome)
-        if job.is_look:
+        if job.is_look and self.has_budget:  # The summary of a script has its own warnings.
             self._logged_looks.append(name)
 
     def _skips_as_look(self, job: Job, proof: JobProof) -> bool:
         """Drops a displayed look, and says so. Raises `_Withheld` for a variable that must wait."""
         is_displayed = job.step.is_displayed
-        # A script's steps are all logged when it ends, and its summary has the warnings.
-        if self.logs_all or not (is_displayed or self.has_budget) or not job.step.parents:
+        if self.logs_all or not job.step.parents:
             return False
         if job.is_look is None:
             job.is_look = proof.is_look()

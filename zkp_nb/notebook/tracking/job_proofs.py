@@ -22,6 +22,7 @@ from zkp_nb.notebook.steps import (
     assert_step,
     begin_step,
     eldest_parents,
+    own_dataset,
     prove_exactly,
     prove_step,
 )
@@ -82,12 +83,13 @@ def job_proof(
     view = copy.copy(project)
     view.workspace = copy.copy(project.workspace)
     view.parentage = view.workspace.parentage = project.parentage.with_code(_CapturedCode(state, versions))
+    parentage = view.parentage
     try:
         yield JobProof(job, view, versions, state, missing, progress, max_seconds)
     finally:
-        view.parentage.code = (
-            project.parentage.code
-        )  # Its datasets refer to it, and must not keep the snapshot alive.
+        # Its datasets refer to it. They must not keep the snapshot alive, or the job's consent.
+        parentage.code = project.parentage.code
+        view.parentage, view.workspace = project.parentage, project.workspace
 
 
 class JobProof:
@@ -128,7 +130,16 @@ class JobProof:
     @cached_property
     def _known(self) -> Dataset | None:
         """The dataset that has the frame's content already. Empty tables are told apart by their names."""
-        return self._project.dataset(self._frame) if len(self._frame) else None
+        return self._find_dataset() if len(self._frame) else None
+
+    def _find_dataset(self) -> Dataset | None:
+        is_named = self._version.name == self._captured.variable.name and not self._version.optional
+        parents = [parent.id for parent in self._parents if is_named and not self._captured.doubt]
+        return own_dataset(self._project, self._frame, self._captured.variable, parents)
+
+    def allow_naming(self, is_allowed: bool) -> None:
+        """Says whether the step may name a few people."""
+        self._project.workspace.names_people = is_allowed
 
     @cached_property
     def _step(self) -> FrameStep:
@@ -266,9 +277,7 @@ class JobProof:
     def settle(self, receipt: Receipt) -> str:
         """Gives the version its dataset and its receipt, and returns its public name."""
         project, version, name = self._project, self._version, self._step.name
-        version.dataset = (
-            project.dataset(self._frame) if len(self._frame) else project.commit(self._frame, name)
-        )
+        version.dataset = self._find_dataset() if len(self._frame) else project.commit(self._frame, name)
         if version.dataset is not None:
             save_note(project, version.dataset.id, self._captured.note)
         version.receipt, version.state = receipt, receipt.status

@@ -9,6 +9,7 @@ from pathlib import Path
 from typing import TYPE_CHECKING, Any, NamedTuple
 
 if TYPE_CHECKING:
+    from zkp_nb.errors import ZkpError
     from zkp_nb.notebook.tracking.snapshots import Snapshot
     from zkp_nb.notebook.tracking.versions import Version
     from zkp_nb.proving.disclosure.written import Written
@@ -80,6 +81,7 @@ class Job:
         is_requested: somebody waits for it, so no budget applies.
         is_look: it is about a few people; None until that is examined.
         is_needed: the user asked for its frame or a descendant, so it is logged even if it is a look.
+        refusal: it names a few people, and its last attempt lacked a request or consent.
         number: keeps its place in the schedule if it is retried.
     """
 
@@ -94,6 +96,7 @@ class Job:
     is_requested: bool = False
     is_look: bool | None = None
     is_needed: bool = False
+    refusal: ZkpError | None = None
     number: int = field(default_factory=count().__next__)
 
     @property
@@ -112,6 +115,7 @@ class Job:
         version.parents, version.code, version.note = step.parents, step.code, step.note
         version.constants = step.written.values
         version.state, version.trouble, version.is_reported = "pending", "", False
+        version.flaw, version.is_flawless = None, False
         version.explained.clear()
         if (frame := step.original()) is not None:
             version.explained[id(frame)] = frame

@@ -108,9 +108,11 @@ class _People:
         self._rows = {_origin_of_rows(self._plan): rows}
         self._individuals: dict[op.Plan, bool] = {}
         self._few: dict[op.Plan, bool] = {}
+        self._counts_limits = True
 
     def are_few(self) -> bool:
-        """Whether the result is about a few people that the plan selects."""
+        """Whether the result is about a few people that the plan selects by a condition."""
+        self._counts_limits = False  # The row count of `head(3)` is the user's own number, and tells nothing.
         return self._is_about_few(self._plan)
 
     def are_listed_or_few(self) -> bool:
@@ -131,7 +133,7 @@ class _People:
         return self._few[plan]
 
     def _selects_few(self, selection: op.Plan) -> bool:
-        if not self._has_individuals(selection):
+        if not self._has_individuals(selection) or (isinstance(selection, op.Sort) and not self._counts_limits):
             return False
         rows = self._count_rows(selection)
         if not FEW_ROWS <= rows <= _MAX_PERSONAL_ROWS:

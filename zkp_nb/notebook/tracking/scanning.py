@@ -4,8 +4,8 @@ Every pandas or polars frame and Hugging Face dataset that may have changed is h
 object's identity. The cell's code then says which versions went into each new one.
 
 Provenance belongs to content, not to a variable: rerunning a cell that produces the same rows adds nothing, and a
-statement about older content is never applied to newer content. The exception is a frame without rows, whose content
-says nothing of the question that it answers.
+statement about older content is never applied to newer content. The exceptions are a frame without rows, whose content
+says nothing of the question that it answers, and a variable that other code gives the same rows by chance.
 """
 
 from __future__ import annotations
@@ -223,13 +223,17 @@ class Scan:
         """Records a frame, and returns what its children take as parents: its version, or else its own sources."""
         if (earlier := self._versions.get(digest)) and earlier.optional and earlier.dataset is None:
             self._versions.pop(digest, None)  # other frames may depend on this content now, so it cannot wait
-        version = self._versions.get(digest)
+        copied = (source for source in sources if source.digest == digest and not isinstance(source, _File))
+        version = next(copied, None) or self._versions.of_variable(digest, name)
         is_new_object = not self._memory.holds(name, frame)
         if version is None or made is not None or is_new_object:
             making = self._making(name, digest, sources, made)
             sources = making.parents
-            if version is None or self._was_dropped(version, sources):
-                version = self._versions.setdefault(digest, Version(_public(name), digest))
+            is_twin = version is not None and _is_equal_by_chance(version, frame, making)
+            if version is None or is_twin:
+                version = Version(_public(name), digest, is_twin=is_twin)
+                version = self._versions.setdefault(version.key, version)
+            if self._lacks_job(version, sources):
                 self._jobs.add(version, frame, self._with_suspects(making, frame, version))
             elif made is not None and _may_be_signed_now(sources, version):
                 self._jobs.add(version, frame, making)
@@ -245,8 +249,8 @@ class Scan:
             remember_layout(self._at(name), frame)
         return content
 
-    def _was_dropped(self, version: Version, sources: Collection[Version]) -> bool:
-        """Whether a version failed, was cancelled, or lost its job to an interruption, and can be tried again."""
+    def _lacks_job(self, version: Version, sources: Collection[Version]) -> bool:
+        """Whether a version is new, or has failed, was cancelled or has lost its job to an interruption."""
         if version.dataset is not None or self._jobs.has_job(version):
             return False
         return version not in with_ancestors(sources)
@@ -310,7 +314,7 @@ class Scan:
         if (read := file.read) is None:
             return
         version = self._versions.get(file.digest)
-        if version is None or self._was_dropped(version, ()):
+        if version is None or self._lacks_job(version, ()):
             name = file.name or (f"{variable}, as read" if is_written_name(variable) else "data")
             version = self._versions.setdefault(file.digest, Version(name, file.digest))
             self._jobs.add(
@@ -358,6 +362,20 @@ def _logged(sources: frozenset[Version]) -> frozenset[Version]:
 def _holds_tables(value: object, sources: Collection[Version]) -> bool:
     has_files = any(isinstance(source, _File) for source in sources)
     return has_files and (is_lazy(value) or any(True for _ in frames_in(value)))
+
+
+def _is_equal_by_chance(version: Version, frame: object, making: Making) -> bool:
+    """Whether other code has given another variable the rows of a derived version.
+
+    That variable needs a step of its own, or its trail would disclose the name and the condition of the first.
+    """
+    name = making.variable.name
+    if not (making.parents and version.parents) or id(frame) in version.explained or _public(name) != name:
+        return False
+    if any(at.name == name for at in version.variables) or version in with_ancestors(making.parents):
+        return False
+    is_same_code = making.code.partition("=")[2] == version.code.partition("=")[2]
+    return not (is_same_code and making.parents == {*version.parents})
 
 
 def _may_be_signed_now(sources: Collection[Version], version: Version) -> bool:

@@ -1,6 +1,7 @@
 """The order in which tracking proves its steps: cheap ones and variables first, and very costly ones on request.
 
 A step about a few people is *withheld*, with the steps that come from it, until the user asks for one of them.
+If it names those people, it also needs the user's consent.
 """
 
 from __future__ import annotations

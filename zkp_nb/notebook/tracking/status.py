@@ -4,7 +4,7 @@ from __future__ import annotations
 
 from collections.abc import Iterator, Mapping, Sequence
 from contextlib import suppress
-from dataclasses import dataclass
+from dataclasses import dataclass, replace
 from typing import TYPE_CHECKING, Final
 
 from zkp_nb.circuits.naming import fence
@@ -63,7 +63,7 @@ def version_lines(versions: Sequence[Version], project: Project | None) -> Itera
     for version in versions:
         if version.state == "failed":
             yield f"{version.name}: {version.trouble}"
-        elif version.is_weak or version.state == "asserted":
+        elif version.grade in ("weak", "asserted"):
             yield str(_link(version, project))
         elif version.state == "committed" and version.dataset and project:
             yield from _new_source_lines(project, version.dataset.id)
@@ -98,8 +98,10 @@ def _link(version: Version, project: Project | None) -> TrailLink:
     receipt = version.receipt
     assert receipt
     assert version.dataset
-    grade = "weak" if version.is_weak else "asserted"
+    grade = version.grade
     place = renumbered(version.note).place if version.note else ""
+    if version.flaw is not None:
+        return replace(version.flaw, place=place)
     if project is None:  # The session has closed it.
         return TrailLink(
             version.dataset.name, grade, place, " ".join(receipt.weaknesses) or receipt.reason, ""

@@ -19,7 +19,13 @@ from zkp_nb.notebook import session
 from zkp_nb.notebook.code.lineage import Made
 from zkp_nb.notebook.derivations import layout_of
 from zkp_nb.notebook.shell import cells, is_in_cell, shell_of
-from zkp_nb.notebook.state import SessionState, at_this_moment, current_state, is_cell_running_here
+from zkp_nb.notebook.state import (
+    SessionState,
+    at_this_moment,
+    current_state,
+    is_cell_running_here,
+    variable_of,
+)
 from zkp_nb.notebook.tracking import module_reads, reads
 from zkp_nb.notebook.tracking.background import Worker
 from zkp_nb.notebook.tracking.capturing import JobMaker
@@ -141,18 +147,19 @@ class Tracker:
         self.origins.clear()
         self._worker.stop()
 
-    def wait(self, progress: Progress | None = None, *, logs_looks: bool = True) -> None:
+    def wait(self, progress: Progress | None = None, *, needed: Collection[Version] = ()) -> None:
         """Waits until everything found so far is proven or asserted, and retries failed writes.
 
         Ctrl-C stops the wait, but not the proofs.
 
         Args:
-            logs_looks: if false, a variable about a few people is logged only if the running cell uses it.
+            needed: a step about a few people is logged only if one of these versions depends on it.
 
         Raises:
             LedgerError: the server is away. The steps go on waiting for it.
+            ConsentNeeded: a needed step names people, and the policy does not allow that.
         """
-        self._worker.wait(progress, None if logs_looks else self._used_by_running_cell())
+        self._worker.wait(progress, needed)
         self._worker.saved.prove_orders(progress)
 
     def require_logged(self) -> None:
@@ -165,7 +172,18 @@ class Tracker:
         if failed:
             raise unlogged_error(failed)
 
-    def _used_by_running_cell(self) -> frozenset[Version]:
+    def behind(self, frame: object) -> Collection[Version]:
+        """The version of a frame or a model, or else those that its code has read."""
+        if _can_have_version(frame) and isinstance(own := self.version_of(frame), Version):
+            return [own]
+        if (name := variable_of(frame)) is None:
+            return self.used_by_running_cell()
+        held = {variable: version for version in self.versions() for variable in version.variables}
+        at = at_this_moment(name)
+        return [held[parent] for parent in current_state().made_from([at], held).get(at, ())]
+
+    def used_by_running_cell(self) -> frozenset[Version]:
+        """The versions of the variables that the last cell names."""
         names = re.findall(r"\w+", cells()[-1]) if cells() else ()
         return frozenset[Version]().union(*(self._memory.sources.get(name, ()) for name in names))
 
@@ -211,7 +229,7 @@ class Tracker:
                 needed.append(own)
             else:
                 wanted += (other for other in unfinished if not other.optional)
-                needed += self._used_by_running_cell()
+                needed += self.behind(frame)
         self._worker.wait_for(wanted, needed, progress)
         self._worker.saved.prove_orders(progress)
 
@@ -247,9 +265,8 @@ class Tracker:
         digest, trouble = self._hashes.afresh(frame)
         if digest is None:
             return trouble
-        return self._versions.get(
-            digest, not_tracked("Nobody saw how it was made, or it is a Series that could not be proven.")
-        )
+        unseen = "Nobody saw how it was made, or it is a Series that could not be proven."
+        return self._versions.of_frame(digest, frame) or not_tracked(unseen)
 
     def seen(self, dataset_id: str) -> Tracked:
         """The variables that held a dataset, and its parents."""
@@ -257,7 +274,7 @@ class Tracker:
 
     def counts(self) -> Counter[str]:
         """The number of versions in each state. Weak steps are counted apart from the proven ones."""
-        return Counter("weak" if version.is_weak else version.state for version in self.versions())
+        return Counter(version.grade for version in self.versions())
 
     def status(self) -> TrackingStatus:
         """The number of versions in each state, and one line for each problem."""
@@ -268,7 +285,7 @@ class Tracker:
             *(f"{name}: {why}" for name, why in self._hashes.troubles.items()),
             *filter(None, (self._unread, self._undrawn)),
         ]
-        counts = Counter(version.state for version in versions)
+        counts = Counter("asserted" if version.grade == "asserted" else version.state for version in versions)
         return TrackingStatus(self.on, counts, tuple(lines), self.counts()["weak"], self.logs_steps)
 
     def _hooks(self) -> tuple[tuple[str, Callable[..., None]], ...]:

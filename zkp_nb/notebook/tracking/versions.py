@@ -16,6 +16,7 @@ if TYPE_CHECKING:
     from zkp_nb.proving.project.committed_tables import VariableAt
     from zkp_nb.proving.vault.step_notes import StepNote
     from zkp_nb.receipt import Dataset, Receipt
+    from zkp_nb.views.trail_summary import TrailLink
 
 State = Literal["pending", "deferred", "proven", "asserted", "committed", "failed"]
 
@@ -38,6 +39,8 @@ class Version:
         constants: the literals of its code.
         explained: by their `id`, the frames that its receipt is about. Other code can give equal rows by chance.
         note: its cell, its calls and its file, which the vault gets once it is logged.
+        flaw, is_flawless: what a reader finds of its step. Neither is set until the queue has run empty.
+        is_twin: an earlier version has the same rows by chance, from other code and under another name.
         is_reported: a wait has ended in an error because it failed, or the user has cancelled it.
         signatures: the `signatures_revision` of the project when its step was queued.
     """
@@ -55,17 +58,31 @@ class Version:
     constants: frozenset[object] = field(default=frozenset(), repr=False)
     explained: WeakValueDictionary[int, object] = field(default_factory=WeakValueDictionary, repr=False)
     note: StepNote | None = field(default=None, repr=False)
+    flaw: TrailLink | None = field(default=None, repr=False)
+    is_flawless: bool = False
+    is_twin: bool = False
     is_reported: bool = False
     signatures: object = field(default=None, repr=False)
 
     @property
-    def is_weak(self) -> bool:
-        """Whether its step is proven, but leaves the prover a choice."""
-        return self.state == "proven" and self.receipt is not None and not self.receipt.exact
+    def grade(self) -> str:
+        """Its state, or "weak" for a step that is proven but leaves the prover a choice."""
+        if self.state not in ("proven", "asserted") or self.receipt is None:
+            return self.state
+        if self.flaw is not None:
+            return self.flaw.grade
+        return (
+            "weak" if self.state == "proven" and not (self.is_flawless or self.receipt.exact) else self.state
+        )
+
+    @property
+    def key(self) -> bytes:
+        """Its place in `Versions`."""
+        return _twin_key(self.digest, self.name) if self.is_twin else self.digest
 
 
 class Versions(dict[bytes, Version]):
-    """The versions of one tracker by their digests, oldest first. Both threads use it."""
+    """The versions of one tracker by their keys, oldest first. Both threads use it."""
 
     def __init__(self) -> None:
         super().__init__()
@@ -75,6 +92,15 @@ class Versions(dict[bytes, Version]):
     def all(self) -> list[Version]:
         """A list of them, which the other thread does not change."""
         return list(self.values())
+
+    def of_variable(self, digest: bytes, name: str) -> Version | None:
+        """The version of some content in a variable."""
+        return self.get(_twin_key(digest, name)) or self.get(digest)
+
+    def of_frame(self, digest: bytes, frame: object) -> Version | None:
+        """The version of a frame with some content."""
+        twins = (version for version in self.all() if version.is_twin and version.digest == digest)
+        return next((twin for twin in twins if id(frame) in twin.explained), self.get(digest))
 
     def seen(self, dataset_id: str) -> Tracked:
         """The variables that held a dataset, and its parents."""
@@ -90,7 +116,11 @@ class Versions(dict[bytes, Version]):
 
     def _is_version_of(self, version: Version, dataset_id: str) -> bool:
         is_of_dataset = version.dataset is not None and version.dataset.id == dataset_id
-        return is_of_dataset and self.get(version.digest) is version
+        return is_of_dataset and self.get(version.key) is version
+
+
+def _twin_key(digest: bytes, name: str) -> bytes:
+    return digest + name.encode(errors="surrogatepass")
 
 
 def committed(parents: Collection[Version]) -> list[Dataset]:

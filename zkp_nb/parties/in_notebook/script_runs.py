@@ -15,6 +15,7 @@ from zkp_nb.notebook.tracking.tracker import Tracker
 from zkp_nb.notebook.tracking.versions import Version
 from zkp_nb.progress import progress_bar
 from zkp_nb.proving.disclosure.merging import merged_disclosure
+from zkp_nb.proving.disclosure.people import ConsentNeeded
 
 
 def run(
@@ -60,7 +61,7 @@ def run(
         with under_rule(agreed.rule if agreed and rule is None else rule):
             return audit_run(run_outputs(Job(program), covered, publish, out, quiet), agreed, sources)
     ran = follow(program, _note_file, logs_steps=True)
-    code, tracking = ran.code, ran.tracking
+    code, tracking, trouble = ran.code, ran.tracking, ran.trouble
     if not tracking.logs_steps:  # the script has set outputs_only itself
         from zkp_nb.parties.in_notebook.script_outputs import Job, run_outputs
 
@@ -70,7 +71,11 @@ def run(
         return Followed(code)
     with progress_bar(quiet) as progress:
         try:
-            tracking.wait(progress)
+            tracking.wait(
+                progress, needed=[found for found in ran.written.values() if isinstance(found, Version)]
+            )
+        except ConsentNeeded as refusal:
+            code, trouble = code or 1, str(refusal)
         except LedgerError:  # The server is away. The steps that wait for it fail, and the summary says why.
             tracking.stop()
     made = {each.dataset.id: each for each in tracking.versions() if each.dataset is not None}
@@ -84,7 +89,7 @@ def run(
     )
     receipts = [*(version.receipt for version in tracking.versions()), *session.published.values()]
     disclosed = merged_disclosure([receipt.disclosed for receipt in receipts if receipt])
-    done = Followed(code, tuple(inputs), tuple(outputs), tracking.status(), ran.trouble, disclosed)
+    done = Followed(code, tuple(inputs), tuple(outputs), tracking.status(), trouble, disclosed)
     tracking.stop()
     return done
 

@@ -10,7 +10,7 @@ from typing import Final
 from zkp_nb.circuits.naming import fence
 from zkp_nb.errors import TableError, ZkpError
 
-_CHOICES: Final = ("code", "values", "rows", "properties", "class-sizes")
+_CHOICES: Final = ("code", "values", "people", "rows", "properties", "class-sizes")
 _SWITCH: Final = {"": False, "0": False, "false": False, "off": False, "1": True, "true": True, "on": True}
 
 STEPS_DISCLOSE: Final = (
@@ -32,6 +32,7 @@ class Policy:
         publish: "code" logs the full source of asserted steps. "values" lets private cell values appear in
             statements and names. "rows" leaves sources unpadded under `outputs_only`, and "properties" accepts
             the properties of the data that a proof cannot withhold there. "class-sizes" makes stratified splits exact.
+            "people" lets a step that you ask for name a few people, or correct their cells; "values" includes it.
         outputs_only: only sources and outputs are logged; see docs/disclosure.md#safe-outputs.
 
     Raises:
@@ -58,10 +59,15 @@ class Policy:
             if each not in _CHOICES:
                 raise ZkpError(
                     f"{each!r} is not something that can be published.",
-                    todo='Set publish, or ZKP_NB_PUBLISH, to any of "code", "values", "rows", "properties" '
+                    todo='Set publish, or ZKP_NB_PUBLISH, to any of "code", "values", "people", "rows", "properties" '
                     'and "class-sizes".',
                 )
         object.__setattr__(self, "publish", tuple(each for each in _CHOICES if each in named))
+
+    @property
+    def names_people(self) -> bool:
+        """Whether the user has consented to steps that name a few people."""
+        return "people" in self.publish or "values" in self.publish
 
     @property
     def pads_sources(self) -> bool:

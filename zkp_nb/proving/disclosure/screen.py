@@ -176,7 +176,7 @@ class Screen:
         ]
         if any(counting.is_statistic(each, value, median=not cells) for each in columns):
             return "aggregate"
-        if written.picks:
+        if written.picks or written.foreign:
             return None
         if cells:
             # A quantile is somebody's value, but it does not say whose while many rows lie on both sides of it.

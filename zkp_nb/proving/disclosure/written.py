@@ -34,6 +34,7 @@ class Written:
         known: there is code. Without it nothing is known about where a constant came from.
         closed: the code calculates its numbers from literals alone.
         outside: it uses variables that hold data, such as the list that a frame was built from.
+        foreign: it uses values that follow neither from literals nor from a frame, as from a file of settings.
         picks: it takes single cells out of a frame.
         extremes: columns whose minimum or maximum it takes; "" if it does not name them.
         quantiles: it takes a median or another quantile, or fits a scaler or an imputer to some rows.
@@ -55,6 +56,7 @@ class Written:
     frames: tuple[object, ...] = field(default=(), repr=False, compare=False)
     formats: bool = False
     header: bool = False
+    foreign: bool = False
 
     @classmethod
     def of(cls, literals: Iterable[object]) -> Written:
@@ -86,6 +88,7 @@ class Written:
             words=self.words | called.words,
             closed=self.closed and called.closed,
             outside=self.outside or called.outside,
+            foreign=self.foreign or called.foreign,
             picks=self.picks or called.picks,
             extremes=self.extremes | called.extremes,
             quantiles=self.quantiles or called.quantiles,

@@ -16,6 +16,7 @@ from zkp_nb.progress import Progress
 from zkp_nb.proving.bound_table import BoundTable, KnownStrings
 from zkp_nb.proving.claim import Claim
 from zkp_nb.proving.claims.predicting import predictions
+from zkp_nb.proving.disclosure.people import ConsentNeeded, about_people
 from zkp_nb.proving.disclosure.search import Found
 from zkp_nb.proving.disclosure.written import Written
 from zkp_nb.proving.inference.empty import check_provable
@@ -171,7 +172,7 @@ class Step:
             if isinstance(error, EntryTooLarge):
                 with suppress(EntryTooLarge, ReceiptError, OutOfMemory):
                     if isinstance(proposal := CopiedColumnsPlan(outcome.why).propose(evidence), Proposal):
-                        return self._prove_proposal(proposal, subject)
+                        return self._prove_new_proposal(proposal, subject)
         if isinstance(outcome, Receipt):
             return outcome
         if unchanged and (known := self._latest_receipt(subject, AssertedEntry)):
@@ -204,12 +205,23 @@ class Step:
     def _prove_origin(self, evidence: Evidence) -> Receipt | Found:
         """The receipt of the first strategy that holds, or else the search's result with the reasons."""
         if isinstance(outcome := first_proposal(evidence), Proposal):
-            return self._prove_proposal(outcome, evidence.subject)
+            return self._prove_new_proposal(outcome, evidence.subject)
         search = evidence.search()
         if outcome:
             is_general = as_reason(search.why).code == "no-statement"
             search.why = outcome if is_general else f"{outcome} {search.why}".strip()
         return search
+
+    def _prove_new_proposal(self, proposal: Proposal, subject: BoundTable) -> Receipt:
+        """Proves the step's own proposal. Raises `ConsentNeeded` if it tells of a few people, and may not."""
+        may_name = self._workspace.names_people
+        if not (self._recorder.is_dry or (self._gate.policy.names_people if may_name is None else may_name)):
+            for statement in filter(None, (*proposal.earlier, proposal.statement)):
+                groups = self._gate.aggregates_among(statement.inputs)
+                inputs = [self._tables[table].table for table in statement.inputs if table not in groups]
+                if finding := about_people(statement, inputs, subject.table, self._written):
+                    raise ConsentNeeded(subject.name, finding)
+        return self._prove_proposal(proposal, subject)
 
     def _prove_proposal(self, proposal: Proposal, subject: BoundTable) -> Receipt:
         if (statement := proposal.statement) is None:

@@ -46,6 +46,7 @@ class Workspace:
         parentage, published: as in `Project`.
         models: the claims so far that name a fitted model.
         deferred: by dataset id, the plans that can prove a row order which a cheaper statement left open.
+        names_people: whether steps may name a few people; None leaves that to the policy.
     """
 
     ledger: Ledger | RemoteLedger
@@ -57,6 +58,7 @@ class Workspace:
     streams: Streams
     models: Sequence[Claim] = ()
     deferred: dict[str, Deferred] = field(default_factory=dict)
+    names_people: bool | None = None
 
     def __post_init__(self) -> None:
         self.tables.copy_of = Copies(self).copy_of

@@ -45,7 +45,7 @@ def publish(frame: object, path: str | PathLike[str], method: AnyMethod | None, 
         file.parent.mkdir(parents=True, exist_ok=True)
         if session.tracking is not None:
             with progress_bar(quiet) as progress:
-                session.tracking.wait(progress)
+                session.tracking.wait(progress, needed=session.tracking.behind(table))
         with TemporaryDirectory(dir=file.parent) as scratch, session.watched(quiet) as progress:
             draft, is_csv = Path(scratch, file.name), file.suffix.lower() == ".csv"
             computation = (
