@@ -193,6 +193,14 @@ ALSO_HONEST = {
         ["held = patients.sample(9, random_state=4)", "others = patients[~patients.pid.isin(held.pid)]"],
         'X_train=others[["age", "bmi"]], y_train=others.ill, X_test=held[["age", "bmi"]], y_test=held.ill',
     ),
+    "a scaler of the training rows": (
+        [
+            "from sklearn.preprocessing import StandardScaler",
+            'scaler = StandardScaler().set_output(transform="pandas")',
+            "Za, Zb = scaler.fit_transform(Xa), scaler.transform(Xb)",
+        ],
+        "X_train=Za, y_train=ya, X_test=Zb, y_test=yb",
+    ),
     "three parts": (
         ["Va, Vb, va, vb = train_test_split(Xa, ya, random_state=3)"],
         "X_train=Va, y_train=va, X_val=Vb, y_val=vb, X_test=Xb, y_test=yb",

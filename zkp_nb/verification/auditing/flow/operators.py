@@ -12,6 +12,7 @@ from zkp_nb.formats.plan import operators as op
 from zkp_nb.formats.plan.expressions import Call, Column, Expr, Literal
 from zkp_nb.formats.plan.positions import top_sort
 from zkp_nb.verification.auditing.flow.symbols import (
+    NO,
     NOTHING,
     ONE,
     ONE_ROW,
@@ -86,9 +87,17 @@ def _call(function: str, args: tuple[Symbol, ...]) -> Symbol:
     # `row_number() - 1` is the number that a scan of the same rows gives.
     if function == "-" and args[1:] == (ONE,) and (number := _without_offset(args[0])) != args[0]:
         return number
-    if function == "coalesce" and args and args[0].kind == "is_null":
-        return args[0]
+    if function == "coalesce" and args[1:] == (NO,):
+        is_flag = args[0].kind == "case" and args[0].args[1:] == (YES, NOTHING)
+        test = args[0].args[0] if is_flag else args[0]
+        return test if _is_never_null(test) else Symbol(function, (test, NO))
     return Symbol(function, args)
+
+
+def _is_never_null(test: Symbol) -> bool:
+    if test.kind in ("<", ">=") and test.args[1].settings == "number":
+        return test.args[0].kind in ("shuffled", *_NUMBERINGS)
+    return test.kind == "is_null"
 
 
 def sort_keys(keys: Iterable[op.SortKey], columns: Columns) -> list[Symbol]:
