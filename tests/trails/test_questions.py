@@ -303,6 +303,13 @@ def test_files_that_are_not_the_frames_get_no_answers(author, tmp_path):
     assert "answers" not in audit.to_json()["trail"]
 
 
+def test_the_author_sees_the_readers_warning_before_sending(author):
+    cells, files, _, words = DISHONEST["a mean before the split"]
+    deliver(author, cells, files)
+    with party("author"):
+        assert words in repr(author.notebook.run(f"zkp.deliver('out', {files})"))
+
+
 def test_a_policy_can_require_an_answer(author):
     policy = {"trail": {"answers": ["paired", "fitted"]}}
     deliver(author, *DISHONEST["a mean before the split"][:2])

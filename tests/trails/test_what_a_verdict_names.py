@@ -2,7 +2,7 @@
 
 import pandas as pd
 
-from tests.trails.conftest import READ, check, kernel
+from tests.trails.conftest import READ, check, kernel, words_of
 
 
 def saved(signed, *cells, name="frame", **options):
@@ -60,6 +60,7 @@ def test_details_show_a_shortened_step_in_full(signed):
     audit = saved(signed, f"frame = staff[(staff.age >= 18) & ({padding} | (staff.pay < 54321))]")
     assert "    --details shows this step in full." in audit.course_lines()
     assert any("54321" in line for line in audit.lines())
+    assert "In full" in words_of("frame.html")
 
 
 def test_a_join_hides_no_changed_column(signed):

@@ -130,7 +130,8 @@ def trail_bundle(audit: TrailAudit) -> Bundle:
 def _steps(audit: TrailAudit) -> Content:
     if audit.course is None:
         return None
-    rows = [(prose(fence(made.name)), rows_text(made.record), _step(made)) for made in audit.course.tables]
+    tables = (*audit.course.tables, *audit.course.compared)
+    rows = [(prose(fence(made.name)), rows_text(made.record), _step(made)) for made in tables]
     for file in audit.chain.last.files:
         delivered = f"The delivered file of {fence(audit.trace.names[file.dataset])}."
         size = rows_text(audit.trace.records[file.dataset])
@@ -143,7 +144,10 @@ def _step(made: Table) -> Content:
         return "A model, whose training is not proven." if made.model else "A source."
     caveats = [text for step in made.steps for text in (step.doubt, step.weakness) if text]
     actions = [action for step in made.steps for action in step.actions]
-    return [element("b", step_title(made)), bullets(actions), warnings(caveats)]
+    in_full = None
+    if any("…" in action for action in actions):
+        in_full = folded("In full", bullets([step.sentence for step in made.steps]))
+    return [element("b", step_title(made)), bullets(actions), in_full, warnings(caveats)]
 
 
 def _figures(audit: TrailAudit, *, has_marks: bool) -> list[Content]:

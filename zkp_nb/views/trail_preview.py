@@ -10,6 +10,7 @@ from typing import Final
 from zkp_nb.util.text import printable
 from zkp_nb.verification.disclosure.plain_list import disclosure_of
 from zkp_nb.verification.disclosure.report import Disclosure
+from zkp_nb.verification.trails.questions.answers import Mark
 from zkp_nb.verification.trails.verdict import TrailAudit
 from zkp_nb.views.cards import quiet, warnings
 from zkp_nb.views.markup import Element, element, folded, prose, table
@@ -43,6 +44,12 @@ class TrailPreview:
         return f"{self.lead} {reader} is told: {self.trail.first_line}".lstrip()
 
     @property
+    def _warnings(self) -> list[str]:
+        """The remedies, and what the reader is warned of about the files."""
+        lines = self.trail.answers.lines() if self.trail.answers else ()
+        return [*(line.sentence for line in lines if line.mark == Mark.WARNING), *self.remedies]
+
+    @property
     def _values(self) -> list[tuple[str, str]]:
         return [row for row in self._disclosure.rows() if row[0] in _SHOWN_AT_ONCE]
 
@@ -57,7 +64,7 @@ class TrailPreview:
     def lines(self) -> Iterator[str]:
         """Yields it as plain text."""
         values = [f"  {label}: {text}" for label, text in self._values]
-        lines = [self._verdict, *self.remedies, self._disclosed, *values, *self._privacy, self.next_step]
+        lines = [self._verdict, *self._warnings, self._disclosed, *values, *self._privacy, self.next_step]
         return map(printable, filter(None, lines))
 
     def view(self) -> Element:
@@ -66,7 +73,7 @@ class TrailPreview:
         return element(
             "div",
             element("p", prose(self._verdict)),
-            warnings(self.remedies),
+            warnings(self._warnings),
             element("p", self._disclosed),
             _rows_table(self._values) if self._values else None,
             warnings(self._privacy),
