@@ -85,7 +85,7 @@ def test_a_team_delivers_a_training_set_each_month(library, jupyter, page, brows
     with cleaner():
         ann = zkp.create_key("ann@example.org")
     with party("author"):
-        ben = zkp.public_key()
+        ben = zkp.public_key("author@example.org")
 
     deliver_clean_data(library, CUSTOMERS, work / "clean-january")
     cells = [*colleagues_cells(library, "clean-january"), "X_train.zkp.prove()"]

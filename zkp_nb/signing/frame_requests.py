@@ -30,6 +30,7 @@ from zkp_nb.signing.requesting import RequestTerms, SignatureRequest, TableToSig
 from zkp_nb.signing.setups import (
     SetupChoice,
     UsableSetup,
+    check_choice,
     default_setups,
     new_setup,
     signers_setups,
@@ -59,6 +60,7 @@ def write_frame_request(
     progress: Progress | None,
 ) -> SignatureRequest:
     """Writes the request for a frame that a variable may hold. The options are those of `request_signature`."""
+    check_choice(setup)
     rows = at_hand(frame)
     table = from_frame(rows)
     if not table.n_rows:

@@ -8,12 +8,10 @@ from pathlib import Path
 from typing import Literal, TypeAlias
 
 from zkp_nb.errors import MethodError
-from zkp_nb.notebook import session, state
+from zkp_nb.notebook import session
 from zkp_nb.parties.publication.published import Published
 from zkp_nb.parties.publication.request import read_request
 from zkp_nb.progress import Progress, with_progress_bar
-from zkp_nb.signing.frame_requests import write_frame_request
-from zkp_nb.signing.requesting import SignatureRequest
 from zkp_nb.signing.setups import SetupChoice
 from zkp_nb.util.connection import using_connection
 from zkp_nb.util.shared_work import sharing_work
@@ -119,79 +117,6 @@ def publish_notebook(
                 todo="Leave results out with without=, or pass accept_warnings=True.",
             )
         return request.publish(publication, progress)
-
-
-@with_progress_bar
-@sharing_work()
-def request_signature(
-    path: _Path | object,
-    *,
-    to: str | Sequence[str] = (),
-    tables: str | Sequence[str] = (),
-    by: str | None = None,
-    organisation: str = "",
-    period: str = "",
-    setup: SetupChoice | None = None,
-    public: str | Sequence[str] = (),
-    accept_warnings: bool = False,
-    out: _Path | None = None,
-    project: _Path | None = None,
-    progress: Progress | None = None,
-) -> SignatureRequest:
-    """Returns a CONFIDENTIAL file with the data of a frame or a notebook, for a signer. Nothing is published.
-
-    Args:
-        path: a frame; or the path of a saved notebook, which is RUN.
-        to: the signer's `encryption_key`, or several keys. Only their owners can then open the file.
-        tables: the names of the tables to send; by default all that are read from files. For a frame, its public name.
-        organisation, period: what the signer is asked to state that the tables cover.
-        setup: "public" keeps the datasets' ids, and may be a download. With "draft", the signer makes the setup.
-        accept_warnings: send a notebook's files even if they have columns that it never loads.
-        out: the file; by default the name of the notebook or the frame with `.request`.
-        by, public, project, progress: as in `publish_notebook`.
-
-    Raises:
-        ZkpError: no result can be proven, or a table is unknown.
-
-    Examples:
-        >>> zkp.request_signature("pay.ipynb").tables
-        ('staff',)
-        >>> loans = pd.DataFrame({"age": [17, 40, 65]})
-        >>> zkp.request_signature(loans).path.name
-        'loans.request'
-    """
-    options = {
-        "ask_signer": True,
-        "to": to,
-        "table": tables,
-        "by": by,
-        "organisation": organisation,
-        "period": period,
-        "setup": setup,
-        "public": public,
-        "yes": accept_warnings,
-        "out": out,
-        "project": project,
-    }
-    request = read_request(options)
-    with session.lock:
-        if not isinstance(path, str | os.PathLike):
-            if request.public:
-                raise MethodError("A frame has no public files.", todo="Leave out public=.")
-            return write_frame_request(
-                path,
-                state.variable_of(path),
-                to=request.to,
-                names=request.table,
-                by=request.by,
-                organisation=request.organisation,
-                period=request.period,
-                setup=request.setup,
-                out=request.out,
-                project=request.project,
-                progress=progress,
-            )
-        return request.write_for_signer(request.prepare(Path(path), progress, can_ask=False), progress)
 
 
 def withdraw_story(
