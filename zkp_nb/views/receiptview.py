@@ -74,7 +74,7 @@ def verdict_view(
     label, tone = badge_words(grade, origin)
     sentence = verdict.sentence if verdict.valid else printable(verdict.failure)
     view: View = {
-        "ok": verdict.ok,
+        "ok": verdict.valid,
         "status": status,
         "exact": verdict.exact,
         "grade": grade,
