@@ -55,7 +55,7 @@ def packages_of(files):
 
 
 def test_plan_receipts_import_only_the_audited_packages():
-    code = "import zkp_nb\nassert all(map(zkp_nb.verify, sys.argv[1:]))"
+    code = "import zkp_nb\nassert all(zkp_nb.verify(file).valid for file in sys.argv[1:])"
     # All but the one that is a filter, and holds no plan.
     plans = [file for file in (STORED / "plans").glob("*.zkp") if file.stem != "near-filter"]
     files = files_imported_by(code, *plans)

@@ -74,7 +74,15 @@ def sent_story(name):
 
 
 @pytest.fixture(scope="module")
-def sent(tmp_path_factory):
+def author(tmp_path_factory):
+    """Publishing makes a key, with which later tests would sign their receipts."""
+    with pytest.MonkeyPatch.context() as patch:
+        patch.setenv("ZKP_NB_DATA", str(tmp_path_factory.mktemp("author")))
+        yield
+
+
+@pytest.fixture(scope="module")
+def sent(author, tmp_path_factory):
     with chdir(tmp_path_factory.mktemp("sent")), closing(zkp.Project("project")) as project:
         loans = project.commit(LOANS, "loans")
         total = project.prove(LOANS, [zkp.sum("age")]).to_bytes()

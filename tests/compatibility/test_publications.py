@@ -117,7 +117,9 @@ def test_its_data_are_signed_for_a_new_edition_whose_answers_are_signed_too(link
     with member_of(linked_server, "author"), without_page():
         story = prepare(run_notebook(Path.cwd(), [READ, "print(staff.groupby('shift').pay.sum())"]))
         have_signed(story)
-        edition = publish(story, edition=EditionRequest("An editor signed it", EXPECTED["first"]["link"]))
+        edition = publish(
+            story, edition=EditionRequest("An editor signed it", EXPECTED["first"]["link"], "keep")
+        )
         question = asked(
             Article.read(edition.result), "day.py", "print(staff[staff['shift'] == 'day'].pay.sum())"
         )

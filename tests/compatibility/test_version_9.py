@@ -98,7 +98,9 @@ def test_a_slip_of_an_unread_source_is_behind_no_result(server):
 
 def test_a_register_still_hides_what_is_unpublished_or_unaccepted(server):
     page = f"/register/{zkp.Method.read('partial.agreement').reference}"
-    assert [server.anyone.get(f"{page}/{position}.result").is_success for position in (3, 5)] == [False, True]
+    for position in 3, 5:
+        address = f"{page}/{position}.result"
+        assert (server.anyone.get(address).status_code, server.client.get(address).status_code) == (401, 200)
     assert zkp.check_result("first.result", EXPECTED["partial"], online=True).standing.state == "corrected"
     public = server.anyone.get(page).text
     assert f">{STAFF.pay[STAFF.sex == 'F'].sum()}<" in public

@@ -98,9 +98,9 @@ def test_exports_have_only_what_the_user_chose(
     for name in with_receipts.split():
         assert planted_under(Path(name)) == chosen, name
 
-    assert run(["export", "metrics", "receipts", "--out", "metrics.json"]) == 0
+    assert run(["export", "metrics", "receipts", "--allow", "asserted", "--out", "metrics.json"]) == 0
     assert planted_under(Path("metrics.json")) == set()
-    assert planted_in(repr(integrations.openlineage_events(mixed)).encode()) <= chosen
+    assert planted_in(repr(integrations.openlineage_events(mixed, allow="asserted")).encode()) <= chosen
     assert planted_in(repr(trace_bundle(zkp.trace("receipts"))).encode()) <= chosen
 
 

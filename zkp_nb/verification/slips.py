@@ -167,11 +167,11 @@ def check_slip(
     except UNFORESEEN:
         raise ReceiptError("The slip is malformed.", todo=_ASK_AGAIN) from None
     results = others = tuple[str, ...]()
-    found = [] if trust.origin in TRUSTED else [draft(is_own=is_own_setup(record.srs_id))]
+    reservations = [] if trust.origin in TRUSTED else [draft(is_own=is_own_setup(record.srs_id))]
     if receipts is not None:
         traced = receipts if isinstance(receipts, Trace) else trace(receipts, verifier=verifier)
         results = _checked_result_names(record, traced)
-        found += (
+        reservations += (
             reservation for receipt in traced.receipts for reservation in receipt.verdict.found_reservations
         )
         if handover:
@@ -191,8 +191,8 @@ def check_slip(
         trust,
         others,
         handover,
-        open_reservations(found, allowed),
-        is_own_draft(found),
+        open_reservations(reservations, allowed),
+        is_own_draft(reservations),
     )
 
 

@@ -144,8 +144,8 @@ class Finding:
 
 def with_accepted(findings: Sequence[Finding], allow: Collection[str]) -> tuple[Finding, ...]:
     """Returns the findings, of which those pass that lacked only a reservation which is accepted."""
-    found = [finding.reservation for finding in findings if finding.reservation]
-    open_names = {reservation.name for reservation in open_reservations(found, allow)}
+    reservations = [finding.reservation for finding in findings if finding.reservation]
+    open_names = {reservation.name for reservation in open_reservations(reservations, allow)}
     settled = []
     for finding in findings:
         reservation = finding.reservation
