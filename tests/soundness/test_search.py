@@ -16,7 +16,7 @@ import numpy as np
 import pandas as pd
 import pytest
 
-from tests.compatibility.examples import EXAMPLES, VARIANTS
+from tests.compatibility.examples import EXAMPLES, OPERATIONS, VARIANTS
 from tests.soundness.search.buckets import BalanceTarget, BucketTarget, ChecksumTarget
 from tests.soundness.search.circuit import Circuit
 from tests.soundness.search.declarations import with_null_flags
@@ -87,7 +87,8 @@ def assert_no_forgery(target: Target, name: str) -> None:
 def test_no_statement_is_forged(
     name: str, variant: str, compiled_anew: None, monkeypatch: pytest.MonkeyPatch
 ) -> None:
-    if variant == "plain":  # With the limbs and constraints of large tables.
+    # With the limbs and constraints of large tables. A plan chooses its own limbs.
+    if variant == "plain" and name not in OPERATIONS:
         monkeypatch.setattr(compilation, "limb_widths", lambda rows: [16])
         monkeypatch.setattr("zkp_nb.circuits.programs.constraints.LARGEST", MIN_DEPTH)
     assert_no_forgery(target_of(name, variant), f"{name}/{variant}")

@@ -22,6 +22,7 @@ from zkp_nb.circuits.programs.program import ProgramTooLarge
 from zkp_nb.circuits.statement import Statement, parse
 from zkp_nb.errors import StatementError
 from zkp_nb.formats.records import Layout
+from zkp_nb.legacy.columns.clip_replace_cast import Clip, Clipped
 from zkp_nb.legacy.rows.duplicates import DropDuplicates
 from zkp_nb.proving import claims
 from zkp_nb.proving.bound_table import BoundTable
@@ -311,7 +312,10 @@ def test_many_claims_about_wide_tables_are_refused_before_they_take_long(
     wide = pd.DataFrame({f"c{at}": [1, 2, 3] for at in range(38)})
     parent = committed(wide, "wide")
     child = committed(wide, "clipped", [parent])
-    said = [claims.clip("c0", low=-at).state(child) for at in range(32)]
+    bounds = (Clipped(column="c0", low=-at, high=None) for at in range(32))
+    said = [
+        Clip(inputs=(parent.dataset_id,), outputs=(child.dataset_id,), columns=(bound,)) for bound in bounds
+    ]
     records = {each.dataset_id: each.record for each in (parent, child)}
     assert len(conjunction(said[:8]).programs(records)) == 8
     with pytest.raises(StatementError, match="too many claims about wide tables"):
