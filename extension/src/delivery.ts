@@ -17,7 +17,7 @@ export function addDeliveryForm(
   deliver: (folder: string, names: string[]) => void,
   cancel: () => void
 ): void {
-  const form = add(parent, 'form', undefined, 'zkp-delivery') as HTMLFormElement;
+  const form = add(parent, 'div', undefined, 'zkp-delivery');
   const group = add(form, 'fieldset');
   add(group, 'legend', 'Frames to deliver, with all their rows');
   const boxes = offer.frames.map(([name, size, isChosen]) => {
@@ -29,16 +29,21 @@ export function addDeliveryForm(
     return box;
   });
   const folder = input(add(form, 'label', 'Folder '), 'text', offer.folder);
-  folder.required = true;
-  form.addEventListener('submit', event => {
-    event.preventDefault();
+  const submit = () => {
     const names = boxes.filter(box => box.checked).map(box => box.value);
     deliver(folder.value, names);
+  };
+  // In a notebook, Enter submits no form.
+  folder.addEventListener('keydown', event => {
+    if (event.key === 'Enter') {
+      event.preventDefault();
+      submit();
+    }
   });
   const actions = add(form, 'div');
-  const confirm = button(actions, 'Write the folder', () => undefined);
+  const confirm = button(actions, 'Write the folder', submit);
   confirm.classList.add('zkp-main');
-  button(actions, 'Cancel', cancel).setAttribute('type', 'button');
+  button(actions, 'Cancel', cancel);
   confirm.focus();
 }
 

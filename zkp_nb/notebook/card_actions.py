@@ -59,7 +59,8 @@ def offer_delivery(dataset_id: str) -> DeliveryOffer:
         written_by(statement) for code in reversed(cells()) for statement in statements_of(code)[::-1]
     )
     chosen = next((names for names in statements if name in names), {name})
-    offered = sorted(reversed(tables), key=lambda variable: variable not in chosen)[:MAX_FILES]
+    others = [variable for variable in reversed(tables) if variable not in chosen]
+    offered = [*(variable for variable in tables if variable in chosen), *others][:MAX_FILES]
     frames = [
         (variable, count_of(tables[variable].shape[0], "row"), variable in chosen) for variable in offered
     ]
