@@ -110,7 +110,7 @@ def test_the_readme_works_in_its_order(notebook, tmp_path, monkeypatch):
     story_id = zkp.check_result("story.result").method.agreement_id
     editor = Path("editor.pub").read_text().strip()
     assert zkp.check_result("story.result", story_id, signers=editor).verdict == "confirmed"
-    assert zkp.check_result("train.html", signers=editor).verdict == "confirmed"
+    assert zkp.check_result("out", signers=editor).verdict == "confirmed"
 
 
 @pytest.mark.quick

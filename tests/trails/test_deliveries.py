@@ -15,7 +15,7 @@ import pytest
 
 import zkp_nb as zkp
 from tests.parties.conftest import party
-from tests.trails.conftest import PARTS, READ, check, first_line, kernel, parts_of, staff
+from tests.trails.conftest import PARTS, READ, check, first_line, kernel, parts_of, staff, write_trail
 from zkp_nb.formats.embedded import embedded_receipts
 from zkp_nb.notebook import frame_proofs
 from zkp_nb.verification.openings import Opening
@@ -208,3 +208,22 @@ def test_nothing_of_dropped_rows_and_columns_is_in_a_delivery(signed):
     for seed in map(bytes.fromhex, seeds):
         assert seed not in whole
         assert base64.b64encode(seed) not in whole
+
+
+def test_a_trail_that_is_cut_short_is_called_so(signed):
+    whole = Path("older.html").read_bytes()
+    Path("cut.html").write_bytes(whole[: whole.rindex(b' data-receipt="') + 200])
+    with pytest.raises(zkp.ZkpError, match="is cut short"):
+        check("cut.html", signed.editor)
+
+
+def test_repeated_receipts_are_verified_once(signed):
+    manifest, receipts = parts_of("older.html")
+    assert len(check(write_trail(manifest, receipts * 200), signed.editor).trace.receipts) == len(receipts)
+
+
+def test_an_audit_of_a_trail_leads_to_its_check(delivered):
+    with party("reader"):
+        assert zkp.audit("older.html").unconfirmed[0].command == "zkp check FILE --signer KEY|DOMAIN"
+        with pytest.raises(zkp.ZkpError, match="is a delivery"):
+            zkp.audit("out")

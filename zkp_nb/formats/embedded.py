@@ -73,6 +73,8 @@ def embedded_receipts(path: str | PathLike[str]) -> list[tuple[str, bytes]]:
     html = beginning(path, MAX_HTML_BYTES, "The report")
     if len(html) > MAX_HTML_BYTES:
         raise ReceiptError(f"{path} is longer than {MAX_HTML_BYTES // 2**20} MiB.")
+    if html.startswith(_DOCTYPE) and b' data-receipt="' in html and b"</html>" not in html:
+        raise ReceiptError(f"{path} is cut short.", todo="Download it again, or ask for it again.")
     if html.count(b' data-receipt="') > _MAX_RECEIPTS:
         raise ReceiptError(
             f"{path} is damaged.", why="It lists more receipts than it can hold.", todo="Ask for it again."

@@ -96,6 +96,11 @@ class Unconfirmed:
         return self.next_step + (f" Then run `{self.command}`." if self.command else "")
 
 
+_CHECK_THE_TRAIL: Final = Unconfirmed(
+    "the trail",
+    "This is a trail, which needs no method. Get the key or the web domain of its signer.",
+    "zkp check FILE --signer KEY|DOMAIN",
+)
 _NO_METHOD: Final = Unconfirmed(
     METHOD_SUBJECT,
     "The sender could have chosen any steps and any data. Get the agreed method from whoever approved it.",
@@ -209,6 +214,7 @@ class Audit:
         method_tables: the id of the table for each source and output of the method, by its name there.
         left_out: the shown results that the handovers leave out, each with its reason.
         changes: for an edition whose register was asked, what differs from the previous one.
+        is_of_trail: the receipts came in a trail, whose seals and signatures only `check_result` checks.
 
     Examples:
         >>> receipt = pd.DataFrame({"age": [17, 40, 65]}).zkp.prove(zkp.sum("age"))
@@ -235,6 +241,7 @@ class Audit:
     method_tables: Mapping[str, str] = field(default_factory=dict)
     left_out: Mapping[str, Gap] = field(default_factory=dict)
     changes: Changes | None = None
+    is_of_trail: bool = False
     _article: Method | None = None
     _is_own_question: bool = False
     _signed: SignedData = field(default_factory=SignedData)
@@ -289,7 +296,8 @@ class Audit:
         policy = self.policy
         queries = any(rule.query for rule in policy.tables.values())
         demands = not self.trace.published and (policy.claims or policy.splits or policy.rules_by_name)
-        method = [] if policy.method or queries or demands else [_NO_METHOD]
+        lacking = _CHECK_THE_TRAIL if self.is_of_trail else _NO_METHOD
+        method = [] if policy.method or queries or demands else [lacking]
         missing = (finding.unconfirmed for finding in self.failures if finding.unconfirmed)
         return tuple(dict.fromkeys([*method, *missing]))
 

@@ -20,7 +20,7 @@ from zkp_nb.circuits.naming import fence
 from zkp_nb.circuits.wording import count_of, first_few, listed, name_of, rows_text
 from zkp_nb.errors import ReceiptError, ZkpError
 from zkp_nb.formats.bundles import bundle_kind
-from zkp_nb.formats.embedded import is_html
+from zkp_nb.formats.embedded import embedded_stretches, is_html
 from zkp_nb.formats.methods.document import AnyMethod
 from zkp_nb.formats.methods.left_out import narrowed
 from zkp_nb.formats.receipt import ReceiptFile
@@ -170,7 +170,8 @@ def audit(
     provenance = trace(receipts, verifier=verifier, allow=read.allow.reservations)
     if not provenance.receipts:
         raise ReceiptError("There are no receipts to audit.")
-    return _Auditor(provenance, read, verifier).audit(paths)
+    is_of_trail = any(is_html(path) and embedded_stretches(path, 1) for path in paths)
+    return replace(_Auditor(provenance, read, verifier).audit(paths), is_of_trail=is_of_trail)
 
 
 def audit_unpacked_result(folder: Path, policy: AuditPolicy, verifier: Verifier) -> Audit:

@@ -13,6 +13,7 @@ from zkp_nb.formats.bundles import bundle_kind, open_bundle
 from zkp_nb.formats.embedded import embedded_receipts, is_html
 from zkp_nb.formats.receipt import MAX_RECEIPT_BYTES, SUFFIX, ReceiptFile
 from zkp_nb.formats.records import DatasetRecord
+from zkp_nb.formats.trails import TRAIL_FILE
 from zkp_nb.util.files import beginning, is_apple_double
 from zkp_nb.verification.edges import order_edges, read_edges
 from zkp_nb.verification.provenance.tables import Checked, Trace
@@ -91,7 +92,11 @@ def receipts_at(path: Path) -> dict[str, bytes | Path]:
                 raise ReceiptError(f"There are no receipts in {path}.")
             return {f"{path}#{name}": bundle.read(name, MAX_RECEIPT_BYTES) for name in names}
     if is_html(path):
+        seen: set[bytes] = set()
         for number, (given, data) in enumerate(embedded_receipts(path), 1):
+            if data in seen:  # Verifying thousands of copies would take minutes.
+                continue
+            seen.add(data)
             name = given
             while f"{path}#{name}" in receipts:
                 name = f"{number}-{name}"
@@ -116,6 +121,10 @@ def receipt_files(path: Path) -> list[Path]:
     matches = (file for file in path.rglob(f"*{SUFFIX}") if file.is_file() and not is_apple_double(file))
     # Jupyter keeps stale copies there.
     files = sorted(file for file in matches if ".ipynb_checkpoints" not in file.relative_to(path).parts)
+    if not files and (path / TRAIL_FILE).is_file():
+        raise ReceiptError(
+            f"{path} is a delivery.", todo="Check it with `zkp check FOLDER --signer KEY|DOMAIN`."
+        )
     if not files:
         raise ReceiptError(f"There are no receipts in {path}.", todo=f"Their names end with {SUFFIX}.")
     return files
