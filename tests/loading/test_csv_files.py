@@ -75,3 +75,12 @@ def test_no_reading_option_is_advised(patients, path):
     cause = patients.compare(path).cause
     assert "Parquet" in cause
     assert "DataFile" not in cause
+
+
+def test_a_header_of_several_rows(commit, path):
+    frame = PATIENTS.groupby("town").agg({"age": ["min", "max"]})
+    frame.to_csv(path)
+    comparison = commit(frame).compare(path)
+    assert comparison.notes == (
+        "Its first line is not its whole header, so a library needs options to load it.",
+    )
