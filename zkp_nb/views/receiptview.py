@@ -48,9 +48,9 @@ def receipt_view(data: bytes, where: str, ledger_keys: Collection[str] = ()) -> 
         ledger_keys: as for `zkp_nb.verify`.
 
     Returns:
-        JSON: `ok`, whether it is valid; `status`, one of "proven", "asserted", "committed", "refused"; `exact`; `grade`, which is
-        "weak" where it is proven and not exact, "unchecked" where its format is too new, else the status; its `shape`
-        and `label`; `tone`, the style of `badge_words`; `sentence`, or why
+        JSON: `ok`, whether it is valid; `status`, one of "proven", "asserted", "committed", "refused"; `exact`;
+        `grade`, which is "weak" where it is proven and not exact, "unchecked" where its format is too new,
+        else the status; its `shape` and `label`; `tone`, the style of `badge_words`; `sentence`, or why
         it is refused; `summary`, a `summary.Summary`; `publishes`, whether that has published values;
         `checked_by`; `checks` as rows of name, result, detail; `warnings`, `trust` and any `next` steps,
         sentences; and, unless
