@@ -91,6 +91,7 @@ shutil.copytree(fixture("pay_gap") / "provider", ".", dirs_exist_ok=True)
 Path("payroll.handover").unlink()
 setenv("ZKP_NB_PROJECT", ".zkp")
 setenv("KEY", str(zkp.public_key("payroll@example.org")))
+setenv("ID", zkp.Method.read("pay_gap.agreement").agreement_id)
 """
         + TO,
     ),

@@ -357,8 +357,15 @@ def make(
     type=data_file,
     help="A receipt, folder or report that must be computed from the table. May be repeated.",
 )
+@click.option(
+    "--method",
+    metavar="FILE|ID",
+    help="With a result as --receipts: its agreement id, which also confirms the setup.",
+)
 @allow_option
-def check(file: Path, custodian: str | None, receipts: Sequence[Path], allow: Sequence[str]) -> int:
+def check(
+    file: Path, custodian: str | None, receipts: Sequence[Path], method: str | None, allow: Sequence[str]
+) -> int:
     """Check the slip in FILE, and show its row.
 
     The exit code is 0 only if you gave its --custodian, and nothing is left to trust but what you --allow.
@@ -366,6 +373,19 @@ def check(file: Path, custodian: str | None, receipts: Sequence[Path], allow: Se
     from zkp_nb.verification.auditing.verdicts import unconfirmed_sentence
     from zkp_nb.verification.slips import check_slip
 
+    if method is not None:
+        from zkp_nb.cli.audit import print_audit
+        from zkp_nb.verification.result_check import check_result
+
+        if not receipts:
+            raise click.UsageError("--method confirms a result. Give that with --receipts.")
+        result = check_result(receipts, method, allow=allow)
+        if not result.ok:
+            return print_audit(result, lines=map(str, result.failures))
+        if (
+            not result.is_draft
+        ):  # The slip must be about the result's table, and so under the setup that it confirms.
+            allow = [*allow, "draft"]
     checked = check_slip(file, custodian=custodian, receipts=receipts or None, allow=allow)
     tell("?" if checked.unconfirmed else "✓", str(checked))
     if checked.ok:
