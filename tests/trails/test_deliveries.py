@@ -40,6 +40,7 @@ def test_a_reader_confirms_the_folder_as_the_author_was_told(delivered):
     assert first_line(audit).startswith("Confirmed. The 4 frames came from `staff` (48 rows) by")
     assert first_line(audit).endswith("The 4 files hold those frames.")
     assert f"A reader who trusts the signer is told: {first_line(audit)}" in delivered.shown
+    assert "with seed 0" in delivered.shown, "a plan's constants are shown in its words"
     files = audit.to_json()["trail"]["files"]
     assert [(file["name"], file["checked"]) for file in files] == [
         (f"{name}.parquet", True) for name in PARTS

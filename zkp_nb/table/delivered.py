@@ -23,14 +23,16 @@ def parquet_of(frame: object) -> bytes:
     Raises:
         TableError: Parquet cannot hold one of its columns.
     """
-    columns = {name: _plain_values(name, values) for name, values in named_columns(at_hand(frame))}
+    columns: dict[str, Any] = {
+        name: _plain_values(name, values) for name, values in named_columns(at_hand(frame))
+    }
     table = pa.table(columns)
     sink = pa.BufferOutputStream()
     pq.write_table(table.replace_schema_metadata(_pandas_metadata(table)), sink, compression="snappy")
     return sink.getvalue().to_pybytes()
 
 
-def _plain_values(name: str, values: pa.ChunkedArray[Any] | Column) -> pa.ChunkedArray[Any]:
+def _plain_values(name: str, values: Any) -> Any:
     if isinstance(values, Column):
         raise TableError(
             f"Column {name!r} holds Python objects of several kinds, which a Parquet file cannot hold.",

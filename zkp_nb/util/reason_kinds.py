@@ -31,6 +31,7 @@ ReasonCode: TypeAlias = Literal[
     "other-shape",
     "public-option",
     "row-numbers",
+    "setup-in-policy",
     "several-values",
     "skipped-content",
     "tolerance",

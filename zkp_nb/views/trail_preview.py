@@ -3,13 +3,15 @@
 from __future__ import annotations
 
 from collections.abc import Iterator, Sequence
-from dataclasses import dataclass
+from dataclasses import dataclass, replace
 from functools import cached_property
 from typing import Final
 
 from zkp_nb.util.text import printable
+from zkp_nb.verification.disclosure.constants import constants_of
 from zkp_nb.verification.disclosure.plain_list import disclosure_of
 from zkp_nb.verification.disclosure.report import Disclosure
+from zkp_nb.verification.provenance import Trace
 from zkp_nb.verification.trails.questions.answers import Mark
 from zkp_nb.verification.trails.verdict import TrailAudit
 from zkp_nb.views.cards import quiet, warnings
@@ -17,6 +19,8 @@ from zkp_nb.views.markup import Element, element, folded, prose, table
 
 _SHOWN_AT_ONCE: Final = ("constants", "result", "published", "code")
 """The rows of a disclosure that can hold values. The others name tables, columns and kinds of steps."""
+
+_TRIVIAL: Final = frozenset({"0", "1", "true", "false"})
 
 _DISCLOSED: Final = "The trail shows its reader the names, columns and row counts of all its tables"
 
@@ -49,9 +53,13 @@ class TrailPreview:
         lines = self.trail.answers.lines() if self.trail.answers else ()
         return [*(line.sentence for line in lines if line.mark == Mark.WARNING), *self.remedies]
 
-    @property
+    @cached_property
     def _values(self) -> list[tuple[str, str]]:
-        return [row for row in self._disclosure.rows() if row[0] in _SHOWN_AT_ONCE]
+        """The rows that can hold values. A plan's constants mean little in a list, so its steps show them."""
+        outside_plans = tuple(use for use in self._disclosure.constants if use.kind != "plan")
+        rows = replace(self._disclosure, constants=outside_plans).rows()
+        steps = (("step", line) for line in dict.fromkeys(_plans_with_constants(self.trail.trace)))
+        return [*steps, *(row for row in rows if row[0] in _SHOWN_AT_ONCE)]
 
     @property
     def _disclosed(self) -> str:
@@ -80,6 +88,16 @@ class TrailPreview:
             folded("Tables and steps", _rows_table(others)),
             quiet([self.next_step]) if self.next_step else None,
         )
+
+
+def _plans_with_constants(trace: Trace) -> Iterator[str]:
+    """Yields each in words, or as its query if the words leave out a constant."""
+    for step in (*trace.order.changes, *trace.order.facts):
+        if step.statement and step.kind == "plan" and (constants := constants_of(step.statement)):
+            actions = " ".join(action for action in step.actions if not action.startswith("Note:"))
+            values = {str(use.value) for use in constants} - _TRIVIAL
+            is_whole = bool(step.heading) and all(value in actions.replace(",", "") for value in values)
+            yield f"{step.heading} {actions}" if is_whole else step.sentence
 
 
 def _rows_table(rows: Sequence[tuple[str, str]]) -> Element:
