@@ -19,6 +19,7 @@ import numpy as np
 from tests.compatibility.examples import Frames
 from tests.statements.frames import committed
 from zkp_nb.circuits.facts.types import ColumnTypes
+from zkp_nb.circuits.kinds import OPERATION_MODULE_OF
 from zkp_nb.circuits.statement import Statement
 from zkp_nb.errors import StatementError, StatementFalse
 from zkp_nb.formats.cells.columns import Part
@@ -296,9 +297,11 @@ def vector(cells: list[int], like: np.ndarray) -> np.ndarray:
 def _meaning(statement: Statement) -> list[dict[str, Any]]:
     """What a statement says of the visible tables."""
     documents = [part.document() for part in statement.parts]
-    for each in documents:
-        if each["kind"] == "plan":  # These say how it is proven, and depend on the cells.
-            del each["parameters"]["width"], each["parameters"]["narrow"], each["parameters"]["choices"]
+    for part, each in zip(statement.parts, documents, strict=True):
+        if each["kind"] == "plan" or (part.is_plan and each["kind"] in OPERATION_MODULE_OF):
+            # These say how it is proven, and depend on the cells.
+            proof = each["parameters"] if each["kind"] == "plan" else each["parameters"]["plan"]
+            del proof["width"], proof["narrow"], proof["choices"]
     return [
         {"kind": each["kind"], "parameters": each["parameters"], "results": _unordered(each["results"])}
         for each in documents
