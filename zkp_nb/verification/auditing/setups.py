@@ -21,9 +21,7 @@ from zkp_nb.verification.reservations import draft
 from zkp_nb.verification.trust import TRUSTED, Trust, setup_trust
 from zkp_nb.verification.verdict import Verifier
 
-DEVELOPMENT: Final = Reason(
-    "This is a development setup: its maker could forge every proof.", code="development-setup"
-)
+DEVELOPMENT: Final = "This is a development setup: its maker could forge every proof."
 _BY_POLICY: Final = "setup-in-policy"
 _POLICY_SETUP: Final = Reason("The policy trusts this setup.", code=_BY_POLICY)
 _POLICY_CONTRIBUTION: Final = Reason(
