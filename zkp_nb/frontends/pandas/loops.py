@@ -18,7 +18,7 @@ from zkp_nb.frontends.pandas.merging import counter, require_end
 from zkp_nb.frontends.pandas.scalars import Cursor, Row, Scalar
 from zkp_nb.frontends.pandas.series import Series
 from zkp_nb.frontends.pandas.table import Table, stored
-from zkp_nb.frontends.pandas.values import labels_index, merged, method, tests_of
+from zkp_nb.frontends.pandas.values import fewest_paths, labels_index, merged, method, tests_of
 from zkp_nb.frontends.python import branches
 from zkp_nb.frontends.relations.combining import one_row
 from zkp_nb.frontends.relations.rows import FALSE
@@ -78,7 +78,7 @@ class Turns(Symbolic):
                     each.become(old)
                     vars(each).pop("dropped_in_turn", None)
 
-        paths = branches.paths(turn)
+        paths = fewest_paths(turn)
         tests = tests_of(paths)
         for at, frame in enumerate(frames):
             outcomes = [tables[at] for _, (_, tables) in paths]

@@ -3,6 +3,7 @@
 from __future__ import annotations
 
 from collections.abc import Callable, Iterable, Sequence
+from contextlib import suppress
 from functools import partial, wraps
 from inspect import signature
 from typing import TYPE_CHECKING, Any, ClassVar, Final, Self, TypeVar
@@ -15,11 +16,14 @@ from zkp_nb.frontends.pandas import cols as c
 from zkp_nb.frontends.pandas.cols import Col
 from zkp_nb.frontends.python import branches
 from zkp_nb.frontends.signatures.binding import bound_method
-from zkp_nb.frontends.symbolic import Symbolic
+from zkp_nb.frontends.symbolic import CONTEXT, Symbolic, Unknown
 from zkp_nb.util.reasons import Reason
 
 _NEED_STRINGS: Final = ("add", "lt", "le", "gt", "ge")
 """The operators that raise if a single string is missing, since Python then gets NaN."""
+
+_FEW_PATHS: Final = 16
+"""Up to here, a list of the paths is the plan that is easiest to read."""
 
 _OPERATOR: Any = None
 F = TypeVar("F", bound=Callable[..., Any])
@@ -185,13 +189,38 @@ def invoked(function: Any, value: Values, *args: Any, **options: Any) -> Any:
 
 def by_cases(function: Callable[[], Any], cells: Callable[[Any], Sequence[Col]]) -> tuple[list[Col], Any]:
     """Follows a function along all of its branches: the cells of its result, and the result of one branch."""
-    paths = branches.paths(function)
+    paths = fewest_paths(function)
     if c.is_general() and len({_shape_of(result) for _, result in paths} - {None}) > 1:
         raise Unsupported(
             Reason("The branches of the function give different rows or labels.", "Give them the same.")
         )
     tests, columns = tests_of(paths), zip(*(cells(result) for _, result in paths), strict=True)
     return [merged(tests, each) for each in columns], paths[0][1]
+
+
+def fewest_paths(function: Callable[[], Any]) -> list[tuple[branches.Conditions, Any]]:
+    """The paths through a function. If there are many, its branches are merged where they meet again."""
+    if CONTEXT.get().spreads is not None:  # The compiler merges branches itself.
+        return branches.paths(function)
+    with suppress(branches.TooManyBranches):
+        return branches.paths(function, limit=_FEW_PATHS)
+    try:
+        rejoined = branches.paths(function, rejoins=True)
+    except Unsupported:
+        return branches.paths(function)
+    if not all(_is_known(result) for _, result in rejoined):
+        # The code may need a constant where a merged value is none.
+        with suppress(branches.TooManyBranches):
+            return branches.paths(function)
+    return rejoined
+
+
+def _is_known(result: object) -> bool:
+    if isinstance(result, Values):
+        return all(map(c.is_known, result.cols))
+    if isinstance(result, list | tuple | dict):
+        return all(map(_is_known, result.values() if isinstance(result, dict) else result))
+    return not isinstance(result, Unknown)
 
 
 def _shape_of(result: object) -> object:

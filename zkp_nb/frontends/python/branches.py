@@ -8,15 +8,26 @@ from dataclasses import dataclass, field
 from typing import Any, Final, TypeAlias
 
 from zkp_nb.formats.plan.expressions import Unsupported
+from zkp_nb.util.reasons import Reason
 
 MAX_PATHS: Final = 128
 
+_TOO_MANY: Final = Reason(
+    f"The function has more than {MAX_PATHS} branches that cannot be merged.",
+    "Let each `if` only change numbers, strings or cells, or split the function into one for each column.",
+)
+
 Conditions: TypeAlias = list[tuple[Any, bool]]
+
+
+class TooManyBranches(Unsupported):
+    """A function has more paths than are followed."""
 
 
 @dataclass
 class _Run:
     answers: list[bool]
+    rejoins: bool
     asked: Conditions = field(default_factory=list)
 
 
@@ -31,22 +42,27 @@ def decide(condition: object) -> bool:
     answer = run.answers[len(run.asked)] if len(run.asked) < len(run.answers) else True
     run.asked.append((condition, answer))
     if len(run.asked) > MAX_PATHS:
-        raise Unsupported(f"The function has more than {MAX_PATHS} branches.")
+        raise TooManyBranches(_TOO_MANY)
     return answer
 
 
-def paths(function: Callable[..., Any], *args: Any, **options: Any) -> list[tuple[Conditions, Any]]:
+def paths(
+    function: Callable[[], Any], *, limit: int = MAX_PATHS, rejoins: bool = False
+) -> list[tuple[Conditions, Any]]:
     """Each way through a function, with its result.
 
     True branches come first, so in a `case` each path needs only its true conditions.
+
+    Args:
+        rejoins: the interpreter merges branches where they meet again; see `rejoining`.
     """
     found: list[tuple[Conditions, Any]] = []
     answers: list[bool] = []
-    while len(found) < MAX_PATHS:
-        run = _Run(answers)
+    while len(found) < limit:
+        run = _Run(answers, rejoins)
         token = _run.set(run)
         try:
-            found.append((run.asked, function(*args, **options)))
+            found.append((run.asked, function()))
         finally:
             _run.reset(token)
         answers = [answer for _, answer in run.asked]
@@ -55,7 +71,13 @@ def paths(function: Callable[..., Any], *args: Any, **options: Any) -> list[tupl
         if not answers:
             return found
         answers[-1] = False
-    raise Unsupported(f"The function has more than {MAX_PATHS} branches.")
+    raise TooManyBranches(_TOO_MANY)
+
+
+def is_rejoining() -> bool:
+    """Whether branches are being merged. Those in the body of a `try` are merged only after it."""
+    run = _run.get()
+    return run is not None and run.rejoins and _trying.get() is not run
 
 
 def in_a_row_function() -> bool:

@@ -18,6 +18,7 @@ import numpy as np
 
 from zkp_nb.formats.plan.expressions import Unsupported
 from zkp_nb.frontends.python import live
+from zkp_nb.frontends.python.branches import is_rejoining
 from zkp_nb.frontends.python.files import reads_a_file
 from zkp_nb.frontends.python.libraries import (
     ASKED_OF_STAND_INS,
@@ -37,6 +38,8 @@ MAX_STEPS: Final = 50_000
 """Expressions that one statement of a cell may evaluate, and items of one loop."""
 
 _QUERY: Final = re.compile(r"\bselect\b.*\bfrom\b", re.IGNORECASE | re.DOTALL)
+
+_MAY_BRANCH: Final = (ast.Call, ast.IfExp, ast.BoolOp, ast.UnaryOp, ast.Compare)
 
 OPERATORS: Final[dict[type[ast.AST], str]] = {
     ast.Add: "add", ast.Sub: "sub", ast.Mult: "mul", ast.Div: "truediv", ast.FloorDiv: "floordiv", ast.Mod: "mod",
@@ -89,6 +92,8 @@ class Evaluator:
         if self.steps > MAX_STEPS:
             raise TooLong
         try:
+            if isinstance(node, _MAY_BRANCH) and is_rejoining():
+                return rejoined(lambda: self._value(node, scope), scope)
             return self._value(node, scope)
         except Exception as error:  # noqa: BLE001 - stand-ins raise whatever Python raises for an unknown argument
             return self.unknown(node, error)
@@ -314,7 +319,14 @@ class Evaluator:
 
         if isinstance(source, Symbolic) and source.is_over_rows():
             return source.for_each(lambda item: [turn(item)], ())[0]
-        return [each for item in self.items(source) for each in turn(item)]
+        elements: Any = []
+        for item in self.items(source):
+            added = rejoined(partial(turn, item), inner)
+            if isinstance(added, Symbolic) and is_rejoining():
+                elements = elements + added  # `+=` would branch on each of its items.
+            else:
+                elements += added
+        return elements
 
     def _unpacked(self, target: ast.expr, parts: Sequence[ast.expr], value: Any) -> list[Any]:
         try:
@@ -338,6 +350,15 @@ class Evaluator:
             if isinstance(held, Symbolic):
                 held.forget(unknown.reason)
             values[node.id] = unknown
+
+
+def rejoined(region: Callable[[], Any], scope: Scope) -> Any:
+    """Runs a statement or an expression. In a row function with many paths, it merges those through this code."""
+    if not is_rejoining():
+        return region()
+    from zkp_nb.frontends.python import rejoining  # It needs pandas.
+
+    return rejoining.rejoined(region, scope)
 
 
 @lru_cache(maxsize=256)

@@ -3,13 +3,14 @@
 from __future__ import annotations
 
 import ast
-from collections.abc import Iterable, Iterator, Sequence
+from collections.abc import Callable, Iterable, Iterator, Sequence
+from functools import partial
 from operator import delitem
 from typing import Any
 
 from zkp_nb.formats.plan.expressions import Unsupported
-from zkp_nb.frontends.python.branches import fails, in_a_row_function
-from zkp_nb.frontends.python.evaluator import OPERATORS, Evaluator, TooLong, operated
+from zkp_nb.frontends.python.branches import fails, in_a_row_function, is_rejoining
+from zkp_nb.frontends.python.evaluator import OPERATORS, Evaluator, TooLong, operated, rejoined
 from zkp_nb.frontends.python.libraries import Library
 from zkp_nb.frontends.python.scopes import Class, Scope
 from zkp_nb.frontends.python.slicing import changed_by
@@ -21,6 +22,10 @@ class _Jump(BaseException):
 
     def __init__(self, kind: type[ast.stmt], value: Any = None) -> None:
         self.kind, self.value = kind, value
+
+
+class _Added(list[Any]):
+    """What one iteration of a loop over rows appends to a list. Unlike a plain list, merging never replaces it."""
 
 
 class Interpreter:
@@ -49,7 +54,10 @@ class Interpreter:
     def _block(self, body: Sequence[ast.stmt], scope: Scope) -> None:
         for statement in body:
             try:
-                self._statement(statement, scope)
+                if is_rejoining() and _may_branch(statement):
+                    _merged(partial(self._statement, statement, scope), scope)
+                else:
+                    self._statement(statement, scope)
             except Exception as error:
                 if scope.outer is not None and any(
                     isinstance(each, ast.Return) for each in ast.walk(statement)
@@ -87,7 +95,12 @@ class Interpreter:
                 for target in targets:
                     self._delete(target, scope)
             case ast.If(test=test, body=body, orelse=orelse):
-                self._block(body if self._holds(test, scope) else orelse, scope)
+                if self._holds(test, scope):
+                    self._block(body, scope)
+                elif is_rejoining() and len(orelse) == 1:  # An `elif` is merged with its `if`.
+                    self._statement(orelse[0], scope)
+                else:
+                    self._block(orelse, scope)
             case ast.For():
                 self._loop(statement, scope)
             case ast.While(test=test, body=body):
@@ -193,7 +206,7 @@ class Interpreter:
 
         def turn(item: Any) -> list[list[Any]]:
             forget(bound)
-            added: list[list[Any]] = [[] for _ in lists]
+            added: list[list[Any]] = [_Added() for _ in lists]
             for name, each in zip(lists, added, strict=True):
                 scope.holder(name).set(name, each)
             for name in starts:
@@ -216,6 +229,11 @@ class Interpreter:
 
     def _turn(self, body: Sequence[ast.stmt], scope: Scope) -> bool:
         """Runs the body of a loop, and says whether the loop goes on."""
+        if is_rejoining() and _contains(body, ast.Continue):
+            return bool(_merged(partial(self._plain_turn, body, scope), scope))
+        return self._plain_turn(body, scope)
+
+    def _plain_turn(self, body: Sequence[ast.stmt], scope: Scope) -> bool:
         try:
             self._block(body, scope)
         except _Jump as jump:
@@ -247,6 +265,32 @@ class Interpreter:
         self._block(node.body, body)
         fields = [ast.unparse(each.target) for each in node.body if isinstance(each, ast.AnnAssign)]
         return Class(body.values | {"__fields__": fields, "__name__": node.name})
+
+
+def _may_branch(statement: ast.stmt) -> bool:
+    """Whether paths that part in a statement can meet at its end, and no sooner."""
+    if isinstance(statement, ast.For | ast.While):
+        return _contains(statement.body, ast.Break)
+    return isinstance(statement, ast.If | ast.Try)
+
+
+def _contains(body: Sequence[ast.stmt], kind: type[ast.stmt]) -> bool:
+    return any(isinstance(node, kind) for statement in body for node in ast.walk(statement))
+
+
+def _merged(run: Callable[[], Any], scope: Scope) -> Any:
+    """Runs statements, and merges the paths that leave them in the same way."""
+
+    def ending() -> tuple[type[ast.stmt] | None, Any]:
+        try:
+            return None, run()
+        except _Jump as jump:
+            return jump.kind, jump.value
+
+    kind, value = rejoined(ending, scope)
+    if kind:
+        raise _Jump(kind, value)
+    return value
 
 
 def _keep_in_variable(name: str, frame: Symbolic, scope: Scope) -> None:

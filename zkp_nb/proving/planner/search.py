@@ -102,6 +102,8 @@ class Search:
             given = dict(zip(self._names, (column.expr for column in self._result.columns), strict=True))
         exprs = {committed: given.get(name) for name, committed in self._names.items()}
         missing = Opaque(reason="The code that was followed does not make it.")
+        if len(given) == 1:  # The shape of a result that was not followed is a guess.
+            missing = next((expr for expr in given.values() if isinstance(expr, Opaque)), missing)
         return {name: exprs.get(name) or missing for name in self._table.names}
 
     def _without_misfits(self, columns: Mapping[str, Expr], error: StatementError) -> dict[str, Expr]:
