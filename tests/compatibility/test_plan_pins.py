@@ -12,7 +12,7 @@ from tests.compatibility import fixtures, plan_features
 from zkp_nb.circuits.plans.circuit import LATEST
 
 PINS = {f"v{version}": fixtures.plan_pins(version) for version in range(1, LATEST + 1)}
-for group in "shared", "times", "shortcuts":
+for group in "shared", "times", "shortcuts", "mixed":
     stored = Path(__file__).with_name("plan_pins") / f"{group}.json.xz"
     PINS[group] = json.loads(lzma.decompress(stored.read_bytes()))
 DIGESTS = ("programs", "types", "steps", "transcript")

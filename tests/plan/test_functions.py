@@ -10,6 +10,7 @@ import pytest
 import zkp_nb
 from zkp_nb.circuits.plans import calls, functions, quantizing
 from zkp_nb.circuits.plans.strings import functions as strings
+from zkp_nb.circuits.plans.strings import mixed
 from zkp_nb.formats.plan.expression_text import to_sql
 from zkp_nb.formats.plan.expressions import Call, Column, Unsupported, call
 from zkp_nb.formats.plan.functions import FUNCTIONS
@@ -21,6 +22,7 @@ def test_the_declared_functions_are_those_with_a_circuit():
         *functions.FUNCTIONS,
         *quantizing.FUNCTIONS,
         *strings.FUNCTIONS,
+        *mixed.FUNCTIONS,
         "pair",
     }
 

@@ -2,7 +2,7 @@
 
 from __future__ import annotations
 
-from collections.abc import Callable, Iterable
+from collections.abc import Callable, Iterable, Mapping
 from typing import Any, Self, TypeAlias
 
 from zkp_nb.formats.cells.encoding import Cells
@@ -16,12 +16,20 @@ class Texts(tuple[str, ...]):
 
     Attributes:
         rows: the Arrow array that was read, if any. A derived column has other rows.
+        codes: of a mixed column, what is hashed for each value that is no string, by its head.
     """
 
     find: Finder | None
     rows: Any
+    codes: Mapping[int, bytes] | None
 
-    def __new__(cls, some: Iterable[str] = (), find: Finder | None = None, rows: Any = None) -> Self:
+    def __new__(
+        cls,
+        some: Iterable[str] = (),
+        find: Finder | None = None,
+        rows: Any = None,
+        codes: Mapping[int, bytes] | None = None,
+    ) -> Self:
         texts = super().__new__(cls, some)
-        texts.find, texts.rows = find, rows
+        texts.find, texts.rows, texts.codes = find, rows, codes
         return texts

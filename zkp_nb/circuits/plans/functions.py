@@ -19,6 +19,7 @@ from zkp_nb.circuits.plans.strings.order import as_ranks
 from zkp_nb.circuits.plans.terms import ONE, ZERO, Term, all_bits, any_bit, lift, select
 from zkp_nb.circuits.plans.values import Value, as_number, kind_name, unify
 from zkp_nb.formats.plan.expressions import Unsupported
+from zkp_nb.formats.plan.functions import ON_MIXED_VALUES
 
 Function: TypeAlias = floats.Function
 
@@ -36,6 +37,10 @@ def apply(rows: Rows, name: str, args: list[Value]) -> Value:
 
 def _string_function(name: str) -> Function | None:
     """Imported on first use: the verdict on a plan without string functions does not rest on their compiler."""
+    if name in ON_MIXED_VALUES:
+        from zkp_nb.circuits.plans.strings import mixed
+
+        return mixed.FUNCTIONS[name]
     from zkp_nb.circuits.plans.strings import functions as strings
 
     return strings.FUNCTIONS.get(name)

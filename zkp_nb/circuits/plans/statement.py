@@ -56,6 +56,7 @@ from zkp_nb.circuits.wording import count_of, listed, name_of, quoted
 from zkp_nb.errors import StatementError
 from zkp_nb.formats.cells.types import MAX_SCALE
 from zkp_nb.formats.plan.expressions import Opaque, has_call
+from zkp_nb.formats.plan.functions import ON_MIXED_VALUES
 from zkp_nb.formats.plan.operators import Plan, Project, Schemas, Sort, names_of, operators_of, tables_of
 from zkp_nb.formats.plan.positions import has_total_order, position_dependence, top_sort
 from zkp_nb.formats.plan.shares import Share, check_shares, share_notes, without_counts
@@ -215,7 +216,7 @@ class PlanStatement(Lowered):
 
     @property
     def format_version(self) -> FormatVersion:
-        if self.sums_shuffles or self.shares:
+        if self.sums_shuffles or self.shares or any(has_call([self.plan], name) for name in ON_MIXED_VALUES):
             return SUMMED_SHUFFLES_FORMAT
         if self.shortcuts:
             return SHORTCUTS_FORMAT

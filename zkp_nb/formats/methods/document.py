@@ -46,7 +46,8 @@ from zkp_nb.formats.note import Signer, VerifierKey, decode_base64
 from zkp_nb.formats.output_rules.rule import OutputRule
 from zkp_nb.formats.parsing import check_weight
 from zkp_nb.formats.plan.conditions import conditions_of
-from zkp_nb.formats.plan.expressions import has_call
+from zkp_nb.formats.plan.expressions import Call, distinct_nodes
+from zkp_nb.formats.plan.functions import ON_MIXED_VALUES
 from zkp_nb.formats.plan.sharing import check_extent, from_shared, from_tree, to_shared
 from zkp_nb.formats.published import output_name as output_name
 from zkp_nb.formats.signed_datasets import MAX_SIGNERS, SignerStatement
@@ -56,7 +57,7 @@ from zkp_nb.util.shared_work import shared_by
 from zkp_nb.util.text import printable
 
 SUFFIX: Final = ".method"
-VERSION: Final = 7
+VERSION: Final = 8
 MAX_BYTES: Final = 16 * 1024 * 1024
 MAX_OUTPUTS: Final = 10_000
 MAX_PLANS_BYTES: Final = 3 * 1024 * 1024
@@ -73,8 +74,14 @@ _VERSION_4_FIELDS: Final = ("author_vouches",)
 _Name: TypeAlias = Annotated[str, Field(min_length=1, max_length=180)]
 
 
-def least_version(fields: Mapping[str, object]) -> Literal[2, 3, 4, 5, 6, 7]:
+def least_version(fields: Mapping[str, object]) -> Literal[2, 3, 4, 5, 6, 7, 8]:
     """The earliest version from 2 on that has these fields of a method."""
+    outputs = fields.get("outputs")
+    templates = outputs.values() if isinstance(outputs, Mapping) else ()
+    nodes = distinct_nodes([plan for template in templates for plan in template.plans])
+    functions = {node.function for node in nodes if isinstance(node, Call)}
+    if functions.intersection(ON_MIXED_VALUES):
+        return 8
     notebook = fields.get("notebook")
     if isinstance(notebook, Notebook) and any(result.is_markdown for result in notebook.results()):
         return 7
@@ -107,9 +114,7 @@ def least_version(fields: Mapping[str, object]) -> Literal[2, 3, 4, 5, 6, 7]:
         return 4
     if isinstance(notebook, Notebook) and any(result.needs_review for result in notebook.results()):
         return 4
-    outputs = fields.get("outputs")
-    templates = outputs.values() if isinstance(outputs, Mapping) else ()
-    if has_call([plan for template in templates for plan in template.plans], "read_time"):
+    if "read_time" in functions:
         return 4
     return 3 if any(map(fields.get, _VERSION_3_FIELDS)) else 2
 
@@ -245,7 +250,7 @@ class Method(Document):
     """
 
     kind: Literal["method"] = "method"
-    version: Literal[1, 2, 3, 4, 5, 6, 7] = 2
+    version: Literal[1, 2, 3, 4, 5, 6, 7, 8] = 2
     name: _Name
     organisation: Label = Field(default="", exclude_if=lambda text: not text)
     period: Label = Field(default="", exclude_if=lambda text: not text)
@@ -322,7 +327,7 @@ class Method(Document):
         return self
 
     def _check_later_fields(self) -> None:
-        """What versions 3 to 7 added appears only where it is allowed."""
+        """What versions 3 to 8 added appears only where it is allowed."""
         for field in _VERSION_3_FIELDS:
             if self.version < 3 and getattr(self, field):
                 raise MethodError(f"A method of version {self.version} has no field `{field}`.")

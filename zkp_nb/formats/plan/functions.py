@@ -146,6 +146,10 @@ FUNCTIONS: Final[Mapping[str, Function]] = {
     "split_part": Function(3, "text", template="string_split({}, {})[{}]", settings=_AFTER_FIRST),
     "regexp_extract": Function(None, "text", template="regexp_extract_all({}, {}, {})[1]", settings=_AFTER_FIRST),
     "regexp_replace": Function(3, "text", template="regexp_replace({}, {}, {}, 'g')", settings=_AFTER_FIRST),
+    # Mixed values
+    "number_of": Function(1, "float64", template="number_of({})"),
+    "string_of": Function(1, "text", template="string_of({})"),
+    "to_mixed": Function(1, "text", template="to_mixed({})"),
     # Row numbers
     "shuffled": Function(None, "int", sql="shuffled", in_queries=False, discrete=True),
     # Times
@@ -164,6 +168,9 @@ FUNCTIONS: Final[Mapping[str, Function]] = {
     "add_months": Function(2, "timestamp", template="{:SUM} + INTERVAL ({}) MONTH", level=Level.SUM),
     "add_years": Function(2, "timestamp", template="{:SUM} + INTERVAL ({}) YEAR", level=Level.SUM),
 }  # fmt: skip
+
+ON_MIXED_VALUES: Final = ("number_of", "string_of", "to_mixed")
+"""They need version 11 of a receipt, and version 8 of a method."""
 
 UNKNOWN: Final = Function(None)
 """Stands for a function that a receipt names and this version lacks. Lowering refuses it."""

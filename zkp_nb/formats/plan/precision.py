@@ -158,7 +158,7 @@ def _of_call(call: Call, args: Sequence[Precision]) -> Precision:
             )
         case "pow" if (exponent := _whole_exponent(call)) is not None:
             return _of_arithmetic(Precision.QUOTIENT if exponent < 0 else Precision.MULTIPLE, *args)
-        case "to_float32" | "epoch" | "to_number":
+        case "to_float32" | "epoch" | "to_number" | "number_of":
             return _of_arithmetic(Precision.DECIMAL, *args)
     if call.definition.result == "float64":
         return Precision.IRRATIONAL

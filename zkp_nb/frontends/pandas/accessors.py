@@ -276,7 +276,7 @@ class Categories(_Accessor):
 def _strings(series: Series) -> Symbolic:
     if split := parts_in(series.cols[0], "split"):
         return Parts(series.holding, split[0], c.value_of(split[1]), -1, reverse=False)
-    return Strings(series)
+    return Strings(series.each(c.strings_in) if c.is_tagged(series.cols[0]) else series)
 
 
 for _name, _accessor in {"str": _strings, "dt": Times, "cat": Categories}.items():

@@ -191,6 +191,8 @@ def compare(function: str, a: Col, b: Col) -> Col:
         a = infinities.with_infinities(a)
     if a.kind == "mixed" and b.kind in NUMERIC and (function not in ("=", "!=") or a.is_recoded):
         a = number(a)
+    if c.is_tagged(a) and b.kind in NUMERIC and not (function in ("=", "!=") and isinstance(b.expr, Literal)):
+        a = number(a) if function not in ("=", "!=") else c.computed("number_of", "float", a, nullable=True)
     if a.kind == "period" and b.kind == "string":
         b = constant(_period_start(a, c.value_of(b)))
     elif isinstance(b.expr, Literal) and b.kind not in _SPANS:

@@ -59,6 +59,8 @@ TEXT: Final = ("string", "object", "mixed")
 COPY_ON_WRITE: Final = int(pd.__version__.partition(".")[0]) >= 3
 CALENDAR: Final = "calendar"
 """The `unit` of a number of days that keeps the time of day, even if the clocks change."""
+TAGGED: Final = "tagged"
+"""The `unit` of objects that are committed as mixed values. Unlike the kind `mixed`, they tell 3 from "3"."""
 MIXED_PLACES: Final = 13
 MAX_TABULATED: Final = 32
 """Values of a column for which a function without a circuit is stated as a table of its results."""
@@ -463,6 +465,8 @@ def truth(col: Col) -> Col:
 
 def number(col: Col) -> Col:
     """It as a number: flags count as 0 and 1."""
+    if is_tagged(col):
+        return require_parsed(col, parsed_number(col), None)
     if col.kind == "bool":
         nulls = [(negated(col), constant(0))] if col.nullable else []
         return replace(
@@ -480,8 +484,50 @@ def number(col: Col) -> Col:
     return col
 
 
+def is_tagged(col: Col) -> bool:
+    """Whether its expression gives mixed values; see `TAGGED`."""
+    return col.kind == "object" and col.unit == TAGGED
+
+
+def tagged(col: Col) -> Col:
+    """Strings, or a constant number, as mixed values."""
+    if is_tagged(col) or (isinstance(col.expr, Literal) and col.kind in ("string", "null")):
+        return col
+    return Col(call("to_mixed", col.expr), "object", col.nullable, unit=TAGGED)
+
+
+def strings_in(col: Col) -> Col:
+    """The strings of a column. Any number among them becomes null, as it does in the accessor `str`."""
+    return computed("string_of", "object", col, nullable=True) if is_tagged(col) else col
+
+
+def parsed_number(col: Col) -> Col:
+    """The number that each value is or spells, or else null."""
+    if not is_tagged(col):
+        return computed("to_number", "float", col, nullable=True)
+    col = once(col)
+    return filled(computed("number_of", "float", col, nullable=True), parsed_number(strings_in(col)))
+
+
+def _untagged(col: Col) -> Col:
+    """Mixed values as the kind `mixed`. A whole number counts as an integer, which readers of workbooks give."""
+    if not is_tagged(col):
+        return col
+    col = once(col)
+    printed = computed("format_float", "string", computed("number_of", "float", col, nullable=True))
+    digits = computed("regexp_replace", "string", printed, r"\.0$", "")
+    spelled = filled(replace(strings_in(col), kind="string"), digits)
+    return replace(require_parsed(col, spelled, None), kind="mixed", nullable=col.nullable)
+
+
+def _can_be_tagged(col: Col) -> bool:
+    is_constant = isinstance(col.expr, Literal) and col.kind in ("int", "float", "null")
+    return is_constant or is_tagged(col) or holds_strings(col)
+
+
 def text(col: Col) -> Col:
     """It as Python prints it."""
+    col = _untagged(col)
     if col.kind == "mixed" and is_general():
         types = CONTEXT.get().types
         types.exact |= types.labelled.intersection(underlying_names(col.expr))
@@ -537,6 +583,12 @@ def _has_only_integers(col: Col) -> bool:
 
 def harmonised(cols: Sequence[Col]) -> tuple[list[Col], Col]:
     """Columns that are to become one, in one type; and that column, without its expression."""
+    if any(map(is_tagged, cols)):
+        if all(map(_can_be_tagged, cols)):
+            return [*map(tagged, cols)], Col(NULL, "object", any(col.nullable for col in cols), unit=TAGGED)
+        cols = [*map(_untagged, cols)]
+    if any(col.kind in NUMERIC for col in cols):  # Before pandas 3, strings are objects.
+        cols = [replace(col, kind="string") if holds_strings(col) else col for col in cols]
     kinds: set[Kind] = {col.kind for col in cols if not isinstance(col.expr, Opaque) and col.kind != "null"}
     kind: Kind
     number_kind: Kind = "int" if all(map(_has_only_integers, cols)) else "float"
@@ -667,6 +719,8 @@ def key_for(col: Col, value: Any) -> Col:
         return constant(value)
     if col.kind == "mixed":
         return constant(str(value))
+    if is_tagged(col) and not isinstance(value, str):
+        return tagged(constant(value))
     if col.kind in NUMERIC and isinstance(value, bool | np.bool_ | int) and value in (0, 1):
         return constant(bool(value) if col.kind == "bool" else int(value))
     return as_time(constant(value), col.unit) if col.kind == "time" else constant(value)

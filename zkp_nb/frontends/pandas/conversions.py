@@ -87,7 +87,8 @@ def cast(col: Col, dtype: Any, errors: str = "raise") -> Col:
         if c.is_general() and col.kind == "string" and kind == "int" and not masked:  # `int("25.0")` raises.
             has_point = c.definite(replace(computed("contains", "bool", col, "."), masked=False))
             col = c.require(c.negated(has_point), col, ValueError)
-        given, was_float, col = col, c.may_be_float(col), c.number(col)
+        given, was_float = col, c.may_be_float(col) or c.is_tagged(col)
+        col = c.parsed_number(col) if c.is_tagged(col) else c.number(col)
         col = c.require_parsed(given, col) if given.kind in ("string", "object") else col
         if kind == "int":
             col = _require_integer(col, real, is_cut=was_float and not masked)
@@ -147,7 +148,7 @@ def categorical(col: Col, categories: Any = None, ordered: bool | None = None) -
 
 def to_numeric(col: Col, errors: str = "raise", downcast: str | None = None) -> Col:
     """`pd.to_numeric`."""
-    found = col if col.kind in c.NUMERIC else computed("to_number", "float", col, nullable=True)
+    found = col if col.kind in c.NUMERIC else c.parsed_number(col)
     if found is not col and errors != "coerce":
         found = c.require_parsed(col, found, ValueError if errors == "raise" else None)
     if found is not col:
@@ -164,6 +165,9 @@ def substituted(col: Col, pairs: Mapping[Any, Any], regex: bool = False) -> Col:
         has_null = any(constant(old).expr == NULL for old in pairs if not isinstance(old, re.Pattern))
         col = infinities.with_infinities(col, as_null=replacements == [NULL, NULL] and not has_null)
     col = c.once(col)
+    if regex and c.is_tagged(col):
+        words = c.once(replace(c.strings_in(col), kind="string"))
+        return c.case([(c.not_null(words), substituted(words, pairs, regex=True))], col)
     if regex and col.kind in c.TEXT:
         original = col
         for place, (old, new) in enumerate(pairs.items()):
@@ -188,7 +192,21 @@ def substituted(col: Col, pairs: Mapping[Any, Any], regex: bool = False) -> Col:
         known = col.values()
         if known is not None and all(each in pairs or pd.isna(each) for each in known):
             return c.mapped(col, pairs)
+    if kinds & {"int", "float"}:
+        return _with_numbers(col, pairs)
     return c.mapped(col, pairs, col) if pairs else col
+
+
+def _with_numbers(col: Col, pairs: Mapping[Any, Any]) -> Col:
+    """`replace` that puts numbers into a column. Only the next step shows which form of its result is needed."""
+    context = CONTEXT.get()
+    # Strings are cheaper to convert to numbers, but a frame that keeps both kinds is committed as mixed values.
+    if c.holds_strings(col) and context.spreads is None and not context.guess("markers end as numbers"):
+        col = c.once(c.tagged(col))
+    result = c.mapped(col, pairs, col)
+    if c.is_tagged(result) and context.spreads is None and context.guess("no marker is left"):
+        return c.number(result)
+    return result
 
 
 def _matches(col: Col, old: object) -> Col:

@@ -304,6 +304,7 @@ def applied(name: str, col: Col, *args: Any, **options: Any) -> Col:
     def real(value: Any) -> Any:
         return getattr(pd.Series([value]).str, name)(*args, **options).iloc[0]
 
+    col = c.strings_in(col)
     if name in accents.STEPS and c.is_general() and col.values() is None:
         return accents.STEPS[name](col, *args, **options)
     if name not in _METHODS or any(callable(each) for each in (*args, *options.values())):

@@ -21,7 +21,7 @@ from zkp_nb.circuits.plans.strings.encodings import PackedMemory, memory_of
 from zkp_nb.circuits.plans.strings.labels import packs_labels, unify_encoding
 from zkp_nb.circuits.plans.strings.long_strings import is_long
 from zkp_nb.circuits.plans.strings.machines import complexity_error
-from zkp_nb.circuits.plans.strings.memory import HashedMemory, Strings
+from zkp_nb.circuits.plans.strings.memory import HashedMemory, Memory, Strings
 from zkp_nb.circuits.plans.strings.runs import MAX_LISTED, Runs, Work, written_strings
 from zkp_nb.circuits.plans.strings.transducers import Steps, Transducer
 from zkp_nb.circuits.plans.terms import ONE, ZERO, Term, all_bits, any_bit, lift
@@ -45,7 +45,7 @@ _COUNT: Final = (0, 2**21)
 """The table of hashes holds no longer string."""
 
 _DIGITS: Final = (0, 10**parsing.DIGITS - 1)
-_SCALES: Final = (0, 2, 6, parsing.DIGITS)
+SCALES: Final = (0, 2, 6, parsing.DIGITS)
 _NULL: Final = Value("null", ZERO, ONE, clean=True)
 _NO_NUMBER: Final = (
     f"Numbers in strings can have {parsing.DIGITS} digits before the point and {parsing.DIGITS} after it, "
@@ -131,13 +131,18 @@ def _run_reader(
     return Runs.of(strings.memory).require(rows, transducer.automaton, ends, bounds, work, strings.places)
 
 
-def _final_registers(
-    rows: Rows, value: Value, transducer: Transducer, bounds: Sequence[tuple[int, int]], limit: str = ""
+def final_registers(
+    rows: Rows,
+    value: Value,
+    transducer: Transducer,
+    bounds: Sequence[tuple[int, int]],
+    limit: str = "",
+    memory: Memory | None = None,
 ) -> list[Term]:
     """The registers for each string, and 0 for null."""
 
     def make() -> list[Term]:
-        strings = memory_of(rows, value).open_strings(rows, value)
+        strings = (memory or memory_of(rows, value)).open_strings(rows, value)
         return [(each * value.present).flat() for each in _run_reader(strings, transducer, bounds, limit)]
 
     return rows.once((transducer.automaton, value.terms), make)
@@ -147,12 +152,12 @@ def _apply_predicate(name: str, rows: Rows, value: Value, *args: Value) -> Value
     transducer = _transducer(rows, name, programs.TESTS[name], (str, str), args)
     bit = accept_bit(rows, value, transducer.automaton) if _as_string(name, value).words else None
     if bit is None:
-        (bit,) = _final_registers(rows, value, transducer, [_BIT])
+        (bit,) = final_registers(rows, value, transducer, [_BIT])
     return Value("bool", bit, value.null, clean=True)
 
 
 def _length(rows: Rows, value: Value) -> Value:
-    (count,) = _final_registers(rows, _as_string("length", value), _compile(programs.length), [_COUNT])
+    (count,) = final_registers(rows, _as_string("length", value), _compile(programs.length), [_COUNT])
     return Value("number", count, value.null, clean=True)
 
 
@@ -216,15 +221,15 @@ def _to_number(rows: Rows, value: Value) -> Value:
     strings = memory_of(rows, value).open_strings(rows, _as_string("to_number", value))
 
     def least_scale() -> int:
-        fits = (_compile(parsing.number, each).run(strings.texts()) is not None for each in _SCALES[:-1])
-        return next((at for at, fit in enumerate(fits) if fit), len(_SCALES) - 1)
+        fits = (_compile(parsing.number, each).run(strings.texts()) is not None for each in SCALES[:-1])
+        return next((at for at, fit in enumerate(fits) if fit), len(SCALES) - 1)
 
     reveals = size_leak(
-        "the most decimal places of a number in {subject} is {range}", [*_SCALES], value.number
+        "the most decimal places of a number in {subject} is {range}", [*SCALES], value.number
     )
-    scale = _SCALES[rows.circuit.prefer(_SCALES.index(6), len(_SCALES), least_scale, reveals)]
+    scale = SCALES[rows.circuit.prefer(SCALES.index(6), len(SCALES), least_scale, reveals)]
     bounds = [_BIT, _BIT, _DIGITS, (0, 10**scale - 1)]
-    read, negative, whole, fraction = _final_registers(
+    read, negative, whole, fraction = final_registers(
         rows, value, _compile(parsing.number, scale), bounds, _NO_NUMBER
     )
     number = (1 - 2 * negative) * (whole * 10**scale + fraction)
@@ -325,7 +330,7 @@ def _parsed_time(
     has_year_zero: bool = False,
 ) -> Value:
     bounds = [_BIT, (0, 9999), (0, 364), (-3, 30), _BIT, (0, (86_400 + leap_seconds) * 10**6 - 1)]
-    read, year, day, spare, late, micros = _final_registers(rows, value, transducer, bounds)
+    read, year, day, spare, late, micros = final_registers(rows, value, transducer, bounds)
     leap_days, leap = ZERO, ZERO
     for sign, period in ((1, 4), (-1, 100), (1, 400)):
         quotient, remainder = rows.divide(year, lift(period))

@@ -22,7 +22,7 @@ from zkp_nb.circuits.plans.strings.lookups import (
 )
 from zkp_nb.circuits.plans.terms import ZERO, Term
 from zkp_nb.circuits.plans.values import NOMINAL, Value
-from zkp_nb.formats.cells.encoding import hash_scalar
+from zkp_nb.formats.cells.encoding import HASH_TAGS, hash_scalar
 from zkp_nb.formats.plan.expressions import Unsupported
 from zkp_nb.util.arrays import np
 
@@ -132,9 +132,10 @@ class Memory(ABC):
 
 
 class HashedMemory(Memory):
-    """The messages of the table of hashes."""
+    """The messages of the table of hashes. Each begins with `tag`."""
 
     gap = GAP
+    tag: ClassVar[bytes] = HASH_TAGS["text"]
 
     def __init__(self, circuit: Circuit) -> None:
         super().__init__(circuit)
@@ -210,7 +211,9 @@ class HashedMemory(Memory):
         blocks = choose_size(
             self.circuit, 8, MAX_BLOCKS, lambda: self._blocks, "64-byte blocks in the distinct strings"
         )
-        hashes = Hashes(self.circuit, blocks, lambda: [*self._addresses, *[b""] * (blocks - self._blocks)])
+        hashes = Hashes(
+            self.circuit, blocks, lambda: [*self._addresses, *[b""] * (blocks - self._blocks)], self.tag
+        )
         hashes.locate(self._located)
         hashes.read(reads)
         hashes.walk(self.walks)

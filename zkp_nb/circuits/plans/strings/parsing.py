@@ -41,14 +41,16 @@ def read_digit(register: int, place: int, least: int = 0) -> m.Piece:
     return m.either(*(m.sequence(m.add(register, it * place), m.literal(str(it))) for it in range(least, 10)))
 
 
-def _read_integer_part(machine: m.Machine, then: int, digits: int = DIGITS, separator: str = "") -> int:
+def read_integer_part(
+    machine: m.Machine, then: int, digits: int = DIGITS, separator: str = "", register: int = WHOLE
+) -> int:
     """Digits without a leading zero, with a separator between groups of three."""
     options = []
     for place in range(digits):
         if place and not place % 3:
             then = m.literal(separator)(machine, then)
-        options.append(read_digit(WHOLE, 10**place, 1)(machine, then))
-        then = read_digit(WHOLE, 10**place)(machine, then)
+        options.append(read_digit(register, 10**place, 1)(machine, then))
+        then = read_digit(register, 10**place)(machine, then)
     return machine.add(m.Choice(options))
 
 
@@ -68,7 +70,7 @@ def integer() -> Transducer:
     """Reads an integer as it is printed, and accepts no other string."""
     negative = m.sequence(m.add(NEGATIVE), m.literal("-"))
     return Transducer(
-        m.either(m.literal("0"), m.sequence(m.either(negative, m.NOTHING), _read_integer_part)), 3
+        m.either(m.literal("0"), m.sequence(m.either(negative, m.NOTHING), read_integer_part)), 3
     )
 
 
@@ -81,9 +83,7 @@ def fixed_point(places: int, separator: str) -> Transducer:
         )
     digits = (read_digit(FRACTION, 10**place) for place in reversed(range(places)))
     fraction = m.sequence(m.literal("."), *digits) if places else m.NOTHING
-    return _canonical_number_parser(
-        partial(_read_integer_part, separator=separator), fraction, r"-0(?:\.0*)?"
-    )
+    return _canonical_number_parser(partial(read_integer_part, separator=separator), fraction, r"-0(?:\.0*)?")
 
 
 def float_repr_parser(places: int) -> Transducer:
@@ -93,7 +93,7 @@ def float_repr_parser(places: int) -> Transducer:
     )
     others = r"-0\.0|-?0\.0000\d*|-?\d+\.\d+0"
     return _canonical_number_parser(
-        partial(_read_integer_part, digits=FLOAT_DIGITS - places), fraction, others
+        partial(read_integer_part, digits=FLOAT_DIGITS - places), fraction, others
     )
 
 
@@ -110,7 +110,7 @@ def number(scale: int) -> Transducer:
     sign = m.either(m.sequence(m.add(NEGATIVE), m.literal("-")), m.literal("+"), m.NOTHING)
     surplus = m.either(zero, m.sequence(m.refuse, m.byte((48, 57))))
     fraction = m.sequence(_read_fraction_digits(FRACTION, scale) if scale else surplus, m.repeat(surplus))
-    whole = m.either(m.sequence(m.repeat(zero), _read_integer_part), m.repeat(zero, 1))
+    whole = m.either(m.sequence(m.repeat(zero), read_integer_part), m.repeat(zero, 1))
     after = m.either(m.sequence(point, m.either(fraction, m.NOTHING)), m.NOTHING)
     decimal = m.sequence(sign, m.either(m.sequence(whole, after), m.sequence(point, fraction)), m.add(READ))
     other = m.sequence(m.refuse, regular_expression(_NUMBER).piece)

@@ -60,13 +60,16 @@ class Hashes:
 
     Args:
         texts: the strings in the order of their addresses, for the prover. Empty strings fill the other blocks.
+        tag: is hashed before each string. It has the length of `TAG`.
     """
 
-    def __init__(self, circuit: Circuit, blocks: int, texts: Callable[[], Sequence[bytes]]) -> None:
+    def __init__(
+        self, circuit: Circuit, blocks: int, texts: Callable[[], Sequence[bytes]], tag: bytes = TAG
+    ) -> None:
         self._blocks, self._space = blocks, circuit.space(ROWS * blocks)
-        self._trace = trace = cache(lambda: Trace(texts()))
+        self._trace = trace = cache(lambda: Trace(texts(), tag))
         links, bits = _Links(self._space), Bitwise(self._space)
-        self._control = control = self._control_columns()
+        self._control = control = self._control_columns(controls(tag))
         links.define(control["state"], {lift(1): control["following"]})
 
         self._byte = bits.number(lambda: trace().byte.astype(np.int64), 8)
@@ -82,16 +85,16 @@ class Hashes:
         links.close()
         bits.close()
 
-    def _control_columns(self) -> dict[str, Term]:
+    def _control_columns(self, listed: Sequence[Control]) -> dict[str, Term]:
         """A `Control` for each row."""
-        table, key = public_table(self._space.circuit, controls())
+        table, key = public_table(self._space.circuit, listed)
 
         def cells(field: int) -> Integers:
-            return np.array(controls(), np.int64)[:, field][self._trace().control]
+            return np.array(listed, np.int64)[:, field][self._trace().control]
 
         columns = [
             int_column(self._space, partial(cells, at), max(values))
-            for at, values in enumerate(zip(*controls(), strict=True))
+            for at, values in enumerate(zip(*listed, strict=True))
         ]
         look_up_all([Query(Rows(self._space).side(columns), lambda: self._trace().control)], table, key, 1)
         return dict(zip(Control._fields, columns, strict=True))

@@ -70,12 +70,12 @@ class Control(NamedTuple):
 
 
 @cache
-def controls() -> tuple[Control, ...]:
-    """All rows that padded messages with the tag of strings can have."""
-    return tuple(each for phase in range(4) for step in range(ROWS) for each in _controls(phase, step))
+def controls(tag: bytes = TAG) -> tuple[Control, ...]:
+    """All rows that padded messages with this tag can have."""
+    return tuple(each for phase in range(4) for step in range(ROWS) for each in _controls(phase, step, tag))
 
 
-def _controls(phase: int, step: int) -> Iterator[Control]:
+def _controls(phase: int, step: int, tag: bytes) -> Iterator[Control]:
     state, at = ROWS * phase + step, step - 4
     row = Control(state, state + 1)
     if at < 0:
@@ -94,13 +94,13 @@ def _controls(phase: int, step: int) -> Iterator[Control]:
     elif phase != IN_TAG:
         yield row._replace(free=int(phase == FINAL and at > 60))
     elif at < len(TAG):
-        yield row._replace(fixed=TAG[at], following=state + 1 + ROWS * (at + 1 == len(TAG)))
+        yield row._replace(fixed=tag[at], following=state + 1 + ROWS * (at + 1 == len(TAG)))
 
 
-def padded_message(text: bytes) -> bytes:
+def padded_message(text: bytes, tag: bytes = TAG) -> bytes:
     """What SHA-256 reads for a string."""
-    size = len(TAG) + len(text)
-    return TAG + text + b"\x80" + bytes(-(size + 9) % 64) + (8 * size).to_bytes(8, "big")
+    size = len(tag) + len(text)
+    return tag + text + b"\x80" + bytes(-(size + 9) % 64) + (8 * size).to_bytes(8, "big")
 
 
 def rotate(words: Words, by: int) -> Words:
@@ -122,12 +122,14 @@ class Trace:
         control: the place of each row in `controls`.
     """
 
-    def __init__(self, texts: Sequence[bytes]) -> None:
+    def __init__(self, texts: Sequence[bytes], tag: bytes = TAG) -> None:
         self.lengths = np.array([*map(len, texts)], np.int64)
         counts = np.array([block_count(len(each)) for each in texts], np.int64)
         first, depth = np.cumsum(counts) - counts, offsets_within_runs(counts)
         self.starts, self.ends = ROWS * first, ROWS * (first + counts - 1)
-        message = np.frombuffer(b"".join(map(padded_message, texts)), np.uint8).reshape(-1, 64)
+        message = np.frombuffer(b"".join(padded_message(text, tag) for text in texts), np.uint8).reshape(
+            -1, 64
+        )
         a, e, w, byte = (np.zeros((ROWS, len(depth)), np.uint32) for _ in range(4))
         byte[4:68], w[4:20] = message.T, message.view(">u4").T
         for at in range(20, 68):
