@@ -16,6 +16,7 @@ from zkp_nb.frontends.python.script import Location
 from zkp_nb.table.recorded.libraries import Frame
 
 OMITTED_LINE = "(a line that is not confirmed)"
+OMITTED_CELL = "(not confirmed)"
 """Stands in a printed text for a line with a value that cannot be compiled."""
 
 ProblemCode: TypeAlias = Literal[
@@ -231,7 +232,7 @@ class CompiledResult:
         is_once: it is shown exactly once on any data.
         outputs: their paths in `Compilation.outputs`, where each may have problems of its own.
         file: the text file that it is written to. That has an `encoding` if the script writes it in one go.
-        omitted: the problems of the lines of its text that are left out. The other lines are confirmed.
+        omitted: the problems of its lines, or of the columns of its table, that are left out. The rest is confirmed.
         changed_at: the last later statement that changes its chart.
         is_new: a method of an earlier release may have no result for it.
         advice: sentences on what the compiler has guessed, in case the result differs from a plain run.

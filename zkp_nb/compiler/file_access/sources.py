@@ -83,6 +83,7 @@ class SourceFiles:
         self._has_rare_value: dict[op.Project, bool] = {}
         self._bound: dict[tuple[tuple[str, ...], int | None], Tables] = {}
         self._values: dict[op.Project, list[Literal]] = {}
+        self._can_evaluate: dict[op.Project, bool] = {}
 
     @property
     def files(self) -> dict[str, SourceFile]:
@@ -106,6 +107,16 @@ class SourceFiles:
         if plan not in self._values:
             self._values[plan] = _distinct_values(plan, self._tables_for(plan))
         return self._values[plan]
+
+    @uninterruptible
+    def can_evaluate(self, plan: op.Project) -> bool:
+        """Whether a plan has a result on the data in the files."""
+        if plan not in self._can_evaluate:
+            self._can_evaluate[plan] = False
+            with suppress(ZkpError):
+                evaluate_plan(plan, self._tables_for(plan))
+                self._can_evaluate[plan] = True
+        return self._can_evaluate[plan]
 
     @uninterruptible
     def has_rare_value(self, plan: op.Project) -> bool:

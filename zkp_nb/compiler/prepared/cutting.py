@@ -24,17 +24,25 @@ from zkp_nb.compiler.prepared.derivations import Derivations
 from zkp_nb.compiler.prepared.origins import MISSING, Names, Origins, names_in
 from zkp_nb.compiler.prepared.plain_values import LastChange, Preparation
 from zkp_nb.compiler.prepared.tables import Anchor, columns_to_store, stand_in_for, with_public_labels
-from zkp_nb.compiler.prepared.unknown_parts import AnyTable, cols_of, labels_of, reach_of
+from zkp_nb.compiler.prepared.unknown_parts import (
+    AnyTable,
+    are_rows_of_file,
+    can_compute,
+    cols_of,
+    labels_of,
+    reach_of,
+)
 from zkp_nb.compiler.session import current
 from zkp_nb.frontends.pandas.cols import Col
 from zkp_nb.frontends.python.libraries import stand_in
 from zkp_nb.frontends.python.script import Location, SourceText
+from zkp_nb.frontends.relations.deferred import RowSet
 from zkp_nb.frontends.relations.rows import Rows
 from zkp_nb.frontends.symbolic import Unknown
 from zkp_nb.util.interruption import uninterruptible
 
 MIN_ROWS: Final = 10
-"""Fewer values, such as the scores of five folds, are figures and no data."""
+"""Fewer values, such as the scores of five folds, are figures and no data, unless they belong to a file's rows."""
 
 _MAX_TURNS: Final = 8
 """An expression that runs more often is no cut point. Its loop is cut once, after its end."""
@@ -78,6 +86,7 @@ class Cutter:
         needs_survey: a variable of `%zkp_commit` does not come from a file.
         last_changes: see `Preparation`.
         derivations: None in the survey, which shows no result.
+        added_to: for each prepared source that only has columns, the rows to which they are added.
     """
 
     def __init__(self, preparation: Preparation, *, is_survey: bool) -> None:
@@ -87,6 +96,7 @@ class Cutter:
         self.last_changes: dict[str, LastChange] = {}
         self.derivations = None if is_survey else Derivations()
         self.dependence = Dependence()
+        self.added_to: dict[str, RowSet] = {}
         self._saved = preparation.values.saved if preparation.values and not is_survey else {}
         self._points: dict[CutPoint, int] = {}
         self._named: dict[int, tuple[str, ...]] = {}
@@ -199,6 +209,8 @@ class Cutter:
             is_needed = not self._comes_from_files(name)
         else:
             is_needed = _is_unknown(value) or (is_given and not self._is_settled(value))
+            if isinstance(value, AnyTable) and not is_needed:
+                is_needed = self._fails_on_data(value.rows, cols_of(value))
         replacement = self._replacement(point, value) if is_needed else None
         if replacement is None:
             return
@@ -245,7 +257,10 @@ class Cutter:
             single_name=self._target_of(point) or "value",
             with_row_labels=not point.is_committed,
         )
-        if saved.row_count < MIN_ROWS and not is_whole:
+        is_row_level = anchor is not None and are_rows_of_file(anchor.table.rows)
+        if saved.row_count < MIN_ROWS and not (is_whole or is_row_level):
+            if anchor and anchor.table is value:
+                return None  # It has the same columns already, and says why the others are unknown.
             columns = {}
         if not (columns or (anchor and anchor.kept)):
             return None
@@ -263,6 +278,8 @@ class Cutter:
             stored = session.files.prepared_source(reader, path, step)
             name = stored.table
             source = stand_in(stored)
+            if anchor:
+                self.added_to[name] = anchor.table.rows.members.lineage[-1]
         reason = value.reason if isinstance(value, Unknown) else session.reason(_NOT_STORED)
         assert source is None or isinstance(source, AnyTable)
         table = stand_in_for(saved, anchor, source, list(columns), reason)
@@ -280,7 +297,9 @@ class Cutter:
 
         def can_keep(rows: Rows, cols: Sequence[Col] = ()) -> bool:
             reach = reach_of(rows, cols)
-            return reach.is_known and not (is_replaced and self._prepared_by_run(reach.sources))
+            if not reach.is_known or (is_replaced and self._prepared_by_run(reach.sources)):
+                return False
+            return not self._fails_on_data(rows, cols)
 
         if isinstance(value, AnyTable) and labels_of(value) == list(saved.labels) and can_keep(value.rows):
             table, cols = value, dict(enumerate(cols_of(value)))
@@ -298,6 +317,9 @@ class Cutter:
         if not can_keep(table.rows, list(cols.values())):
             cols = {position: col for position, col in cols.items() if can_keep(table.rows, [col])}
         return Anchor(table, cols)
+
+    def _fails_on_data(self, rows: Rows, cols: Sequence[Col]) -> bool:
+        return self._preparation.tries_steps and not can_compute(rows, cols)
 
     def _file_of(
         self,

@@ -43,6 +43,7 @@ class Preparation:
         run_plain: runs the notebook, and saves the values that are asked for.
         write: writes named columns to a Parquet file. The compiler's own calls cannot write.
         given: the values that the author's kernel holds.
+        tries_steps: each changed table is computed on the data, and a column that fails counts as unknown.
         request, values: set by the survey, if the notebook needs one.
         last_changes: set by the compilation, for each variable that may hold rows.
         files: the file of each cut point and choice of its columns.
@@ -53,6 +54,7 @@ class Preparation:
     run_plain: Callable[[RowsRequest], PlainValues]
     write: Callable[[Mapping[str, Cells], Path], None]
     given: Mapping[CutPoint, Path] = field(default_factory=dict)
+    tries_steps: bool = False
     request: RowsRequest | None = None
     values: PlainValues | None = None
     last_changes: Mapping[str, LastChange] = field(default_factory=dict)

@@ -12,8 +12,10 @@ from zkp_nb.formats.plan.expressions import TRUE, Expr, Opaque
 from zkp_nb.frontends.pandas.cols import Col
 from zkp_nb.frontends.pandas.table import Table as PandasTable
 from zkp_nb.frontends.polars.table import Table as PolarsTable
+from zkp_nb.frontends.relations.combining import one_row
+from zkp_nb.frontends.relations.deferred import Base
 from zkp_nb.frontends.relations.rows import Rows
-from zkp_nb.proving.planner.templates import whole_plan
+from zkp_nb.proving.planner.templates import canonical_plan, whole_plan
 
 AnyTable: TypeAlias = PandasTable | PolarsTable
 
@@ -34,6 +36,24 @@ def cols_of(table: AnyTable) -> list[Col]:
 def labels_of(table: AnyTable) -> list[Hashable]:
     """The labels of those columns."""
     return list(table.cols if isinstance(table, PolarsTable) else table.columns)
+
+
+def are_rows_of_file(rows: Rows) -> bool:
+    """Whether they are selected from the rows of a source, and so are no groups."""
+    step = rows.members.lineage[-1].step
+    return isinstance(step, Base) and isinstance(step.plan, op.Scan)
+
+
+def can_compute(rows: Rows, cols: Sequence[Col] = ()) -> bool:
+    """Whether some rows and these columns have circuits on the data at hand, and meet their conditions."""
+    counts = [rows.scalar("count"), *(rows.scalar("count", col.expr) for col in cols)]
+    named = {f"count {number}": count for number, count in enumerate(counts)}
+    files = current().files
+    try:
+        plan = whole_plan(one_row(counts).result(named.items()), files.schemas)
+        return files.can_evaluate(canonical_plan(plan, files.schemas))
+    except ZkpError:
+        return False
 
 
 def reach_of(rows: Rows, cols: Sequence[Col] = ()) -> Reach:

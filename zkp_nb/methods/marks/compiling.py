@@ -42,22 +42,29 @@ def compile_notebook(
     edited: Collection[int],
     given: Mapping[CutPoint, Path],
     earlier: dict[Hashable, CompiledNotebook],
+    *,
+    tries_steps: bool = False,
 ) -> CompiledNotebook:
     """The compilation, which becomes the latest of `earlier`. The other arguments are as in `start_preparation`."""
     cells = read_source(Path(script.path), script.folder).cells
     # Results are left out after the compilation.
     options = replace(script, shown=script.shown._replace(without=()))
     values = tuple((point, path, stamp_of(path)) for point, path in given.items())
-    key = options, cells, min(edited, default=0), values
+    key = options, cells, min(edited, default=0), values, tries_steps
     compiled = earlier.pop(key, None)
     if compiled is None or not compiled.seen.are_current():
-        compiled = _compile(script, "\n".join(cells), worker, edited, given)
+        compiled = _compile(script, "\n".join(cells), worker, edited, given, tries_steps)
     earlier[key] = compiled
     return compiled
 
 
 def _compile(
-    script: Script, code: str, worker: Worker, edited: Collection[int], given: Mapping[CutPoint, Path]
+    script: Script,
+    code: str,
+    worker: Worker,
+    edited: Collection[int],
+    given: Mapping[CutPoint, Path],
+    tries_steps: bool,
 ) -> CompiledNotebook:
     started = time.time_ns()
     seen = Stamps()
@@ -66,6 +73,7 @@ def _compile(
     preparation = None
     if script.mode.allows_unproven:
         preparation = start_preparation(script, worker, edited, given, prepared_folder.path, seen)
+        preparation.tries_steps = tries_steps
     compilation = compile_script(script, _preparation=preparation)
     for path in compilation.opened_files:
         if not is_pattern(path):

@@ -62,6 +62,7 @@ class NotebookDraft(ShownDraft):
         remarks: what the comparison says about a result that passes it, by its name.
         finer_columns: those that need more decimals than they were compiled with, by the name of their result.
         unrepeated: the prepared sources for which a second run gave other values.
+        unproven: the results that were compiled, but have no figures or no circuit on the data.
         whole_inputs: the results whose input tables have no value that the notebook does not show.
         circuits: the sizes of the circuits that prove the results.
         rehearsed: the work on those that their proof can take over.
@@ -89,6 +90,7 @@ class NotebookDraft(ShownDraft):
         self.preparation = compiled.preparation
         self.prepared = prepared_files(self.compilation)
         self.unrepeated: set[str] = set()
+        self.unproven: set[str] = set()
         self.whole_inputs: set[str] = set()
         self.circuits: Collection[CircuitSize] = ()
         self.rehearsed = RehearsedWork()
@@ -210,7 +212,9 @@ class NotebookDraft(ShownDraft):
 
     def reject(self, report: CheckReport, reason: str) -> None:
         """See `ShownDraft`. What earlier checks have said of such a result no longer holds."""
+        earlier = {*self.selection.details}
         super().reject(report, reason)
+        self.unproven |= self.selection.details.keys() - earlier
         for name in self.selection.details:
             if name in self.outcomes and self.outcomes[name].state not in LEFT_OUT_AS:
                 del self.outcomes[name]

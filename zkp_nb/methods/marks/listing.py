@@ -53,7 +53,7 @@ def list_marks(draft: NotebookDraft) -> list[Mark]:
         *(_mark_result(draft, compiled) for compiled in draft.selection.all_results if not compiled.line),
     ]
     omitted = (problem for compiled in draft.selection.all_results for problem in compiled.omitted)
-    for problem in (*draft.compilation.problems, *omitted):
+    for problem in dict.fromkeys([*draft.compilation.problems, *omitted]):
         if problem not in draft.selection.problems.values():
             _, line, cell = problem.location
             marks.append(_with_problem(Mark("", cell or 1, line, "value", "unconfirmed"), problem))

@@ -22,6 +22,7 @@ from zkp_nb.methods.marks.hidden_content import without_hidden_content
 from zkp_nb.methods.marks.input_tables import drawn_cells
 from zkp_nb.methods.marks.prepared import committed_values
 from zkp_nb.methods.marks.purposes import MARKS
+from zkp_nb.methods.marks.second_try import is_improvement, needs_second_try
 from zkp_nb.methods.marks.source import NotebookSource
 from zkp_nb.methods.running.runs import Worker
 from zkp_nb.progress import Progress
@@ -99,6 +100,11 @@ def mark_notebook(
             draft.rehearsed.witness.clear()
             source = replace(source, given={**source.given, **given})
             draft = make(source, purpose, progress)
+        if needs_second_try(draft):
+            second_source = replace(source, tries_steps=True, editing=editing._replace(show_first=None))
+            draft.rehearsed.witness.clear()
+            if is_improvement(draft, second := make(second_source, purpose, progress)):
+                source, draft = second_source, second
         if finer_columns := draft.wanted_decimals():
             script = replace(script, shown=script.shown._replace(finer_columns=finer_columns))
             draft.rehearsed.witness.clear()

@@ -18,7 +18,7 @@ from itertools import groupby, takewhile
 from textwrap import shorten
 from typing import Final, NamedTuple, TypeAlias
 
-from zkp_nb.compiler.compilation import OMITTED_LINE
+from zkp_nb.compiler.compilation import OMITTED_CELL, OMITTED_LINE
 from zkp_nb.formats.methods.files import FileTable
 from zkp_nb.formats.methods.notebook import TablePart
 from zkp_nb.frontends.python.document import Document, Output
@@ -110,7 +110,8 @@ class SavedOutputs:
         for part, block in zip(showing.result.parts, showing.blocks, strict=True):
             block_text = block if isinstance(block, str) else block.text
             self._published.update(_tokenize(block_text))
-            if OMITTED_LINE in block_text or (isinstance(block, ShownTable) and block.footer):
+            has_omission = OMITTED_LINE in block_text or OMITTED_CELL in block_text
+            if has_omission or (isinstance(block, ShownTable) and block.footer):
                 self._is_shortened = True
             if isinstance(part, TablePart) and isinstance(block, ShownTable) and not block.is_inline:
                 differences.append(self._compare_lines(_text_lines(text), ties))
@@ -271,7 +272,7 @@ def _uncut_part(cell: str) -> str:
 
 
 def _tokenize(text: str) -> list[_Token]:
-    matches = _TOKEN.finditer(_NOISE.sub(" ", text.lower()))
+    matches = _TOKEN.finditer(_NOISE.sub(" ", text.replace(OMITTED_CELL, "").lower()))
     return [_parse_number(match[1]) if match[1] else match[0] for match in matches]
 
 

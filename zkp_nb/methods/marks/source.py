@@ -35,6 +35,7 @@ class NotebookSource:
         document: the notebook as the author wrote it. `script` is a copy of its `analysis`.
         person: who counts as a person, from the caller and from the notebook.
         given: the file of each value that comes from the author's kernel.
+        tries_steps: see `Preparation`.
     """
 
     script: Script
@@ -44,13 +45,19 @@ class NotebookSource:
     person: Sequence[str]
     editing: Editing
     given: Mapping[CutPoint, Path]
+    tries_steps: bool = False
 
     def draft_for(self, purpose: Purpose[NotebookDraft], progress: Progress | None) -> NotebookDraft:
         """See `Source`. The dialog gets the draft of the marks, unless something has changed since."""
         worker, edited, show_first, kept = self.editing
         report_stage(progress, "Compiling the notebook")
         compiled = compile_notebook(
-            self.script, worker, edited, self.given, kept.compilations if kept else {}
+            self.script,
+            worker,
+            edited,
+            self.given,
+            kept.compilations if kept else {},
+            tries_steps=self.tries_steps,
         )
         checks = purpose.checks, purpose.joint_checks
         inputs = self.script, self.document, self.analysis, self.options, self.person, sorted(edited), checks

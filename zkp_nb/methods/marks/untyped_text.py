@@ -16,7 +16,7 @@ from typing import Final
 import numpy as np
 import pandas as pd
 
-from zkp_nb.compiler.compilation import OMITTED_LINE, Compilation
+from zkp_nb.compiler.compilation import OMITTED_CELL, OMITTED_LINE, Compilation
 from zkp_nb.formats.methods.document import Method
 from zkp_nb.formats.methods.notebook import ShownResult, TablePart
 from zkp_nb.formats.plan.expressions import Literal, distinct_nodes
@@ -102,7 +102,9 @@ def is_from_library(text: str) -> bool:
 def library_words() -> frozenset[str]:
     """The words that Python and the libraries show by themselves, in lower case."""
     dates = (*calendar.month_name, *calendar.month_abbr, *calendar.day_name, *calendar.day_abbr)
-    return frozenset(_words_in([_LAYOUT_WORDS, OMITTED_LINE, *dates, *dir(builtins), *dir(np), *dir(pd)]))
+    return frozenset(
+        _words_in([_LAYOUT_WORDS, OMITTED_LINE, OMITTED_CELL, *dates, *dir(builtins), *dir(np), *dir(pd)])
+    )
 
 
 def _words_in(texts: Iterable[str]) -> set[str]:

@@ -13,7 +13,7 @@ from typing import NamedTuple, cast
 
 import pandas as pd
 
-from zkp_nb.compiler.compilation import Compilation, CompiledResult, ShownSite
+from zkp_nb.compiler.compilation import OMITTED_CELL, Compilation, CompiledResult, ShownSite
 from zkp_nb.formats.methods.document import Method
 from zkp_nb.formats.methods.notebook import ShownResult, TablePart, ValuePart, iteration_column
 from zkp_nb.methods.checks.self_check.charts.comparison import ChartTable, DrawingFailed, Sighting, drawn_rows
@@ -212,9 +212,20 @@ class ShownFrames:
                 if self._shown.layouts[output].row_numbers and [*table.index] != [*range(len(table))]:
                     raise ShownDifferently("the script's rows are not numbered from 0")
                 frame = displayed_frame(part, table, labels)
+                if self._shown.compiled[result.name].omitted:
+                    frame = frame.assign(**dict.fromkeys(self._omitted_columns(output), OMITTED_CELL))
                 counts.append(len(table))
             frames.append(frame.assign(**dict(zip(counters, counts, strict=False))))
         return self._stacked(output, frames)
+
+    def _omitted_columns(self, output: str) -> list[str]:
+        """Returns the names of the columns in which the method has only a mark."""
+        table = self._evaluation.result_of(output)
+        return [
+            name
+            for place, name in enumerate(table.columns)
+            if all(row[place] == OMITTED_CELL for row in table.rows)
+        ]
 
     def _input_table(self, result: ShownResult, output: str) -> pd.DataFrame:
         """Returns, for each iteration, that table on the input table's line which is most like the method's."""

@@ -1,0 +1,57 @@
+"""A story loses only the steps and the columns that have no proof."""
+
+import pytest
+
+from tests.methods.marks.authoring import READ, run_notebook
+from zkp_nb.compiler.compilation import OMITTED_CELL
+from zkp_nb.methods.marks import purposes
+from zkp_nb.methods.marks.marking import Editing, mark_notebook
+
+# A plan reads no number with an exponent, so this step is compiled, and fails on the data.
+PARSED = "staff['hours'] = (staff.pay % 7).astype(str).add('e1').astype(float)"
+MEANS = "staff.groupby('sex').hours.mean()"
+
+SUMMARY = """import zlib
+def describe(group):
+    return pd.Series({'people': len(group), 'code': zlib.adler32(str(len(group)).encode())})
+staff.groupby('sex')[['pay']].apply(describe)"""
+
+
+@pytest.fixture
+def mark(tmp_path, worker):
+    def mark(*cells, purpose=purposes.MARKS, edit=("", "")):
+        path = run_notebook(tmp_path, [READ, *cells])
+        path.write_text(path.read_text().replace(*edit))
+        return mark_notebook(path, purpose, editing=Editing(worker))
+
+    return mark
+
+
+def states(marked):
+    return {mark.cell: mark.state for mark in marked.marks if mark.name}
+
+
+def test_a_step_that_fails_on_the_data_is_prepared(mark):
+    marked = mark(PARSED, MEANS, "staff.pay.sum()")
+    assert states(marked) == {3: "prepared", 4: "confirmable"}
+    (prepared,) = (name for name, source in marked.method.sources.items() if source.prepared)
+    assert marked.tables[prepared].table.names == ("hours",)
+
+
+@pytest.mark.slow("workflows")
+def test_a_failed_assert_gets_no_second_try(mark):
+    marked = mark(PARSED, "assert staff.hours.max() < 1000", MEANS, edit=("< 1000", "< 1"))
+    assert not {"prepared", "confirmable"} & {*states(marked).values()}
+
+
+@pytest.mark.slow("workflows")
+def test_a_proposal_gets_no_second_try(mark):
+    assert states(mark(PARSED, MEANS, purpose=purposes.PROPOSAL)) == {3: "unconfirmed"}
+
+
+def test_a_table_keeps_its_other_columns(mark):
+    marked = mark(SUMMARY)
+    assert states(marked) == {2: "confirmable"}
+    assert OMITTED_CELL in marked.method.outputs["cell_2"].plan.model_dump_json()
+    (gap,) = (mark for mark in marked.marks if not mark.name)
+    assert (gap.state, gap.cell, gap.line) == ("unconfirmed", 2, 3)
