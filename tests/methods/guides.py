@@ -109,7 +109,7 @@ pd.DataFrame({"age": range(20), "ward": 1}).to_csv("patients.csv", index=False)
 words = pd.DataFrame({"text": ["a b", "c d"]})
 %zkp_track on
 
-out = words.assign(text=words.text.str.split()).explode("text")
+out = words.assign(text=words.text.str.split(n=1)).explode("text")
 
 %zkp_track wait
 out.zkp.history()[-1].save("out.zkp")

@@ -192,7 +192,7 @@ def test_the_remedy_for_an_open_order_works(notebook):
 
 
 @pytest.mark.slow("workflows")
-def test_only_the_step_on_a_mixed_column_is_weak(notebook):
+def test_steps_on_a_mixed_column_are_exact(notebook):
     start(
         notebook,
         "phones = pd.DataFrame({'phone': [f'5-{row}' if row % 3 else row for row in range(24)], 'row': range(24)})",
@@ -201,8 +201,7 @@ def test_only_the_step_on_a_mixed_column_is_weak(notebook):
         "texts = phones[phones.row % 3 > 0]",
         "filled = texts.assign(phone=texts.phone.replace('5-1', 'none'))",
     )
-    assert "dtype={'phone': str}" in weakness(notebook, "digits").rewrite
-    assert all(notebook.run(f"{name}.zkp.prove()").exact for name in ("short", "texts", "filled"))
+    assert all(notebook.run(f"{name}.zkp.prove()").exact for name in ("digits", "short", "texts", "filled"))
 
 
 def test_a_transformer_that_one_cell_fits_and_applies(notebook):

@@ -336,6 +336,15 @@ def _is_compound(result: object) -> bool:
     return c.is_general() and isinstance(result, tuple | list | Row)
 
 
+def _with_mapped_categories(result: Col, col: Col, pairs: Mapping[Any, Any]) -> Col:
+    """If each category that the code lists gets a name of its own, pandas renames them and keeps their order."""
+    if col.categories is None or isinstance(col.categories, c.DataCategories):
+        return result
+    names = [pairs.get(category) for category in col.categories]
+    is_renamed = all(isinstance(name, str) for name in names) and len({*names}) == len(names)
+    return dataclasses.replace(result, categories=(*names,)) if is_renamed else result
+
+
 def _mapped(col: Col, arg: Any, *args: Any, na_action: str | None = None, **options: Any) -> Col:
     if isinstance(arg, Series):
         key = arg.index.col
@@ -358,7 +367,8 @@ def _mapped(col: Col, arg: Any, *args: Any, na_action: str | None = None, **opti
             raise Unsupported(
                 Reason("A dictionary with `__missing__` is not supported.", "Use a `defaultdict`.")
             )
-        return c.mapped(col, dict(arg.items()), constant(default))
+        pairs = dict(arg.items())
+        return _with_mapped_categories(c.mapped(col, pairs, constant(default)), col, pairs)
     if isinstance(arg, Symbolic):
         return constant(arg)
     col = c.once(col)

@@ -5,7 +5,7 @@ from __future__ import annotations
 from collections.abc import Callable, Iterable, Iterator, Mapping, Sequence
 from dataclasses import replace
 from functools import partial
-from typing import Any
+from typing import Any, Final
 
 from zkp_nb.formats.plan.conditions import is_check
 from zkp_nb.formats.plan.expressions import Unsupported, call
@@ -14,11 +14,18 @@ from zkp_nb.frontends.pandas import cols as c
 from zkp_nb.frontends.pandas.cols import Col
 from zkp_nb.frontends.pandas.scalars import Scalar
 from zkp_nb.frontends.pandas.values import Values, by_cases, invoked
-from zkp_nb.frontends.polars import dtypes, elementwise, namespaces, nans, sequences
+from zkp_nb.frontends.polars import compound_cells, dtypes, elementwise, namespaces, nans, sequences
 from zkp_nb.frontends.polars.values import Scope, Series, Value, combined, masked, sort_keys
 from zkp_nb.frontends.symbolic import Symbolic, Unknown, ignore
 from zkp_nb.util.lazy_polars import pl
 from zkp_nb.util.reason_kinds import unsupported_call, unsupported_name
+
+_NAMESPACES: Final[dict[str, Mapping[str, Callable[..., Col]]]] = {
+    "str": namespaces.STR | compound_cells.STR,
+    "dt": namespaces.DT,
+    "list": compound_cells.LIST,
+    "struct": compound_cells.STRUCT,
+}
 
 
 class Expr(Symbolic):
@@ -31,7 +38,7 @@ class Expr(Symbolic):
         if name.startswith("_"):
             raise AttributeError(name)
         if name in ("str", "dt", "list", "arr", "struct", "cat", "bin"):
-            return _Namespace(self, name, {"str": namespaces.STR, "dt": namespaces.DT}.get(name, {}))
+            return _Namespace(self, name, _NAMESPACES.get(name, {}))
         if name in sequences.METHODS:
             return partial(self.sequential, name, sequences.METHODS[name])
         return partial(self.applied, name, elementwise.METHODS.get(name))
@@ -198,7 +205,7 @@ class _Namespace(Symbolic):
 
     @property
     def _stands_for(self) -> str:
-        title = {"str": "String", "dt": "DateTime", "list": "List"}.get(self._name)
+        title = {"str": "String", "dt": "DateTime", "list": "List", "struct": "Struct"}.get(self._name)
         return f"polars.expr.{title.lower()}:Expr{title}NameSpace" if title else ""
 
     def __getattr__(self, name: str) -> Any:
@@ -210,11 +217,11 @@ class _Namespace(Symbolic):
 
 
 class _Parts(Expr):
-    """The lists that `str.split` gives. Only their items and lengths are columns."""
+    """The lists that `str.split` gives."""
 
     def __init__(self, expr: Expr, by: str) -> None:
-        super().__init__(expr.applied("str.split", None).evaluate)
-        self.list = _Namespace(expr, "list", namespaces.PARTS, by)
+        super().__init__(expr.applied("str.split", compound_cells.split, by).evaluate)
+        self.list = _Namespace(expr, "list", compound_cells.AFTER_SPLIT, by)
 
 
 class _Names(Symbolic):

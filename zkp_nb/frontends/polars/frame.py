@@ -32,6 +32,8 @@ class DataFrame(Table):
     join_asof = joining.join_asof
     join_where = joining.join_where
     unpivot = reshaping.unpivot
+    explode = reshaping.explode
+    unnest = reshaping.unnest
     pivot = reshaping.pivot
     transpose = reshaping.transpose
     partition_by = reshaping.partition_by
@@ -238,6 +240,17 @@ class DataFrame(Table):
         if not isinstance(key, Expr) and not all(isinstance(each, str) for each in key):
             raise Unsupported("Selecting rows by their numbers is not supported.")
         return self.select(key)
+
+    def __setitem__(self, key: Any, value: Any) -> None:
+        match key:
+            case tuple([int() as row, int() | str() as column]) if row >= 0:
+                name = self.columns[column] if isinstance(column, int) else column
+            case _:
+                raise Unsupported("Only one cell can be assigned, by the number of its row and its column.")
+        is_row = c.computed("=", "bool", Col(self.rows.position(), "int", nullable=False), row)
+        old = self.cols[name]
+        new = c.case([(is_row, c.constant(value))], old)
+        self.cols = self.cols | {name: replace(new, dtype=old.dtype, masked=old.masked)}
 
     def hstack(self, columns: Any) -> Self:
         return self.with_columns(columns.get_columns() if isinstance(columns, DataFrame) else columns)

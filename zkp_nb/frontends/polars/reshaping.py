@@ -1,19 +1,22 @@
-"""`pivot`, `unpivot`, `transpose`, `to_dummies` and `partition_by`."""
+"""`pivot`, `unpivot`, `explode`, `unnest`, `transpose`, `to_dummies` and `partition_by`."""
 
 from __future__ import annotations
 
 import re
 from collections.abc import Sequence
+from dataclasses import replace
 from typing import TYPE_CHECKING, Any
 
 from zkp_nb.formats.plan.expressions import Unsupported
 from zkp_nb.frontends.pandas import cols as c
 from zkp_nb.frontends.pandas import conditions
 from zkp_nb.frontends.pandas.cols import Col
+from zkp_nb.frontends.pandas.compound_cells import parts_in
 from zkp_nb.frontends.pandas.reductions import only
 from zkp_nb.frontends.pandas.reshaping import spread_labels
 from zkp_nb.frontends.pandas.scalars import of_cells
 from zkp_nb.frontends.pandas.table import MAX_LISTED
+from zkp_nb.frontends.polars.compound_cells import fields_of
 from zkp_nb.frontends.polars.expressions import selection
 from zkp_nb.frontends.polars.joining import stacked
 from zkp_nb.frontends.symbolic import CONTEXT
@@ -37,6 +40,27 @@ def unpivot(
         (self.rows, [*(self.cols[it] for it in kept), c.constant(name), self.cols[name]]) for name in melted
     ]
     return self.made(*stacked([*kept, variable_name or "variable", value_name or "value"], parts))
+
+
+def explode(self: DataFrame, columns: Any) -> DataFrame:
+    """One row for each item of the lists in a column."""
+    (name,) = self.names(columns)
+    exploded = self.as_pandas().explode(name, ignore_index=True)
+    types = self.cols | {name: parts_in(self.cols[name], "split")[0]}
+    cols = {}
+    for (label, old), new in zip(types.items(), exploded.cols, strict=True):
+        cols[label] = old.moved(new.expr, nullable=new.nullable)
+    cols[name] = replace(cols[name], values=lambda: None)
+    return self.made(exploded.rows, cols)
+
+
+def unnest(self: DataFrame, columns: Any, *more_columns: Any) -> DataFrame:
+    """One column for each field of the structs in some columns."""
+    names = [name for selected in (columns, *more_columns) for name in self.names(selected)]
+    cols: dict[str, Col] = {}
+    for name, col in self.cols.items():
+        cols |= fields_of(col) if name in names else {name: col}
+    return self.made(self.rows, cols)
 
 
 def transpose(

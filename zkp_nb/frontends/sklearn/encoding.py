@@ -4,18 +4,21 @@ from __future__ import annotations
 
 from collections.abc import Sequence
 from dataclasses import replace
-from typing import Any, ClassVar
+from typing import Any, ClassVar, Self
 
+import numpy as np
 import pandas as pd
 
 from zkp_nb.formats.plan.expressions import NULL, Unsupported
-from zkp_nb.frontends.numpy.arrays import Array, as_array
+from zkp_nb.frontends.numpy.arrays import Array, as_array, matrix_of
 from zkp_nb.frontends.pandas import arithmetic as a
 from zkp_nb.frontends.pandas import cols as c
 from zkp_nb.frontends.pandas.cols import Col, constant
+from zkp_nb.frontends.pandas.compound_cells import items_in, parts_in
 from zkp_nb.frontends.pandas.frame import DataFrame
+from zkp_nb.frontends.pandas.scalars import Parts
 from zkp_nb.frontends.relations.rows import ascending
-from zkp_nb.frontends.sklearn.base import Columnwise, holding
+from zkp_nb.frontends.sklearn.base import Columnwise, features, holding
 from zkp_nb.frontends.symbolic import CONTEXT, literal
 
 
@@ -109,6 +112,52 @@ class LabelEncoder(_Encoder):
 
     def formatted(self, frame: DataFrame) -> Any:
         return as_array(frame, Array)
+
+
+class MultiLabelBinarizer(_Encoder):
+    """It is fitted on the items of the lists, as one column."""
+
+    defaults: ClassVar = {"classes": None}
+    harmless = ""
+
+    def fit(self, X: Any, y: Any = None, **options: Any) -> Self:
+        classes = self.params["classes"]
+        self.params = self.params | _Encoder.defaults | ({} if classes is None else {"categories": [classes]})
+        lists = _lists_in(X)
+        items = lists.explode().dropna()
+        text, separator = parts_in(lists.col, "split")
+
+        def values() -> list[str] | None:
+            if (known := text.values()) is None:
+                return None
+            strings = (value for value in known if isinstance(value, str))
+            return [*{item for string in strings for item in string.split(c.value_of(separator))}]
+
+        return super().fit(items.holding(replace(items.col, values=values, exact=False)))
+
+    def learned_categories(self, at: int) -> Any:
+        return self.learned("classes_")
+
+    @property
+    def classes_(self) -> Any:
+        return np.array(self.categories(0), object)
+
+    def transform(self, X: Any) -> Any:
+        lists = _lists_in(X)
+        items, is_short = items_in(lists.col)
+        codes = [c.once(self._code(0, item)) for item in items]
+        places = range(len(self.categories(0)))
+        CONTEXT.get().places.update(map(literal, places))
+        flags = (c.logic("or", (a.compare("=", code, constant(place)) for code in codes)) for place in places)
+        columns = [c.number(c.logic("and", [is_short, flag])) for flag in flags]
+        return matrix_of(holding(features(lists), enumerate(columns)))
+
+
+def _lists_in(value: Any) -> Any:
+    """The series of lists that an argument stands for."""
+    lists = value.as_series() if isinstance(value, Parts) else value
+    frame = features(lists)
+    return frame.series(None, frame.col)
 
 
 class OneHotEncoder(_Encoder):
