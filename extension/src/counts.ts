@@ -10,7 +10,8 @@ const UNLOGGED = ['pending', 'deferred', 'failed'];
 /** Such as "12 steps, of which 1 is asserted; 2 pending". */
 export function countWords(counts: Counts): string {
   const unlogged = present(counts, UNLOGGED).map(([state, count]) => `${grouped(count)} ${state}`);
-  return [loggedWords(counts), ...unlogged].join('; ');
+  const outdated = counts.outdated ? [`${grouped(counts.outdated)} out of date`] : [];
+  return [loggedWords(counts), ...unlogged, ...outdated].join('; ');
 }
 
 function loggedWords(counts: Counts): string {

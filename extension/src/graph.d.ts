@@ -11,7 +11,11 @@ declare module '*/static/graph.js' {
   export function showGraph(
     element: HTMLElement,
     graph: IGraph,
-    actions?: { saveReceipt?: (entry: number) => void; goToCell?: (id: string) => void }
+    actions?: {
+      saveReceipt?: (entry: number) => void;
+      goToCell?: (id: string) => void;
+      showWhole?: (isWanted: boolean) => void;
+    }
   ): { update(graph: IGraph): void; remove(): void };
 
   /** Keeps keys without Ctrl, Cmd or Alt from the notebook, whose commands they are. */

@@ -57,6 +57,16 @@ export class Graphs {
     }
     const graph = new KernelGraph(session);
     this._all.set(session, graph);
+    const { context } = panel;
+    const describe = () => {
+      const cells = [...context.model.cells].filter(cell => cell.type === 'code').map(cell => cell.id);
+      graph.describe(context.localPath, cells);
+    };
+    void context.ready.then(() => {
+      context.pathChanged.connect(describe, graph);
+      context.model.cells.changed.connect(describe, graph);
+      describe();
+    });
     graph.changed.connect(() => {
       if (graph === this.current) {
         this._changed.emit();

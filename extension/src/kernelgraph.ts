@@ -16,6 +16,9 @@ export const TARGET = 'zkp_nb.graph';
 
 const SAVED_GRAPH = '__import__("importlib").import_module("zkp_nb.notebook.graphcomm").saved_graph()';
 
+/** The id of a cell, and its name such as "cell 7". */
+export type ICell = readonly [id: string, place: string];
+
 interface IExpression {
   readonly data?: { readonly 'application/json'?: IGraph };
 }
@@ -30,7 +33,10 @@ export class KernelGraph implements IDisposable {
   private _saved: IGraph | null | undefined;
   private _server = '';
   private _away = false;
+  private _problem: ICell | null = null;
   private _wanted = false;
+  private _whole = false;
+  private _notebook: JSONObject | null = null;
   // Other pages of this kernel get the answers too, so the numbers begin at a random one.
   private _lastQuestion = Math.floor(Math.random() * 2 ** 40);
   private readonly _waiting = new Map<number, (answer: IAnswer) => void>();
@@ -67,7 +73,12 @@ export class KernelGraph implements IDisposable {
     return this._comm === null ? '' : this._server;
   }
 
-  /** Whether the pending steps wait for a server that does not answer. */
+  /** The first cell with a step that is not exact. */
+  get problem(): ICell | null {
+    return this._comm === null ? null : this._problem;
+  }
+
+  /** Whether that server does not answer. */
   get isServerAway(): boolean {
     return this._comm !== null && this._away;
   }
@@ -76,9 +87,23 @@ export class KernelGraph implements IDisposable {
   set wanted(wanted: boolean) {
     if (wanted !== this._wanted) {
       this._wanted = wanted;
-      this._send({ show: wanted });
+      this._tellWanted();
       void this._askForSaved();
     }
+  }
+
+  /** Says whether the graph is to have earlier runs and other notebooks too. */
+  set isWhole(isWhole: boolean) {
+    if (isWhole !== this._whole) {
+      this._whole = isWhole;
+      this._tellWanted();
+    }
+  }
+
+  /** Tells the kernel the notebook's name and the ids of its code cells, by which it knows its own steps. */
+  describe(name: string, cells: string[]): void {
+    this._notebook = { notebook: name, cells };
+    this._send(this._notebook);
   }
 
   /** Asks for the receipt of an entry of the log, which is saved when it comes. */
@@ -160,11 +185,19 @@ export class KernelGraph implements IDisposable {
   private _adopt(comm: Kernel.IComm): void {
     this._comm = comm;
     this._counts = {};
+    this._problem = null;
     this._graph = null;
     comm.onMsg = message => this._onMessage(message);
     comm.onClose = () => this._lose(comm);
-    this._send({ show: this._wanted });
+    if (this._notebook !== null) {
+      this._send(this._notebook);
+    }
+    this._tellWanted();
     this._changed.emit();
+  }
+
+  private _tellWanted(): void {
+    this._send({ show: this._wanted, whole: this._whole });
   }
 
   private _send(data: JSONObject): void {
@@ -174,7 +207,7 @@ export class KernelGraph implements IDisposable {
   }
 
   private _onMessage({ content, buffers }: KernelMessage.ICommMsgMsg): void {
-    const data = content.data as { counts?: Counts; graph?: IGraph; receipt?: number };
+    const data = content.data as { counts?: Counts; graph?: IGraph; receipt?: number; problem?: ICell };
     const bytes = buffers?.[0];
     const { answer } = content.data;
     if (typeof answer === 'number') {
@@ -189,6 +222,7 @@ export class KernelGraph implements IDisposable {
     this._counts = data.counts ?? this._counts;
     this._graph = data.graph ?? this._graph;
     this._server = typeof content.data.server === 'string' ? content.data.server : '';
+    this._problem = data.problem ?? null;
     this._away = content.data.away === true;
     this._changed.emit();
   }

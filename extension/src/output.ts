@@ -44,7 +44,7 @@ export class ReceiptOutput extends Widget implements IRenderMime.IRenderer {
       const view = await check(text);
       if (turn === this._latest) {
         const trail = trailOf((model.data[NOTES_TYPE] as { trail?: unknown } | null | undefined)?.trail);
-        const next = trail.nextSteps.length > 0 ? [] : (view.next ?? []);
+        const next = trail.grade === '' ? (view.next ?? []) : [];
         const card = receiptCard(this.node, { kind: 'checked', view: view.ok ? { ...view, next } : view });
         if (view.ok) {
           // Above the figures, since a note may say that their column has no proven origin.
@@ -58,8 +58,9 @@ export class ReceiptOutput extends Widget implements IRenderMime.IRenderer {
             const text = `Logged on ${server}, according to the notebook.`;
             card.insertBefore(add(card, 'p', text, 'zkp-quiet'), card.querySelector(':scope > details'));
           }
-          showTrail(card, trail);
-          this.node.setAttribute(CHECKED, trail.grade === '' ? view.tone : 'partly');
+          showTrail(card, trail, model.trusted);
+          const hasGap = !['', 'committed', 'proven'].includes(trail.grade);
+          this.node.setAttribute(CHECKED, hasGap ? 'partly' : view.tone);
           const actions = add(card, 'div');
           addTrailButtons(actions, add(card, 'div', undefined, 'zkp-card-reply'), trail);
           button(actions, 'Save receipt', () => save(`${text}\n`, 'receipt.zkp'));

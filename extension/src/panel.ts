@@ -91,9 +91,10 @@ export class GraphPanel extends Widget {
       add(this.node, 'p', `Logged on ${now.server}`, 'zkp-quiet');
     }
     const goToCell = (id: string) => this._graphs.goToCell(id);
-    const actions = isLive
-      ? { goToCell, saveReceipt: (entry: number) => now.saveReceipt(entry) }
-      : { goToCell };
+    const saveReceipt = (entry: number) => now.saveReceipt(entry);
+    const showWhole = (isWanted: boolean) => (now.isWhole = isWanted);
+    const actions = isLive ? { goToCell, saveReceipt, showWhole } : { goToCell };
+    now.isWhole = false;
     this._drawn = {
       of: now,
       server: now.server,

@@ -9,6 +9,7 @@ import type { Graphs } from './graphs';
 /** A button in the status bar. */
 export class StatusItem extends Widget {
   private readonly _button: HTMLButtonElement;
+  private readonly _problem: HTMLButtonElement;
 
   constructor(
     private readonly _graphs: Graphs,
@@ -19,6 +20,9 @@ export class StatusItem extends Widget {
     this._button = add(this.node, 'button');
     this._button.title = 'Show where the frames came from';
     this._button.addEventListener('click', open);
+    this._problem = add(this.node, 'button');
+    this._problem.title = 'Go to the first cell with a step that is not exact';
+    this._problem.addEventListener('click', () => _graphs.goToCell(_graphs.current?.problem?.[0] ?? ''));
     _graphs.changed.connect(this._show, this);
     this._show();
   }
@@ -31,8 +35,11 @@ export class StatusItem extends Widget {
   private _show(): void {
     const counts = this._graphs.current?.counts ?? null;
     const server = this._graphs.current?.server ?? '';
-    const away = this._graphs.current?.isServerAway ? 'waiting for ' : '';
+    const away = this._graphs.current?.isServerAway ? 'no answer from ' : '';
     const ledger = server === '' ? '' : ` · ${away}${server}`;
     this._button.textContent = counts === null ? '' : `zkp: ${countWords(counts)}${ledger}`;
+    const problem = this._graphs.current?.problem ?? null;
+    this._problem.hidden = problem === null;
+    this._problem.textContent = problem === null ? '' : `→ ${problem[1]}`;
   }
 }

@@ -1,5 +1,5 @@
 // A frame's trail on its card, and the buttons that ask the kernel for more. The lines come from the notebook, and the
-// Jupyter server checks only the card's own receipt. So they can lower a card's standing, but never raise it.
+// Jupyter server checks only the card's own receipt. So they can lower the mark in the margin, but never raise it.
 
 import type { JSONObject } from '@lumino/coreutils';
 
@@ -10,15 +10,18 @@ import { button, save, showProgress } from './dom';
 /** The id and the name of a dataset. */
 type Frame = readonly [id: string, name: string];
 
-/** `CardTrail` of zkp_nb/views/trail_summary.py. */
+/** `CardTrail` of zkp_nb/views/card_trail.py. */
 export interface ITrail {
-  readonly sentence: string;
   readonly grade: keyof typeof BADGES | '';
-  readonly warnings: readonly string[];
-  readonly lead: string;
+  readonly sentence: string;
+  readonly problem: string;
+  readonly cellId: string;
+  readonly reservation: string;
+  readonly isDraft: boolean;
+  readonly hasFacts: boolean;
+  readonly details: readonly string[];
   readonly frames: readonly Frame[];
   readonly unsigned: readonly Frame[];
-  readonly nextSteps: readonly string[];
 }
 
 /** What the kernel says to a button; see zkp_nb/notebook/card_actions.py. */
@@ -38,13 +41,14 @@ export interface IQuestion {
 }
 
 const BADGES = {
-  weak: ['◐', 'weak trail'],
-  asserted: ['~', 'asserted trail'],
-  unchecked: ['?', 'trail unknown']
+  committed: ['●', 'source'],
+  proven: ['✓', 'proven'],
+  weak: ['◐', 'partly proven'],
+  asserted: ['~', 'not proven'],
+  unchecked: ['?', 'not checked']
 } as const;
-const LEADS = ['Last step: ', 'This claim: '];
 const NO_KERNEL = 'This needs the kernel of the notebook. Run `%load_ext zkp_nb` first.';
-const NOT_CHECKED = 'That is according to the notebook. Only the receipt below is checked here.';
+const NOT_CHECKED = 'The trail is according to the notebook. Only its last receipt is checked here.';
 
 /** Reads a trail from an output, which anybody may have written. */
 export function trailOf(data: unknown): ITrail {
@@ -52,74 +56,101 @@ export function trailOf(data: unknown): ITrail {
   const text = (value: unknown) => (typeof value === 'string' ? value : '');
   const list = (value: unknown): unknown[] => (Array.isArray(value) ? value : []);
   const frames = (value: unknown) => list(value).map((it): Frame => [text(list(it)[0]), text(list(it)[1])]);
+  // A card of an earlier release has other fields, and shows its receipt alone unless its trail has a gap.
   const grade = text(fields.grade);
   return {
-    sentence: text(fields.sentence),
     grade: Object.keys(BADGES).includes(grade) ? (grade as keyof typeof BADGES) : '',
-    warnings: list(fields.warnings).map(text),
-    lead: LEADS.find(lead => lead === fields.lead) ?? '',
+    sentence: text(fields.sentence),
+    problem: text(fields.problem),
+    cellId: text(fields.cell_id),
+    reservation: text(fields.reservation),
+    isDraft: fields.is_draft === true,
+    hasFacts: fields.has_facts !== false,
+    details: list(fields.details ?? fields.warnings).map(text),
     frames: frames(fields.frames),
-    unsigned: frames(fields.unsigned),
-    nextSteps: list(fields.next_steps).map(text)
+    unsigned: frames(fields.unsigned)
   };
 }
 
-/** Puts the trail above the receipt of a card. */
-export function showTrail(card: HTMLElement, trail: ITrail): void {
-  if (trail.sentence === '' && trail.warnings.length === 0) {
+/**
+ * Lets a receipt's card lead with its trail. All but its facts and privacy warnings moves under Details.
+ *
+ * An output that the user has not run or trusted could claim any trail. So it keeps in view what was checked.
+ */
+export function showTrail(card: HTMLElement, trail: ITrail, isTrusted: boolean): void {
+  const details = card.querySelector(':scope > details');
+  const receiptLine = card.querySelector('.zkp-line');
+  if (trail.grade === '' || details === null || receiptLine === null) {
     return;
   }
-  card.querySelector('.zkp-line')?.prepend(trail.lead);
   const block = add(card, 'div', undefined, 'zkp-card-trail');
-  card.prepend(block);
-  if (trail.sentence !== '') {
-    const line = add(block, 'p', undefined, 'zkp-line');
-    if (trail.grade !== '') {
-      const [shape, label] = BADGES[trail.grade];
-      badge(line, trail.grade, shape, label);
-    }
-    prose(line, 'span', trail.sentence);
-  }
-  for (const warning of trail.warnings) {
+  const line = add(block, 'p', undefined, 'zkp-line');
+  const [shape, label] = BADGES[trail.grade];
+  const mark = badge(line, trail.grade, shape, label);
+  mark.classList.toggle('zkp-draft', trail.isDraft && trail.grade === 'proven');
+  mark.title = NOT_CHECKED;
+  prose(line, 'span', trail.sentence);
+  for (const warning of [trail.problem, trail.reservation].filter(Boolean)) {
     prose(block, 'p', warning, 'zkp-warning');
   }
-  for (const step of trail.nextSteps) {
-    prose(block, 'p', step, 'zkp-quiet');
+  const receipt = [...card.children].filter(part => part !== block && part !== details);
+  card.prepend(block);
+  const more = add(details as HTMLElement, 'div');
+  details.firstElementChild?.after(more);
+  trail.details.forEach(sentence => prose(more, 'p', sentence));
+  add(isTrusted ? more : block, 'p', NOT_CHECKED, 'zkp-quiet');
+  if (isTrusted && trail.hasFacts) {
+    receiptLine.querySelector('.zkp-badge')?.replaceWith(mark);
+    more.append(...receipt.filter(part => part.matches('.zkp-quiet')));
+    card.insertBefore(block, details);
+    return;
   }
-  add(block, 'p', NOT_CHECKED, 'zkp-quiet');
+  receiptLine.prepend(trail.hasFacts ? 'This claim: ' : 'Last step: ');
+  if (isTrusted) {
+    more.append(...receipt.filter(part => !part.textContent.startsWith('Privacy: ')));
+  }
 }
 
-/** Appends the buttons of a trail. What the kernel answers appears in `reply`. */
+/** Appends the buttons of a trail, the next action first. What the kernel answers appears in `reply`. */
 export function addTrailButtons(actions: HTMLElement, reply: HTMLElement, trail: ITrail): void {
+  if (trail.cellId !== '') {
+    const goToCell = new CustomEvent('zkp-go-to-cell', { bubbles: true, detail: trail.cellId });
+    button(actions, 'Go to the cell', () => actions.dispatchEvent(goToCell));
+  }
+  for (const [dataset, name] of trail.unsigned) {
+    const label = trail.unsigned.length > 1 ? `Request a signature of ${name}` : 'Request a signature';
+    const made = button(actions, label, () => void ask(made, reply, { action: 'signature', dataset }));
+  }
   for (const [dataset] of trail.frames.slice(0, 1)) {
     const made = button(actions, 'Deliver…', () => void ask(made, reply, { action: 'offer', dataset }));
-    made.classList.add('zkp-main');
   }
   for (const [dataset, name] of trail.frames) {
     const label = trail.frames.length > 1 ? `Save trail of ${name}…` : 'Save trail…';
     const made = button(actions, label, () => void ask(made, reply, { action: 'trail', dataset }));
   }
-  for (const [dataset] of trail.unsigned) {
-    const request = { action: 'signature', dataset };
-    const made = button(actions, 'Request a signature', () => void ask(made, reply, request));
-  }
+  actions.firstElementChild?.classList.add('zkp-main');
 }
 
 async function ask(origin: HTMLElement, reply: HTMLElement, request: JSONObject): Promise<void> {
   const question: IQuestion = { request };
   origin.dispatchEvent(new CustomEvent(ASK, { bubbles: true, detail: question }));
   showProgress(reply, 'Asking the kernel', 0, 0);
+  const close = () => {
+    reply.replaceChildren();
+    origin.focus();
+  };
+  // The kernel may have begun to write a folder, and finishes that.
+  const waiting = button(reply, request.action === 'deliver' ? 'Stop waiting' : 'Cancel', close);
   const { shown, error, fileName, bytes, offer } = (await question.answer) ?? { error: NO_KERNEL };
+  if (waiting.parentElement !== reply) {
+    return; // It was cancelled, or another button was pressed.
+  }
   reply.replaceChildren();
   if (error !== undefined) {
     prose(reply, 'p', error, 'zkp-warning');
   } else if (shown !== undefined) {
     build(reply, shown);
   }
-  const close = () => {
-    reply.replaceChildren();
-    origin.focus();
-  };
   if (offer !== undefined) {
     const deliver = (folder: string, names: string[]) => {
       origin.focus();

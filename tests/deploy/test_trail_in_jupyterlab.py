@@ -94,7 +94,7 @@ def run(page, *indices):
 
 
 def have_signed(page, folder):
-    page.get_by_role("button", name="Request a signature").click()
+    page.get_by_role("button", name="Request a signature").first.click()
     page.get_by_text("Nothing was published").wait_for()
     shoot(page, "trail-request")
     with party("editor"):
@@ -122,12 +122,12 @@ def test_a_reader_confirms_the_trail_of_a_training_set(
     expect(page.locator(".jp-CodeCell").first).to_contain_text("which sees their rows")
     editor = have_signed(page, jupyter.folder)
 
-    status = page.locator(".zkp-status button")
+    status = page.locator(".zkp-status button").first
     run(page, 1, 2, 3, 4)
     expect(status).to_have_text(re.compile("^zkp: 3 steps, all exact ·"), timeout=PATIENCE)
     with suspended(cluster):
         run(page, *range(5, 12))
-        waiting = re.compile(r"^zkp: 3 steps, all exact; \d pending · waiting for")
+        waiting = re.compile(r"^zkp: 3 steps, all exact; \d pending · no answer from")
         expect(status).to_have_text(waiting, timeout=PATIENCE)
         shot(f"trail-{library}-server-away")
     expect(status).to_have_text(re.compile("^zkp: 9 steps, all exact ·"), timeout=PATIENCE)
@@ -136,8 +136,8 @@ def test_a_reader_confirms_the_trail_of_a_training_set(
     ready(page)
     assert page.evaluate("jupyterapp.commands.execute('notebook:run-all-cells')")
     card = page.locator(".jp-CodeCell").last.locator(".zkp-output")
-    source = "customers.csv (300 rows, signed by editor@example.org)"
-    expect(card).to_contain_text(f"came from {source} by 10 steps, all exact", timeout=PATIENCE)
+    source = "customers.csv, signed by editor@example.org,"
+    expect(card).to_contain_text(f"from {source} in 10 exact steps", timeout=PATIENCE)
     card.scroll_into_view_if_needed()
     shot(f"trail-{library}-card")
 

@@ -91,7 +91,7 @@ def test_the_first_tutorial_live_then_reloaded_then_restarted(
     assert len(grown) >= 3
     shot("tutorial-end")
     page.locator(".jp-WindowedPanel-outer").first.evaluate("each => each.scrollTo(0, 900)")
-    page.locator(".zkp-output .zkp-proven").first.wait_for()
+    page.locator(".zkp-output .zkp-badge:visible").first.wait_for()
     shot("tutorial-receipts")
     dark()
     shot("tutorial-dark")
@@ -202,13 +202,61 @@ def test_the_card_the_status_bar_the_graph_and_the_reports_count_alike(
     opened(page, jupyter, written(at_work / "weak.ipynb", cells))
     run_all(page)
     done(page, 7)
-    page.locator(".zkp-card-trail", has_text=count).first.wait_for(state="attached")
+    page.locator(".zkp-card-trail", has_text="in 3 steps").first.wait_for(state="attached")
+    page.get_by_role("button", name="→ cell 4").click()
+    page.wait_for_function("jupyterapp.shell.currentWidget.content.activeCellIndex === 3")
     page.get_by_role("button", name=f"zkp: {count}", exact=True).click()
     page.locator(".zkp-side .zkp-legend", has_text=count).wait_for()
     assert f"by {count}." in (at_work / "trail.html").read_text("utf-8")
     report = (at_work / "report.html").read_text("utf-8")
     assert f"· {count} ·" in report
     assert f"<strong>{count} </strong>" in report
+
+
+def run_cell(page, index, code=None):
+    page.evaluate(
+        """([index, code]) => {
+            const notebook = jupyterapp.shell.currentWidget.content;
+            notebook.deselectAll();
+            notebook.activeCellIndex = index;
+            if (code !== null) notebook.activeCell.model.sharedModel.setSource(code);
+            return jupyterapp.commands.execute('notebook:run-cell');
+        }""",
+        [index, code],
+    )
+
+
+def test_the_card_the_status_bar_and_the_graph_follow_corrections(page, jupyter, at_work, shot, dark):
+    cells = (*TRACKED[:3], "c = b.sample(50)", "c.zkp.prove()")
+    opened(page, jupyter, written(at_work / "Untitled.ipynb", cells))
+    show_panel(page)
+    run_all(page)
+    card = page.locator(".zkp-output")
+    card.get_by_text("partly proven").first.wait_for()
+    page.get_by_role("button", name="zkp: 2 steps, of which 1 is weak").wait_for()
+    assert card.locator(".zkp-badge:visible").count() == 1
+    shot("corrections-weak")
+    card.get_by_role("button", name="Go to the cell").click()
+    page.wait_for_function("jupyterapp.shell.currentWidget.content.activeCellIndex === 3")
+
+    run_cell(page, 3, "c = b.sample(50, random_state=1)")
+    run_cell(page, 2, "b = a[a.y > 1]")
+    run_cell(page, 4)
+    card.get_by_text("Run again from cell 6").wait_for()
+    page.get_by_role("button", name="zkp: 3 steps, all exact; 1 out of date").wait_for()
+    page.locator(".zkp-side .zkp-outdated").wait_for()
+    dark()
+    shot("corrections-outdated")
+
+    folder = at_work.relative_to(jupyter.folder)
+    page.evaluate("jupyterapp.shell.currentWidget.context.rename('clean.ipynb')")
+    page.wait_for_function(f"jupyterapp.shell.currentWidget.context.path === '{folder}/clean.ipynb'")
+    run_cell(page, 3)
+    page.get_by_role("button", name="zkp: 2 steps, all exact", exact=True).wait_for()
+    page.locator(".zkp-side .zkp-legend", has_text="2 steps, all exact").wait_for()
+    assert names(page) == ["a", "b", "c"]
+    page.get_by_role("button", name="Whole project").click()
+    page.locator(".zkp-side .zkp-node").nth(5).wait_for()
 
 
 def test_notebook_has_the_panel_too(page: Page, jupyter: Jupyter, at_work: Path, shot: Shot) -> None:

@@ -74,7 +74,7 @@ def first_proof(notebook):
 
 def test_a_first_proof_is_a_draft_only_for_the_maker_of_its_setup(first_proof, tmp_path, monkeypatch):
     html = receipt_bundle(first_proof)["text/html"]
-    for words in "proven, draft", "convinces nobody else", "zkp setup public", "save_trail":
+    for words in "proven, draft", "convinces nobody else", "until", "request_signature":
         assert words in html
     assert receipt_view(first_proof.to_bytes(), "here")["tone"] == "draft"
     monkeypatch.setenv("ZKP_NB_CACHE", str(tmp_path / "reader"))

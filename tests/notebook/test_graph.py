@@ -15,7 +15,7 @@ from zkp_nb.notebook import session
 from zkp_nb.notebook.tracking.tracker import current
 from zkp_nb.verification.verdict import verify
 from zkp_nb.views.folding import MAX_ROWS, opening_graph
-from zkp_nb.views.graph import Graph, Node, State, graph_of
+from zkp_nb.views.graph import Graph, Node, State
 from zkp_nb.views.graphview import GRAPH_TYPE, WIDGET_TYPE, graph_bundle, graph_html, graph_text
 from zkp_nb.views.graphwidget import GraphWidget
 from zkp_nb.views.lanes import rows_of
@@ -75,18 +75,6 @@ def test_no_cell_redraws_the_graph_in_its_own_thread(followed: Notebook) -> None
     followed.run("newer = base[base.x > 20]")
     followed.run("%zkp_track wait")
     assert threads == {"zkp-tracking"}
-
-
-def test_frames_that_a_new_run_has_replaced_are_left_out(followed: Notebook) -> None:
-    project = session.project()
-    run_start = project.ledger.size
-    followed.run("small = base[base.x > 20]")
-    followed.run("%zkp_track wait")
-    assert {"small", "tiny"} <= _by_name(session.graph().read().nodes).keys()
-    graph = graph_of(project, current().versions()[-1:], run_start=run_start)
-    assert {"base", "small, version 2"} <= _by_name(graph.nodes).keys()
-    assert not {"small", "tiny"} & _by_name(graph.nodes).keys()
-    assert "2 earlier frames" in graph.note
 
 
 def test_what_is_on_its_way_is_shown(followed: Notebook) -> None:
@@ -151,7 +139,7 @@ def test_long_names_keep_their_ends() -> None:
     names = [f"{'features_of_the_' * 9}{part}" for part in ("train", "valid")]
     picture = graph_svg(Graph(tuple(Node(name, name, 3, (), "proven", "") for name in names)), NARROW)
     shown = re.findall(r'class="zkp-name"[^>]*>([^<]*)<', picture)
-    assert [name[-5:] for name in shown] == ["…rain", "…alid"]
+    assert [name[-5:] for name in shown] == ["train", "valid"]
 
 
 @pytest.mark.quick

@@ -42,8 +42,10 @@ def rows(view):
 
 
 def run(notebook, *cells):
-    for number, cell in enumerate(cells):
-        assert notebook.shell.run_cell(cell, True, cell_id=f"cell-{number}").success
+    for cell in cells:
+        assert notebook.shell.run_cell(
+            cell, True, cell_id=f"cell-{notebook.shell.execution_count - 2}"
+        ).success
 
 
 @pytest.fixture
@@ -89,7 +91,9 @@ def test_the_owner_sees_their_own_words_and_nobody_else_does(tracked, tmp_path):
     assert "Removed duplicates" in Path("report.html").read_text("utf-8")
     Path("receipts").mkdir()
     receipts = [session.project().receipt(node.entry).save(f"receipts/{node.id}") for node in steps]
-    result = CliRunner().invoke(export, ["openlineage", "receipts", "--out", "events.json"])
+    result = CliRunner().invoke(
+        export, ["openlineage", "receipts", "--allow", "asserted", "--out", "events.json"]
+    )
     assert result.exit_code == 0, result.output
     written = [Path("report.html"), Path("trail.html"), Path("events.json"), *receipts]
     logged = [entry.entry.canonical() for entry in session.project().ledger.entries(0, 500)]
@@ -105,6 +109,7 @@ def test_the_graph_words_its_count_as_the_status_bar_does():
 
 def test_a_graph_reads_only_what_is_new_and_the_next_kernel_reads_nothing(tracked, monkeypatch):
     monkeypatch.setattr("zkp_nb.views.graph_cache._MIN_NODES", 1)
+    monkeypatch.setattr(graph_log, "_ENTRIES_PER_FRAME", 100)
     read, step_facts = [], graph_log.step_facts
     session.graph().read()
     monkeypatch.setattr(graph_log, "step_facts", lambda *given: read.append(given) or step_facts(*given))
@@ -117,13 +122,13 @@ def test_a_graph_reads_only_what_is_new_and_the_next_kernel_reads_nothing(tracke
     session.close()
     assert [node["id"] for node in saved_graph().data["nodes"]] == [node.id for node in before.nodes]
     assert session.opened_project() is None
-    assert graph_of(session.project(), notebook="loans.ipynb").nodes == before.nodes
+    assert session.graph().read().nodes == before.nodes
     assert len(read) == 1
 
     session.close()
     run(tracked, "older = old[old.age > 30]", "older.zkp.prove()")
     session.close()
-    grown = graph_of(session.project(), notebook="loans.ipynb")
+    grown = session.graph().read()
     assert len(grown.nodes) == len(before.nodes) + 1
     assert len(read) == 2
 
@@ -131,7 +136,7 @@ def test_a_graph_reads_only_what_is_new_and_the_next_kernel_reads_nothing(tracke
     assert FILE.encode() not in kept.read_bytes()
     kept.write_bytes(kept.read_bytes().replace(b'"weak"', b'"proven"'))
     session.close()
-    assert graph_of(session.project(), notebook="loans.ipynb").nodes == grown.nodes
+    assert session.graph().read().nodes == grown.nodes
     assert len(read) > 2
 
 
@@ -155,9 +160,7 @@ def test_another_notebook_replaces_no_frames(notebook, loans, monkeypatch, names
             "%zkp_track off",
         ):
             notebook.run(cell)
-    shown = session.graph().to_json()
-    assert [node["variable"] for node in shown["nodes"]] == ["df", "adults", "df"]
-    if names[0]:
-        assert ["ages.csv" in row for row in rows(shown["own"])] == [True]
-    else:
-        assert shown["own"] is None
+    view = session.graph()
+    assert ["ages.csv" in row for row in rows(view.to_json())] == [True]
+    assert view.read().has_more
+    assert [node["variable"] for node in graph_json(view.read_whole())["nodes"]] == ["df", "adults", "df"]

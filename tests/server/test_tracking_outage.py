@@ -52,7 +52,7 @@ def test_steps_wait_and_are_logged_in_order_when_the_server_is_back(notebook, se
         assert "by 2 steps, all exact" in receipt_bundle(receipt)["text/html"]
         session.project().ledger._http._patience = 3600  # A card does not wait that long.
         failures.append(503)
-        assert "trail unknown" in receipt_bundle(receipt)["text/html"]
+        assert "earlier steps could not be read" in receipt_bundle(receipt)["text/html"]
 
 
 @pytest.mark.parametrize("is_connected_first", [True, False])

@@ -149,7 +149,7 @@ def test_every_view_says_weak(
     assert (view["status"], view["exact"], view["label"]) == (
         "proven",
         False,
-        "proven, weak, draft",
+        "partly proven, draft",
     )
     assert why in view["warnings"][0]
 

@@ -13,6 +13,7 @@ from zkp_nb.notebook.card_actions import prepare_trail, request_signature_of
 from zkp_nb.notebook.tracking.tracker import current
 from zkp_nb.views.cards import NOTES_TYPE, dataset_bundle, receipt_bundle
 from zkp_nb.views.markup import to_html
+from zkp_nb.views.receiptview import receipt_view
 
 SMOOTH = 'smooth = paid[["pay", "age"]].ewm(span=5).mean()'
 
@@ -38,9 +39,12 @@ def tracked(notebook):
 
 def test_the_first_line_tells_the_whole_trail(tracked, monkeypatch):
     first, second, *_ = card_of(tracked, "older")
-    assert first == "older came from staff.csv (48 rows) by 2 steps, all exact."
-    assert second.startswith("Last step: ✓ proven")
-    assert card_of(tracked, "older", "zkp.mean('pay')")[0] == first
+    sentence = f"older ({tracked.run('len(older)')} rows) comes from staff.csv in 2 exact steps."
+    assert first == f"✓ proven {sentence}"
+    assert second == "Draft: others cannot rely on it until staff.csv is signed."
+    claim, *others = card_of(tracked, "older", "zkp.mean('pay')")
+    assert claim.startswith("✓ proven Mean of pay")
+    assert any(line.endswith(sentence) for line in others)
     assert "by 2 steps, all exact" in tracked.run("older.zkp.save_trail('older.html')").audit.claim
 
     monkeypatch.setattr(lineage, "MAX_LINEAGE", 2)
@@ -50,9 +54,10 @@ def test_the_first_line_tells_the_whole_trail(tracked, monkeypatch):
 def test_an_asserted_step_upstream_is_named_with_its_cell(tracked):
     tracked.run(SMOOTH)
     tracked.run("high = smooth[smooth.age > 35]")
-    first, link, last, *_ = card_of(tracked, "high")
+    first, problem, _, _, link, last, *_ = card_of(tracked, "high")
     counts = "by 3 steps, of which 1 is asserted."
-    assert first == f"~ asserted trail high is said to come from staff.csv (48 rows) {counts}"
+    assert re.fullmatch(r"~ not proven high \(\d+ rows\) is said to come from staff.csv in 3 steps.", first)
+    assert problem.startswith("The step to smooth, in cell 5, is asserted.")
     assert link.startswith("The step to smooth, in cell 5, is asserted. Only moving windows")
     assert last.startswith("Last step: ✓ proven")
     assert link in repr(current().status()).replace("`", "")
@@ -68,17 +73,60 @@ def test_the_remedy_for_a_weak_step_works(tracked):
     assert status.startswith("Tracking is on: 1 committed, 2 proven, 1 weak.")
     assert current().counts() == {"committed": 1, "proven": 2, "weak": 1}, "as the status bar gets them"
     assert re.search(r"The step to `some`, in cell 5, is weak\..*random_state", status)
-    assert card_of(tracked, "some")[0].startswith("◐ weak trail some is said to come")
+    assert card_of(tracked, "some")[0].startswith("◐ partly proven some (20 rows) comes")
     tracked.run("some = paid.sample(20, random_state=1)")
-    assert card_of(tracked, "some")[0].endswith("all exact.")
+    assert card_of(tracked, "some")[0].endswith("in 2 exact steps.")
 
 
 def test_an_asserted_column_harms_only_the_frames_that_use_it(tracked):
     tracked.run("odd = paid.assign(code=paid.team.map(hash))")
     tracked.run("clean = odd.drop(columns='code')[odd.age > 25]")
     tracked.run("tainted = odd[odd.age > 25]")
-    assert card_of(tracked, "clean")[0].endswith("by 3 steps, all exact.")
+    assert card_of(tracked, "clean")[0].endswith("in 3 exact steps.")
     assert card_of(tracked, "tainted")[1].startswith("The step to odd, in cell 5, is weak.")
+
+
+def words_in_view(notebook, call):
+    shown = notebook.shell.display_formatter.format(notebook.run(call))[0]["text/html"].partition("<details")[
+        0
+    ]
+    assert shown.count('class="zkp-badge') == 1
+    lines = [line for line in lines_of(shown) if not line.startswith(("Next: ", "Privacy: "))]
+    return " ".join(lines).split()
+
+
+def test_a_card_is_short_in_every_state(tracked):
+    teams = [f"pd.DataFrame({{'team': ['north', 'south', 'west'], 'x{n}': [1, 2, {n}]}})" for n in range(3)]
+    tracked.run(f"a, b, c = {', '.join(teams)}\njoined = paid.merge(a).merge(b).merge(c)")
+    steps = {
+        "staff": "● source",
+        "older": "✓ proven",
+        "joined": "✓ proven",
+        "joined.sample(20)": "◐ partly proven",
+        "paid.assign(code=paid.team.map(hash))": "◐ partly proven",
+        SMOOTH.partition(" = ")[2]: "~ not proven",
+        "pd.read_csv('staff.csv', nrows=20)": "● source",
+    }
+    for code, badge in steps.items():
+        tracked.run(f"frame = {code}")
+        words = words_in_view(tracked, "frame.zkp.commit()" if "source" in badge else "frame.zkp.prove()")
+        assert " ".join(words).startswith(badge)
+        assert len(words) <= 60, " ".join(words)
+        assert "See Details." not in " ".join(words) or "source" in badge
+
+
+def test_a_card_that_a_reader_confirms_has_thirty_words_at_most(signed):
+    with kernel("%zkp_track on", READ, *STEPS) as notebook:
+        for call in ("staff.zkp.commit()", "older.zkp.prove()"):
+            words = words_in_view(notebook, call)
+            assert len(words) <= 30
+            assert "rely" not in words
+
+
+def test_the_author_is_not_warned_of_their_own_key(signed):
+    with kernel("%zkp_track on", READ) as notebook:
+        receipt = notebook.run("staff.zkp.commit()").receipt
+        assert "ask the custodian" not in str(receipt_view(receipt.to_bytes(), "here"))
 
 
 def test_another_projects_receipt_has_no_trail(tracked, tmp_path):
@@ -90,7 +138,7 @@ def test_another_projects_receipt_has_no_trail(tracked, tmp_path):
 
 def test_the_buttons_of_a_signed_trail(signed, tmp_path):
     with kernel("%zkp_track on", READ, *STEPS) as notebook:
-        assert "(48 rows, signed by editor@example.org) by 2 steps" in card_of(notebook, "older")[0]
+        assert "staff.csv, signed by editor@example.org, in 2 exact steps." in card_of(notebook, "older")[0]
         trail = receipt_bundle(notebook.run("older.zkp.prove()"))[NOTES_TYPE]["trail"]
         ((dataset_id, _),) = trail["frames"]
         file = prepare_trail(dataset_id)
@@ -114,7 +162,7 @@ def test_the_buttons_of_a_signed_trail(signed, tmp_path):
 def test_a_merge_after_dropped_rows_is_a_step_of_its_own(tracked):
     tracked.run("teams = pd.DataFrame({'team': ['north', 'south', 'west'], 'floor': [1, 2, 3]})")
     tracked.run("joined = older.merge(teams, on='team', how='left')")
-    assert card_of(tracked, "joined")[0].endswith("by 3 steps, all exact.")
+    assert card_of(tracked, "joined")[0].endswith("in 3 exact steps.")
 
 
 def test_the_graph_names_the_signer_of_a_source(signed, tmp_path):

@@ -25,6 +25,16 @@ def lineage_of(reader: LogReader, datasets: Sequence[str]) -> tuple[list[int], b
     return sorted(found), True
 
 
+def ancestry_of(reader: LogReader, datasets: Sequence[str]) -> list[int]:
+    """The indices, ascending, of all steps to some datasets, and of the facts about the tables on the way."""
+    ancestors: dict[str, None] = {}
+    found = {*_walk(reader, datasets, "outputs", "inputs", ancestors)}
+    # A fact about floats is stated about a rounded copy.
+    copies = [child for dataset in ancestors for child in reader.children_with_facts(dataset)]
+    found.update(_walk(reader, copies, "outputs", "inputs", ancestors))
+    return sorted(found.union(*map(reader.facts, ancestors)))
+
+
 def _related(reader: LogReader, datasets: Sequence[str]) -> Iterator[int]:
     ancestors: dict[str, None] = {}
     descendants: dict[str, None] = {}
@@ -33,9 +43,7 @@ def _related(reader: LogReader, datasets: Sequence[str]) -> Iterator[int]:
     # Whether a step is exact may depend on facts about its other inputs.
     yield from _walk(reader, descendants, "outputs", "inputs", ancestors)
     for dataset in ancestors:
-        for index in reader.naming(dataset, ("inputs",)):
-            if all(role != "outputs" for _, role in reader.mentions(index)):
-                yield index
+        yield from sorted(reader.facts(dataset))
 
 
 def _walk(

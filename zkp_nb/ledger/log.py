@@ -34,7 +34,7 @@ from zkp_nb.formats.records import (
 from zkp_nb.formats.register import RegisterEntry
 from zkp_nb.ledger import tree
 from zkp_nb.ledger.fsck import CheckReport, check_log
-from zkp_nb.ledger.lineage import lineage_of
+from zkp_nb.ledger.lineage import ancestry_of, lineage_of
 from zkp_nb.ledger.published_values import PublishedStore
 from zkp_nb.ledger.sqlite import SqliteStore
 from zkp_nb.ledger.store import LogReader, LogStore, LogWriter, StoredLeaf
@@ -249,15 +249,13 @@ class Ledger:
 
     def lineage(self, datasets: Sequence[str]) -> Lineage:
         """The entries about these dataset ids, what they came from and what came from them, however old."""
-        entries, unreadable = [], []
         with self._store.reading() as reader:
-            indices, complete = lineage_of(reader, datasets)
-            for index in indices:
-                try:
-                    entries.append(_logged(_leaf_at(reader, index)))
-                except UnreadableEntry:
-                    unreadable.append(index)
-        return Lineage(entries, unreadable, complete)
+            return _lineage(reader, *lineage_of(reader, datasets))
+
+    def _ancestry(self, datasets: Sequence[str]) -> Lineage:
+        """As `lineage`, without what came from them, and without a limit."""
+        with self._store.reading() as reader:
+            return _lineage(reader, ancestry_of(reader, datasets), complete=True)
 
     def dataset(self, dataset: str) -> DatasetRecord:
         """The record of a dataset id; `LedgerError` where the log does not hold it."""
@@ -486,6 +484,16 @@ def _in_order(steps: Mapping[int, ProofEntry]) -> dict[int, ProofEntry]:
         index = next(ready, min(waiting))
         ordered[index] = waiting.pop(index)
     return ordered
+
+
+def _lineage(reader: LogReader, indices: Sequence[int], complete: bool) -> Lineage:
+    entries, unreadable = [], []
+    for index in indices:
+        try:
+            entries.append(_logged(_leaf_at(reader, index)))
+        except UnreadableEntry:
+            unreadable.append(index)
+    return Lineage(entries, unreadable, complete)
 
 
 def _leaf_at(reader: LogReader, index: int) -> StoredLeaf:

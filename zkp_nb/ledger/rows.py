@@ -46,6 +46,12 @@ def begin_log(connection: Connection, signer: Signer) -> None:
     connection.execute("INSERT INTO checkpoints VALUES (0, ?)", (note,))
 
 
+_IS_FACT: Final = """
+    fact.role = 'inputs' AND fact.idx < ?
+    AND NOT EXISTS (SELECT 1 FROM mentions AS made WHERE made.idx = fact.idx AND made.role = 'outputs')
+"""
+
+
 class LogRows:
     """Reader and writer over one open transaction.
 
@@ -97,6 +103,19 @@ class LogRows:
 
     def mentions(self, index: int) -> set[tuple[str, str]]:
         return set(self._connection.execute("SELECT dataset, role FROM mentions WHERE idx = ?", (index,)))
+
+    def facts(self, dataset: str) -> list[int]:
+        query = f"SELECT fact.idx FROM mentions AS fact WHERE fact.dataset = ? AND {_IS_FACT}"
+        return [index for (index,) in self._connection.execute(query, (dataset, self._end))]
+
+    def children_with_facts(self, dataset: str) -> list[str]:
+        query = f"""
+            SELECT DISTINCT child.dataset FROM mentions AS parent
+            JOIN mentions AS child ON child.idx = parent.idx AND child.role = 'outputs'
+            JOIN mentions AS fact ON fact.dataset = child.dataset
+            WHERE parent.dataset = ? AND parent.role = 'inputs' AND {_IS_FACT}
+        """
+        return [child for (child,) in self._connection.execute(query, (dataset, self._end))]
 
     def hashes(self, positions: Sequence[int]) -> list[bytes]:
         marks = ",".join("?" * len(positions))

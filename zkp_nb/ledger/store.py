@@ -57,6 +57,12 @@ class LogReader(Protocol):
     def mentions(self, index: int) -> set[tuple[str, str]]:
         """(dataset id, role) pairs kept for the entry at `index`."""
 
+    def facts(self, dataset: str) -> list[int]:
+        """Indices of the entries that have the dataset id as an input, and no output."""
+
+    def children_with_facts(self, dataset: str) -> list[str]:
+        """Ids of the datasets that have `facts`, and that a step derives from this one."""
+
     def hashes(self, positions: Sequence[int]) -> list[bytes]:
         """Node hashes at these positions (`zkp_nb.ledger.tree`), in the order asked for, none missing."""
 

@@ -328,7 +328,7 @@ class ZkpAccessor:
         """
         from zkp_nb.notebook import session
 
-        session.wait_for(self._frame, quiet=False)
+        session.wait_for(self._frame, quiet=False, tracks_new=True)
         with session.lock:
             return session.project().history(self._frame)
 

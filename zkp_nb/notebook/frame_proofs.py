@@ -74,7 +74,8 @@ def prove(
     named = [*parents] if isinstance(parents, (list, tuple)) else [parents]
     others = (other for claim in wanted if isinstance(claim, Claim) for other in claim.others)
     compared = (claim.compared.frame for claim in wanted if isinstance(claim, Claim) and claim.compared)
-    session.wait_for(frame, *named, *others, *compared, quiet=quiet)
+    is_plain = not (wanted or named or code) and name in (None, variable)
+    session.wait_for(frame, *named, *others, *compared, quiet=quiet, tracks_new=is_plain)
     with session.watched(quiet) as progress:
         session.project().workspace.gate.check_scope()
         written = None

@@ -6,9 +6,9 @@ comm by its target name. Outside a kernel this costs nothing.
 
 The kernel's main thread never asks a server here, since all cells would wait with it.
 
-    kernel to page: {"counts": {state: number}, "server": url, "away": bool}, while it is shown with "graph"
-                    (`graph_json`); {"receipt": entry} with the bytes of the `.zkp` file
-    page to kernel: {"show": bool}, {"receipt": entry}
+    kernel to page: {"counts": {state: number}, "server": url, "away": bool, "problem": [cell id, place] or null},
+                    while it is shown with "graph" (`graph_json`); {"receipt": entry} with the bytes of the `.zkp` file
+    page to kernel: {"show": bool, "whole": bool}, {"receipt": entry}, {"notebook": file name, "cells": [id]}
 
 The buttons of cards use it too:
 
@@ -21,28 +21,37 @@ The buttons of cards use it too:
 from __future__ import annotations
 
 import re
-from collections.abc import Callable
+from collections import Counter
+from collections.abc import Callable, Iterable
 from contextlib import closing, suppress
 from dataclasses import dataclass
 from functools import partial
 from importlib import import_module
-from typing import Any, Final
+from typing import TYPE_CHECKING, Any, Final
 
-from zkp_nb.errors import ZkpError
+from zkp_nb.errors import LedgerError, ZkpError
 from zkp_nb.notebook import session
 from zkp_nb.notebook.errands import Errands
-from zkp_nb.notebook.shell import notebook_path
+from zkp_nb.notebook.noting import placed
+from zkp_nb.notebook.own_frames import notebook_now
+from zkp_nb.notebook.server_watch import ServerWatch
+from zkp_nb.notebook.shell import corrections, hear_of_notebook
 from zkp_nb.notebook.tracking.tracker import Tracker, current
 from zkp_nb.proving.project import Project, project_folder
 from zkp_nb.proving.project.folders import LEDGER_FILE
-from zkp_nb.views.folding import notebook_graph
-from zkp_nb.views.graph import Graph, graph_of
+from zkp_nb.util.interruption import impatiently
+from zkp_nb.views.graph import Graph, Node, graph_of, node_id
 from zkp_nb.views.graph_words import count_states
 from zkp_nb.views.graphview import graph_json
+
+if TYPE_CHECKING:
+    from zkp_nb.notebook.tracking.versions import Version
+    from zkp_nb.proving.vault.step_notes import StepNote
 
 TARGET: Final = "zkp_nb.graph"
 """Name of the comm's target."""
 
+_INEXACT: Final = ("weak", "asserted")
 _DATASET_ID: Final = re.compile("[0-9a-f]{64}")
 
 MAX_UNASKED: Final = 100
@@ -59,9 +68,11 @@ class GraphComm:
         self._shown: bool | None = None
         self._has_page = False
         self._tracker: Tracker | None = None
-        self._size = 0
-        self._server = ""
+        self._stamp: object = None
         self._told: dict[str, Any] = {}
+        self._is_whole = False
+        self._untracked: tuple[Node, ...] = ()
+        self._server_watch = ServerWatch(self._tell_of_server)
         comm.on_msg(self._asked)
 
     def look(self, result: Any = None) -> None:
@@ -74,13 +85,15 @@ class GraphComm:
             tracker.listeners.append(self._redraw)
             tracker.counters.append(self._count)
         self._count()
+        if session.uses_server() and (self._has_page or self._shown is not None):
+            self._server_watch.start()
         if self._is_watched:
-            self._read_ledger(self._tell_if_grown)
+            self._read_ledger(self._tell_if_changed)
 
     def tell(self) -> None:
         """Says what the graph is now."""
         # Of a project that cannot be read, or a folder that is gone, the user's own verbs tell.
-        with suppress(ZkpError, OSError):
+        with suppress(ZkpError, OSError), impatiently():
             self._send(self._state())
 
     def close(self) -> None:
@@ -88,6 +101,7 @@ class GraphComm:
         if self._tracker is not None:
             self._tracker.listeners.remove(self._redraw)
             self._tracker.counters.remove(self._count)
+        self._server_watch.close()
         self._errands.close()
         self._comm.close()
 
@@ -96,7 +110,19 @@ class GraphComm:
         """Whether a page may show something that is read from the ledger."""
         if self._shown is None:
             return self._has_page
-        return self._shown or not self._tracked_state()
+        if self._shown or not self._counts_versions:
+            return True
+        # A frame that begins here but has a step was made by another notebook, whose steps count too.
+        roots = (version for version in self._versions() if not version.parents)
+        return any(version.state in ("proven", "asserted") for version in roots)
+
+    @property
+    def _counts_versions(self) -> bool:
+        tracker = self._tracker
+        return tracker is not None and tracker.on and tracker.logs_steps and bool(tracker.versions())
+
+    def _versions(self) -> list[Version]:
+        return self._tracker.versions() if self._tracker else []
 
     def _read_ledger(self, work: Callable[[], None]) -> None:
         if session.uses_server():
@@ -104,17 +130,33 @@ class GraphComm:
         else:
             work()
 
-    def _tell_if_grown(self) -> None:
-        # A server that is away, or a folder that is gone, is told of by the user's own verbs.
+    def _tell_if_changed(self) -> None:
+        # A folder that is gone is told of by the user's own verbs.
         with suppress(ZkpError, OSError):
-            size = session.log_size()
-            if size != self._size or session.server_url() != self._server:
-                self._server = session.server_url()
-                self._size = size
-                if self._tracker is not None and self._tracker.on and not self._server:
+            stamp = self._log_size(), session.server_url(), [*self._tracked_state().items()], corrections()
+            if stamp != self._stamp:
+                self._stamp = stamp
+                if self._tracker is not None and self._tracker.on and not session.server_url():
                     self._tracker.redraw_soon()
                 else:
                     self.tell()
+
+    def _log_size(self) -> int | None:
+        """The number of entries in the ledger; None if its server is away."""
+        try:
+            with impatiently():
+                return session.log_size()
+        except LedgerError:
+            return None
+
+    def _tell_of_server(self) -> None:
+        """Says at once that the server is away or back, and then redraws."""
+        self._send({**self._told, "server": session.server_url(), "away": self._is_server_away})
+        self._redraw()
+
+    @property
+    def _is_server_away(self) -> bool:
+        return self._server_watch.is_away or (self._tracker is not None and self._tracker.is_server_away)
 
     def _redraw(self) -> None:
         if self._is_watched:
@@ -125,26 +167,42 @@ class GraphComm:
             self._send(state)
 
     def _tracked_state(self) -> dict[str, Any]:
-        """The counts of `%zkp_track status`, which need no ledger. Empty unless tracking logs the steps."""
-        tracker = self._tracker
-        if tracker is None or not (tracker.on and tracker.logs_steps):
+        """The state of the tracked steps, which needs no ledger. Empty unless tracking logs some."""
+        if self._tracker is None or not self._counts_versions:
             return {}
-        return {"counts": tracker.counts(), "server": session.server_url(), "away": tracker.is_server_away}
+        present = self._tracker.present()
+        counts = Counter(version.grade for version in present.versions) + count_states(self._untracked)
+        counts += Counter(outdated=len(present.outdated))
+        inexact = (version.note for version in present.versions if version.grade in _INEXACT)
+        return self._status(counts, (placed(note) for note in inexact if note))
+
+    def _status(self, counts: Counter[str], inexact: Iterable[StepNote | None]) -> dict[str, Any]:
+        notes = (note for note in inexact if note and note.cell_id and note.cell is not None)
+        first = min(notes, key=lambda note: note.cell or 0, default=None)
+        problem = first and [first.cell_id, f"cell {first.cell}"]
+        return {
+            "counts": counts,
+            "problem": problem,
+            "server": session.server_url(),
+            "away": self._is_server_away,
+        }
 
     def _send(self, state: dict[str, Any]) -> None:
-        self._told = {key: state[key] for key in ("counts", "server", "away")}
+        self._told = {key: value for key, value in state.items() if key != "graph"}
         self._comm.send(state)
 
     def _state(self) -> dict[str, Any]:
         # A project is not made only because somebody looks.
-        self._size = session.log_size()
-        empty = self._tracker is None and not self._size
-        graph = Graph(()) if empty else session.graph().read()
-        state: dict[str, Any] = {"counts": count_states((notebook_graph(graph) or graph).nodes)}
-        state |= {"server": session.server_url(), "away": False}
+        view = None if self._tracker is None and self._log_size() == 0 else session.graph()
+        graph = view.read() if view else Graph(())
+        tracked = {*map(node_id, self._versions())}
+        self._untracked = tuple(node for node in graph.nodes if node.id not in tracked)
+        inexact = (node._note for node in graph.nodes if node.state in _INEXACT)
+        state = self._tracked_state() or self._status(count_states(graph.nodes), inexact)
         if self._shown or (self._shown is None and len(graph.nodes) <= MAX_UNASKED):
-            state["graph"] = graph_json(graph)
-        return state | self._tracked_state()
+            read_whole = view.read_whole if view and self._is_whole else None
+            state["graph"] = graph_json(read_whole() if read_whole else graph)
+        return state
 
     def _send_receipt(self, entry: int) -> None:
         with suppress(ZkpError, OSError):
@@ -156,6 +214,8 @@ class GraphComm:
         reply: dict[str, Any] = {"answer": request["question"]}
         buffers = []
         try:
+            with impatiently():  # The work would wait for a server for minutes.
+                session.log_size()
             match request:
                 case {"action": "trail", "dataset": dataset_id}:
                     file = card_actions.prepare_trail(dataset_id)
@@ -181,8 +241,11 @@ class GraphComm:
         entry = data.get("receipt")
         if isinstance(entry, int):
             self._read_ledger(partial(self._send_receipt, entry))
+        if isinstance(name := data.get("notebook"), str) and isinstance(cells := data.get("cells"), list):
+            hear_of_notebook(name, [*map(str, cells)])
+            self.look()
         if "show" in data:
-            self._shown = bool(data["show"])
+            self._shown, self._is_whole = bool(data["show"]), bool(data.get("whole"))
             self._told = {}
             self._count()
             self._read_ledger(self._redraw)
@@ -207,7 +270,7 @@ def saved_graph() -> SavedGraphReply | None:
     if not (folder / LEDGER_FILE).exists() or session.uses_server():
         return None
     with closing(Project(folder)) as project:
-        return SavedGraphReply(graph_json(graph_of(project, notebook=notebook_path())))
+        return SavedGraphReply(graph_json(graph_of(project, notebook=notebook_now(project))))
 
 
 _open: GraphComm | None = None

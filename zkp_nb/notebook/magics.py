@@ -379,7 +379,7 @@ class ZkpMagics(Magics):
     @argument("frame", nargs="?", help="variable; the graph shows what it came from and what came from it")
     @line_magic
     def zkp_graph(self, line: str) -> GraphView:
-        """Returns the provenance graph of the project, or of one frame.
+        """Returns the provenance graph of this notebook as it is now, or of one frame.
 
         With `anywidget` installed, it updates as proofs finish, and is interactive:
 
@@ -389,11 +389,11 @@ class ZkpMagics(Magics):
             /                          search by frame, call, column or state; Enter goes to the next match
 
         It opens without the frames that were only displayed. Beyond 24 rows, runs of exact steps share a row, but a
-        step that is not exact never does. "Every step" unfolds it, and "Other notebooks" adds their frames.
+        step that is not exact never does. "Every step" unfolds it, and "Whole project" adds earlier runs
+        and other notebooks.
 
-        It draws the newest 5,000 entries of the project's own ledger. Of a server's, it draws the newest 500 and the
-        lineage of your own tables. After a restart, it leaves out frames that the notebook has replaced; they stay in
-        the log.
+        The whole project is the newest 5,000 entries of its own ledger, or the newest 500 of a server's and the
+        lineage of your own tables.
         A frame that was committed under two trusted setups is drawn once, unless its origins differ: the earlier is
         then named `NAME (other setup)`.
 

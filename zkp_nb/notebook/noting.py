@@ -6,11 +6,13 @@ import ast
 import os
 from collections.abc import Collection, Sequence
 from contextlib import suppress
-from dataclasses import replace
+from dataclasses import dataclass, field, replace
 from datetime import UTC, datetime
 from functools import partial
 from itertools import islice
+from pathlib import PurePath
 from typing import TYPE_CHECKING, Final, NamedTuple
+from weakref import WeakKeyDictionary
 
 from zkp_nb.errors import ZkpError
 from zkp_nb.notebook.code.hidden_edits import may_be_edited
@@ -26,10 +28,20 @@ from zkp_nb.notebook.code.step_code import (
     statements_in,
     text_read_by,
 )
-from zkp_nb.notebook.shell import cell_run, cells, latest_number, notebook_path, variables
+from zkp_nb.notebook.shell import (
+    cell_run,
+    cells,
+    deleted_cells,
+    latest_number,
+    notebook_cells,
+    notebook_path,
+    notebook_paths,
+    variables,
+)
 from zkp_nb.proving.project.committed_tables import VariableAt
 from zkp_nb.proving.vault.step_notes import StepNote
 from zkp_nb.util.addresses import redacted
+from zkp_nb.views.words import OTHER_NOTEBOOK
 
 if TYPE_CHECKING:
     from zkp_nb.proving.project import Project
@@ -46,18 +58,94 @@ class SeenRead(NamedTuple):
     argument: str
 
 
+@dataclass
+class _SessionNotes:
+    """What this session has done to the notes of a project.
+
+    Attributes:
+        ids: the datasets that it has noted.
+        path: the name of the notebook when its notes from other names were last taken over.
+    """
+
+    ids: set[str] = field(default_factory=set)
+    path: str = ""
+
+
+_sessions: Final = WeakKeyDictionary[object, _SessionNotes]()
+"""By vault, which the tracking thread's views of a project share."""
+
+
 def note_of(project: Project, dataset_id: str) -> StepNote | None:
     """Returns what the user did to make a dataset; None if this vault does not know. It asks no server."""
+    _follow_renaming(project)
     note = project._step_notes.get(dataset_id, notebook_path())
-    return note and renumbered(note)
+    return note and placed(note)
 
 
-def renumbered(note: StepNote) -> StepNote:
-    """Returns a note with the number that its cell has now, if that cell has run again."""
-    number = latest_number(note.cell_id) if note.notebook == notebook_path() else None
-    if number is None or note.first_cell != note.cell:
-        return note
-    return replace(note, cell=number, first_cell=number)
+def notes_of_notebook(project: Project) -> dict[str, StepNote]:
+    """Returns the notes that any session has stored under this notebook's name, by dataset id."""
+    _follow_renaming(project)
+    return dict(project._step_notes.of_notebook(notebook_path()))
+
+
+def noted_ids(project: Project) -> set[str]:
+    """Returns the ids of the datasets that this session has noted."""
+    _follow_renaming(project)
+    return _session_of(project).ids.copy()
+
+
+def is_own(note: StepNote) -> bool:
+    """Whether a note is of one of this notebook's cells. Another notebook may have had the same name."""
+    known = notebook_cells()
+    has_cell = known is None or not note.cell_id or note.cell_id in known
+    return note.notebook in notebook_paths() and has_cell and note.cell_id not in deleted_cells()
+
+
+def placed(note: StepNote, *, is_replaced: bool = False) -> StepNote:
+    """Returns a note with the number that its cell has now, or with what stands for a cell that is not here.
+
+    Args:
+        is_replaced: a later run of its cell has replaced its frame.
+    """
+    number = latest_number(note.cell_id)
+    if note.cell_id in deleted_cells():
+        elsewhere = "a deleted cell"
+    elif not is_own(note):
+        is_named = note.notebook and note.notebook not in notebook_paths()
+        return _without_cell(note, PurePath(note.notebook).name if is_named else OTHER_NOTEBOOK)
+    elif is_replaced:
+        elsewhere = "an earlier run" if number is None else f"an earlier run of cell {number}"
+    else:
+        is_kept = number is None or note.first_cell != note.cell
+        numbered = note if is_kept else replace(note, cell=number, first_cell=number)
+        return replace(numbered, notebook=notebook_path())
+    return replace(_without_cell(note, elsewhere), notebook=notebook_path())
+
+
+def _without_cell(note: StepNote, elsewhere: str) -> StepNote:
+    notebook = "" if elsewhere == OTHER_NOTEBOOK else note.notebook
+    return replace(note, cell=None, first_cell=None, cell_id="", notebook=notebook, elsewhere=elsewhere)
+
+
+def _session_of(project: Project) -> _SessionNotes:
+    return _sessions.setdefault(project._vault, _SessionNotes())
+
+
+def _follow_renaming(project: Project) -> None:
+    """Stores the notes of this notebook's cells under its present name. A copy of a notebook takes none over."""
+    known, path, session = notebook_cells(), notebook_path(), _session_of(project)
+    if not known or session.path == path:
+        return
+    session.path = path
+    notes = project._step_notes
+    with suppress(ZkpError):
+        if notebook_paths() == {path} and any(is_own(note) for _, note in notes.of_notebook(path)):
+            return
+        for dataset_id, note in reversed(notes.of_notebook(None)):
+            if note.cell_id not in known or note.notebook in ("", path):
+                continue
+            if note.notebook in notebook_paths() or not os.path.exists(project.folder / note.notebook):
+                notes.put(dataset_id, replace(note, notebook=path))
 
 
 def describe_step(
@@ -99,23 +187,35 @@ def describe_step(
 def save_note(project: Project, dataset_id: str, note: StepNote | None) -> None:
     """Stores a note. If the vault cannot be written, the step only lacks its labels."""
     if note is not None:
+        _session_of(project).ids.add(dataset_id)
         with suppress(ZkpError):
-            project._step_notes.put(dataset_id, note)
+            project._step_notes.put(dataset_id, replace(note, notebook=notebook_path()))
 
 
 def held_tables(project: Project) -> set[tuple[VariableAt, str]]:
-    """Returns the variables that were committed so far without tracking, each with the id of its dataset."""
+    """Returns the ids of the loaded datasets, each after a variable that it was committed from, or one without name."""
     tables = project.workspace.tables
-    return {(variable, table) for table in tables for variable in tables.variables(table)}
+    return {(variable, table) for table in tables for variable in tables.variables(table) or [VariableAt("")]}
 
 
 def note_new_tables(project: Project, before: Collection[tuple[VariableAt, str]]) -> None:
     """Stores the notes of the variables that were committed since `held_tables` gave these."""
     for variable, dataset_id in sorted(held_tables(project).difference(before)):
+        if not variable.name:
+            _note_unnamed(project, dataset_id)
+            continue
         parents = project.parentage.parents_by_variable(variable)
         is_noted = project.parentage.tracked(dataset_id).variables or dataset_id in parents.values()
         if not is_noted:
             save_note(project, dataset_id, describe_step(variable, parents, is_source=not parents))
+
+
+def _note_unnamed(project: Project, dataset_id: str) -> None:
+    """Notes the cell of a new table that no variable holds, so that the notebook's graph has it."""
+    run = cell_run(len(cells()))
+    if run.number is not None and not project._step_notes.all_of(dataset_id):
+        note = StepNote(cell=run.number, first_cell=run.number, cell_id=run.cell_id, time=run.time)
+        save_note(project, dataset_id, note)
 
 
 def _statements_with(read: SeenRead, code: Sequence[str]) -> list[CellStatement]:

@@ -11,17 +11,16 @@ from collections.abc import Callable, Collection, Iterator
 from contextlib import contextmanager
 from contextvars import ContextVar
 from dataclasses import replace
+from functools import partial
 from pathlib import Path
 from typing import TYPE_CHECKING, Literal
 
 from zkp_nb._registration import register_accessors
 from zkp_nb.errors import StatementError, interrupted
 from zkp_nb.notebook.derivations import forget_layouts
-from zkp_nb.notebook.noting import held_tables, note_new_tables, renumbered
-from zkp_nb.notebook.shell import (
-    current_shell,
-    notebook_path,
-)
+from zkp_nb.notebook.noting import held_tables, note_new_tables
+from zkp_nb.notebook.own_frames import notebook_now
+from zkp_nb.notebook.shell import current_shell
 from zkp_nb.notebook.state import RunningCode
 from zkp_nb.progress import Progress, progress_bar
 from zkp_nb.proving.disclosure.policy import Policy
@@ -45,9 +44,6 @@ if TYPE_CHECKING:
     from zkp_nb.views.trail_summary import TrailSummary
 
 _projects: dict[Path, Project] = {}
-
-run_starts: dict[str, int] = {}
-"""For the id of each ledger, its size before tracking first wrote to it."""
 
 tracking: Tracker | None = None
 """The tracker of this session, set by `tracker`; None until tracking is first used."""
@@ -238,7 +234,6 @@ def close() -> None:
         forget_layouts()
         release_folder()
         published.clear()
-        run_starts.clear()
         while _projects:
             _projects.popitem()[1].close()
 
@@ -274,35 +269,42 @@ def log_size() -> int:
     return project().ledger.size if folder in _projects or is_project(folder) else 0
 
 
-def wait_for(*frames: object, quiet: bool = True) -> None:
-    """Lets tracking finish the steps that lead to some frames. It cannot while the caller holds the lock."""
+def wait_for(*frames: object, quiet: bool = True, tracks_new: bool = False) -> None:
+    """Lets tracking finish the steps that lead to some frames. It cannot while the caller holds the lock.
+
+    Args:
+        tracks_new: it takes those of the running cell too, so that each frame hangs off the variable before it.
+    """
     if tracking is not None and tracking.on and not lock._is_owned():  # type: ignore[attr-defined]
+        if tracks_new:
+            tracking.scan_for(frames)
         with progress_bar(quiet) as progress:
             tracking.wait_for(frames, progress)
 
 
 def graph(frame: object | None = None) -> GraphView:
-    """The provenance graph of this session's project; of a frame, what it came from and what came from it.
+    """The provenance graph of this session's notebook as it is now, or that of a frame's ancestors and descendants.
 
     Raises:
         StatementError: the frame was never committed here.
     """
     about = None
     if frame is not None:
-        wait_for(frame, quiet=False)
+        wait_for(frame, quiet=False, tracks_new=True)
         with lock:
             dataset = project().dataset(frame)
         if dataset is None:
             raise StatementError("This frame is not committed, so it has no graph.", todo="Commit it first.")
         about = dataset.id
 
-    def read() -> Graph:
-        opened = project()
+    def read(*, whole: bool = False) -> Graph:
         versions = tracking.versions() if tracking is not None else ()
-        run_start = run_starts.get(opened.ledger_id)
-        return graph_of(opened, versions, about, run_start, notebook=notebook_path(), renumbered=renumbered)
+        followed = versions if tracking is not None and tracking.follows(current_shell()) else ()
+        with impatiently():
+            opened = project()
+            return graph_of(opened, versions, about, notebook_now(opened, followed), whole=whole)
 
-    return GraphView(read, _receipt_of, _watch)
+    return GraphView(read, _receipt_of, _watch, None if about else partial(read, whole=True))
 
 
 def trail_of(receipt: Receipt) -> TrailSummary | None:

@@ -44,9 +44,25 @@ class _LatestCell:
     outputs: Mapping[str, int] = field(default_factory=dict)
 
 
+@dataclass
+class _Page:
+    """What the front end has said of its notebook.
+
+    Attributes:
+        cells: the ids of its code cells; None if it has said nothing.
+        earlier_cells, earlier_paths: all that it has had since this kernel started.
+    """
+
+    path: str = ""
+    cells: frozenset[str] | None = None
+    earlier_cells: frozenset[str] = frozenset()
+    earlier_paths: frozenset[str] = frozenset()
+
+
 _stored_path: Final = lru_cache(maxsize=8)(stored_path)
 
 _latest = _LatestCell()
+_page = _Page()
 _cells: list[str] = []
 _runs: dict[int, CellRun] = {}
 """By position in `cells`, from 1."""
@@ -58,10 +74,10 @@ _script: Any = None
 
 def watch_cells(shell: Any) -> None:
     """Remembers the code of each cell from now on: a front end may keep it out of IPython's own history."""
-    global _latest
+    global _latest, _page
     if shell_of(shell) is not shell:
         return
-    _latest = _LatestCell()
+    _latest, _page = _LatestCell(), _Page()
     _latest.is_running = cell_frame() is not None
     _cells[:] = shell.history_manager.input_hist_parsed
     _runs.clear()
@@ -115,6 +131,45 @@ def cell_run(position: int) -> CellRun:
     return _runs.get(position, CellRun())
 
 
+def cell_runs() -> dict[int, CellRun]:
+    """Returns all runs by their positions. Any thread may ask."""
+    return _runs.copy()
+
+
+def hear_of_notebook(name: str, cell_ids: Collection[str]) -> None:
+    """Takes the notebook's file name and cells from the front end. A kernel knows only the name that it began with."""
+    global _page
+    started_as = os.environ.get("JPY_SESSION_NAME", "")
+    folder = os.path.dirname(started_as) if os.path.isabs(started_as) else current_shell().starting_dir
+    _page = _Page(
+        os.path.join(folder, os.path.basename(name)),
+        frozenset(cell_ids),
+        _page.earlier_cells.union(cell_ids),
+        _page.earlier_paths | {notebook_path()},
+    )
+
+
+def notebook_cells() -> frozenset[str] | None:
+    """Returns the ids of the code cells that the notebook has or has had in this session; None if that is unknown."""
+    return None if _page.cells is None else _page.earlier_cells.union(_numbers.copy())
+
+
+def deleted_cells() -> frozenset[str]:
+    """Returns the ids of the code cells that were deleted during this session."""
+    return _page.earlier_cells.difference(_page.cells or ())
+
+
+def corrections() -> tuple[int, frozenset[str], str]:
+    """Returns a value that changes when a cell runs again or is deleted, or the notebook is renamed."""
+    reruns = sum(bool(run.cell_id) for run in cell_runs().values()) - len(_numbers)
+    return reruns, deleted_cells(), notebook_path()
+
+
+def notebook_paths() -> frozenset[str]:
+    """Returns every `notebook_path` that this session has had."""
+    return _page.earlier_paths | {notebook_path()}
+
+
 def latest_number(cell_id: str) -> int | None:
     """Returns the number of the last run of a cell; None if it has not run in this session."""
     return _numbers.get(cell_id)
@@ -123,7 +178,8 @@ def latest_number(cell_id: str) -> int | None:
 def notebook_path() -> str:
     """Returns the path of this session's notebook or script from the project's folder; empty if it is not known."""
     names = variables()
-    known = names.get("__vsc_ipynb_file__") or names.get("__file__") or os.environ.get("JPY_SESSION_NAME")
+    known = names.get("__vsc_ipynb_file__") or _page.path or names.get("__file__")
+    known = known or os.environ.get("JPY_SESSION_NAME")
     if not (isinstance(known, str) and known.endswith((".ipynb", ".py", ".ipy"))):
         return ""
     return _stored_path(project_folder(), known) if os.path.isabs(known) else known
@@ -242,7 +298,7 @@ def _remember(info: Any) -> None:
     _latest = _LatestCell(True, files, _name_outputs(names, shell.user_ns))
     _cells.append(cell)
     if info.store_history:
-        time = datetime.now(UTC).isoformat(timespec="seconds")
+        time = datetime.now(UTC).isoformat(timespec="milliseconds")
         run = CellRun(shell.displayhook.prompt_count, getattr(info, "cell_id", None) or "", time)
     elif any(is_cell(frame, shell.user_ns) for frame, _ in walk_stack(None)):
         run = cell_run(len(_cells) - 1)  # A magic such as %%capture runs its body as another cell.

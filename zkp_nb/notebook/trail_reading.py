@@ -12,15 +12,17 @@ from typing import TYPE_CHECKING
 from zkp_nb.circuits.naming import fence
 from zkp_nb.circuits.wording import rows_text
 from zkp_nb.formats.records import DatasetEntry
+from zkp_nb.notebook import session
 from zkp_nb.notebook.noting import note_of
 from zkp_nb.proving.project.flaws import why_flawed
 from zkp_nb.proving.project.ledger_trails import LedgerTrail, derived_ids, read_trail
 from zkp_nb.proving.project.read_back import why_new_source
+from zkp_nb.verification.auditing.versions import split_version
 from zkp_nb.verification.disclosure.small_groups import is_parameter_table
 from zkp_nb.verification.provenance import Table
 from zkp_nb.verification.trails.course import authors_share
 from zkp_nb.verification.trails.grading import Flaw, grade_trail, sources_of, table_flaws
-from zkp_nb.views.trail_summary import TrailLink, TrailSource, TrailSummary
+from zkp_nb.views.trail_summary import Outdated, TrailLink, TrailSource, TrailSummary
 
 if TYPE_CHECKING:
     from zkp_nb.proving.project import Project
@@ -66,7 +68,7 @@ def _summary(
         typed_rows, _ = authors_share(trace, grade.steps)
     labels = (label for step in grade.steps for label in step.receipts)
     return TrailSummary(
-        frames={table.id: table.record.name for table in grade.frames},
+        frames={table.id: split_version(table.record.name)[0] for table in grade.frames},
         sources=sources,
         counts=Counter(
             grade.of_step(table) for table in grade.tables if table.steps and table.id not in uncounted
@@ -77,7 +79,15 @@ def _summary(
         colleagues=tuple(
             dict.fromkeys(trail.colleagues[label] for label in labels if label in trail.colleagues)
         ),
+        size="a model" if grade.frames[0].model else rows_text(grade.frames[0].record),
+        outdated=_outdated(frames),
     )
+
+
+def _outdated(frames: Collection[str]) -> dict[str, Outdated]:
+    outdated = session.tracking.present().outdated if session.tracking else {}
+    ids = ((version.dataset.id, why) for version, why in outdated.items() if version.dataset)
+    return {frame: why for frame, why in ids if frame in frames}
 
 
 def _subjects(receipt: Receipt) -> list[str]:
@@ -102,7 +112,7 @@ def _source(project: Project, trail: LedgerTrail, table: Table) -> TrailSource:
     if basis and note and note.is_doubtful:
         notes.append(f"{fence(table.name)} begins the trail. {basis}")
         basis = ""
-    return TrailSource(name, size, signers, tuple(filter(None, notes)), is_data, basis)
+    return TrailSource(name, size, signers, tuple(filter(None, notes)), is_data, basis, table.id)
 
 
 def _link(project: Project, trail: LedgerTrail, flaw: Flaw) -> TrailLink:
@@ -113,4 +123,5 @@ def _link(project: Project, trail: LedgerTrail, flaw: Flaw) -> TrailLink:
         return TrailLink(name, flaw.grade, f"the stretch of {fence(colleague)}", flaw.cause, remedy)
     note = note_of(project, flaw.table)
     reason = why_flawed(project.workspace, flaw, lambda: project.receipt(int(label)))
-    return TrailLink(name, flaw.grade, note.place if note else "", reason.cause, reason.rewrite)
+    place, cell_id = (note.place, note.cell_id) if note else ("", "")
+    return TrailLink(name, flaw.grade, place, reason.cause, reason.rewrite, cell_id)

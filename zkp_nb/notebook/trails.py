@@ -145,7 +145,7 @@ def record_of(frame: object, *, quiet: bool) -> DatasetRecord:
     """Returns the record of a frame or a dataset. A step that tracking has not proven is proven now."""
     if isinstance(frame, Dataset):
         return frame.record
-    session.wait_for(frame, quiet=quiet)
+    session.wait_for(frame, quiet=quiet, tracks_new=True)
     with session.lock:
         project = session.project()
         dataset = _dataset_of(project, frame)

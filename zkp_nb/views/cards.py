@@ -28,17 +28,11 @@ from zkp_nb.verification.entries import assumes_types
 from zkp_nb.verification.outcome import why_no_proof
 from zkp_nb.verification.reservations import unconfirmed_line
 from zkp_nb.verification.verdict import Verdict, output_ids, shape_of
+from zkp_nb.views.card_trail import TRAIL_LABELS, CardTrail, card_trail, unread_trail
 from zkp_nb.views.markup import Content, Element, element, folded, minified, prose, table, to_html
 from zkp_nb.views.published import receipt_summary
 from zkp_nb.views.summary import Summary
-from zkp_nb.views.trail_summary import (
-    SEND_THE_TRAIL,
-    TRAIL_LABELS,
-    CardTrail,
-    TrailSummary,
-    card_trail,
-    unread_trail,
-)
+from zkp_nb.views.trail_summary import SEND_THE_TRAIL, TrailSummary
 from zkp_nb.views.words import (
     OWN_SETUP,
     SHAPES,
@@ -53,6 +47,7 @@ from zkp_nb.views.words import (
     seconds,
     shown_origin,
     type_words,
+    withheld_notes,
 )
 
 if TYPE_CHECKING:
@@ -98,16 +93,21 @@ def receipt_bundle(receipt: Receipt) -> Bundle:
     """A receipt's card. In its own session, the card begins with the trail of its frame."""
     summary = receipt_summary(receipt.results, receipt.sentence, receipt.published, receipt.file)
     trail = _trail_of(receipt)
-    step = head(grade_of(receipt), card_origin(receipt.file, receipt.origin), summary.headline, trail.lead)
-    html = card(
-        _trail_lines(trail),
-        step,
-        warnings(receipt.notes.unproven),
-        summary.body,
-        _notes(receipt, trail),
-        _disclosed(receipt),
-        folded("Details", _sentence(summary, receipt.sentence), table("Receipt", (), receipt_facts(receipt))),
-    )
+    grade, origin = grade_of(receipt), card_origin(receipt.file, receipt.origin)
+    statement: list[Content] = [warnings(receipt.notes.unproven), summary.body, warnings(_limits(receipt))]
+    privacy = warnings(privacy_notes(receipt.disclosed, with_withheld=False))
+    statement.append(warnings(withheld_notes(receipt.disclosed)))
+    details = [_sentence(summary, receipt.sentence), table("Receipt", (), receipt_facts(receipt))]
+    more = [_remarks(receipt, trail), _disclosed(receipt)]
+    if not trail.grade:
+        html = card(
+            head(grade, origin, summary.headline), statement, privacy, more, folded("Details", details)
+        )
+    elif trail.has_facts:
+        html = _trail_card(trail, privacy, [more, details], summary.headline, statement)
+    else:
+        step = head(grade, origin, summary.headline, "Last step: ")
+        html = _trail_card(trail, privacy, [step, statement, more, details])
     text = "\n".join([str(receipt), *trail.plain_lines])
     return {"text/plain": text, "text/html": html, **_documents(receipt, trail)}
 
@@ -133,12 +133,30 @@ def _trail_of(receipt: Receipt) -> CardTrail:
     return card_trail(receipt, summary) if summary else CardTrail()
 
 
-def _trail_lines(trail: CardTrail) -> list[Element]:
-    lines = warnings(trail.warnings)
-    if not trail.sentence:
-        return lines
-    mark = [badge(trail.grade, None), " "] if trail.grade else None
-    return [element("p", mark, prose(trail.sentence), class_="zkp-line"), *lines]
+def _trail_card(
+    trail: CardTrail, notes: Content, details: Content, claim: Content = None, figures: Content = None
+) -> str:
+    """A card that leads with a frame's trail, or with a claim about it, as in extension/src/trail.ts."""
+    tone = "draft" if trail.is_draft and trail.grade == "proven" else trail.grade
+    mark = _badge(trail.grade, TRAIL_LABELS[trail.grade], tone)
+    sentence = prose(trail.sentence)
+    return card(
+        element("p", mark, " ", claim or sentence, class_="zkp-line"),
+        [figures, element("p", sentence)] if claim else None,
+        warnings([*filter(None, [trail.problem, trail.reservation])]),
+        notes,
+        element("p", prose(_next_call(trail)), class_="zkp-quiet zkp-next") if _next_call(trail) else None,
+        folded("Details", [element("p", prose(line)) for line in trail.details], details),
+    )
+
+
+def _next_call(trail: CardTrail) -> str:
+    """Stands for the buttons, which only the extension has."""
+    if trail.problem:
+        return ""
+    if trail.unsigned:
+        return "Next: `zkp.request_signature(SOURCE)`"
+    return "Next: `zkp.deliver(FOLDER, NAME=frame)`" if trail.frames else ""
 
 
 def _server_of(receipt: Receipt) -> str:
@@ -217,18 +235,17 @@ def dataset_bundle(dataset: Dataset) -> Bundle:
     if more:
         columns.append(("…", f"and {more:,} more"))
     trail = _trail_of(receipt)
-    html = card(
-        _trail_lines(trail),
-        head(receipt.status, receipt.origin, prose(receipt.sentence)),
-        _notes(receipt, trail),
-        warnings([dataset.omitted] if dataset.omitted else []),
-        _disclosed(receipt),
-        folded(
-            "Details",
-            table("Commitment", (), rows),
-            table("Columns, as everybody may see them", ("Column", "Type"), columns),
-        ),
-    )
+    step = head(receipt.status, receipt.origin, prose(receipt.sentence))
+    notes = warnings([*privacy_notes(receipt.disclosed), *filter(None, [dataset.omitted])])
+    more = [warnings(_limits(receipt)), _remarks(receipt, trail), _disclosed(receipt)]
+    details = [
+        table("Commitment", (), rows),
+        table("Columns, as everybody may see them", ("Column", "Type"), columns),
+    ]
+    if trail.grade:
+        html = _trail_card(trail, notes, [step, more, details])
+    else:
+        html = card(step, notes, more, folded("Details", details))
     return {"text/plain": str(dataset), "text/html": html, **_documents(receipt, trail)}
 
 
@@ -290,9 +307,12 @@ def card(*content: Content) -> str:
     return f'<div class="zkp-card"><style>{style()}</style>{to_html(content)}</div>'
 
 
-def badge(grade: str, origin: str | None) -> Element:
-    """Returns a status as a shape, words and a colour. `origin` is that of the setup, if the badge is a proof's."""
-    label, tone = (TRAIL_LABELS[grade], grade) if origin is None else badge_words(grade, origin)
+def badge(grade: str, origin: str) -> Element:
+    """Returns a receipt's status as a shape, words and a colour. `origin` is that of its setup."""
+    return _badge(grade, *badge_words(grade, origin))
+
+
+def _badge(grade: str, label: str, tone: str) -> Element:
     classes = " ".join(f"zkp-{each}" for each in dict.fromkeys(("badge", grade, tone)))
     return element("span", element("span", SHAPES[grade], aria_hidden="true"), f" {label}", class_=classes)
 
@@ -316,14 +336,16 @@ def _sentence(summary: Summary, sentence: str) -> Element | None:
     return None if summary.complete else element("p", prose(sentence), class_="zkp-sentence")
 
 
-def _notes(receipt: Receipt, trail: CardTrail) -> list[Element]:
+def _limits(receipt: Receipt) -> list[str]:
+    return limits(receipt.weaknesses, receipt.verify().assumptions if assumes_types(receipt.file) else ())
+
+
+def _remarks(receipt: Receipt, trail: CardTrail) -> list[Element]:
     origin = "" if receipt.status == "asserted" else card_origin(receipt.file, receipt.origin)
-    assumptions = receipt.verify().assumptions if assumes_types(receipt.file) else ()
-    lines = limits(receipt.weaknesses, assumptions) + privacy_notes(receipt.disclosed)
-    remarks = caveats(receipt.file.entry, origin) + ([*trail.next_steps] or next_steps(receipt.file, origin))
+    remarks = caveats(receipt.file.entry, origin) + ([] if trail.grade else next_steps(receipt.file, origin))
     if server := _server_of(receipt):
         remarks.append(f"Logged on {server}")
-    return warnings(lines) + quiet(remarks)
+    return quiet(remarks)
 
 
 def disclosed_rows(disclosed: Disclosure) -> list[tuple[str, Content]]:

@@ -9,6 +9,7 @@ from typing import Final
 from zkp_nb.util.graphs import reachable
 from zkp_nb.views.graph_nodes import Graph, Node, frame_name, is_displayed
 from zkp_nb.views.graph_words import GraphWords
+from zkp_nb.views.words import OTHER_NOTEBOOK
 
 MAX_ROWS: Final = 24
 """So many rows fit a small laptop's screen. A source takes two."""
@@ -28,7 +29,7 @@ def opening_graph(graph: Graph, rows: int = MAX_ROWS) -> Graph:
     kept = {*words.splits, *([words.largest_drop.id] if words.largest_drop else [])}
 
     def is_plain(parent: Node, child: Node) -> bool:
-        is_exact = parent.state == child.state == "proven"
+        is_exact = parent.state == child.state == "proven" and _standing(parent) == _standing(child)
         return is_exact and not parent.model and parent.id not in kept and child.id not in kept
 
     def is_version(parent: Node, child: Node) -> bool:
@@ -39,29 +40,28 @@ def opening_graph(graph: Graph, rows: int = MAX_ROWS) -> Graph:
     return graph
 
 
-def notebook_graph(graph: Graph) -> Graph | None:
-    """Returns the frames of the notebook that shows a graph, with their ancestors; None if that leaves none out."""
-    own = [node.id for node in graph.nodes if node._note and node._note.notebook == graph._notebook]
-    if not graph._notebook or not own:
-        return None
-    nodes = _with_ancestors(graph, own)
-    return replace(graph, nodes=nodes) if len(nodes) < len(graph.nodes) else None
-
-
 def saved_part(graph: Graph) -> Graph:
     """Returns what a notebook's file may hold: its own frames, and their ancestors without their code and files."""
     own = {node.id for node in graph.nodes if _is_of_notebook(node, graph)}
-    nodes = (node if node.id in own else replace(node, _note=None) for node in _with_ancestors(graph, own))
+    nodes = (node if node.id in own else _without_code(node) for node in _with_ancestors(graph, own))
     return replace(graph, nodes=tuple(nodes))
 
 
 def _is_of_notebook(node: Node, graph: Graph) -> bool:
     """A kernel that nbconvert has started does not know its notebook. Then only the present run is surely its own."""
-    if node._note and node._note.notebook and graph._notebook:
-        return node._note.notebook == graph._notebook
-    if graph._of_this_run is not None:
-        return node.id in graph._of_this_run and node.kind != "publish"
-    return node.kind != "publish" and not (node._note and node._note.notebook)
+    note = node._note
+    if note and (note.notebook != graph._notebook or note.elsewhere == OTHER_NOTEBOOK):
+        return False
+    if node.kind == "publish":
+        return False
+    return bool(note and graph._notebook) or graph._of_this_run is None or node.id in graph._of_this_run
+
+
+def _without_code(node: Node) -> Node:
+    note = node._note
+    if note is None or not note.elsewhere:
+        return replace(node, _note=None)
+    return replace(node, _note=type(note)(elsewhere=OTHER_NOTEBOOK))
 
 
 def _with_ancestors(graph: Graph, own: Iterable[str]) -> tuple[Node, ...]:
@@ -71,6 +71,11 @@ def _with_ancestors(graph: Graph, own: Iterable[str]) -> tuple[Node, ...]:
         node.id for node in graph.nodes if node.kind == "publish" and not shown.isdisjoint(node.parents)
     }
     return tuple(node for node in graph.nodes if node.id in shown)
+
+
+def _standing(node: Node) -> tuple[bool, str]:
+    """What the steps of one row must share."""
+    return bool(node.outdated), node._note.elsewhere if node._note else ""
 
 
 def _is_mere_look(node: Node) -> bool:

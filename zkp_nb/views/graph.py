@@ -6,10 +6,13 @@ own words from the vault.
 
 from __future__ import annotations
 
-from collections.abc import Callable, Collection, Sequence
-from dataclasses import replace
+import os
+from collections.abc import Callable, Collection, Mapping, Sequence
+from dataclasses import dataclass, field, replace
+from functools import cache
+from itertools import chain
 from pathlib import PurePath
-from typing import TYPE_CHECKING
+from typing import TYPE_CHECKING, Final, cast
 
 from zkp_nb.circuits.naming import fence
 from zkp_nb.circuits.wording import listed
@@ -24,10 +27,9 @@ from zkp_nb.views.graph_nodes import HOW_TO_REQUEST as HOW_TO_REQUEST
 from zkp_nb.views.graph_nodes import Graph as Graph
 from zkp_nb.views.graph_nodes import Node as Node
 from zkp_nb.views.graph_nodes import State as State
-from zkp_nb.views.graph_nodes import StepFacts
+from zkp_nb.views.graph_nodes import StepFacts, columns_of
 from zkp_nb.views.graph_nodes import unlinked_words as unlinked_words
 from zkp_nb.views.recommitted import merge_recommitted
-from zkp_nb.views.superseded import superseded_ids
 from zkp_nb.views.words import OWN_SETUP, shown_origin
 
 if TYPE_CHECKING:
@@ -36,27 +38,104 @@ if TYPE_CHECKING:
     from zkp_nb.proving.project.publications import PublicationRecord
     from zkp_nb.proving.vault.step_notes import StepNote
 
+_UNLOGGED: Final = ("pending", "deferred", "failed")
+
+
+@dataclass(frozen=True)
+class NotebookNow:
+    """The notebook that shows a graph. Its frames are given by their `node_id`.
+
+    Attributes:
+        frames: those that its cells give now; None if it is not known which are its own.
+        of_this_run: those that this session has made or met again.
+        replaced: those that later runs of their cells have replaced.
+        outdated: for each that still comes from a replaced one, which cell to run again.
+        placed: gives the note of a frame the cell that it has in this notebook.
+    """
+
+    path: str = ""
+    frames: Collection[str] | None = None
+    of_this_run: Collection[str] = ()
+    replaced: Collection[str] = ()
+    outdated: Mapping[str, str] = field(default_factory=dict)
+    placed: Callable[[str, StepNote], StepNote] = lambda frame, note: note
+
 
 @collecting_rarely()
 def graph_of(
     project: Project,
     versions: Sequence[Version] = (),
     about: str | None = None,
-    run_start: int | None = None,
+    notebook: NotebookNow | None = None,
     *,
-    notebook: str = "",
-    renumbered: Callable[[StepNote], StepNote] = lambda note: note,
+    whole: bool = False,
 ) -> Graph:
-    """Returns the graph of a project.
+    """Returns the graph of a notebook as it is now, or of the project if no notebook's frames are known.
 
     Args:
         versions: what tracking has seen; those that are pending or failed are shown too.
         about: a dataset id, to show only what it came from and what came from it.
-        run_start: the size of the log when tracking began; None if it has not.
-        notebook: the path of the notebook that shows it.
-        renumbered: gives a note the number that its cell has now.
+        whole: show earlier runs and other notebooks too.
     """
-    logged = logged_graph(project, about)
+    notebook = notebook or NotebookNow()
+    publications = project._publications()
+    frames = None if whole or about else notebook.frames
+    if frames is not None:
+        publications = _publications_of(notebook, publications, project)
+        frames = {*frames, *(source.dataset for record in publications for source in record.sources.values())}
+    logged = logged_graph(project, about, frames)
+    nodes = _with_versions(logged, versions, project)
+    if about is not None:
+        nodes = _around(nodes, about)
+        frames = {about, *(node.id for node in nodes if not _is_left_behind(node, notebook))}
+    if frames is not None:
+        nodes = _behind(nodes, frames)
+    nodes = _as_known_here(nodes, logged, project, notebook)
+    nodes = _with_publications(nodes, publications, project)
+    if about is None:
+        published = {source.dataset for record in publications for source in record.sources.values()}
+        nodes = merge_recommitted(nodes, logged._setups, published, project)
+    shown = {node.id for node in nodes}
+    is_limited = frames is not None and about is None
+    return Graph(
+        tuple(nodes),
+        logged.unreadable,
+        logged.complete,
+        superseded=len({*notebook.replaced} - shown) if is_limited else 0,
+        is_server_away=logged.is_server_away,
+        has_more=is_limited and _has_more(project, shown, logged),
+        _notebook=notebook.path,
+        _of_this_run=None if frames is None else frozenset(notebook.of_this_run).union([about or ""]),
+    )
+
+
+def node_id(version: Version) -> str:
+    """Returns the id of a tracked version's node."""
+    return version.dataset.id if version.dataset is not None else f"on-the-way-{id(version):x}"
+
+
+def _has_more(project: Project, shown: Collection[str], logged: Graph) -> bool:
+    others = (node.id for node in logged.nodes)
+    return any(table not in shown for table in chain(others, project.newest_ids(len(shown) + 1)))
+
+
+def _publications_of(
+    notebook: NotebookNow, publications: Sequence[PublicationRecord], project: Project
+) -> list[PublicationRecord]:
+    """Those that were made from a notebook, or from the values of one of its frames."""
+    if not publications:
+        return []
+    digests = {project._digest_of(frame) for frame in notebook.frames or ()} - {None}
+    return [
+        record
+        for record in publications
+        if (notebook.path and os.path.normpath(project.folder / notebook.path) == record.notebook)
+        or any(project._digest_of(source.dataset) in digests for source in record.sources.values())
+    ]
+
+
+def _with_versions(logged: Graph, versions: Sequence[Version], project: Project) -> list[Node]:
+    """The logged nodes, and one for each version that they lack."""
     unfinished = {
         dataset
         for version in versions
@@ -69,54 +148,76 @@ def graph_of(
         for node in logged.nodes
         if node.parents or logged._children[node.id] or node.id not in unfinished
     ]
-    origins = {
-        setup: shown_origin(project.origin_of_setup(setup), [setup]) for setup in {*logged._setups.values()}
-    }
-    nodes = [_as_known_here(node, project, notebook, origins[logged._setups[node.id]]) for node in nodes]
-    nodes += _on_the_way(versions, {node.id for node in nodes})
-    nodes = [_with_present_cell(node, renumbered) for node in nodes]
-    publications = project._publications()
-    nodes = _with_publications(nodes, publications, project)
-    if about is None:
-        published = {source.dataset for record in publications for source in record.sources.values()}
-        nodes = merge_recommitted(nodes, logged._setups, published, project)
-    else:
-        nodes = _around(nodes, about)
-    earlier = {node.id for node in nodes if node.id != about and _is_earlier(node, run_start, project)}
-    hidden = superseded_ids(nodes, earlier, {*map(_name, versions)}, notebook)
-    shown = tuple(node for node in nodes if node.id not in hidden)
-    met_again = {version.dataset.id for version in versions if version.dataset}
-    of_this_run = frozenset(node.id for node in shown if node.id not in earlier or node.id in met_again)
-    return Graph(
-        shown, logged.unreadable, logged.complete, len(hidden), notebook,
-        _of_this_run=None if run_start is None and about is None else of_this_run,
-    )  # fmt: skip
+    known = {node.id for node in nodes}
+    missing = (
+        version
+        for version in versions
+        if node_id(version) not in known and (logged.is_server_away or version.state in _UNLOGGED)
+    )
+    return [*nodes, *(_unread_node(version, logged.is_server_away) for version in missing)]
 
 
-def _as_known_here(node: Node, project: Project, notebook: str, origin: str) -> Node:
-    """A logged node with what only this machine knows: the maker of its setup, and what the vault has."""
-    note = project._step_notes.get(node.id, notebook)
-    signers = reason = None
-    if node.state != "proven" and project._digest_of(node.id):
-        signers = None if node.parents else project._signers_of(node.id)
-        reason = None if node.entry is None else reason_of(project, node.entry)
-    is_forgeable = node.state != "asserted" and origin in (*FORGEABLE, OWN_SETUP)
-    return replace(
-        node, dev=is_forgeable, is_draft=origin == OWN_SETUP, _note=note, _signers=signers, _reason=reason
+def _unread_node(version: Version, is_server_away: bool) -> Node:
+    """The node of a version that tracking has not logged, or whose entry was not read."""
+    state = version.state
+    sentences = {"deferred": version.trouble, "failed": f"No proof was made. {version.trouble}"}
+    receipt, dataset = (version.receipt, version.dataset) if is_server_away else (None, None)
+    shown = version.grade if receipt and state != "deferred" else "failed" if state == "failed" else "pending"
+    return Node(
+        id=node_id(version),
+        name=printable(version.name),
+        rows=dataset.record.n_rows if dataset else None,
+        columns=columns_of(dataset.record) if dataset else (),
+        state=cast("State", shown),
+        is_deferred=state == "deferred",
+        sentence=printable(sentences.get(state, receipt.sentence if receipt else "Being looked at.").strip()),
+        parents=tuple(map(node_id, version.parents)),
+        _note=version.note,
     )
 
 
-def _with_present_cell(node: Node, renumbered: Callable[[StepNote], StepNote]) -> Node:
-    note = node._note and renumbered(node._note)
-    return node if note is node._note else replace(node, _note=note)
+def _is_left_behind(node: Node, notebook: NotebookNow) -> bool:
+    return node.id in notebook.replaced or node._step.is_intermediate
 
 
-def _is_earlier(node: Node, run_start: int | None, project: Project) -> bool:
-    """Whether this project committed a node before the present run."""
-    index = node._step.record_index
-    if index is None or (run_start is not None and index >= run_start):
-        return False
-    return node._note is not None or project._digest_of(node.id) is not None
+def _behind(nodes: Sequence[Node], frames: Collection[str]) -> list[Node]:
+    """Some frames with their ancestors, and the copies of these that were made to prove a fact."""
+    parents = {node.id: node.parents for node in nodes}
+    kept = reachable(frames, lambda key: parents.get(key, ()))
+    copies = (node for node in nodes if node._step.is_intermediate and node.facts)
+    kept |= {copy.id for copy in copies if kept.issuperset(copy.parents)}
+    return [node for node in nodes if node.id in kept]
+
+
+def _as_known_here(
+    nodes: Sequence[Node], logged: Graph, project: Project, notebook: NotebookNow
+) -> list[Node]:
+    """The nodes with what only this machine knows: the maker of their setup, and what the vault has."""
+
+    @cache
+    def origin_of(setup: str | None) -> str:
+        if setup is None or logged.is_server_away:
+            return ""
+        return shown_origin(project.origin_of_setup(setup), [setup])
+
+    def known(node: Node) -> Node:
+        note = project._step_notes.get(node.id, notebook.path) or node._note
+        signers = reason = None
+        if node.state != "proven" and project._digest_of(node.id):
+            signers = None if node.parents else project._signers_of(node.id)
+            reason = None if node.entry is None or logged.is_server_away else reason_of(project, node.entry)
+        origin = origin_of(logged._setups.get(node.id))
+        return replace(
+            node,
+            dev=node.state != "asserted" and origin in (*FORGEABLE, OWN_SETUP),
+            is_draft=origin == OWN_SETUP,
+            outdated=printable(notebook.outdated.get(node.id, "")),
+            _note=note and notebook.placed(node.id, note),
+            _signers=signers,
+            _reason=reason,
+        )
+
+    return [*map(known, nodes)]
 
 
 def _with_publications(
@@ -163,36 +264,6 @@ def _with_publications(
             _step=StepFacts(labels=("Published",), logged_at=publication.time),
         )
     return list(by_id.values())
-
-
-def _on_the_way(versions: Sequence[Version], known: Collection[str]) -> list[Node]:
-    """Nodes for the versions that tracking has seen but not logged."""
-    names = {id(each): _name(each) for each in versions}
-    sentences = {
-        "pending": "Being looked at.",
-        "deferred": "{}",
-        "failed": "No proof was made. {}",
-    }
-    states = {version: version.state for version in versions}
-    return [
-        Node(
-            id=_name(each),
-            name=printable(each.name),
-            rows=None,
-            columns=(),
-            state="failed" if state == "failed" else "pending",
-            is_deferred=state == "deferred",
-            sentence=printable(sentences[state].format(each.trouble).strip()),
-            parents=tuple(names[id(parent)] for parent in each.parents if id(parent) in names),
-            _note=each.note,
-        )
-        for each, state in states.items()
-        if state in sentences and _name(each) not in known
-    ]
-
-
-def _name(version: Version) -> str:
-    return version.dataset.id if version.dataset is not None else f"on-the-way-{id(version):x}"
 
 
 def _around(nodes: Sequence[Node], about: str) -> list[Node]:

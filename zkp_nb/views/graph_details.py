@@ -16,6 +16,7 @@ from zkp_nb.views.graph_nodes import Graph, Node, is_displayed
 from zkp_nb.views.graph_words import (
     GraphWords,
     chain_words,
+    is_join,
     rows_words,
     short_name,
     source_words,
@@ -40,9 +41,14 @@ def overview(words: GraphWords) -> list[Element]:
     # The parts of a split are one step.
     inexact = [*{words.splits.get(node.id, node.id): node for node in inexact}.values()]
     inexact.sort(key=lambda node: (node._note.cell or 0) if node._note else 0)
-    parts = [*_section("Sources" if len(sources) > 1 else "Source", [*map(_source_item, sources)])]
+    outdated: dict[str, list[Node]] = {}
+    for node in nodes:
+        if node.outdated:
+            outdated.setdefault(node.outdated, []).append(node)
+    parts = _section("Out of date", [*map(_outdated_item, outdated.values())])
+    parts += _section("Sources" if len(sources) > 1 else "Source", [*map(_source_item, sources)])
     if drop := words.largest_drop:
-        dropped = f" dropped {words.dropped_rows(drop):,} of the {rows_words(words.input_of(drop) or drop)}."
+        dropped = f" dropped {_losses_words(drop, words)}."
         parts += _section("Most rows dropped", [[_step_button(drop), dropped]])
     if columns := [*_computed_columns(words)][:_MAX_OFFERED]:
         parts += [element("h4", "Follow a column"), element("p", columns, class_="zkp-graph-chips")]
@@ -126,6 +132,23 @@ def _source_item(node: Node) -> Content:
     return button, variable, [f", {fact}" for fact in (rows_words(node), signers) if fact]
 
 
+def _losses_words(node: Node, words: GraphWords) -> str:
+    if not is_join(node):
+        return listed(f"{lost:,} of the {rows_words(table)}" for table, lost in words.losses(node))
+    sides = (f"{lost:,} of the {rows_words(side)} of {short_name(side)}" for side, lost in words.losses(node))
+    return f"at least {listed(sides)}"
+
+
+def _outdated_item(frames: Sequence[Node]) -> Content:
+    """Frames that are out of date for one cause."""
+    buttons = [
+        [", " if number else "", element("button", short_name(frame), data_node=frame.id)]
+        for number, frame in enumerate(frames[:_MAX_LISTED])
+    ]
+    more = f" and {len(frames) - _MAX_LISTED:,} more" if len(frames) > _MAX_LISTED else ""
+    return buttons, f"{more}: ", prose(frames[0].outdated)
+
+
 def _inexact_item(steps: Sequence[Node]) -> Content:
     """Steps that have the same state and the same remedy."""
     buttons = [
@@ -148,7 +171,7 @@ def _step_name(node: Node) -> str:
     """Such as "dropna in cell 7", or without a note "Filtered rows for adults"."""
     title = step_title(node) or "The step"
     if node._note and node._note.place:
-        return f"{title} in {node._note.place}"
+        return f"{title} in {printable(node._note.place)}"
     return f"{title} for {node.name}"
 
 
@@ -167,6 +190,8 @@ def _computed_columns(words: GraphWords) -> Iterator[Element]:
 def _head(node: Node, words: GraphWords) -> Iterator[Element]:
     facts = ", ".join(filter(None, [rows_words(node), state_word(node)]))
     yield element("p", element("strong", short_name(node)), f" {facts}", class_="zkp-graph-title")
+    if node.outdated:
+        yield element("p", element("strong", "Out of date: "), prose(node.outdated))
     note = node._note
     if node.state == "committed":
         origin, signers = source_words(node)

@@ -17,9 +17,11 @@ from zkp_nb.circuits.lineage import Cell, Step, tainted_columns
 from zkp_nb.circuits.models.roles import model_kinds
 from zkp_nb.circuits.statement import Records, parse
 from zkp_nb.circuits.wording import names_of
+from zkp_nb.errors import LedgerError
 from zkp_nb.formats.records import AssertedEntry, DatasetEntry, DatasetRecord, ProofEntry
 from zkp_nb.ledger.lineage import MAX_DATASETS
 from zkp_nb.ledger.listing import Unreadable, described, listing
+from zkp_nb.ledger.log import Ledger
 from zkp_nb.util.reasons import Reason
 from zkp_nb.util.shared_work import sharing_work
 from zkp_nb.util.text import printable
@@ -34,7 +36,7 @@ from zkp_nb.views.graph_nodes import Graph, Node, columns_of, origin_words
 from zkp_nb.views.graph_steps import operations_of, step_facts, with_freedoms
 
 if TYPE_CHECKING:
-    from zkp_nb.ledger.log import LoggedEntry
+    from zkp_nb.ledger.log import Lineage, LoggedEntry
     from zkp_nb.proving.project import Project
 
 MAX_ENTRIES: Final = 500
@@ -42,6 +44,9 @@ MAX_ENTRIES: Final = 500
 
 MAX_OWN: Final = 5_000
 """How many entries it shows of the project's own ledger, and how many of its own tables on a server."""
+
+_ENTRIES_PER_FRAME: Final = 4
+"""A ledger with so few entries for each frame of a notebook holds little else."""
 
 
 @dataclass(frozen=True, eq=False)
@@ -103,6 +108,8 @@ class _Reader:
         self._read_up_to = 0
         self.reasons: dict[int, Reason] = {}
         self._graph: tuple[int, Graph] | None = None
+        self._ancestry: tuple[Hashable, Graph] | None = None
+        self.last = Graph(())
         self._kept: KeptGraph | None = None
         self._words: dict[int, StepWords] = {}
 
@@ -129,6 +136,20 @@ class _Reader:
         words = {index: self._words[index] for index in self._shown & self._words.keys()}
         save_graph(project, size, graph, words)
         return graph
+
+    def behind(self, project: Project, datasets: Collection[str]) -> Graph:
+        """Returns a graph that has some datasets and their ancestors. It may have more."""
+        ledger = project.ledger
+        size = ledger.size
+        # The graph of the whole ledger is kept for the next kernel. A server lists no ancestors alone.
+        if not isinstance(ledger, Ledger) or size <= min(_ENTRIES_PER_FRAME * len(datasets), MAX_OWN):
+            return self.whole(project)
+        key = size, frozenset(datasets)
+        if self._ancestry is None or self._ancestry[0] != key:
+            indices, _ = self._read_all(project, ledger._ancestry(sorted(datasets)))
+            entries = self._with_earlier(project, [self._entries[index] for index in indices])
+            self._ancestry = key, _graph(entries, self._ordering, self._taints, complete=True)
+        return self._ancestry[1]
 
     def around(self, project: Project, dataset: str) -> Graph:
         """Returns the graph of a dataset's lineage."""
@@ -175,7 +196,9 @@ class _Reader:
             waiting = [table for table in waiting[MAX_DATASETS:] if table not in made]
 
     def _read_lineage(self, project: Project, datasets: Sequence[str]) -> tuple[list[int], bool]:
-        lineage = project.ledger.lineage(datasets)
+        return self._read_all(project, project.ledger.lineage(datasets))
+
+    def _read_all(self, project: Project, lineage: Lineage) -> tuple[list[int], bool]:
         unreadable = [Unreadable(index, "") for index in lineage.unreadable]
         return sorted(self._read(project, [*lineage.entries, *unreadable])), lineage.complete
 
@@ -228,11 +251,24 @@ _readers: Final = WeakKeyDictionary["Project", _Reader]()
 
 
 @sharing_work()
-def logged_graph(project: Project, about: str | None = None) -> Graph:
-    """Returns the nodes that a project's ledger has. `about` limits them to the lineage of one dataset."""
+def logged_graph(project: Project, about: str | None = None, frames: Collection[str] | None = None) -> Graph:
+    """Returns the nodes that a project's ledger has, or those that it last had if its server is away.
+
+    Args:
+        about: only the lineage of this dataset is needed.
+        frames: only these datasets and their ancestors are.
+    """
     reader = _readers.setdefault(project, _Reader())
     with reader.lock:
-        return reader.whole(project) if about is None else reader.around(project, about)
+        try:
+            if about is not None:
+                return reader.around(project, about)
+            reader.last = reader.whole(project) if frames is None else reader.behind(project, frames)
+        except LedgerError as error:
+            if not error._is_outage:
+                raise
+            return replace(reader.last, is_server_away=True)
+        return reader.last
 
 
 def reason_of(project: Project, entry: int) -> Reason:

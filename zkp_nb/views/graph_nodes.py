@@ -98,6 +98,7 @@ class Node:
         outline: the lines to show before `sentence`, if that has a query. The items of lists begin with "- ".
         is_deferred: it stays pending until its proof is requested.
         is_draft: it is shown in its own project, whose setup is a development setup.
+        outdated: why it is out of date, and which cell to run again; empty if it is not.
         _note: what the user did, which only the graph of their own project has.
         _signers: the names of those who signed a source; None if that is not known.
         _reason: why a step of this project is weak or asserted, and what would make it exact.
@@ -122,6 +123,7 @@ class Node:
     is_padded: bool = False
     is_deferred: bool = False
     is_draft: bool = False
+    outdated: str = ""
     _step: StepFacts = field(default=StepFacts(), repr=False)
     _note: StepNote | None = field(default=None, repr=False)
     _signers: tuple[str, ...] | None = field(default=None, repr=False)
@@ -163,8 +165,10 @@ class Graph:
         unreadable: how many entries are left out because this version cannot read them.
         complete: false if others are left out because there are too many.
         superseded: how many frames of earlier runs are left out.
+        is_server_away: the ledger did not answer, so these are the nodes that were known before.
+        has_more: it is limited to one notebook as it is now, and the project has other frames.
         _notebook: the path of the notebook that shows it, if that is known.
-        _of_this_run: the ids of the nodes that this run has made or met again; None without tracking.
+        _of_this_run: the ids of the nodes that this run has made or met again; None for a whole project.
         _setups: the id of each dataset's trusted setup, as `logged_graph` gives it.
     """
 
@@ -172,6 +176,8 @@ class Graph:
     unreadable: int = 0
     complete: bool = True
     superseded: int = 0
+    is_server_away: bool = False
+    has_more: bool = False
     _notebook: str = field(default="", repr=False)
     _setups: Mapping[str, str] = field(default_factory=dict, repr=False, compare=False)
     _of_this_run: frozenset[str] | None = field(default=None, repr=False, compare=False)
@@ -180,11 +186,13 @@ class Graph:
     def note(self) -> str:
         """What is missing from the graph; empty if nothing is."""
         notes = [] if self.complete else ["Only a part of the log is shown; see zkp log."]
+        if self.is_server_away:
+            notes.append("The server does not answer, so this is only what the notebook knows.")
         if any(node.is_deferred for node in self.nodes):
             notes.append(f"Some steps are deferred. {HOW_TO_REQUEST}")
         if self.superseded:
             frames = count_of(self.superseded, "earlier frame")
-            notes.append(f"Not shown: {frames} that this run has replaced; see zkp log.")
+            notes.append(f"Not shown: {frames} that later runs have replaced; see zkp log.")
         if self.unreadable:
             entries = "1 entry" if self.unreadable == 1 else f"{self.unreadable:,} entries"
             notes.append(f"Not shown: {entries} that this version cannot read; see zkp log.")

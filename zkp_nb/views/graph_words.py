@@ -11,6 +11,7 @@ from zkp_nb.circuits.models.roles import NOUNS
 from zkp_nb.circuits.wording import count_of, listed, steps_text
 from zkp_nb.util.text import printable
 from zkp_nb.verification.actions.labels import REGROUPING, joined_labels
+from zkp_nb.views.conditions import condition_in
 from zkp_nb.views.graph_nodes import Graph, Lineage, Node, frame_name, is_displayed, unlinked_words
 
 MINUS: Final = "\N{MINUS SIGN}"
@@ -65,14 +66,22 @@ class GraphWords:
             return [node.id]
         return [part for part, split in self.splits.items() if split == self.splits[node.id]]
 
+    def losses(self, node: Node) -> list[tuple[Node, int]]:
+        """Returns each input that has more rows than a step's result, with the difference.
+
+        A join may repeat rows, so it has dropped at least that many. A split or an aggregation drops none.
+        """
+        if node.rows is None or node.is_padded or node.id in self.splits or is_displayed(node):
+            return []
+        if not REGROUPING.isdisjoint(node._step.labels):
+            return []
+        inputs = map(self._nodes.get, node.parents) if is_join(node) else [self.input_of(node)]
+        tables = (table for table in inputs if table and not (table.model or table.is_padded))
+        return [(table, table.rows - node.rows) for table in tables if table.rows and table.rows > node.rows]
+
     def dropped_rows(self, node: Node) -> int:
-        """Returns how many rows a step dropped; 0 if it splits or aggregates them, or if that is not known."""
-        table = self.input_of(node)
-        if table is None or node.rows is None or table.rows is None or node.is_padded or table.is_padded:
-            return 0
-        if node.id in self.splits or is_displayed(node) or not REGROUPING.isdisjoint(node._step.labels):
-            return 0
-        return max(table.rows - node.rows, 0)
+        """Returns the most rows that a step dropped of one input; 0 if that is not known."""
+        return max((rows for _, rows in self.losses(node)), default=0)
 
     @cached_property
     def largest_drop(self) -> Node | None:
@@ -119,6 +128,8 @@ class GraphWords:
             rows = []
         elif not REGROUPING.isdisjoint(node._step.labels) and node.rows <= table.rows:
             return [f"gives {count_of(node.rows, 'row')}", count_of(node.rows, "row")]
+        elif is_join(node) and (losses := self.losses(node)):
+            rows = [f"{MINUS}{lost:,} of {short_name(side)}" for side, lost in losses]
         else:
             rows = _row_change(node.rows - table.rows)
         changes = self.column_changes(node)
@@ -141,7 +152,7 @@ class GraphWords:
         if len(steps) > 1:
             titles = ", ".join(filter(None, dict.fromkeys(map(step_title, steps))))
             return f"{len(steps):,} steps: {titles}".removesuffix(": "), False
-        if node._note and node._note.called:
+        if node._note and (node._note.called or _condition_of(node)):
             return step_title(node), True
         labels = dict.fromkeys(label for step in (*node._folded, node) for label in step._step.labels)
         return joined_labels([*labels]) or step_title(node), False
@@ -163,16 +174,34 @@ def count_words(states: Counter[str]) -> str:
     """Returns a count of steps as cards and the status bar word it: "11 steps, of which 2 are weak; 1 pending"."""
     logged = {state: states[state] for state in ("proven", "weak", "asserted") if states[state]}
     waiting = [f"{states[state]:,} {state}" for state in ("pending", "deferred", "failed") if states[state]]
+    if states["outdated"]:
+        waiting.append(f"{states['outdated']:,} out of date")
     return "; ".join([steps_text(logged) if logged else "No steps yet", *waiting])
 
 
 def count_states(nodes: Iterable[Node]) -> Counter[str]:
-    """Returns the number of frames in each state, as tracking counts them for the status bar."""
-    return Counter(
-        "deferred" if node.is_deferred else node.state
-        for node in nodes
-        if not node._step.is_intermediate and node.kind != "publish"
-    )
+    """Returns the number of frames in each state, and as "outdated" of those that are out of date."""
+    frames = [node for node in nodes if not node._step.is_intermediate and node.kind != "publish"]
+    states = Counter[str]("deferred" if node.is_deferred else node.state for node in frames)
+    return states + Counter("outdated" for node in frames if node.outdated)
+
+
+def is_join(node: Node) -> bool:
+    """Whether a step has joined different tables."""
+    return len(node.parents) > 1 and "Joined tables" in node._step.labels
+
+
+def remark_of(node: Node) -> str:
+    """Returns the few words that a row has besides its step: that it is out of date, or not of a present cell."""
+    if node.outdated:
+        return "out of date"
+    elsewhere = node._note.elsewhere if node._note else ""
+    return "earlier run" if elsewhere.startswith("an earlier run") else printable(elsewhere)
+
+
+def _condition_of(node: Node) -> str:
+    is_filter = node._note is not None and "Filtered rows" in node._step.labels
+    return printable(condition_in(node._note.code)) if is_filter and node._note else ""
 
 
 def state_word(node: Node) -> str:
@@ -189,6 +218,9 @@ def short_name(node: Node) -> str:
 
 def step_title(node: Node) -> str:
     """Returns what the user called in a step, or else what its statement does."""
+    if node._note and (condition := _condition_of(node)):
+        others = (call for call in node._note.calls if call not in ("filter", "query", "loc"))
+        return ", ".join([condition, *(printable(call) for call in others if call not in condition)])
     if node._note and node._note.called:
         return printable(node._note.called)
     return joined_labels(node._step.labels) or node.kind

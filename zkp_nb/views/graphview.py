@@ -14,7 +14,7 @@ from typing import Any, Final
 from zkp_nb.util.collector import collecting_rarely
 from zkp_nb.util.modules import imported
 from zkp_nb.views.cards import Bundle, card
-from zkp_nb.views.folding import notebook_graph, opening_graph, saved_part
+from zkp_nb.views.folding import opening_graph, saved_part
 from zkp_nb.views.graph_details import node_json, outline_of, overview
 from zkp_nb.views.graph_nodes import Graph
 from zkp_nb.views.graph_words import GraphWords
@@ -36,12 +36,14 @@ class GraphView:
     Attributes:
         read: gives the graph as it is now.
         receipt: gives the `.zkp` file of an entry of the ledger.
+        read_whole: gives it with earlier runs and other notebooks.
         watch: subscribes to changes and returns a function that unsubscribes; None for a static graph.
     """
 
     read: Callable[[], Graph]
     receipt: Callable[[int], bytes]
     watch: Callable[[Callable[[], None]], Callable[[], None]] | None = None
+    read_whole: Callable[[], Graph] | None = None
 
     def __str__(self) -> str:
         return graph_text(self.read())
@@ -93,7 +95,9 @@ def graph_text(graph: Graph) -> str:
     if not graph.nodes:
         return graph.note or "Nothing is committed yet."
     lines = [
-        f"{SHAPES[node.state]} {node.name} [{node.standing_words}] {node.sentence}" for node in graph.nodes
+        f"{SHAPES[node.state]} {node.name} [{node.standing_words}] {node.sentence}"
+        + (f" Out of date: {node.outdated}" if node.outdated else "")
+        for node in graph.nodes
     ]
     return "\n".join(filter(None, (*lines, graph.note)))
 
@@ -111,7 +115,7 @@ def graph_parts(graph: Graph, picture: str = "") -> Content:
     rows: list[tuple[Content, ...]] = [
         (
             node.name,
-            node.standing,
+            node.standing + ", out of date" * bool(node.outdated),
             ", ".join(names[each] for each in node.parents if each in names) or "–",
             [outline_of(node), prose(" ".join(node.facts))]
             if node.outline
@@ -128,7 +132,7 @@ def graph_parts(graph: Graph, picture: str = "") -> Content:
     alt = "Where the frames came from; the table says the same"
     image = element("img", alt=alt, src=f"data:image/svg+xml;base64,{data}")
     return (
-        legend(notebook_graph(graph) or graph),
+        legend(graph),
         element("div", image, class_="zkp-wide zkp-fitted"),
         note,
         folded("The same as a table", listing),
@@ -139,28 +143,17 @@ def graph_parts(graph: Graph, picture: str = "") -> Content:
 def graph_json(graph: Graph) -> dict[str, Any]:
     """Returns the input of static/graph.js: the details of each node, and the pictures of all of them.
 
-    `own` has the pictures of this notebook's frames, or is None if it would show the same.
+    `folded` has the pictures of the opening view, if that is shorter.
     """
-    words = GraphWords(graph)
-    own = notebook_graph(graph)
-    return _scope_json(words) | {
-        "nodes": [node_json(node, words) for node in graph.nodes],
-        "own": own and _scope_json(GraphWords(own)),
-        "note": graph.note,
-    }
-
-
-def _scope_json(words: GraphWords) -> dict[str, Any]:
-    """The pictures of every step and, as `folded`, of the opening view if that is shorter."""
-    graph = words.graph
-    opening = opening_graph(graph)
+    words, opening = GraphWords(graph), opening_graph(graph)
     is_shorter = len(opening.nodes) < len(graph.nodes)
     return _pictures(words) | {
         "folded": _pictures(GraphWords(opening)) if is_shorter else None,
-        "opens_folded": is_shorter,
-        "ids": [node.id for node in graph.nodes],
         "legend": legend(graph),
         "overview": overview(words),
+        "nodes": [node_json(node, words) for node in graph.nodes],
+        "has_more": graph.has_more,
+        "note": graph.note,
     }
 
 

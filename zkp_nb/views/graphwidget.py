@@ -10,6 +10,7 @@ import traitlets
 
 from zkp_nb.errors import ZkpError
 from zkp_nb.views.cards import style
+from zkp_nb.views.graphview import graph_json
 
 if TYPE_CHECKING:
     from zkp_nb.views.graphview import GraphView
@@ -39,6 +40,9 @@ class GraphWidget(anywidget.AnyWidget):
             return  # the project was closed; the last picture stays
 
     def _asked(self, widget: Any, content: dict[str, Any], buffers: list[bytes]) -> None:
+        # A message is not saved with the notebook, as the widget's state is.
+        if content.get("whole") and self._view.read_whole:
+            self.send({"whole": graph_json(self._view.read_whole())})
         entry = content.get("receipt")
         if isinstance(entry, int):
             self.send({"receipt": entry}, buffers=[self._view.receipt(entry)])

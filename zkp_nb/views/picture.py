@@ -19,6 +19,7 @@ from zkp_nb.views.graph_nodes import Graph, Node
 from zkp_nb.views.graph_words import (
     GraphWords,
     chain_words,
+    remark_of,
     rows_words,
     short_name,
     source_words,
@@ -51,10 +52,10 @@ _PADDING: Final = 8
 _STRIP_HEIGHT: Final = 380
 _CODE_WIDTH: Final = 0.605
 _BOLD: Final = 1.14
-_WEIGHTS: Final = 1.2, 1.0, 1.0
+_WEIGHTS: Final = 1.5, 1.0, 1.0
 
 _LEGEND: Final = {
-    "unbroken": "exact trail",
+    "unbroken": "exact from the sources",
     "behind": "after a weak step",
     "weak": "weak",
     "asserted": "asserted",
@@ -145,11 +146,11 @@ class Picture:
     def _texts_of(self, row: Row) -> _Texts:
         node, words = row.node, self._words
         step, is_code = words.title(node)
-        cells, effects = words.cells(node), words.effects(node)
+        cells, effects, remark = words.cells(node), words.effects(node), remark_of(node)
         caption = source_words(node) if node.state == "committed" and not node.model else None
         chain = self._graph.chains.get(node.id)
         facts = [
-            ", ".join(filter(None, [short_name(node), rows_words(node), state_word(node)])),
+            ", ".join(filter(None, [short_name(node), rows_words(node), state_word(node), remark])),
             ", ".join(filter(None, [*(caption or ()), step, cells and f"cell {cells}", effects[0]])),
             self._origin_words(node),
         ]
@@ -161,7 +162,7 @@ class Picture:
             "" if row.joins == "split" else step,
             is_code,
             "" if row.joins == "split" else cells,
-            effects,
+            [*(f"{remark}: {effect}" for effect in effects if effect), remark] if remark else effects,
             "" if node.rows is None or node.model else f"{'≤ ' * node.is_padded}{_short(node.rows)}",
             caption,
             description,
@@ -242,9 +243,10 @@ class Picture:
         ]
         chain = self._graph.chains.get(node.id) if node.state == "proven" else None
         holds = f' data-holds="{escape(" ".join(part.id for part in node._folded))}"' if node._folded else ""
+        styles = (f" zkp-{chain}" if chain else "") + " zkp-outdated" * bool(node.outdated)
         description = escape(texts.description)
         return (
-            f'<g class="zkp-node zkp-{node.state}{f" zkp-{chain}" if chain else ""}" role="img" '
+            f'<g class="zkp-node zkp-{node.state}{styles}" role="img" '
             f'data-id="{escape(node.id)}"{holds} aria-label="{description}" '
             f'transform="translate(0 {centre[1] - _ROW // 2})"><title>{description}</title>{"".join(parts)}</g>'
         )
@@ -336,7 +338,8 @@ def _fitted_name(name: str, room: float, size: int) -> str:
     name_size = _name_size(size)
     if text_width(name, name_size) <= room:
         return name
-    end = name[-4:]
+    last_word = name.rpartition("_")[2]
+    end = last_word if text_width(f"m…{last_word}", name_size) <= room else name[-4:]
     return fitted(name, room - text_width(end, name_size), name_size) + end
 
 

@@ -138,11 +138,19 @@ def _signature(signer: TableSigner) -> Content:
 
 
 def receipt_summary(
-    results: Results, sentence: str, published: PublishedTable | None, file: ReceiptFile | None = None
+    results: Results,
+    sentence: str,
+    published: PublishedTable | None,
+    file: ReceiptFile | None = None,
+    own_key: str = "",
 ) -> Summary:
-    """Returns what a receipt's card leads with: its published values, or else its statements; then its data."""
+    """Returns what a receipt's card leads with: its published values, or else its statements; then its data.
+
+    Args:
+        own_key: that of the user who sees it, whose own signature on a table needs no warning.
+    """
     summary = summary_of(results, sentence)
-    sources = _sources(file, has_values=published is not None) if file else []
+    sources = _sources(file, own_key, has_values=published is not None) if file else []
     rows: list[Sequence[Content]] = [("Data", sources)] if sources else []
     if published is None:
         data = table("", (), rows, "zkp-basis") if rows else None
@@ -168,14 +176,15 @@ def receipt_summary(
     )
 
 
-def _sources(file: ReceiptFile, *, has_values: bool) -> list[Content]:
+def _sources(file: ReceiptFile, own_key: str, *, has_values: bool) -> list[Content]:
     """The tables that a receipt starts from, if it has values or someone but its author signed one."""
     if not (has_values or file.signatures or file.table_signatures):
         return []
     derived = {output for entry in file.entries for output in output_ids(entry)}
     records = {record.id: record for record in file.shown_records() if record.id not in derived}
     signers = {source: table_signers([file], source) for source in records}
-    if not has_values and all(signer.is_author for keys in signers.values() for signer in keys):
+    others = (signer for keys in signers.values() for signer in keys if signer.key != own_key)
+    if not has_values and all(signer.is_author for signer in others):
         return []
     names = names_of(file.records())
     return [

@@ -8,10 +8,12 @@ from __future__ import annotations
 
 import time
 from collections.abc import Collection, Iterable
+from contextlib import suppress
 from itertools import islice
 from typing import Any, Final
 
 from zkp_nb.circuits.wording import quoted
+from zkp_nb.errors import ZkpError
 from zkp_nb.formats.receipt import ReceiptFile
 from zkp_nb.formats.records import DatasetRecord
 from zkp_nb.receipt import Receipt
@@ -73,6 +75,7 @@ def verdict_view(
     origin = card_origin(file, verdict.origin) if file and is_in_jupyter else verdict.origin
     label, tone = badge_words(grade, origin)
     sentence = verdict.sentence if verdict.valid else printable(verdict.failure)
+    own_key = _own_key() if is_in_jupyter else ""
     view: View = {
         "ok": verdict.valid,
         "status": status,
@@ -82,7 +85,7 @@ def verdict_view(
         "label": label,
         "tone": tone,
         "sentence": sentence,
-        "summary": receipt_summary(verdict.results, sentence, verdict.published, file)._asdict(),
+        "summary": receipt_summary(verdict.results, sentence, verdict.published, file, own_key)._asdict(),
         "publishes": bool(verdict.published_tables),
         "checked_by": f"zkp-nb {package_version()} {where}",
         "checks": _rows(
@@ -108,6 +111,16 @@ def verdict_view(
     view["results"] = _results(verdict.results)
     view["datasets"] = [_dataset(record) for record in file.shown_records()]
     return view
+
+
+def _own_key() -> str:
+    """The user's public key; empty if they have none that can be read."""
+    from zkp_nb.ledger.keys import own_signer  # The verifier page has no ledger.
+
+    with suppress(ZkpError):
+        if signer := own_signer():
+            return str(signer.key)
+    return ""
 
 
 def _rows(rows: Iterable[Iterable[str]]) -> list[list[str]]:

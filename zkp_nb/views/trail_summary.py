@@ -8,35 +8,27 @@ from __future__ import annotations
 
 from collections import Counter
 from collections.abc import Mapping
-from dataclasses import dataclass
-from typing import TYPE_CHECKING, Final
+from dataclasses import dataclass, field
+from typing import Final, NamedTuple
 
 from zkp_nb.circuits.naming import fence
 from zkp_nb.circuits.wording import count_of, first_few, listed, steps_text
-from zkp_nb.formats.records import DatasetEntry
-from zkp_nb.util.text import printable
-from zkp_nb.verification.verdict import output_ids
-from zkp_nb.views.words import grade_of
-
-if TYPE_CHECKING:
-    from zkp_nb.errors import ZkpError
-    from zkp_nb.receipt import Receipt
-
-TRAIL_LABELS: Final = {"weak": "weak trail", "asserted": "asserted trail", "unchecked": "trail unknown"}
-"""The badges of a trail that is not exact. An exact one leaves the badge to its last step, which knows the setup."""
+from zkp_nb.views.words import outdated_sentence
 
 SEND_THE_TRAIL: Final = (
     "send the whole trail with `.zkp.save_trail(PATH)`, which a reader checks with `zkp check FILE`. "
     "To send the values, use `.zkp.publish()`."
 )
 
-_SEND_THE_SIGNED_TRAIL: Final = (
-    "Next: save the trail with `.zkp.save_trail(PATH)`. A reader who trusts its signer accepts the signer's setup too, "
-    "and checks it with `zkp check FILE --signer KEY`."
-)
-
 _STATES: Final = ("committed", "proven", "weak", "asserted", "pending", "deferred", "failed")
 _MAX_NAMED: Final = 4
+
+
+class Outdated(NamedTuple):
+    """Why a frame is out of date, in sentences that name the cell to run again, and the id of that cell."""
+
+    cause: str
+    cell_id: str
 
 
 @dataclass(frozen=True)
@@ -58,6 +50,7 @@ class TrailSource:
     notes: tuple[str, ...] = ()
     is_data: bool = True
     basis: str = ""
+    id: str = ""
 
     def __str__(self) -> str:
         signed = f", signed by {listed(map(fence, self.signers))}" if self.signers else ""
@@ -79,11 +72,16 @@ class TrailLink:
     place: str
     cause: str
     remedy: str
+    cell_id: str = ""
+
+    @property
+    def lead(self) -> str:
+        """The sentence that names it."""
+        place = f", in {self.place}," if self.place else ""
+        return f"The step to {fence(self.name)}{place} is {self.grade}."
 
     def __str__(self) -> str:
-        place = f", in {self.place}," if self.place else ""
-        lead = f"The step to {fence(self.name)}{place} is {self.grade}."
-        return " ".join(filter(None, (lead, self.cause, self.remedy)))
+        return " ".join(filter(None, (self.lead, self.cause, self.remedy)))
 
 
 @dataclass(frozen=True)
@@ -97,6 +95,8 @@ class TrailSummary:
         first_link: the first step that keeps the frames from being exact, or else the first that is not exact.
         typed_rows: on a signed trail, the name of the first table into which the author has typed rows.
         colleagues: the names on the keys of those who have proven earlier stretches.
+        size: that of the first frame, such as "168 rows".
+        outdated: by id, the frames that come from a cell which has been corrected since.
     """
 
     frames: Mapping[str, str]
@@ -106,6 +106,8 @@ class TrailSummary:
     first_link: TrailLink | None = None
     typed_rows: str = ""
     colleagues: tuple[str, ...] = ()
+    size: str = ""
+    outdated: Mapping[str, Outdated] = field(default_factory=dict)
 
     @property
     def is_exact(self) -> bool:
@@ -128,10 +130,18 @@ class TrailSummary:
         return f"{frames} {verb} from {sources} by {steps_text(self.counts)}.{earlier}"
 
     @property
+    def outdated_lines(self) -> list[str]:
+        """A line for each cause that makes some of the frames out of date."""
+        names: dict[str, list[str]] = {}
+        for frame, outdated in self.outdated.items():
+            names.setdefault(outdated.cause, []).append(self.frames[frame])
+        return [outdated_sentence(frames, cause) for cause, frames in names.items()]
+
+    @property
     def remedies(self) -> list[str]:
-        """What the author must change so that a reader confirms the frames."""
+        """What the author must change so that a reader confirms the frames that the notebook gives now."""
         link = [] if self.is_exact or self.first_link is None else [str(self.first_link)]
-        return [*link, *(note for source in self.sources for note in source.notes)]
+        return [*self.outdated_lines, *link, *(note for source in self.sources for note in source.notes)]
 
     @property
     def warnings(self) -> list[str]:
@@ -149,72 +159,6 @@ class TrailSummary:
         if self.typed_rows:
             lines.append(f"Typed rows enter at {fence(self.typed_rows)}. No signature covers them.")
         return [*lines, *(note for source in self.sources for note in source.notes)]
-
-
-@dataclass(frozen=True)
-class CardTrail:
-    """What a card adds to its receipt. The extension gets it as JSON.
-
-    Attributes:
-        grade: a key of `TRAIL_LABELS`; empty if the trail is exact.
-        lead: stands before the receipt's own badge.
-        frames: the id and the name of each frame whose trail can be saved.
-        unsigned: the same for a source whose signature can be requested.
-        next_steps: replace those of the receipt.
-        plain_lines: what the plain text of the receipt does not say of a broken trail.
-    """
-
-    sentence: str = ""
-    grade: str = ""
-    warnings: tuple[str, ...] = ()
-    lead: str = ""
-    frames: tuple[tuple[str, str], ...] = ()
-    unsigned: tuple[tuple[str, str], ...] = ()
-    next_steps: tuple[str, ...] = ()
-    plain_lines: tuple[str, ...] = ()
-
-
-def card_trail(receipt: Receipt, summary: TrailSummary) -> CardTrail:
-    """Returns the lines and the buttons that a trail adds to the card of a receipt."""
-    frames = tuple((table, printable(name)) for table, name in summary.frames.items())
-    warnings = tuple(map(printable, summary.warnings))
-    sentence = printable(summary.sentence)
-    if not summary.counts.total():
-        source = summary.sources[0]
-        says_more = bool(source.signers or source.basis) or source.name not in summary.frames.values()
-        can_be_signed = isinstance(receipt.file.entry, DatasetEntry) and source.is_data and not source.signers
-        return CardTrail(
-            sentence if says_more else "",
-            warnings=warnings,
-            frames=frames if source.signers else (),
-            unsigned=frames if can_be_signed else (),
-        )
-    is_signed = all(source.signers for source in summary.sources if source.is_data)
-    is_signed = is_signed and any(source.signers for source in summary.sources)
-    hides_a_gap = not summary.is_exact and grade_of(receipt) != summary.grade
-    return CardTrail(
-        sentence,
-        "" if summary.is_exact else summary.grade,
-        warnings,
-        _lead(receipt),
-        frames,
-        next_steps=(_SEND_THE_SIGNED_TRAIL,) if is_signed and summary.is_exact else (),
-        plain_lines=(sentence, warnings[0]) if hides_a_gap else (),
-    )
-
-
-def unread_trail(receipt: Receipt, error: ZkpError) -> CardTrail:
-    """Returns what a card says if the ledger does not answer, so that one step does not pass for the trail."""
-    if isinstance(receipt.file.entry, DatasetEntry):
-        return CardTrail()
-    sentence = f"The earlier steps could not be read. {error.what}"
-    return CardTrail(sentence, "unchecked", lead=_lead(receipt), plain_lines=(sentence,))
-
-
-def _lead(receipt: Receipt) -> str:
-    if isinstance(receipt.file.entry, DatasetEntry):
-        return ""
-    return "Last step: " if output_ids(receipt.file.entry) else "This claim: "
 
 
 def counts_text(counts: Mapping[str, int]) -> str:

@@ -5,6 +5,9 @@ from __future__ import annotations
 from collections.abc import Iterable, Sequence
 from typing import TYPE_CHECKING, Any, Final
 
+from zkp_nb.circuits.naming import fence
+from zkp_nb.circuits.wording import listed
+
 if TYPE_CHECKING:
     from zkp_nb.proving.project import LogLine
     from zkp_nb.receipt import Receipt
@@ -16,6 +19,8 @@ _MAX_ASSUMPTIONS: Final = 12
 
 OWN_SETUP: Final = "own"
 """On a card, it replaces the origin "dev" if this user made that setup."""
+
+OTHER_NOTEBOOK: Final = "another notebook"
 
 SHAPES: Final = {
     "proven": "✓",
@@ -68,11 +73,17 @@ def badge_words(grade: str, origin: str) -> tuple[str, str]:
     """
     from zkp_nb.verification.trust import TRUSTED
 
+    label = "partly proven" if grade == "weak" else grade_words(grade)
     if grade in ("proven", "weak") and origin == OWN_SETUP:
-        return f"{grade_words(grade)}, draft", "draft" if grade == "proven" else grade
+        return f"{label}, draft", "draft" if grade == "proven" else grade
     if grade in ("proven", "weak") and origin not in TRUSTED:
-        return f"{grade_words(grade)}, untrusted setup", "untrusted"
-    return grade_words(grade), grade
+        return f"{label}, untrusted setup", "untrusted"
+    return label, grade
+
+
+def outdated_sentence(names: Sequence[str], cause: str) -> str:
+    """Says that some frames are out of date, given the sentences on why."""
+    return f"{listed(map(fence, names))} {'is' if len(names) == 1 else 'are'} out of date: {cause}"
 
 
 def limits(weaknesses: Sequence[str], assumptions: Sequence[str] = ()) -> list[str]:
@@ -86,12 +97,15 @@ def limits(weaknesses: Sequence[str], assumptions: Sequence[str] = ()) -> list[s
     return lines
 
 
-def privacy_notes(disclosed: Disclosure) -> list[str]:
+def privacy_notes(disclosed: Disclosure, *, with_withheld: bool = True) -> list[str]:
     """Privacy warnings that are always shown: tables of very few rows, and what was withheld."""
-    return [
-        *(f"Privacy: {each}" for each in disclosed.warnings),
-        *(f"Withheld: {each}" for each in disclosed.withheld),
-    ]
+    withheld = withheld_notes(disclosed) if with_withheld else []
+    return [*(f"Privacy: {each}" for each in disclosed.warnings), *withheld]
+
+
+def withheld_notes(disclosed: Disclosure) -> list[str]:
+    """What a receipt leaves unsaid, and why."""
+    return [f"Withheld: {each}" for each in disclosed.withheld]
 
 
 def origin_words(origin: str) -> str:

@@ -358,8 +358,6 @@ class Worker:
         rows = max([job.step.rows, *(parent.n_rows for parent in committed(job.step.parents))])
         with session.lock, self.isolation.collecting_rarely() if rows <= _SMALL_ROWS else nullcontext():
             project = session.project_in(job.step.folder)
-            if project.ledger_id not in session.run_starts:
-                session.run_starts[project.ledger_id] = project.ledger.size
             project.workspace.tables.pinned = self._parent_ids
             watchdog = Watchdog(self._stop, self._schedule.time_limit(rows) - job.spent)
             with job_proof(job, project, self._versions, self._progress, max_seconds) as proof:

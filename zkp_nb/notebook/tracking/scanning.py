@@ -31,7 +31,14 @@ from zkp_nb.notebook.tracking.missed_parents import Suspects, frames_in
 from zkp_nb.notebook.tracking.origins import Origins
 from zkp_nb.notebook.tracking.reads import Read, is_lazy
 from zkp_nb.notebook.tracking.shown import MAX_MATRIX_COLUMNS, as_table, is_plain_column, is_prepared_matrix
-from zkp_nb.notebook.tracking.versions import Version, Versions, can_say_more, is_followed, with_ancestors
+from zkp_nb.notebook.tracking.versions import (
+    Assignment,
+    Version,
+    Versions,
+    can_say_more,
+    is_followed,
+    with_ancestors,
+)
 from zkp_nb.proving.planner.sources import Layout
 from zkp_nb.proving.project import project_folder
 from zkp_nb.proving.project.committed_tables import VariableAt
@@ -246,6 +253,7 @@ class Scan:
         content = sources if passes_on else frozenset({version})
         if made is not None or self._memory.sources.get(name) != content:
             version.variables += (self._at(name),)
+            version.assignments += (Assignment(self._at(name), _logged(sources), made.code if made else ""),)
             remember_layout(self._at(name), frame)
         return content
 

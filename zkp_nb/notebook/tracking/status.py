@@ -10,7 +10,7 @@ from typing import TYPE_CHECKING, Final
 from zkp_nb.circuits.naming import fence
 from zkp_nb.circuits.wording import count_of, first_few, listed
 from zkp_nb.errors import LedgerError, ZkpError
-from zkp_nb.notebook.noting import renumbered
+from zkp_nb.notebook.noting import placed
 from zkp_nb.proving.project.read_back import why_new_source
 from zkp_nb.proving.project.weakness import why_weak
 from zkp_nb.util.interruption import impatiently
@@ -99,7 +99,7 @@ def _link(version: Version, project: Project | None) -> TrailLink:
     assert receipt
     assert version.dataset
     grade = version.grade
-    place = renumbered(version.note).place if version.note else ""
+    place = placed(version.note).place if version.note else ""
     if version.flaw is not None:
         return replace(version.flaw, place=place)
     if project is None:  # The session has closed it.

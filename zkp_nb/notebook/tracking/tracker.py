@@ -18,6 +18,7 @@ from typing import Any
 from zkp_nb.notebook import session
 from zkp_nb.notebook.code.lineage import Made
 from zkp_nb.notebook.derivations import layout_of
+from zkp_nb.notebook.reruns import Present, present_of
 from zkp_nb.notebook.shell import cells, is_in_cell, shell_of
 from zkp_nb.notebook.state import (
     SessionState,
@@ -48,6 +49,7 @@ from zkp_nb.proving.project.session_code import Tracked
 from zkp_nb.proving.project.signatures import signatures_revision
 from zkp_nb.receipt import Dataset
 from zkp_nb.table.frames import is_labelled_series, is_matrix
+from zkp_nb.views.words import outdated_sentence
 
 
 class Tracker:
@@ -204,6 +206,12 @@ class Tracker:
         finally:
             del self.origins[origins:]
 
+    def scan_for(self, frames: Collection[object]) -> None:
+        """Queues the frames of the running cell, if one of these is a new one that a variable holds."""
+        held = (frame for frame in frames if is_followed(frame) and variable_of(frame))
+        if self._worker.has_budget and any(isinstance(self.version_of(frame), str) for frame in held):
+            self.scan_running_cell()
+
     def continue_from(self, frame: object, dataset: Dataset) -> None:
         """Lets the later steps from a frame start at a dataset that the user has adopted for it."""
         if self.on and isinstance(version := self.version_of(frame), Version):
@@ -272,16 +280,22 @@ class Tracker:
         """The variables that held a dataset, and its parents."""
         return self._versions.seen(dataset_id)
 
+    def present(self) -> Present:
+        """The versions of the notebook as it is now, without those that corrected cells have replaced."""
+        return present_of(self.versions())
+
     def counts(self) -> Counter[str]:
-        """The number of versions in each state. Weak steps are counted apart from the proven ones."""
-        return Counter(version.grade for version in self.versions())
+        """The number of present versions in each state. Weak steps are counted apart from the proven ones."""
+        return Counter(version.grade for version in self.present().versions)
 
     def status(self) -> TrackingStatus:
         """The number of versions in each state, and one line for each problem."""
-        versions = self.versions()
+        present = self.present()
+        versions = present.versions
         lines = [
             *worker_lines(self._worker),
             *version_lines(versions, session.opened_project()),
+            *(outdated_sentence([version.name], why.cause) for version, why in present.outdated.items()),
             *(f"{name}: {why}" for name, why in self._hashes.troubles.items()),
             *filter(None, (self._unread, self._undrawn)),
         ]

@@ -4,7 +4,7 @@ from __future__ import annotations
 
 from collections.abc import Collection, Iterable
 from dataclasses import dataclass, field
-from typing import TYPE_CHECKING, Any, Literal
+from typing import TYPE_CHECKING, Any, Literal, NamedTuple
 from weakref import WeakValueDictionary
 
 from zkp_nb.proving.project.session_code import Tracked
@@ -21,6 +21,14 @@ if TYPE_CHECKING:
 State = Literal["pending", "deferred", "proven", "asserted", "committed", "failed"]
 
 
+class Assignment(NamedTuple):
+    """How one cell gave a variable its version. Later cells may give the same content from other inputs."""
+
+    variable: VariableAt
+    inputs: frozenset[Version]
+    code: str
+
+
 @dataclass(eq=False)
 class Version:
     """One content of a frame.
@@ -35,6 +43,7 @@ class Version:
         receipt: of the step that made it, or of the commitment.
         trouble: why it failed or is deferred, one line.
         variables: those that got this content.
+        assignments: the same, for those that a scan has seen.
         optional: no variable's frame has it, so it is logged only if it is proven exactly.
         constants: the literals of its code.
         explained: by their `id`, the frames that its receipt is about. Other code can give equal rows by chance.
@@ -54,6 +63,7 @@ class Version:
     receipt: Receipt | None = field(default=None, repr=False)
     trouble: str = ""
     variables: tuple[VariableAt, ...] = field(default=(), repr=False)
+    assignments: tuple[Assignment, ...] = field(default=(), repr=False)
     optional: bool = False
     constants: frozenset[object] = field(default=frozenset(), repr=False)
     explained: WeakValueDictionary[int, object] = field(default_factory=WeakValueDictionary, repr=False)

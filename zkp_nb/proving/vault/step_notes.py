@@ -39,6 +39,7 @@ class StepNote:
         is_typed: the cells of a source stand in its code.
         is_tracked: tracking has found it. Otherwise the user has committed or proven it.
         doubt: why a source may have come from frames that tracking could not log.
+        elsewhere: replaces the cell if this notebook has it no longer, or never had it. It is not stored.
     """
 
     variable: str = ""
@@ -56,6 +57,7 @@ class StepNote:
     is_typed: bool = False
     is_tracked: bool = False
     doubt: str = ""
+    elsewhere: str = ""
 
     @property
     def is_doubtful(self) -> bool:
@@ -90,7 +92,7 @@ class StepNote:
     def place(self) -> str:
         """Its cells, such as "cell 7" or "cells 3 to 7"; empty if they are not known."""
         if self.cell is None:
-            return ""
+            return self.elsewhere
         if self.first_cell in (None, self.cell):
             return f"cell {self.cell}"
         return f"cells {self.first_cell} to {self.cell}"
@@ -119,8 +121,17 @@ class StepNotes:
         known = next((known for known in notes if known.notebook == note.notebook), None)
         if known is not None and ((known.code and not note.code) or (known.origin and not note.origin)):
             return
-        notebook = hashlib.sha256(note.notebook.encode(errors="surrogatepass")).hexdigest()[:16]
-        self._vault.put_note(f"{_PREFIX}{dataset_id}{notebook}", dataset_id, json.dumps(asdict(note)))
+        stored = {name: value for name, value in asdict(note).items() if name != "elsewhere"}
+        self._vault.put_note(f"{_PREFIX}{dataset_id}{_key_of(note.notebook)}", dataset_id, json.dumps(stored))
+
+    def of_notebook(self, notebook: str | None) -> list[tuple[str, StepNote]]:
+        """Returns the notes of a notebook, or for None of all, each after the id of its dataset."""
+        notes = []
+        ending = "" if notebook is None else _key_of(notebook)
+        for dataset_id, text in self._vault.notes_by_dataset(f"{_PREFIX}*{ending}"):
+            with suppress(ValueError, TypeError):
+                notes.append((dataset_id, _parse(text)))
+        return notes
 
     def get(self, dataset_id: str, notebook: str = "") -> StepNote | None:
         """Returns a dataset's note from a notebook, or else its newest one."""
@@ -139,6 +150,10 @@ class StepNotes:
             with suppress(ValueError, TypeError):
                 notes.append(_parse(text))
         return notes
+
+
+def _key_of(notebook: str) -> str:
+    return hashlib.sha256(notebook.encode(errors="surrogatepass")).hexdigest()[:16]
 
 
 def _parse(text: str) -> StepNote:

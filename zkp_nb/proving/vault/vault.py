@@ -218,6 +218,12 @@ class Vault:
             query = "SELECT note FROM notes WHERE key > ? AND key < ? ORDER BY rowid DESC"
             return [note for (note,) in connection.execute(query, (prefix, f"{prefix}~")).fetchall()]
 
+    def notes_by_dataset(self, pattern: str) -> list[tuple[str, str]]:
+        """The dataset and the text of each note whose key matches a pattern with `*`, the newest first."""
+        with self._database.reading() as connection:
+            query = "SELECT dataset, note FROM notes WHERE key GLOB ? ORDER BY +rowid DESC"
+            return [*connection.execute(query, (pattern,)).fetchall()]
+
     def _notes_matching(self, pattern: str) -> list[str]:
         """The notes whose keys match a pattern in which `*` stands for any text, the newest first."""
         with self._database.reading() as connection:

@@ -1,6 +1,6 @@
 // Shows a graph: the picture that the kernel drew, with search, arrow keys, details, and the way of a column.
 //
-//   const shown = showGraph(element, graph, { saveReceipt: (entry) => ..., goToCell: (id) => ... });
+//   const shown = showGraph(element, graph, { saveReceipt: (entry) => ..., goToCell: (id) => ..., showWhole: (isWanted) => ... });
 //   shown.update(graph);   // from then on
 //   shown.remove();
 //
@@ -14,7 +14,7 @@ const MAX_LISTED = 40;
 const MARGIN = 60; // pixels around the view
 const LETTER = 7.4; // pixels of a bold letter in the picture
 
-export function showGraph(element, graph, { saveReceipt, goToCell, hasCells = () => true } = {}) {
+export function showGraph(element, graph, { saveReceipt, goToCell, showWhole, hasCells = () => true } = {}) {
   const frame = add(element, "div", "zkp-graph-frame");
   const tools = add(frame, "div", "zkp-graph-tools");
   const search = add(tools, "input");
@@ -40,9 +40,8 @@ export function showGraph(element, graph, { saveReceipt, goToCell, hasCells = ()
   let drawn = null;
   let width = WIDE; // at which it was drawn
   let matches = [];
-  const shows = { everyStep: false, others: false };
+  const shows = { everyStep: false, whole: false };
 
-  const scope = () => (graph.own && !shows.others ? graph.own : graph);
   const allRows = () => [...box.querySelectorAll(".zkp-node")];
   const searchWords = () => search.value.toLowerCase().split(/\s+/).filter(Boolean);
 
@@ -55,7 +54,9 @@ export function showGraph(element, graph, { saveReceipt, goToCell, hasCells = ()
     return button;
   }
   const everyStep = toggle("Every step", "everyStep");
-  const others = toggle("Other notebooks", "others");
+  const whole = toggle("Whole project", "whole");
+  whole.title = "Show earlier runs and other notebooks too";
+  whole.addEventListener("click", () => showWhole(shows.whole));
 
   function choose(id, number = null) {
     chosen = nodes.has(id) ? id : null;
@@ -69,7 +70,7 @@ export function showGraph(element, graph, { saveReceipt, goToCell, hasCells = ()
   // Dims what is not on the way of the column, does not match the search, or is not in the chosen frame's lineage.
   function light(way) {
     const words = searchWords();
-    matches = words.length ? matching(scope().ids.map((id) => nodes.get(id)), words) : [];
+    matches = words.length ? matching([...nodes.values()], words) : [];
     const ids = way ? [...way.back.keys(), ...way.forward.keys()] : words.length ? matches : chosen && lineage(nodes, nodes.get(chosen).parts);
     const lit = ids && new Set([...ids].map((id) => rows.get(id)));
     box.querySelector('[aria-pressed="true"]')?.setAttribute("aria-pressed", "false");
@@ -100,7 +101,7 @@ export function showGraph(element, graph, { saveReceipt, goToCell, hasCells = ()
     const node = nodes.get(chosen);
     const folded = (rows.get(chosen)?.dataset.holds?.split(" ") ?? []).map((id) => nodes.get(id));
     // What has not changed stays as it is, and with it the focus and a click that is half done.
-    const now = JSON.stringify([node ?? [scope().overview, graph.note, search.value], column, folded.length, nodes.size]);
+    const now = JSON.stringify([node ?? [graph.overview, graph.note, search.value], column, folded.length, nodes.size]);
     if (now === told) return;
     told = now;
     const focused = panel.querySelector(":focus")?.textContent;
@@ -116,12 +117,12 @@ export function showGraph(element, graph, { saveReceipt, goToCell, hasCells = ()
 
   function tellOverview() {
     const words = searchWords();
-    const columns = words.length ? columnsNamed(scope().ids.map((id) => nodes.get(id)), words) : [];
+    const columns = words.length ? columnsNamed([...nodes.values()], words) : [];
     if (columns.length) {
       add(panel, "h4", "", "Follow a column");
       chips(panel, columns, ([node, number]) => [node.columns[number][0], node.id, number]);
     } else {
-      for (const part of scope().overview) build(panel, part);
+      for (const part of graph.overview) build(panel, part);
     }
     add(panel, "p", "zkp-graph-quiet", graph.nodes.length ? "Choose a row for its code, its columns and what depends on it." : "Nothing is committed yet.");
     if (graph.note) add(panel, "p", "", graph.note);
@@ -236,15 +237,15 @@ export function showGraph(element, graph, { saveReceipt, goToCell, hasCells = ()
     // There is no width before the page has room for the graph.
     width = frame.offsetWidth || width;
     frame.classList.toggle("zkp-beside", width >= BESIDE);
-    const view = (!shows.everyStep && scope().folded) || scope();
+    const view = (!shows.everyStep && graph.folded) || graph;
     const source = width < WIDE ? view.narrow : view.svg;
     if (source !== drawn) drawPicture(source);
-    everyStep.hidden = !scope().folded;
+    everyStep.hidden = !graph.folded;
     everyStep.setAttribute("aria-pressed", String(shows.everyStep));
-    others.hidden = !graph.own;
-    others.setAttribute("aria-pressed", String(shows.others));
+    whole.hidden = !showWhole || !(graph.has_more || shows.whole);
+    whole.setAttribute("aria-pressed", String(shows.whole));
     legend.replaceChildren();
-    if (graph.nodes.length) build(legend, scope().legend);
+    if (graph.nodes.length) build(legend, graph.legend);
     choose(chosen, column);
   }
 
@@ -540,12 +541,18 @@ function render({ model, el }) {
   // The JupyterLab extension marks the notebooks in which it answers this event.
   const goToCell = (id) => el.dispatchEvent(new CustomEvent("zkp-go-to-cell", { bubbles: true, detail: id }));
   const hasCells = () => el.closest("[data-zkp-cells]") !== null;
-  const shown = showGraph(el, model.get("graph"), { saveReceipt, goToCell, hasCells });
+  let isWhole = false;
+  const showWhole = (isWanted) => {
+    isWhole = isWanted;
+    draw();
+  };
+  const shown = showGraph(el, model.get("graph"), { saveReceipt, goToCell, showWhole, hasCells });
   const note = add(el, "p", "zkp-graph-note");
   note.setAttribute("role", "status");
-  const draw = () => shown.update(model.get("graph"));
+  const draw = () => (isWhole ? model.send({ whole: true }) : shown.update(model.get("graph")));
   const save = (message, buffers) => {
     if (message.receipt !== undefined && buffers.length) download(message.receipt, buffers[0]);
+    if (message.whole !== undefined && isWhole) shown.update(message.whole);
   };
   model.on("change:graph", draw);
   model.on("msg:custom", save);
