@@ -190,7 +190,11 @@ def faults_of(story, cell, method, counts, tally):
         cells, is_whole = shown_cells(story, result, method.outputs[result.outputs[0]])
     except ZkpError:  # It has no proof.
         return
-    readings = reader.read(line.text, story.tables)
+    try:
+        readings = reader.read(line.text, story.tables)
+    except KeyError as column:
+        yield f"{line.text} But its tables have no column {column}. The cell is {cell!r}"
+        return
     tally["ticked"] += 1
     tally["counted"] += any(reading.is_counted for reading in readings)
     faults = [fault_of(reading, cells, is_whole) for reading in readings] or ["it cannot be read"]

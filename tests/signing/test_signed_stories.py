@@ -6,6 +6,7 @@ import os
 import shutil
 import subprocess
 import sys
+from contextlib import nullcontext
 from dataclasses import replace
 from pathlib import Path
 from select import select
@@ -21,7 +22,9 @@ from tests.signing.conftest import CELLS, STATEMENT, check, failures_of, have_si
 from tests.sites.conftest import hosting
 from zkp_nb import cli
 from zkp_nb.ledger.keys import own_signer
+from zkp_nb.parties.publication.asking import Console, publish_after_asking
 from zkp_nb.parties.publication.preparing import prepare
+from zkp_nb.parties.publication.request import read_request
 from zkp_nb.parties.sites.choice import site_request
 from zkp_nb.verification.public_ceremonies import POINTS, PSE
 
@@ -93,6 +96,16 @@ def test_the_signer_sees_and_saves_what_they_sign(story, capsys):
         assert list(csv.DictReader(file)) == staff_table().astype(str).to_dict("records")
     with pytest.raises(zkp.ZkpError, match="own signature adds nothing"):
         zkp.sign_request("pay.request", STATEMENT)
+
+
+@pytest.mark.parametrize(("organisation", "name"), [("", "Acme"), ("The Courier", "The Courier")])
+def test_the_author_is_told_the_name_that_readers_get(story, organisation, name):
+    said = []
+    request = read_request({"by": "Data desk", "organisation": organisation})
+    publish_after_asking(story.publication, request, Console(said.append, lambda _: False, nullcontext))
+    (sentence,) = (line for line in said if line.startswith("Readers are told that"))
+    assert sentence.startswith(f"Readers are told that {name} published it.")
+    assert "they do not get the one from --by" in sentence
 
 
 def test_requests_replies_and_results_stay_private(story):

@@ -14,13 +14,33 @@ from zkp_nb.errors import LedgerError, MethodError
 from zkp_nb.formats.methods.gaps import ABOUT_PEOPLE, LISTS_ROWS
 from zkp_nb.methods.marks.marking import mark_notebook
 from zkp_nb.parties.publication.dialog import Dialog, Session
-from zkp_nb.parties.publication.editions import EditionRequest
+from zkp_nb.parties.publication.editions import EditionRequest, own_publications
 from zkp_nb.parties.publication.preparing import prepare
 from zkp_nb.parties.publication.publishing import publish
 from zkp_nb.parties.sites.choice import Site, SiteRequest, chosen_site
 from zkp_nb.util.connection import Connection
 
 SITE = Path("host/news")
+
+
+def test_only_a_renamed_notebook_takes_over_a_story(story):
+    project = Path("author project").absolute()
+
+    def is_known(name):
+        with party("author"):
+            publications = list(own_publications(Path(name), project))
+        assert bool(publications) == bool(chosen_site(SiteRequest(), Path(name), project))
+        return bool(publications)
+
+    text = Path("pay.ipynb").read_text()
+    try:
+        Path("final.ipynb").write_text(text.replace(">= 50", ">= 55"))
+        assert not is_known("final.ipynb")  # It is a copy.
+        run_notebook(Path.cwd(), [READ, "staff.groupby('sex').size()"]).rename("unrelated.ipynb")
+        assert is_known("final.ipynb")
+        assert not is_known("unrelated.ipynb")
+    finally:
+        Path("pay.ipynb").write_text(text)
 
 
 def test_the_choice_is_remembered_for_one_notebook(story):
@@ -94,11 +114,11 @@ def test_the_dialog_offers_an_edition_in_a_site_that_has_moved(story):
         notebook = Path("pay.ipynb").absolute()
         review = {"notebook": str(notebook), "content": notebook.read_text(), "without": [], "frames": {}}
         dialog.act("review", review, session)
-        assert not any("earlier" in update for update in updates)
+        assert not any(update.get("earlier") for update in updates)
         choices = {"author": "", "setup": "draft", "folder": "moved", "url": story.address}
         dialog.act("publish", choices, session)
         assert "Nothing is published yet" in str(updates[-1]["review"]["card"])
-        assert {"earlier": "Who earns most", "isFiled": True} in updates
+        assert {"earlier": "Who earns most", "isFiled": True, "withdrawable": "Who earns most"} in updates
         assert files_of(Path("moved")) == before
         with without_page():
             dialog.act("publish", choices | {"reason": "Again"}, session)

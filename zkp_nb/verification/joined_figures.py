@@ -45,6 +45,15 @@ def joins_figures(pieces: Iterable[str | None], *, is_markdown: bool = False) ->
     return bool(_JOINED.search("".join(map(_seen_as, _MARKUP.sub("", text)))))
 
 
+def words_before_figure(markdown: str) -> str:
+    """Returns a piece of Markdown that a figure follows, without its markup."""
+    try:
+        text = "".join(_rendered(markdown.replace(_FIGURE, "") + _FIGURE))
+    except (RecursionError, ValueError):
+        return ""
+    return _MARKUP.sub("", text.partition(_FIGURE)[0]).replace("|", " ").replace("[", "")
+
+
 def _rendered(markdown: str) -> Iterator[str]:
     """Yields the text that Markdown shows, without its links' addresses and with its entities decoded."""
     from markdown_it import MarkdownIt  # Most stories have no such sentence.

@@ -12,7 +12,7 @@ from typing import TYPE_CHECKING, Final, NamedTuple
 
 from zkp_nb.errors import TableError
 from zkp_nb.formats.handovers import Gap
-from zkp_nb.formats.methods.gaps import IS_INPUT_TABLE, REASONS
+from zkp_nb.formats.methods.gaps import IS_INPUT_TABLE, LEFT_OUT, REASONS
 from zkp_nb.formats.methods.left_out import NarrowedMethod
 from zkp_nb.formats.methods.notebook import (
     KeptOutput,
@@ -47,7 +47,7 @@ if TYPE_CHECKING:
     from zkp_nb.formats.methods.document import Method
     from zkp_nb.verification.provenance import Trace
 
-_KNOWN_REASONS: Final = {"withheld": REASONS, "confirmed": (IS_INPUT_TABLE,)}
+_KNOWN_REASONS: Final = {"withheld": REASONS, "confirmed": (IS_INPUT_TABLE,), "unconfirmed": (LEFT_OUT,)}
 
 _MAX_SIZE: Final = 5_000_000
 """Characters in all cells. A stranger's method could show one long table in each of them."""

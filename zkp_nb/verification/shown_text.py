@@ -21,6 +21,7 @@ from typing import TYPE_CHECKING, Final, TypeAlias
 from zkp_nb.circuits.naming import fence
 from zkp_nb.circuits.wording import count_of
 from zkp_nb.formats.methods.explanation.shown_results import without_ticks
+from zkp_nb.formats.methods.gaps import LEFT_OUT
 from zkp_nb.util.text import printable
 from zkp_nb.verification.handovers import GAP_SENTENCES
 from zkp_nb.verification.output_files.shown import Block, Figure
@@ -77,7 +78,7 @@ def safe_text(text: str) -> str:
 
 def mark_of(passage: Passage, verdict: str) -> str:
     """The mark of an output. `verdict` is the mark for those that have proven figures."""
-    if passage.left_out:
+    if passage.left_out or passage.known_reason == LEFT_OUT:
         return "– Left out"
     if passage.kept:
         return "Author's output, not checked"
@@ -109,6 +110,8 @@ def remark_of(passage: Passage) -> str:
     if passage.kept:
         pictures = len(passage.kept.pictures)
         return "No proof covers it." + (f" It has {count_of(pictures, 'picture')}." if pictures else "")
+    if passage.known_reason == LEFT_OUT:
+        return "The author chose not to publish this result."
     if passage.known_reason:
         return passage.known_reason
     count = len(passage.names)
@@ -230,6 +233,8 @@ def tally_sentence(notebook: Notebook, left_out: Container[str] = (), prepared: 
     for result in notebook.results():
         if result.name in left_out:
             counts["left out"] += 1
+        elif result.status == "unconfirmed" and result.reason == LEFT_OUT:
+            counts["unpublished"] += 1
         elif result.name in prepared:
             counts["from prepared data"] += 1
         else:
@@ -239,6 +244,7 @@ def tally_sentence(notebook: Notebook, left_out: Container[str] = (), prepared: 
         "from prepared data": "from prepared data",
         "withheld": "withheld",
         "unconfirmed": "not proven",
+        "unpublished": "left out",
         "left out": "left out by the custodian",
     }
     parts = [f"{count:,} {words[status]}" for status, count in sorted(counts.items()) if status in words]

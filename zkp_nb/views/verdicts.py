@@ -16,7 +16,7 @@ from zkp_nb.verification.auditing.verdicts import SHAPES, Medium, Words, unconfi
 from zkp_nb.verification.handovers import PLAIN_SIGNATURE, handover_sentence
 from zkp_nb.verification.slips import Slip
 from zkp_nb.verification.trails.verdict import TrailAudit
-from zkp_nb.views.editions import changes_view
+from zkp_nb.views.editions import changes_view, correction_view
 from zkp_nb.views.frontpage import (
     banner,
     data_and_method,
@@ -88,7 +88,8 @@ def story_view(audit: Audit) -> Element:
             element("p", "The title and the text are the asker's words.", class_="zkp-quiet"),
         ]
     asking = _how_to_ask() if audit.method and can_be_asked_about(audit.method) else None
-    return element("div", subject_line(audit), heading, values, asking, class_="zkp-story")
+    correction = correction_view(audit.method)
+    return element("div", subject_line(audit), correction, heading, values, asking, class_="zkp-story")
 
 
 def _how_to_ask() -> Element:

@@ -39,10 +39,12 @@ interface IUpdate {
   /** The action runs like a cell, since it needs a prover of the session. */
   readonly blocksKernel?: boolean;
   readonly progress?: readonly [stage: string, done: number, total: number];
-  /** The headline of the notebook's last publication. */
+  /** The headline of the publication that an edition would replace, or an empty text. */
   readonly earlier?: string;
   /** That publication is in a site or on a server, and so has a link. */
   readonly isFiled?: boolean;
+  /** The headline of the story that can be withdrawn, or an empty text. */
+  readonly withdrawable?: string;
   readonly review?: IReview;
   readonly outcome?: IOutcome;
   readonly error?: string;
@@ -65,6 +67,8 @@ export class PublishDialog {
   private _earlier = '';
   private _isFiled = false;
   private _site: [folder: string, url: string] | null = null;
+  private _name: string | null = null;
+  private _setup = '';
   private _reason = '';
   private _isSeparate = false;
   private readonly _dismissal = button(this._footer, 'Close', () => this._dismiss());
@@ -177,7 +181,7 @@ export class PublishDialog {
     this._body.querySelectorAll('input').forEach(input => (input.disabled = !isEnabled));
   }
 
-  private _update({ blocksKernel, progress, earlier, isFiled, review, outcome, error }: IUpdate): void {
+  private _update({ blocksKernel, progress, earlier, isFiled, withdrawable, review, outcome, error }: IUpdate): void {
     if (review || outcome || error) {
       this._settle?.();
       this._settle = null;
@@ -188,12 +192,12 @@ export class PublishDialog {
       this._blocksKernel = true;
     } else if (progress) {
       showProgress(this._status, ...progress);
-    } else if (earlier) {
+    } else if (earlier !== undefined) {
       this._earlier = earlier;
       this._isFiled = isFiled ?? false;
       this._withdrawal.replaceChildren();
-      if (isFiled) {
-        button(this._withdrawal, 'Withdraw…', () => this._showWithdrawal());
+      if (withdrawable) {
+        button(this._withdrawal, 'Withdraw…', () => this._showWithdrawal(withdrawable));
       }
     } else if (review) {
       this._showReview(review);
@@ -216,14 +220,10 @@ export class PublishDialog {
   }
 
   private _showReview(review: IReview): void {
-    const { card, author, flagged, setups } = review;
+    const { card, flagged } = review;
     this._without = [...review.without];
     this._showCard(card);
-    const name = add(add(this._choices, 'label', 'Your public name'), 'input');
-    name.value = author;
-    const setup = add(add(this._choices, 'label', 'Trusted setup'), 'select');
-    setups.forEach(([value, label]) => setup.add(new Option(label, value)));
-    const choices = () => ({ author: name.value, setup: setup.value });
+    const choices = this._addNameAndSetup(review);
     const site = this._addSiteChoice(review);
     const reason = this._earlier ? this._addEditionChoice() : null;
     const figures = reason && review.removed.length > 0 ? this._addFiguresChoice(review.removed) : null;
@@ -269,6 +269,17 @@ export class PublishDialog {
     button(this._actions, 'Back', () => this._showReview(review));
   }
 
+  /** Returns what the fields for the name and the setup hold. The author's choices outlast a new review. */
+  private _addNameAndSetup({ author, setups }: IReview): () => JSONObject {
+    const name = add(add(this._choices, 'label', 'Your public name'), 'input');
+    name.value = this._name ?? author;
+    name.oninput = () => (this._name = name.value);
+    const setup = add(add(this._choices, 'label', 'Trusted setup'), 'select');
+    setups.forEach(([value, label]) => setup.add(new Option(label, value, false, value === this._setup)));
+    setup.onchange = () => (this._setup = setup.value);
+    return () => ({ author: name.value, setup: setup.value });
+  }
+
   /** Returns the values of its two fields, which follow the author's typing and outlast a new review. */
   private _addSiteChoice(review: IReview): readonly [folder: string, url: string] {
     const site = (this._site ??= [...review.site]);
@@ -311,9 +322,9 @@ export class PublishDialog {
     return Object.assign(reason, { required: true, maxLength: MAX_REASON });
   }
 
-  private _showWithdrawal(): void {
+  private _showWithdrawal(headline: string): void {
     const warning =
-      `This withdraws “${this._earlier}” with all its editions and answers, and cannot be undone. ` +
+      `This withdraws “${headline}” with all its editions and answers, and cannot be undone. ` +
       'Its link will say when and why. Its text and steps stay in the register.';
     this._title.textContent = `Withdraw ${this._panel.title.label}`;
     this._showCard(['p', {}, [warning]]);

@@ -16,6 +16,9 @@ IS_INPUT_TABLE: Final = (
 )
 """The only reason of a confirmed result."""
 
+LEFT_OUT: Final = "It was left out when the method was made."
+"""The reason of an unconfirmed result that its author chose not to publish."""
+
 UNMARKED: Final = (LISTS_ROWS, NO_FIGURE)
 """These hide no aggregate, so they leave no box in a story. The count of its results includes them."""
 

@@ -85,7 +85,9 @@ def with_lines(marks: Sequence[Mark], draft: NotebookDraft, method: Method) -> l
                 common_grade(own), CONFIRMED, is_prepared=bool(method._prepared_sources(outputs))
             )
             text = " ".join(line.text for line in own)
-            told[name] = f"Readers get “{mark}”. {text}"
+            # The setup is chosen after the marks are made.
+            caveat = " A draft has no tick." if mark == CONFIRMED else ""
+            told[name] = f"Readers get “{mark}”. {text}{caveat}"
             rests_on[name] = flow.summary(outputs)
     return [
         mark._replace(rests_on=rests_on.get(mark.name, ""), told=told.get(mark.name, "")) for mark in marks

@@ -17,6 +17,7 @@ from zkp_nb.parties.publication.editions import replaceable_publication
 from zkp_nb.parties.publication.preparing import Publication
 from zkp_nb.parties.publication.proposing import propose
 from zkp_nb.parties.publication.published import Published
+from zkp_nb.parties.publication.publishing import public_name
 from zkp_nb.parties.publication.registers import Registers
 from zkp_nb.parties.publication.request import PublishRequest
 from zkp_nb.parties.publication.requesting import unread_warning
@@ -88,8 +89,7 @@ def publish_after_asking(
         say(line)
     ask = None if request.yes else console.confirm
     signed_setup = None if request.fresh_id else publication.signed_setup
-    role = "wrote it" if signed_setup and request.setup in (None, signed_setup) else "vouches for the data"
-    say(f"Readers are told that {request.by or publication.author} {role}. --by NAME changes that name.")
+    say(_byline_sentence(publication, request, signed_setup))
     if ask and not ask("Publish it?"):
         say("Nothing was published.")
         return None
@@ -116,6 +116,22 @@ def publish_after_asking(
     for line in published.lines():
         say(line)
     return published
+
+
+def _byline_sentence(
+    publication: Publication, request: PublishRequest, signed_setup: SetupChoice | None
+) -> str:
+    """Says under which name readers get the story. It has only one, which an organisation takes first."""
+    setup = request.setup or signed_setup or "draft"
+    plan = publication.dataset_plan(setup, fresh_id=request.fresh_id)
+    replaced = publication.previous if request.edition is not None else None
+    name = request.organisation or public_name(publication, request.by, plan, replaced)
+    role = "published it" if plan.signatures else "vouches for the data"
+    option = "--organisation" if request.organisation or any(plan.signed_terms) else "--by"
+    sentence = f"Readers are told that {name} {role}. {option} NAME changes that name."
+    if request.by and request.by.strip() != name:
+        sentence += " A story carries one name, so they do not get the one from --by."
+    return sentence
 
 
 def _term_warnings(publication: Publication, request: PublishRequest) -> Iterator[str]:

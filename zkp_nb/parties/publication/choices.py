@@ -16,8 +16,8 @@ from pydantic import BaseModel, ValidationError
 
 from zkp_nb.errors import ZkpError
 from zkp_nb.formats.methods.document import Method
+from zkp_nb.formats.methods.gaps import LEFT_OUT
 from zkp_nb.formats.methods.left_out import outputs_by_result
-from zkp_nb.methods.assembly.selection import LEFT_OUT
 from zkp_nb.parties.publication.editions import EditionRequest, own_publications, plan_edition
 from zkp_nb.parties.publication.registers import Registers
 from zkp_nb.proving.project.publications import read_publications
@@ -93,7 +93,7 @@ def keep_choices(choices: Choices, method: Method, project: Path) -> None:
 def _choices_path(method: Method, project: Path) -> Path | None:
     for record in read_publications(project):
         if record.reference == method.reference:
-            return record.method_path(project).with_name("choices.json")
+            return record.choices_path(project)
     return None
 
 

@@ -11,10 +11,13 @@ from math import ceil
 from pathlib import Path
 from typing import Any, Final, NamedTuple
 
+from zkp_nb.circuits.naming import fence
 from zkp_nb.errors import LedgerError, ProvingInterrupted, ZkpError
+from zkp_nb.formats.methods.document import Method
 from zkp_nb.formats.methods.headline import headline_of
 from zkp_nb.methods.marks.marking import Editing, KernelValues
 from zkp_nb.parties.publication.choices import ROW_COUNTS
+from zkp_nb.parties.publication.dialog_words import for_dialog
 from zkp_nb.parties.publication.editions import replaceable_publication
 from zkp_nb.parties.publication.preparing import (
     LINKING,
@@ -27,6 +30,7 @@ from zkp_nb.parties.publication.proposing import propose
 from zkp_nb.parties.publication.registers import Registers
 from zkp_nb.parties.publication.request import PublishRequest, read_request
 from zkp_nb.parties.publication.requesting import unread_warning, usual_tables
+from zkp_nb.parties.publication.withdrawing import is_known_as_withdrawn, last_filed
 from zkp_nb.parties.sites.choice import Site, SiteRequest, chosen_site
 from zkp_nb.progress import REDRAW_S
 from zkp_nb.util.connection import Connection, using_connection
@@ -92,7 +96,8 @@ class Dialog:
     def __init__(self) -> None:
         self._publication: Publication | None = None
         self._without: Sequence[str] = ()
-        self._earlier_page = ""
+        self._filed: Method | None = None
+        self._withdrawal_notice = ""
         self._unread_warning = ""
         self._site: Site | None = None
 
@@ -111,7 +116,7 @@ class Dialog:
         except (KeyboardInterrupt, ProvingInterrupted) as error:
             session.send({"error": " ".join(["It was cancelled.", *getattr(error, "__notes__", ())])})
         except ZkpError as error:
-            session.send({"error": str(error)})
+            session.send({"error": for_dialog(str(error))})
         except Exception as error:  # noqa: BLE001 - no cell would show it
             text = f"{type(error).__name__}: {error}"
             session.send({"error": " ".join([text, *getattr(error, "__notes__", ())])})
@@ -157,7 +162,7 @@ class Dialog:
         publication = self._reviewed()
         names = {mark.name for mark in publication.marked.marks}
         review = {
-            "card": _review_card(publication, self._without, notice),
+            "card": _review_card(publication, self._without, [self._withdrawal_notice, notice]),
             "author": publication.author,
             "without": list(self._without),
             "removed": publication.removed_results,
@@ -169,16 +174,33 @@ class Dialog:
         return {"review": review}
 
     def _announce_earlier(self, notebook: Path, site: Site | None, session: Session) -> bool:
-        """Tells the page of the publication that an edition would replace, and returns whether there is one."""
-        self._earlier_page = ""
+        """Tells the page what can be withdrawn, and what an edition would replace. Returns whether there is that."""
+        self._filed = None
+        self._withdrawal_notice = ""
         self._site = site
+        earlier = None
+        registers = Registers(session.project, site)
         # Publishing reports a site's folder that is missing, and the author can then name another.
         with using_connection(session.connection), suppress(LedgerError):
-            if earlier := replaceable_publication(notebook, Registers(session.project, site)):
-                self._earlier_page = earlier.page
-                session.send({"earlier": headline_of(earlier), "isFiled": earlier.ledger is not None})
-                return True
-        return False
+            earlier = replaceable_publication(notebook, registers)
+            # A later copy that is only a file leaves the story where it is.
+            filed = earlier if earlier and earlier.ledger else last_filed(notebook, registers)
+            if filed and is_known_as_withdrawn(filed, registers):
+                self._withdrawal_notice = f"You have withdrawn {fence(headline_of(filed))}."
+                if filed is earlier:
+                    self._withdrawal_notice += (
+                        " A new edition makes the story public again, at the same link."
+                    )
+            else:
+                self._filed = filed
+        session.send(
+            {
+                "earlier": headline_of(earlier) if earlier else "",
+                "isFiled": bool(earlier and earlier.ledger),
+                "withdrawable": headline_of(self._filed) if self._filed else "",
+            }
+        )
+        return earlier is not None
 
     @sharing_work()
     def _publish(
@@ -216,10 +238,12 @@ class Dialog:
 
     def _withdraw(self, session: Session, reason: str) -> dict[str, object]:
         self._publication = None
-        folder = self._site.folder if self._site else None
+        if self._filed is None:
+            raise ZkpError("This review is out of date.", todo="Close the dialog, and open it again.")
+        folder = self._site.folder if self._site and self._site.address == self._filed._site else None
         request = read_request({"withdraw": reason, "site": folder, "project": session.project})
         with using_connection(session.connection):
-            lines = request.withdraw_story(self._earlier_page)
+            lines = request.withdraw_story(self._filed.page)
         return {
             "outcome": {"card": _card(element("p", prose(line)) for line in lines), "page": "", "link": ""}
         }
@@ -256,7 +280,7 @@ class Dialog:
         assert self._publication
         folder = f"{self._publication.notebook.parent}{os.sep}"
         self._publication = None
-        card = _card(element("p", prose(line.replace(f" {folder}", " "))) for line in lines)
+        card = _card(element("p", prose(for_dialog(line.replace(f" {folder}", " ")))) for line in lines)
         return {"outcome": {"card": card, "page": page_name, "link": link}}
 
 
@@ -287,9 +311,9 @@ def _card(*content: Content) -> Element:
     return element("div", *content, class_="zkp-card")
 
 
-def _review_card(publication: Publication, without: Sequence[str], notice: str) -> Element:
+def _review_card(publication: Publication, without: Sequence[str], notices: Sequence[str]) -> Element:
     return _card(
-        warnings([notice]) if notice else None,
+        warnings([*filter(None, notices)]),
         [element("p", prose(sentence)) for sentence in publication.edition_sentences()],
         preview_content(publication, without),
         [element("p", switch(name, words, words, name not in without)) for name, words in _OPTIONS.items()],

@@ -14,6 +14,7 @@ from zkp_nb.formats.methods.editions import MAX_EDITIONS, EarlierEdition
 from zkp_nb.ledger.keys import own_signer
 from zkp_nb.parties.publication.registers import Registers
 from zkp_nb.proving.project.publications import read_publications
+from zkp_nb.proving.project.renamed_notebooks import paths_of
 from zkp_nb.signing.reasons import parse_reason
 from zkp_nb.util.connection import current_connection
 from zkp_nb.verification.register.links import is_link, parse_link
@@ -136,8 +137,8 @@ def own_publications(notebook: Path, project: Path) -> Iterator[Method]:
 
     The result beside the notebook counts too, since the project may have no record of it.
     """
-    records = read_publications(project)
-    own = [record for record in records if Path(record.notebook).resolve() == notebook.resolve()]
+    names = paths_of(notebook, project)
+    own = [record for record in read_publications(project) if Path(record.notebook).resolve() in names]
     paths = [record.method_path(project) for record in reversed(own)]
     for path in *paths, notebook.with_suffix(".result"):
         with suppress(ZkpError):

@@ -59,7 +59,7 @@ def publish(
     target = bundle_path(out or publication.notebook.with_suffix(".result"), "result")
     check_choice(setup)
     plan = publication.dataset_plan(setup, fresh_id=fresh_id)
-    signed_organisation, signed_period = plan.signed_terms
+    _, signed_period = plan.signed_terms
     with using_connection(publication.connection):
         registers = Registers(publication.project, publication.site)
         destination = registers.destination()
@@ -71,9 +71,9 @@ def publish(
             if earlier and edition
             else []
         )
-        if earlier and author == publication.author:
-            organisation = organisation or earlier.previous.organisation
-        organisation = organisation or signed_organisation or author
+        organisation = organisation or public_name(
+            publication, by, plan, earlier.previous if earlier else None
+        )
         period = period or signed_period or date.today().isoformat()
         key = ensure_key(author)  # A register is asked with it.
         terms = Terms(
@@ -99,6 +99,15 @@ def publish(
         with suppress(OSError, ZkpError):  # It is published, so nothing may fail any more.
             forget_site(publication.notebook, publication.project)
     return replace(published, notes=(*published.notes, *notes), marks=tuple(publication.marked.marks))
+
+
+def public_name(publication: Publication, by: str | None, plan: DatasetPlan, replaced: Method | None) -> str:
+    """Returns the name that a story carries, unless its author names an organisation."""
+    author = (by or "").strip() or publication.author
+    if replaced and replaced.organisation and author == publication.author:
+        return replaced.organisation
+    signed_organisation, _ = plan.signed_terms
+    return signed_organisation or author
 
 
 def _editions_to_delete(

@@ -2,6 +2,8 @@
 
 from __future__ import annotations
 
+from collections.abc import Collection
+from contextlib import suppress
 from pathlib import Path
 
 from zkp_nb.circuits.naming import fence
@@ -12,7 +14,9 @@ from zkp_nb.formats.methods.headline import headline_of
 from zkp_nb.parties.publication.editions import newest_edition, own_publication, own_publications
 from zkp_nb.parties.publication.registers import Registers
 from zkp_nb.parties.sites.choice import existing_site
+from zkp_nb.proving.project.publications import read_publications
 from zkp_nb.signing.reasons import parse_reason
+from zkp_nb.util.files import write_private
 from zkp_nb.verification.register.fetching import is_own_server
 from zkp_nb.verification.register.links import is_link
 
@@ -47,6 +51,7 @@ def withdraw_publication(name: str | Path, reason: str, project: Path, site: Pat
     answers = [answer for answer in listed_answers if answer.about in references]
     was_withdrawn = registers.is_withdrawn(newest)
     remarks = register.take_down([*editions, *answers], reason)
+    _note_withdrawal(references, project)
 
     counts = {"earlier edition": len(newest.replaces), "answer": len(answers)}
     others = [count_of(count, noun) for noun, count in counts.items() if count]
@@ -56,6 +61,32 @@ def withdraw_publication(name: str | Path, reason: str, project: Path, site: Pat
     if not newest.about:
         lines.append("To replace it at the same link, publish the notebook again as an edition.")
     return lines
+
+
+def last_filed(notebook: Path, registers: Registers) -> Method | None:
+    """Returns the last publication of a notebook in a site or on the user's server. No server is asked."""
+    for method in own_publications(notebook, registers.project):
+        with suppress(ZkpError):  # The author may have given its site up.
+            if registers.has_result(method) if method._site else _is_on_own_server(method):
+                return method
+    return None
+
+
+def is_known_as_withdrawn(method: Method, registers: Registers) -> bool:
+    """Whether the author's site or project shows that a publication is withdrawn. No server is asked."""
+    if method._site:
+        return registers.is_withdrawn(method)
+    records = (
+        record for record in read_publications(registers.project) if record.reference == method.reference
+    )
+    return any(record.withdrawal_path(registers.project).exists() for record in records)
+
+
+def _note_withdrawal(references: Collection[str], project: Path) -> None:
+    for record in read_publications(project):
+        if record.reference in references:
+            with suppress(OSError):  # It is withdrawn, so nothing may fail any more.
+                write_private(record.withdrawal_path(project), "")
 
 
 def _only_publication(notebook: Path, registers: Registers) -> Method:

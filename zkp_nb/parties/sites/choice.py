@@ -16,6 +16,7 @@ from zkp_nb.formats.documents import Frozen
 from zkp_nb.formats.methods.ledger import ADDRESS, MAX_ADDRESS
 from zkp_nb.parties.sites.log import logged_address
 from zkp_nb.proving.project import is_project
+from zkp_nb.proving.project.renamed_notebooks import paths_of
 from zkp_nb.util.addresses import is_loopback
 from zkp_nb.util.files import data_folder, path_from, write_private
 
@@ -103,7 +104,8 @@ def chosen_site(request: SiteRequest, notebook: Path, project: Path) -> Site | N
     if request.is_declined:
         return None
     choices = _read_choices(project)
-    remembered = choices.notebooks.get(_relative(project, notebook), "")
+    names = _names_of(notebook, project)
+    remembered = next((choices.notebooks[name] for name in names if name in choices.notebooks), "")
     if request.folder is None:
         address = request.url or remembered
         return site_at(address, project) if address else None
@@ -153,10 +155,14 @@ def remember_site(site: Site, notebook: Path | None = None) -> None:
 def forget_site(notebook: Path, project: Path) -> None:
     """Stores that a notebook is no longer published to a site."""
     choices = _read_choices(project)
-    name = _relative(project, notebook)
-    if name in choices.notebooks:
-        others = {other: address for other, address in choices.notebooks.items() if other != name}
+    names = _names_of(notebook, project)
+    others = {other: address for other, address in choices.notebooks.items() if other not in names}
+    if others != choices.notebooks:
         _write_choices(project, _Choices(folders=choices.folders, notebooks=others))
+
+
+def _names_of(notebook: Path, project: Path) -> list[str]:
+    return [_relative(project, path) for path in paths_of(notebook, project)]
 
 
 def _relative(project: Path, path: Path) -> str:

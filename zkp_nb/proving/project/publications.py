@@ -4,6 +4,8 @@ publications/REFERENCE/publication.json   a `PublicationRecord`
 publications/REFERENCE/first-folder       where the project was at that time
 publications/REFERENCE/method.method
 publications/REFERENCE/footprint.npz      which rows are behind each figure
+publications/REFERENCE/choices.json       its code cells, and what the author left out
+publications/REFERENCE/withdrawn          an empty file, once the author has withdrawn it
 publications/REFERENCE/ID.opening         one for each source
 prepared/ID.parquet                       the rows of a prepared source
 setups/ID.bases                           a trusted setup for drafts
@@ -73,6 +75,14 @@ class PublicationRecord(Frozen):
     def footprint_path(self, project: Path) -> Path:
         """The file with which later publications are compared."""
         return self._folder(project) / "footprint.npz"
+
+    def choices_path(self, project: Path) -> Path:
+        """The file with its code cells, and with what the author left out."""
+        return self._folder(project) / "choices.json"
+
+    def withdrawal_path(self, project: Path) -> Path:
+        """The file that exists once the author has withdrawn it from this project."""
+        return self._folder(project) / "withdrawn"
 
     def opening_path(self, project: Path, source: str) -> Path:
         """The opening of a source, which also says how its file is read."""

@@ -30,6 +30,12 @@ class SourceChange(NamedTuple):
     lost_signers: tuple[str, ...] = ()
     new_signers: tuple[str, ...] = ()
 
+    @property
+    def is_newly_signed(self) -> bool:
+        """Whether it has a new id and a new signature, and no other known difference."""
+        has_same_size = self.rows is None or self.rows[0] == self.rows[1]
+        return self.state == "new" and bool(self.new_signers) and has_same_size
+
 
 class Move(NamedTuple):
     """A figure that differs. None stands for a figure that one edition does not have."""
@@ -82,11 +88,22 @@ class Changes:
         return bool(self.sources) and all(result.steps == "same" for result in self.results)
 
     @property
+    def _is_only_signed(self) -> bool:
+        """Whether new signatures explain all new dataset ids. A signer's setup gives the same values another id."""
+        changed = [source for source in self.sources if source.state != "same"]
+        has_moved = any(result.moves and result.steps == "same" for result in self.results)
+        return bool(changed) and all(source.is_newly_signed for source in changed) and not has_moved
+
+    @property
     def gist(self) -> str:
         """Such as "same steps, new data"."""
         if not self.sources:
             return "not compared"
         data = "same data" if self.has_same_data else "new data"
+        if self._is_only_signed:
+            data = "newly signed data"
+        elif any(source.new_signers for source in self.sources):
+            data += ", a new signature"
         if any(source.lost_signers for source in self.sources):
             data += ", a signature lost"
         if not self.has_same_steps:
@@ -153,6 +170,10 @@ def _source_sentence(source: SourceChange) -> str:
         return f"The dataset {name} was {source.state}."
     if source.is_prepared:
         return f"{name} was prepared again. Nothing shows whether that unproven step is the same."
+    if source.is_newly_signed:
+        return (
+            f"{name} has a new id, which signing can give it. Nothing shows whether its values are the same."
+        )
     if source.rows and source.rows[0] != source.rows[1]:
         return (
             f"{name} is a new dataset, with {count_of(source.rows[1], 'row')} in place of {source.rows[0]:,}."

@@ -19,6 +19,7 @@ from zkp_nb.formats.methods.notebook import ShownResult, TablePart, ValuePart
 from zkp_nb.formats.plan.operators import with_renamed_tables
 from zkp_nb.verification.auditing import Audit
 from zkp_nb.verification.editions.changes import Changes, Move, ResultChange, SourceChange
+from zkp_nb.verification.joined_figures import words_before_figure
 from zkp_nb.verification.output_files.proven_digits import ProvenDigits
 from zkp_nb.verification.output_files.shown import Block, Figure, showings_of
 from zkp_nb.verification.output_files.shown_tables import ShownTable
@@ -78,7 +79,11 @@ class Edition:
         blocks = defaultdict[str, list[Block]](list)
         for cell, _, problem in self.audit._shown.cells:
             for showing in showings_of(() if problem else cell.results, self.method.files, published, proven):
-                blocks[showing.result.name] += showing.blocks
+                is_markdown = showing.result.is_markdown
+                blocks[showing.result.name] += (
+                    words_before_figure(block) if is_markdown and isinstance(block, str) else block
+                    for block in showing.blocks
+                )
         return {passage.names[0]: passage.blocks for passage in self.audit._shown.others} | blocks
 
     @cached_property

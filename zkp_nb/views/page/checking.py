@@ -14,10 +14,10 @@ from zkp_nb.circuits.naming import fence
 from zkp_nb.circuits.wording import first_few, listed
 from zkp_nb.errors import LedgerError, MethodError, ZkpError
 from zkp_nb.formats.bundles import bundle_kind, open_bundle
-from zkp_nb.formats.embedded import has_checksum, is_html, with_checksum
+from zkp_nb.formats.embedded import embedded_result, has_checksum, is_html, with_checksum
 from zkp_nb.formats.methods.document import Method
 from zkp_nb.formats.receipt import SUFFIX
-from zkp_nb.formats.signed_datasets import is_key
+from zkp_nb.formats.signed_datasets import is_key, parse_signer
 from zkp_nb.formats.slips import SUFFIX as SLIP
 from zkp_nb.formats.slips import SlipFile
 from zkp_nb.verification.auditing import Audit, AuditPolicy, PolicyError
@@ -43,6 +43,10 @@ from zkp_nb.views.verdicts import audit_view, slip_view
 _RECEIVED: Final = Path("result")
 _OWN: Final = Path("own")
 
+_PAGE_NOTE: Final = (
+    "The verdict is on the result inside {}, which is shown below. That page itself may show anything."
+)
+
 
 class Confirmations(NamedTuple):
     """What the reader has from others than the sender.
@@ -50,7 +54,7 @@ class Confirmations(NamedTuple):
     Attributes:
         files: a method, a policy, or both.
         medium: tells whether the id came from the sender after all.
-        signer: the key of a signer of datasets.
+        signer: the key or the domain of a signer of datasets. A domain counts once it is in `signer_lists`.
         authors: the keys that may seal the stretches of a trail, with spaces between them.
         signer_lists: the HTTP status and the text that each domain gave, which the reader had the page ask.
         can_ask: the page may contact the sites of signers.
@@ -93,6 +97,10 @@ def check_files(
         method, policy = _read_confirmations(own)
         loose_slips = {name for name in received if name.endswith(SLIP) and "/" not in name}
         files = _write(_RECEIVED, {name: data for name, data in received.items() if name not in loose_slips})
+        loose_pages = (file for file in files if file.parent == _RECEIVED and is_html(file))
+        pages = {page: result for page in loose_pages if (result := embedded_result(page))}
+        for page, result in pages.items():
+            files = _with_result_of(page, result, files)
         enclosed = [file for file in files if file.suffix in METHOD_SUFFIXES]
         audit, view = None, list[Content]()
         trail = trail_files(files, _RECEIVED)
@@ -113,7 +121,9 @@ def check_files(
             view.append(element("p", "There is nothing to check yet: add a result under step 1."))
             view += ([element("h3", "The method"), method_view(shown)] for shown in methods)
     note = "is under step 1, so it confirms nothing. If it is your own copy, add it under step 2."
-    notes = warnings([] if method or policy.method else [f"{fence(file.name)} {note}" for file in enclosed])
+    remarks = [] if method or policy.method else [f"{fence(file.name)} {note}" for file in enclosed]
+    remarks += (_PAGE_NOTE.format(fence(page.name)) for page in pages)
+    notes = warnings(remarks)
     slip_views = [slip_verdict(data, own.custodian, policy, audit, own.medium) for data in slips]
     return [notes, slip_views, view], audit
 
@@ -169,6 +179,17 @@ def _write(folder: Path, files: Mapping[str, bytes]) -> list[Path]:
     return paths
 
 
+def _with_result_of(page: Path, result: bytes, files: Sequence[Path]) -> list[Path]:
+    """Puts the result inside a page in that page's place, unless the same result was given beside it."""
+    others = [file for file in files if file != page]
+    page.unlink()
+    if any(bundle_kind(file) == "result" and file.read_bytes() == result for file in others):
+        return others
+    unpacked = page.with_name(f"{page.name}.result")
+    unpacked.write_bytes(result)
+    return [*others, unpacked]
+
+
 def _read_confirmations(own: Confirmations) -> tuple[str | None, AuditPolicy]:
     """The method's id, and a policy with all else."""
     files = _write(_OWN, own.files)
@@ -188,9 +209,8 @@ def _read_confirmations(own: Confirmations) -> tuple[str | None, AuditPolicy]:
     if own.log:
         logs = AuditPolicy.read({"trust": {"logs": own.log}}).trust.logs
         policy = policy.model_copy(update={"trust": policy.trust.model_copy(update={"logs": logs})})
-    if own.signer and not is_key(own.signer):
-        raise PolicyError("That is not a signer's key.", todo="Enter all of it. It has the form name+id+key.")
-    policy = policy._with_dataset_signers(filter(None, [own.signer, *own.signer_lists]))
+    keys = [own.signer] if own.signer and is_key(parse_signer(own.signer)) else []
+    policy = policy._with_dataset_signers([*keys, *own.signer_lists])
     return method_id, policy.with_method(methods[0] if methods else None)
 
 

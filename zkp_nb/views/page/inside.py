@@ -136,7 +136,10 @@ def check(
     )
     _last_trace = None if audit is None else audit.trace
     has_proofs = audit is not None and len(audit.trace.receipts) > 0
-    return json.dumps({"verdict": element("div", content), "hasProofs": has_proofs})
+    lacks_signer = audit is not None and bool(audit._signed.unknown_signers)
+    return json.dumps(
+        {"verdict": element("div", content), "hasProofs": has_proofs, "lacksSigner": lacks_signer}
+    )
 
 
 @sharing_work()

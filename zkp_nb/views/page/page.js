@@ -1,9 +1,13 @@
 // The page: takes files, has the worker check them, and draws what it says.
 
+// A reader adds `#result-3` to a link that has a fragment already, where it would become a part of the id.
+const anchored = location.hash.replace(/^(#.+?)(?:#|%23)(result-\d+)$/, "$1&at=$2");
+if (anchored !== location.hash) history.replaceState(null, "", anchored);
+
 const text = (name) => document.getElementById(name).textContent;
 const module = (source) => URL.createObjectURL(new Blob([source], { type: "text/javascript" }));
 const { add, build, prose, receiptCard } = await import(module(text("receipt.js")));
-const { replaceFirstView } = await import(module(text("story.js")));
+const { forgetFirstView, replaceFirstView } = await import(module(text("story.js")));
 await import(module(text("explore.js")));
 
 // A file name may hold control characters that reorder or hide its text.
@@ -198,16 +202,18 @@ async function check(current) {
       : await ask("check", [...chosen.received], [...chosen.own], entered, register);
   if (current !== revision) return;
   // A reader who has chosen other files is not told how these differ from the first view.
-  if (![...chosen.received.values()].some((file) => embedded.has(file))) for (const part of [headline, preview]) part.replaceChildren();
+  if (![...chosen.received.values()].some((file) => embedded.has(file))) forgetFirstView(headline, preview);
   if (holdsTrail && ![...chosen.received.values()].includes(ownTrail)) report.replaceChildren();
   conclude(() => (error === undefined ? draw(answer) : drawError(error)));
 }
+
+const listAddress = (domain) => `https://${domain}/.well-known/zkp-signers.json`;
 
 // The status is 0 if the site gives no answer that a page may read. A redirect could lead to a file of the author's.
 async function signerListOf(domain) {
   const options = { cache: "no-store", credentials: "omit", redirect: "error", referrerPolicy: "no-referrer" };
   try {
-    const response = await fetch(`https://${domain}/.well-known/zkp-signers.json`, { ...options, signal: AbortSignal.timeout(30_000) });
+    const response = await fetch(listAddress(domain), { ...options, signal: AbortSignal.timeout(30_000) });
     return [response.status, await response.text()];
   } catch {
     return [0, ""];
@@ -219,20 +225,60 @@ async function signerListsOf(domains) {
 }
 
 // The story stays in view meanwhile, since its files are the same.
-async function askSigners(button) {
+async function askSigners(domains) {
   const current = ++revision;
-  button.disabled = true;
   verdict.setAttribute("aria-busy", "true");
   showProgress("Asking the signer's site.", LOADED);
-  const answers = await signerListsOf(button.dataset.signerDomains.split(" "));
+  const answers = await signerListsOf(domains);
   if (current !== revision) return;
   signerLists = { ...signerLists, ...answers };
   await (queue = queue.then(() => check(current)));
   verdict.querySelector(".zkp-banner summary")?.focus();
 }
 verdict.addEventListener("click", ({ target }) => {
-  if (target.matches("#verdict > div > .zkp-signatures button")) askSigners(target);
+  if (!target.matches("#verdict > div > .zkp-signatures button[data-signer-domains]")) return;
+  target.disabled = true;
+  askSigners(target.dataset.signerDomains.split(" "));
 });
+
+// A site is asked only with a click or with Enter, since each part of a domain that is being typed is another domain.
+// A page on a disk can reach only the signers that its own result names. For any other, the reader saves the list.
+const [signerField, askLine, saveLine, listInput] = ["signer", "ask-domain", "save-list", "signer-list"].map((id) => document.getElementById(id));
+const askButton = askLine.querySelector("button");
+let typedDomain = "";
+signerField.addEventListener("input", () => {
+  delete signerLists[typedDomain];
+  const typed = signerField.value.trim().toLowerCase().replace(/^https:\/\/|\/$/g, "");
+  typedDomain = /^[a-z0-9-]+(\.[a-z0-9-]+)*(:\d+)?$/.test(typed) && /[.:]/.test(typed) ? typed : "";
+  const canReach = served === "true" || document.body.dataset.signers.split(" ").includes(typedDomain);
+  askLine.hidden = typedDomain === "" || !canReach;
+  saveLine.hidden = typedDomain === "" || canReach;
+  askButton.textContent = `Ask ${typedDomain}`;
+  Object.assign(saveLine.querySelector("a"), { href: listAddress(typedDomain), textContent: `the list of ${typedDomain}` });
+});
+signerField.onkeydown = ({ key }) => {
+  if (key === "Enter" && !askLine.hidden) askButton.click();
+};
+askButton.onclick = () => askSigners([typedDomain]);
+listInput.onchange = async () => {
+  const domain = typedDomain;
+  const list = await listInput.files[0].text();
+  listInput.value = "";
+  signerLists = { ...signerLists, [domain]: [200, list] };
+  refresh();
+};
+
+// An article hides the form, so the field is one click from the sentence that asks for it.
+function offerSignerField() {
+  const signatures = verdict.querySelector(":scope > div > .zkp-signatures");
+  if (signatures === null || document.body.dataset.layout !== "article") return;
+  const button = add(add(signatures, "p"), "button", "Enter the signer's key or domain");
+  button.onclick = () => {
+    showForm();
+    button.remove();
+    signerField.focus();
+  };
+}
 
 // Puts the outcome in the place of the first view and of the progress bar.
 function conclude(drawOutcome) {
@@ -262,12 +308,12 @@ function showForm() {
 // A trail has no agreement. Its reader needs only the signer's key, and an id that they have entered stays in view.
 function showTrailForm(isTrail) {
   document.body.classList.toggle("has-trail", isTrail && idField.value === "");
-  if (isTrail) document.getElementById("more").open = true;
 }
 
 function draw(answer) {
   build(verdict, answer.verdict);
   showTrailForm(holdsTrail || verdict.querySelector(":scope > div > .zkp-trail") !== null);
+  if (answer.lacksSigner) offerSignerField();
   proofs.hidden = !answer.hasProofs;
   drawProofs();
 }
@@ -316,7 +362,9 @@ function replacedBy(paths) {
 function take(step, files, lists = {}) {
   if (step === "received") for (const path of replacedBy(files.map(([path]) => path))) chosen.received.delete(path);
   for (const [path, file] of files) chosen[step].set(path, file);
-  if (step === "received") signerLists = lists;
+  // The answer of a site that the reader has named holds for any result.
+  const named = typedDomain in signerLists ? { [typedDomain]: signerLists[typedDomain] } : {};
+  if (step === "received") signerLists = { ...lists, ...named };
   listFiles(step);
   refresh();
 }
@@ -387,6 +435,7 @@ async function takeDropped(step, items) {
 
 for (const input of document.querySelectorAll("input[type=file]")) {
   input.previousElementSibling.onclick = () => input.click();
+  if (input === listInput) continue;
   input.onchange = () => {
     showForm();
     take(input.closest(".drop").id, [...input.files].map((file) => [file.webkitRelativePath || file.name, file]));

@@ -5,10 +5,19 @@ const NOT_COMPARED = ':has(> mark[class^="zkp-is-"]), .zkp-verdict, .zkp-mark-wa
 const DIFFERS = "Warning: what this page showed before the check differs from the result that it checked. Disregard what you have read. Everything below comes from the check.";
 const REFUSED = "Warning: the check did not confirm what this page showed before it. Disregard what you have read.";
 
+// What the reader saw before the check, if that differed. Each later check of the same result repeats the warning.
+let disputed = null;
+
+/** Empties the first view, since the reader has chosen another result. */
+export function forgetFirstView(...parts) {
+  for (const part of parts) part.replaceChildren();
+  disputed = null;
+}
+
 /** Has `draw` fill `verdict`, and empties `headline` and `preview`. Returns whether the reader has seen nothing but what was checked. */
 export function replaceFirstView(headline, preview, verdict, draw) {
   // Whatever stands in the first view counts as read, also outside its story.
-  const shown = preview.querySelector(".zkp-story") && content(headline, preview);
+  const shown = preview.querySelector(".zkp-story") ? content(headline, preview) : disputed;
   const place = preview.getBoundingClientRect().top;
   const isReading = scrollY > 0;
   const opened = [...preview.querySelectorAll("details")].map((fold) => fold.open);
@@ -20,9 +29,11 @@ export function replaceFirstView(headline, preview, verdict, draw) {
   const isValid = story !== null && verdict.querySelector("[data-status=failed]") === null;
   if (isValid && areEqual(shown, content(verdict.querySelector(".zkp-headline"), story))) {
     story.querySelectorAll("details").forEach((fold, number) => (fold.open = opened[number]));
-    if (isReading) scrollBy(0, story.getBoundingClientRect().top - place);
+    if (isReading && disputed === null) scrollBy(0, story.getBoundingClientRect().top - place);
+    disputed = null;
     return true;
   }
+  disputed = shown;
   const warning = Object.assign(document.createElement("div"), { id: "differs", textContent: isValid ? DIFFERS : REFUSED });
   warning.setAttribute("role", "alert");
   verdict.prepend(warning);

@@ -160,8 +160,10 @@ class WidgetDialog:
         self._name.value = self._name.value or review["author"]
         setups = tuple((label, value) for value, label in review["setups"])
         if self._setup.options != setups:
+            chosen = self._setup.value
+            values = [value for _, value in setups]
             self._setup.options = setups
-            self._setup.index = 0
+            self._setup.index = values.index(chosen) if chosen in values else 0
         if not (self._folder.value or self._url.value):
             self._folder.value, self._url.value = review["site"]
         fields = [self._name, self._setup, self._folder, self._url]
