@@ -27,7 +27,7 @@ class Sender:
     def __init__(self, shell):
         self.shell = shell
         shell.set(patients=PATIENTS.copy())
-        shell.run("%zkp_track on")
+        shell.run("%zkp_track on --log-all")
         self.run(BEGINNING)
 
     def run(self, *cells):

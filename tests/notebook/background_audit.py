@@ -84,7 +84,7 @@ NAMES = {setter.__name__ for setter in SETTERS}
 attempted, before = set(), None
 shell = InteractiveShell.instance()
 shell.run_cell("%load_ext zkp_nb").raise_error()
-shell.run_cell("%zkp_track on").raise_error()
+shell.run_cell("%zkp_track on --log-all").raise_error()
 
 from zkp_nb.notebook import session  # noqa: E402
 

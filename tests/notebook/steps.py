@@ -42,7 +42,7 @@ PANDAS = [
         "ab = flights[flights.dest.str.startswith('A') | flights.dest.str.contains('B')]", "ab", ("flights",)
     ),
     Step("known = flights.dropna(subset=['arr_delay'])", "known", ("flights",)),
-    Step("complete = flights.dropna()"),  # what `known` is already
+    Step("complete = flights.dropna()", "complete", ("flights",)),  # the rows of `known`, by other code
     Step("filled = flights.fillna({'dep_delay': 0, 'arr_delay': 0})", "filled", ("flights",)),
     Step("filled['air_time'] = filled['air_time'].fillna(0).astype('int64')", "filled", ("filled",)),
     Step("numbers = known.astype({'arr_delay': 'int64'})"),  # what `known` is already

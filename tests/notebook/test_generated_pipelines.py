@@ -134,7 +134,7 @@ def kernel(folder, monkeypatch):
 
 
 def run_tracked(notebook, cells):
-    for cell in ("%zkp_track on", "staff = staff_table()", *cells, "%zkp_track wait"):
+    for cell in ("%zkp_track on --log-all", "staff = staff_table()", *cells, "%zkp_track wait"):
         notebook.run(cell)
 
 

@@ -137,7 +137,7 @@ def follower(nodes):
 def test_the_lit_columns_are_those_that_matter(notebook, seed):
     pipeline, tables = Pipeline(seed), sources(seed)
     notebook.set(**tables)
-    for cell in ("%zkp_track on", *pipeline.cells, "%zkp_track wait"):
+    for cell in ("%zkp_track on --log-all", *pipeline.cells, "%zkp_track wait"):
         notebook.run(cell)
     nodes = session.graph().to_json()["nodes"]
     assert not any(node["flow"]["has_open_rows"] for node in nodes)

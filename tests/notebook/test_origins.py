@@ -92,10 +92,10 @@ def test_a_way_of_working_is_followed(tracked, way):
     assert [(parent.state, parent.dataset.n_rows) for parent in out.parents] == [("committed", 60)]
 
 
-STORE = "class Store:\n    def put(self, frame):\n        self.kept = frame.sample(40)\nstore = Store()"
+STORE = "class Store:\n    def keep(self, frame):\n        self.kept = frame.map(repr)\nstore = Store()"
 MISSED = {
     "lookup": (["out = globals()['staff'].head(40)"], "finds variables at run time"),
-    "object": ([STORE, "store.put(staff)", "out = vars(store)['kept']"], "came out of `store`"),
+    "object": ([STORE, "store.keep(staff)", "out = vars(store)['kept']"], "came out of `store`"),
     "thread": (
         [
             "import threading\ndef choose():\n    global out\n    out = staff.head(40)",
@@ -155,6 +155,25 @@ def test_a_frame_that_was_edited_unseen_is_not_its_file(files, cell, is_the_file
     files.begin(f"{READ}\n{cell}")
     (source,) = session.trail_of(files.run("staff.zkp.commit()").receipt).sources
     assert (source.name == "staff.csv") == is_the_file
+
+
+@pytest.mark.parametrize(
+    ("cell", "told"),
+    [
+        (READ, "a file of theirs, unchanged"),
+        (f"{READ}.head(30)", "their notebook made it"),
+        (
+            "store = sqlite3.connect('store.sqlite')\n"
+            "staff = pd.read_sql('SELECT age FROM staff', store)\nstore.close()",
+            "the result of the query `SELECT age FROM staff`",
+        ),
+    ],
+)
+def test_a_signer_is_told_what_they_are_signing(tracked, files, monkeypatch, cell, told):
+    monkeypatch.setenv("ZKP_NB_SIGNING_KEY", str(Path("signing.key").absolute()))
+    zkp.create_key("author@example.org")
+    tracked(f"{cell}\nrequest = zkp.request_signature(staff, by='author@example.org')")
+    assert told in " ".join(zkp.inspect_request(files.run("request")).tables["staff"].sentences())
 
 
 def test_a_widgets_messages_do_not_cut_a_cell(tracked):

@@ -11,8 +11,8 @@ from zkp_nb.views.saved_graph import SavedGraph
 
 CELLS = (
     "%load_ext zkp_nb\nimport pandas as pd\nfrom zkp_nb.notebook import session\n%zkp_track on",
-    "session.lock.acquire()  # holds the proofs back\nbase = pd.DataFrame({'x': range(9)})",
-    "small = base[base.x < 4]",
+    "session.lock.acquire()  # holds the proofs back\nbase = pd.DataFrame({'x': range(30)})",
+    "small = base[base.x < 14]\nfew = base[base.x < 4]  # It is held back.",
     "print(base.shape, [version.state for version in session.tracking.versions()])\n%zkp_graph",
     "session.lock.release()\n%zkp_track wait",
 )
@@ -24,9 +24,9 @@ def test_a_graph_that_was_shown_early_is_saved_in_its_final_state(tmp_path, monk
     saved = nbformat.v4.new_notebook(cells=[nbformat.v4.new_code_cell(cell) for cell in CELLS])
     nbclient.execute(saved, cwd=tmp_path, timeout=300)
     printed, graph = saved.cells[3].outputs
-    assert "['pending', 'pending']" in printed.text
+    assert "['pending', 'pending', 'pending']" in printed.text
     assert "small [proven, draft]" in graph.data["text/plain"]
-    assert "pending" not in graph.data["text/plain"]
+    assert "Being looked at" not in graph.data["text/plain"]
     assert "proven" in graph.data["image/svg+xml"]
     assert "application/vnd.jupyter.widget-view+json" in graph.data
 

@@ -100,7 +100,7 @@ def steps_of(seed, timing, folder):
         run(*cells, WAIT, REPORT)
     steps = json.loads(Path(folder, "steps.json").read_text())
     # A name gets its numbers in the order in which its versions were logged.
-    return sorted([*step[:3], re.sub(r", version \d+", "", step[3])] for step in steps)
+    return sorted([*step[:3], re.sub(r', version \d+|"', "", step[3])] for step in steps)
 
 
 def check(seed, timings, tmp_path):

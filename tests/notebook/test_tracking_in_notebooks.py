@@ -19,14 +19,14 @@ pytestmark = pytest.mark.slow("workflows")
 @pytest.mark.filterwarnings("ignore::DeprecationWarning", "ignore::FutureWarning")
 @pytest.mark.parametrize(
     ("sources", "steps", "share"),
-    [(FLIGHTS, PANDAS, (30, 30)), ("import pandas as pd", CODE, (15, 15)), ("", POLARS, (13, 13))],
+    [(FLIGHTS, PANDAS, (31, 31)), ("import pandas as pd", CODE, (15, 15)), ("", POLARS, (13, 13))],
     ids=["pandas", "code", "polars"],
 )
 def test_no_edge_is_wrong(
     notebook: Notebook, sources: str, steps: list[Step], share: tuple[int, int]
 ) -> None:
     pytest.importorskip("sklearn")
-    notebook.run("%zkp_track on")
+    notebook.run("%zkp_track on --log-all")
     tracker = current()
     assert tracker is not None
     notebook.run(sources)

@@ -67,7 +67,7 @@ def test_a_claim_too_large_is_refused_before_proving(project, no_proofs):
 
 def test_a_derivation_too_large_is_asserted(notebook, no_proofs):
     notebook.set(labels=pd.DataFrame({"label": long_strings()[:5] * 2}))
-    notebook.run("%zkp_track on")
+    notebook.run("%zkp_track on --log-all")
     try:
         mapping = {text: f"{text}!" for text in long_strings(2200)}
         notebook.run(f"out = labels.groupby(labels.label.map({mapping})).size().reset_index(name='n')")

@@ -21,7 +21,7 @@ table = counts.reset_index()
 
 
 def test_they_stay_in_the_lineage(notebook):
-    for cell in ("%zkp_track on", *CELLS.strip().splitlines(), "%zkp_track wait"):
+    for cell in ("%zkp_track on --log-all", *CELLS.strip().splitlines(), "%zkp_track wait"):
         notebook.run(cell)
     versions = {each.name: each for each in tracking.current().versions()}
     assert [*versions] == ["src", "large", "none", "both", "summary", "counts", "column", "table"]
@@ -35,7 +35,7 @@ def test_a_failing_listener_is_reported_and_stops_nothing(notebook):
     def redraw():
         raise KeyError("a cell value")
 
-    notebook.run("%zkp_track on")
+    notebook.run("%zkp_track on --log-all")
     tracker, told = tracking.current(), []
     tracker.listeners += [redraw, lambda: told.append(tracker.status().counts["proven"])]
     for cell in (*CELLS.strip().splitlines()[:2], "%zkp_track wait"):

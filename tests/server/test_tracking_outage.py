@@ -3,6 +3,7 @@
 import signal
 import time
 
+import pandas as pd
 import pytest
 from fastapi.responses import JSONResponse
 from jupyter_client.manager import start_new_kernel
@@ -53,6 +54,20 @@ def test_steps_wait_and_are_logged_in_order_when_the_server_is_back(notebook, se
         session.project().ledger._http._patience = 3600  # A card does not wait that long.
         failures.append(503)
         assert "earlier steps could not be read" in receipt_bundle(receipt)["text/html"]
+
+
+def test_a_garbled_answer_is_retried(notebook, settings):
+    app, garbled = create_app(settings()), []
+
+    @app.middleware("http")
+    async def proxy(request, call_next):
+        return JSONResponse({}, headers=garbled.pop()) if garbled else await call_next(request)
+
+    with serving(app) as url:
+        project = session.connect(url, token())
+        garbled.append({"Content-Encoding": "gzip"})
+        assert project.commit(pd.DataFrame({"age": range(20)}), "ages").n_rows == 20
+    assert not garbled
 
 
 @pytest.mark.parametrize("is_connected_first", [True, False])

@@ -132,7 +132,7 @@ class Http:
             with httpx_sse.connect_sse(client, "GET", path, headers=headers) as source:
                 if source.response.is_success:
                     yield from source.iter_sse()
-        except (httpx.TransportError, httpx_sse.SSEError, SOCKSError):
+        except (httpx.TransportError, httpx.DecodingError, httpx_sse.SSEError, SOCKSError):
             return
 
     def answer(
@@ -208,7 +208,7 @@ class Http:
                         raise AnswerTooLarge(
                             f"The answer of {self._url} is longer than {MAX_ANSWER:,} bytes."
                         )
-        except (httpx.TransportError, SOCKSError) as error:
+        except (httpx.TransportError, httpx.DecodingError, SOCKSError) as error:
             raise _failure(address, error) from None
         if response.is_success:
             return bytes(data), response.headers

@@ -14,6 +14,7 @@ from zkp_nb.errors import ParentMissing, TableError
 from zkp_nb.notebook import session
 from zkp_nb.notebook.code.literals import query_literals
 from zkp_nb.notebook.derivations import FromCode, from_code
+from zkp_nb.notebook.noting import describe_step
 from zkp_nb.notebook.shell import (
     current_shell,
     variables,
@@ -30,6 +31,7 @@ from zkp_nb.proving.disclosure.written import Written
 from zkp_nb.proving.project.committed_tables import VariableAt
 from zkp_nb.proving.project.queries import Query
 from zkp_nb.proving.project.row_order import tables_with_unproven_order
+from zkp_nb.proving.vault.step_notes import StepNote
 from zkp_nb.receipt import Dataset, Receipt
 from zkp_nb.verification.openings import AnyOpening, Opening
 from zkp_nb.verification.verdict import AnyReceipt
@@ -314,3 +316,13 @@ def adopt(frame: object, receipt: AnyReceipt, opening: AnyOpening) -> Dataset:
         if session.tracking is not None:
             session.tracking.continue_from(frame, dataset)
     return dataset
+
+
+def source_note(frame: object) -> StepNote | None:
+    """Returns how the notebook got a frame, if it is a source and its code is known."""
+    if session.tracking is not None and session.tracking.on:
+        session.tracking.scan_running_cell()
+        version = session.tracking.version_of(frame)
+        return None if isinstance(version, str) or version.parents else version.note
+    name = variable_of(frame)
+    return describe_step(at_this_moment(name), (), is_source=True) if name and current_shell() else None

@@ -24,6 +24,7 @@ from zkp_nb.proving.disclosure.policy import Policy
 from zkp_nb.proving.project import project_folder
 from zkp_nb.proving.project.kept_datasets import KeptDataset, find_datasets
 from zkp_nb.proving.project.source_files import ReadTable
+from zkp_nb.proving.vault.step_notes import StepNote
 from zkp_nb.signing.author import default_author
 from zkp_nb.signing.plain_records import record_fault
 from zkp_nb.signing.requesting import RequestTerms, SignatureRequest, TableToSign, send_request
@@ -48,6 +49,7 @@ from zkp_nb.verification.auditing.versions import split_version
 def write_frame_request(
     frame: object,
     variable: str | None,
+    note: StepNote | None,
     *,
     to: str | Sequence[str],
     names: Sequence[str],
@@ -59,7 +61,11 @@ def write_frame_request(
     project: Path | None,
     progress: Progress | None,
 ) -> SignatureRequest:
-    """Writes the request for a frame that a variable may hold. The options are those of `request_signature`."""
+    """Writes the request for a frame that a variable may hold. The options are those of `request_signature`.
+
+    Args:
+        note: how the notebook got it, if it is a source. The signer is told whether it is a file or a query.
+    """
     check_choice(setup)
     rows = at_hand(frame)
     table = from_frame(rows)
@@ -77,7 +83,7 @@ def write_frame_request(
         shared, kept = _shared_setup(table, datasets, folder, setup)
         if shared is None and setup == "public":
             shared = new_setup("public", table.n_rows, scratch, progress)
-        to_sign = TableToSign(file, read, origin=None, kept=kept)
+        to_sign = TableToSign(file, read, origin=None, kept=kept, note=note)
         send_request(terms, name, {name: to_sign}, folder, shared, table.n_rows, table.n_rows, progress)
     return SignatureRequest(target, (name,), (), bool(terms.recipients), _is_of_frame=True)
 

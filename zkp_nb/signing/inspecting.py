@@ -86,8 +86,12 @@ class InspectedTable:
         size = f"{count_of(cells.n_rows, 'row')} and {count_of(len(cells.columns), 'column')}"
         yield f"{fence(self.name)} has {size}."
         yield f"Its columns are {listed(f'{fence(column.name)} ({column.type.kind})' for column in cells.columns)}."
-        if self._requested.is_prepared:
+        if query := " ".join(self._requested.query.split()):
+            yield f"The author says that it is the result of the query {fence(printable(query))}."
+        elif self._requested.is_prepared:
             yield "The author says that their notebook made it, in a step that no proof covers."
+        else:
+            yield "The author says that it is a file of theirs, unchanged."
         assert self._read.reading.library
         # The name in the reading is only the author's word.
         yield f"{self._read.reading.library.model_copy(update={'file': self._file_name}).sentence()}."

@@ -35,6 +35,10 @@ _Name: TypeAlias = Annotated[str, Field(min_length=1, max_length=MAX_NAME)]
 _Message = TypeVar("_Message", bound=Frozen)
 
 
+MAX_QUERY: Final = 2_000
+"""Characters of a query that a signer is shown."""
+
+
 class OfferedDataset(Frozen):
     """A dataset that the author has committed already. A signer takes it only under a setup that they can trust."""
 
@@ -48,12 +52,14 @@ class RequestedTable(Frozen):
     Attributes:
         digest: of the values that the author read, so that a signer who reads others learns of it.
         is_prepared: the author's notebook made its file.
+        query: the SQL of which it is the unchanged result, if it is. The author's database is the source then.
     """
 
     name: _Name
     reading: StoredReading
     digest: _Hex32
     is_prepared: bool = False
+    query: Annotated[str, Field(max_length=MAX_QUERY)] = Field(default="", exclude_if=lambda query: not query)
     dataset: OfferedDataset | None = None
 
 

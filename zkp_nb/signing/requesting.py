@@ -23,11 +23,13 @@ from zkp_nb.proving.disclosure.policy import Policy
 from zkp_nb.proving.project.kept_datasets import KeptDataset, ensure_project, keep_dataset
 from zkp_nb.proving.project.signatures import request_folder
 from zkp_nb.proving.project.source_files import ReadTable
+from zkp_nb.proving.vault.step_notes import StepNote
 from zkp_nb.signing.author import ensure_key
 from zkp_nb.signing.committing import commit_tables, offline_project, opening_of
 from zkp_nb.signing.data_files import enclosed_files, relative_path
 from zkp_nb.signing.encryption import check_stays_encrypted, encryption_key, parse_recipients
 from zkp_nb.signing.messages import (
+    MAX_QUERY,
     OfferedDataset,
     Request,
     RequestedTable,
@@ -88,12 +90,25 @@ class TableToSign(NamedTuple):
         file: the copy that the signer gets, from which it was `read`.
         origin: the author's own file; None if their notebook made the table.
         kept: its dataset under the request's setup, if it has one.
+        note: for a frame, how the notebook got it.
     """
 
     file: Path
     read: ReadTable
     origin: Path | None
     kept: KeptDataset | None
+    note: StepNote | None = None
+
+    @property
+    def is_a_file(self) -> bool:
+        """Whether it is a file of the author's, as it is."""
+        return self.origin is not None or bool(self.note and self.note.files and self.note.is_as_read)
+
+    @property
+    def query(self) -> str:
+        """The query of which it is the unchanged result, if any."""
+        query = self.note.query if self.note and self.note.is_as_read else ""
+        return query if len(query) <= MAX_QUERY else f"{query[: MAX_QUERY - 1]}…"
 
 
 @dataclass(frozen=True, repr=False)
@@ -169,7 +184,8 @@ def send_request(
                 name=name,
                 reading=table.read.reading,
                 digest=table.read.cells.digest.hex(),
-                is_prepared=table.origin is None,
+                is_prepared=not table.is_a_file,
+                query=table.query,
                 dataset=offered.get(name),
             )
             for name, table in tables.items()

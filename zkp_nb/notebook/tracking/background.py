@@ -80,6 +80,7 @@ class Worker:
         self._schedule = Schedule()
         self._changed = threading.Condition()
         self._running: Job | None = None
+        self._attempted: Job | None = None  # as `_running`, until its outcome is graded and drawn
         self._needs_redraw = False
         self._next_redraw = 0.0
         self._next_attempt = 0.0
@@ -163,7 +164,10 @@ class Worker:
             steps = schedule.count_requested()
             earlier_outage = self.outage
             self._next_attempt = 0.0
-            while left := schedule.count_requested():
+            # A job that is withheld stops counting before the listeners have heard of it.
+            while left := schedule.count_requested() or bool(
+                self._attempted and self._attempted.is_requested
+            ):
                 if self.outage is not None and self.outage is not earlier_outage:
                     raise self.outage
                 if progress is not None:
@@ -257,7 +261,7 @@ class Worker:
 
     def _run(self, job: Job) -> None:
         with self._editing() as schedule:
-            self._running = job
+            self._running = self._attempted = job
             max_seconds, was_needed = schedule.limit(job), job.is_needed
         is_postponed = False
         spent_before = job.spent
@@ -288,6 +292,8 @@ class Worker:
             self._fail(job, _bug(error))
         finally:
             self._finish(job, is_postponed=is_postponed)
+            with self._editing():
+                self._attempted = None
 
     def _withhold(self, job: Job, refusal: ConsentNeeded, *, was_needed: bool) -> bool:
         """Holds back a job that names people. Returns False if it is dropped instead, as a displayed one is."""

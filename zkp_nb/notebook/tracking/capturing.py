@@ -8,6 +8,7 @@ from dataclasses import replace
 from functools import cached_property
 from typing import Any, NamedTuple
 
+from zkp_nb.frontends.python.slicing import analyzed_statements
 from zkp_nb.notebook import session
 from zkp_nb.notebook.noting import SeenRead, describe_step
 from zkp_nb.notebook.state import SessionState
@@ -89,6 +90,8 @@ class JobMaker:
 
     def _capture(self, version: Version, frame: Any, making: Making) -> CapturedStep:
         at, read, variables = making.variable, making.read, self._state.variables
+        # Parsed here, since a parse in the tracking thread could disturb one of IPython's; see `parse_python`.
+        analyzed_statements(making.expression)
         order = self._versions.all()
         parents = tuple(sorted(making.parents, key=order.index, reverse=True))
         held = {variable: parent for parent in parents for variable in parent.variables}

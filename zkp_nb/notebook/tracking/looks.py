@@ -133,7 +133,7 @@ class _People:
         return self._few[plan]
 
     def _selects_few(self, selection: op.Plan) -> bool:
-        if not self._has_individuals(selection) or (isinstance(selection, op.Sort) and not self._counts_limits):
+        if not self._has_individuals(selection) or (not self._counts_limits and _is_by_position(selection)):
             return False
         rows = self._count_rows(selection)
         if not FEW_ROWS <= rows <= _MAX_PERSONAL_ROWS:
@@ -177,6 +177,16 @@ class _People:
     def _count_values(self, plan: op.Plan, column: str) -> int:
         key = op.Named(name=column, expr=Column(name=column))
         return self._count_rows(op.Aggregate(input=plan, keys=(key,)))
+
+
+def _is_by_position(selection: op.Plan) -> bool:
+    """Whether a selection is a limit, or a filter that tests only the row numbers of tables."""
+    if not isinstance(selection, op.Filter):
+        return isinstance(selection, op.Sort)
+    positions = {scan.position for scan in op.operators_of(selection) if isinstance(scan, op.Scan)}
+    return _origin_of_rows(selection.input).op == "scan" and positions.issuperset(
+        columns_of(selection.predicate)
+    )
 
 
 def _count_live_rows(lowered: LoweredPlan) -> int:

@@ -8,7 +8,7 @@ from pathlib import Path
 from typing import TypeAlias
 
 from zkp_nb.errors import MethodError
-from zkp_nb.notebook import session, state
+from zkp_nb.notebook import frame_proofs, session, state
 from zkp_nb.progress import Progress, with_progress_bar
 from zkp_nb.signing.frame_requests import write_frame_request
 from zkp_nb.signing.requesting import SignatureRequest
@@ -64,6 +64,7 @@ def request_signature(
             return write_frame_request(
                 path,
                 state.variable_of(path),
+                frame_proofs.source_note(path),
                 to=to,
                 names=[tables] if isinstance(tables, str) else tables,
                 by=by,
