@@ -2,6 +2,8 @@
 
 import signal
 import time
+from contextlib import closing
+from queue import SimpleQueue
 
 import pandas as pd
 import pytest
@@ -13,6 +15,7 @@ from tests.server.conftest import serving, token
 from zkp_nb.errors import LedgerError
 from zkp_nb.notebook import session
 from zkp_nb.notebook.graphcomm import TARGET
+from zkp_nb.notebook.server_watch import ServerWatch
 from zkp_nb.notebook.tracking.tracker import current
 from zkp_nb.server import create_app
 from zkp_nb.views.cards import receipt_bundle
@@ -20,7 +23,7 @@ from zkp_nb.views.cards import receipt_bundle
 AGES = "import pandas as pd\nages = pd.DataFrame({'age': range(40)})"
 
 
-def test_steps_wait_and_are_logged_in_order_when_the_server_is_back(notebook, settings):
+def test_steps_wait_and_are_logged_in_order_when_the_server_is_back(notebook, settings, monkeypatch):
     app, failures = create_app(settings()), []
 
     @app.middleware("http")
@@ -54,6 +57,17 @@ def test_steps_wait_and_are_logged_in_order_when_the_server_is_back(notebook, se
         session.project().ledger._http._patience = 3600  # A card does not wait that long.
         failures.append(503)
         assert "earlier steps could not be read" in receipt_bundle(receipt)["text/html"]
+        graph = session.graph().read()
+        assert [node.state for node in graph.nodes] == ["committed", "proven", "proven"]
+        assert "server does not answer" in graph.note
+
+        monkeypatch.setattr("zkp_nb.notebook.server_watch._PAUSE", 0.01)
+        changes = SimpleQueue()
+        with closing(ServerWatch(lambda: changes.put(watch.is_away))) as watch:
+            watch.start()
+            assert changes.get(timeout=60)
+            failures.clear()
+            assert not changes.get(timeout=60)
 
 
 def test_a_garbled_answer_is_retried(notebook, settings):
