@@ -25,7 +25,7 @@ def test_a_loop_over_groups_is_published(analyst, capsys):
     ]
     capsys.readouterr()
     run(["verify", "--json", "sent/out.csv.zkp"])
-    assert json.loads(capsys.readouterr().out)[0]["unchecked_file"] == "sent/out.csv"
+    assert json.loads(capsys.readouterr().out)[0]["ok"]
 
 
 def test_a_compiled_loop_takes_no_constant_from_a_table_in_the_code(analyst):

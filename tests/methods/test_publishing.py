@@ -60,7 +60,10 @@ def sent(owner, tmp_path, monkeypatch):
 
 
 def failures(method=None, path="sent"):
-    return " ".join(finding.detail for finding in zkp.audit(path, LENIENT, method=method).failures)
+    """What keeps the audit from succeeding, which includes each table file that is not checked."""
+    audit = zkp.audit(path, LENIENT, method=method)
+    unchecked = (finding for finding in audit.findings if finding.reservation in audit.reservations)
+    return " ".join(finding.detail for finding in (*audit.failures, *unchecked))
 
 
 def test_the_values_come_first_with_their_labels_first(sent, capsys):

@@ -10,6 +10,7 @@ import pytest
 import zkp_nb as zkp
 from tests.methods.conftest import staff_table
 from tests.methods.running import LENIENT
+from tests.strangers import stranger
 from zkp_nb.formats.embedded import with_checksum
 from zkp_nb.ledger.keys import create_key
 from zkp_nb.notebook import session
@@ -129,7 +130,8 @@ def test_only_a_missing_confirmation_is_valid(analyst):
     method = analyst.method(AGREED)
     honest, other = analyst.publish(AGREED), analyst.publish(AGREED.replace("100", "3000"))
     assert verdict(honest, LENIENT, method) == ("confirmed", True, [])
-    assert verdict(honest, None, method) == ("unconfirmed", False, ["the setup", "the data"])
+    with stranger():
+        assert verdict(honest, None, method) == ("unconfirmed", False, ["the setup", "the data"])
     assert verdict(other, LENIENT, None) == ("unconfirmed", True, ["the method"])
     assert verdict(other, None, method)[0] == "failed"
     assert "nothing beyond the method" not in str(zkp.audit(other, method=method))

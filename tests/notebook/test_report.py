@@ -46,7 +46,7 @@ def test_a_notebook_becomes_a_report(notebook: Notebook, loans: pd.DataFrame) ->
     html = whole.path.read_text("utf-8")
     assert whole.path.name == "report.html"
     assert "<h1>Loans &lt;b&gt;</h1>" in html
-    assert 'zkp-banner-failed"' in html
+    assert 'zkp-banner-unconfirmed"' in html
     assert not re.search('<script|<link|src=|href="(?!#|data:)|`', html)
     assert "unrelated" in _section(whole.path, "lineage")
     assert "Rate of rows with age >= 40 by grade in adults" in _section(whole.path, "claims-and-results")
@@ -76,14 +76,14 @@ def test_the_receipts_in_a_report_are_verified(tmp_path: Path, capsys: pytest.Ca
     assert embedded_receipts(report) == [(each.name, each.read_bytes()) for each in given]
     assert str(RELEASED) not in _section(report, "receipts")
     capsys.readouterr()
-    assert run(["verify", str(report)]) == 0
+    assert run(["verify", str(report), "--allow=draft", "--allow=assumed-types"]) == 0
     assert report.name in capsys.readouterr().out
 
     honest = given[0].read_bytes()
     forged = honest.replace(b"-18793841336", b"-18793841337")
     report.write_bytes(report.read_bytes().replace(base64.b64encode(honest), base64.b64encode(forged)))
     assert run(["verify", str(report), "--json"]) == 1
-    assert [each["ok"] for each in json.loads(capsys.readouterr().out)] == [False, True]
+    assert [each["valid"] for each in json.loads(capsys.readouterr().out)] == [False, True]
     again = zkp.report(report, tmp_path / "again.html")
     assert "Not included: 1 receipt that did not verify" in _section(again.path, "receipts")
     assert zkp.verify(again).results["share"] == 0.81
@@ -125,7 +125,7 @@ def test_the_checks_quote_their_steps_as_text(project, tmp_path: Path) -> None:
 def test_the_author_alone_gets_the_command_for_a_setup(project, tmp_path, monkeypatch) -> None:
     receipt = project.prove(pd.DataFrame({"age": range(20)}), [zkp.mean("age")], name="people")
     own = zkp.report(receipt, tmp_path / "own.html")
-    assert not own.audit.ok
+    assert (own.audit.ok, own.audit.is_draft) == (True, True)
     for text in (repr(own), own._repr_html_()):
         assert "Valid, but you have not confirmed" in text
         assert "zkp setup public --rows 31231" in text

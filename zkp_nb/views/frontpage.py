@@ -124,6 +124,8 @@ def verdict_banner(
     if audit.status == "unconfirmed" and medium not in ("report", "register"):
         lines.append(next_steps(audit.unconfirmed, medium))
         lines.append(reservations_view(audit.reservations, medium))
+    if audit.advice and medium == "card" and audit.status != "failed":
+        lines.append(element("p", element("strong", "Next: "), prose(audit.advice)))
     if audit.checks_status == "confirmed" and (audit.method or medium in _WHERE_TO_CONFIRM):
         lines += (element("p", prose(sentence), class_="zkp-trust") for sentence in _trusted(audit))
     if audit.standing and audit.standing.page:
