@@ -10,7 +10,7 @@ import pytest
 
 import zkp_nb as zkp
 from tests.methods.marks.authoring import READ, run_notebook, staff_table
-from tests.page.reader import PATIENCE, verdicts
+from tests.page.reader import PATIENCE, is_valid_draft
 from tests.parties.conftest import party
 from tests.register.conftest import member_of
 from tests.register.events import post_events
@@ -58,7 +58,7 @@ def story(server, tmp_path_factory):
         first = publish(prepare(written(FIRST)), by="Valley Post", out=Path("first"))
         second = publish_after_asking(
             prepare(written(CORRECTED)),
-            PublishRequest(setup="draft", out=Path("second")),
+            PublishRequest(setup="draft", out=Path("second"), earlier_figures="keep"),
             Console(lambda _: None, lambda _: True, nullcontext, prompt=lambda _: "The age limit was wrong"),
         )
         written(CORRECTED, rows=80)
@@ -126,7 +126,7 @@ def test_a_link_shows_at_once_only_the_edition_that_stands(story, server, browse
         tab.set_default_timeout(PATIENCE)
         tab.goto(story.first.link)
         assert "Older:" in tab.inner_text("#preview .zkp-story")
-        assert verdicts(tab) == ["confirmed"]
+        assert is_valid_draft(tab)
         assert tab.locator("#differs").count() == 0
 
 
