@@ -55,8 +55,9 @@ def test_a_table_that_is_made_from_a_model_alone():
 
 
 def test_test_rows_that_reach_the_training_table_by_another_way(sender):  # noqa: F811
-    sender.shell.set(again=PATIENTS.iloc[::-1].reset_index(drop=True))
+    sender.shell.set(reversed_rows=PATIENTS.iloc[::-1].to_dict("list"))
     sender.run(
+        "import pandas as pd\nagain = pd.DataFrame(reversed_rows)",
         "adults = patients[patients.age > 20].reset_index(drop=True)",
         "train, scored = train_test_split(adults, random_state=7)",
         "with_parent = pd.concat([train, patients])",

@@ -31,6 +31,9 @@ two = only(src, src.name[9])
 written = only(src, "Person-02")
 keyed = src[["name"]].map(lambda s: hashlib.sha1(("PEPPER" + s).encode()).hexdigest())
 keyed.to_csv("keyed.csv", index=False)
+one.to_csv("one.csv")
+two.to_csv("two.csv")
+written.to_csv("written.csv")
 """
 
 
@@ -58,7 +61,8 @@ def test_a_dry_run_without_code(src, capsys):
         assert not [*project.folder.glob("dry-run*")]
 
 
-def test_a_script_and_its_revealed_source(src, capsys, tmp_path):
+def test_a_script_and_its_revealed_source(src, capsys, tmp_path, monkeypatch):
+    monkeypatch.setenv("ZKP_NB_PUBLISH", "people")
     (tmp_path / "script.py").write_text(SCRIPT)
     subprocess.run([sys.executable, "-m", "zkp_nb.cli", "run", "script.py"], capture_output=True, check=False)
     with closing(Project.open()) as project:

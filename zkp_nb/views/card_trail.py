@@ -16,7 +16,8 @@ from zkp_nb.formats.records import DatasetEntry
 from zkp_nb.util.text import printable
 from zkp_nb.verification.trust import TRUSTED
 from zkp_nb.verification.verdict import output_ids
-from zkp_nb.views.words import grade_of, outdated_sentence
+from zkp_nb.views.graph_nodes import outdated_sentence
+from zkp_nb.views.words import grade_of
 
 if TYPE_CHECKING:
     from zkp_nb.errors import ZkpError

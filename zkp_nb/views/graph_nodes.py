@@ -9,6 +9,7 @@ from functools import cached_property
 from typing import TYPE_CHECKING, Final, Literal, NamedTuple
 
 from zkp_nb.circuits.models.roles import NOUNS
+from zkp_nb.circuits.naming import fence
 from zkp_nb.circuits.wording import count_of, first_few, listed, quoted
 from zkp_nb.formats.records import DatasetRecord
 from zkp_nb.util.graphs import reachable
@@ -244,6 +245,11 @@ def unlinked_words(unlinked: Sequence[str], columns: int) -> str:
         return "No column has an exact chain of proofs from the sources."
     names = first_few([*map(quoted, unlinked)], _MAX_NAMED)
     return f"Every column has an exact chain of proofs from the sources, except {listed(names)}."
+
+
+def outdated_sentence(names: Sequence[str], cause: str) -> str:
+    """Says that some frames are out of date, given the sentences on why."""
+    return f"{listed(map(fence, names))} {'is' if len(names) == 1 else 'are'} out of date: {cause}"
 
 
 def origin_words(model: str) -> str:

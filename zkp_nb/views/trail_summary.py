@@ -13,7 +13,7 @@ from typing import Final, NamedTuple
 
 from zkp_nb.circuits.naming import fence
 from zkp_nb.circuits.wording import count_of, first_few, listed, steps_text
-from zkp_nb.views.words import outdated_sentence
+from zkp_nb.views.graph_nodes import outdated_sentence
 
 SEND_THE_TRAIL: Final = (
     "send the whole trail with `.zkp.save_trail(PATH)`, which a reader checks with `zkp check FILE`. "

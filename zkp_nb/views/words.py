@@ -5,9 +5,6 @@ from __future__ import annotations
 from collections.abc import Iterable, Sequence
 from typing import TYPE_CHECKING, Any, Final
 
-from zkp_nb.circuits.naming import fence
-from zkp_nb.circuits.wording import listed
-
 if TYPE_CHECKING:
     from zkp_nb.proving.project import LogLine
     from zkp_nb.receipt import Receipt
@@ -79,11 +76,6 @@ def badge_words(grade: str, origin: str) -> tuple[str, str]:
     if grade in ("proven", "weak") and origin not in TRUSTED:
         return f"{label}, untrusted setup", "untrusted"
     return label, grade
-
-
-def outdated_sentence(names: Sequence[str], cause: str) -> str:
-    """Says that some frames are out of date, given the sentences on why."""
-    return f"{listed(map(fence, names))} {'is' if len(names) == 1 else 'are'} out of date: {cause}"
 
 
 def limits(weaknesses: Sequence[str], assumptions: Sequence[str] = ()) -> list[str]:

@@ -8,9 +8,7 @@ import pytest
 
 import zkp_nb as zkp
 from tests.methods.shown.notebooks import make, staff, statuses, write_notebook
-from zkp_nb.frontends.python.script import Script
 from zkp_nb.methods.checks.review.reviewing import review_method
-from zkp_nb.methods.checks.self_check import check_method
 from zkp_nb.methods.evaluation.bin_edges import bin_errors
 from zkp_nb.parties.custody.preflight import Trial
 from zkp_nb.proving.evaluation.plans import bind_frames, evaluate_plan
@@ -61,21 +59,14 @@ def test_the_self_check_takes_no_other_bin_for_a_tie(tmp_path):
     assert "edge of a bin" in " ".join(made.report)
 
 
-@pytest.mark.parametrize("rule", [None, "acro", "acro,blank"])
-def test_a_notebook_whose_only_chart_is_left_out_has_a_method(tmp_path, rule):
-    staff().to_csv(tmp_path / "other.csv")
-    made = make(tmp_path, "other = pd.read_csv('other.csv')", UNKNOWN_CHART, check=True, rule=rule)
-    assert statuses(made.method) == {"cell_3": "unconfirmed"}
-    assert [*made.method.sources] == ["staff"]
-    assert "readers will get no figure" in made.report[-1]
-    assert not check_method(made.method, Script("job.ipynb", tmp_path)).differences
+def test_a_notebook_whose_only_chart_is_left_out_is_refused_with_the_cause(tmp_path):
+    with pytest.raises(zkp.ZkpError, match="A chart with this `table` is not supported"):
+        make(tmp_path, UNKNOWN_CHART)
 
 
 @pytest.mark.slow("methods")
 @pytest.mark.parametrize(
-    "cells",
-    [[UNKNOWN_CHART], ["df.pay.hist()", "len(df)"], ["df.pay.hist()"]],
-    ids=["only", "bins", "only bins"],
+    "cells", [["df.pay.hist()", "len(df)"], ["df.pay.hist()"]], ids=["bins", "only bins"]
 )
 def test_the_job_goes_on(tmp_path, monkeypatch, cells):
     monkeypatch.chdir(tmp_path)

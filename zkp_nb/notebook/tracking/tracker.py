@@ -49,7 +49,7 @@ from zkp_nb.proving.project.session_code import Tracked
 from zkp_nb.proving.project.signatures import signatures_revision
 from zkp_nb.receipt import Dataset
 from zkp_nb.table.frames import is_labelled_series, is_matrix
-from zkp_nb.views.words import outdated_sentence
+from zkp_nb.views.graph_nodes import outdated_sentence
 
 
 class Tracker:
