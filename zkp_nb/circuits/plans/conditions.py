@@ -33,7 +33,8 @@ class UnmetCondition(StatementFalse):
     @classmethod
     def of(cls, condition: Condition) -> UnmetCondition:
         """The error for one condition."""
-        columns = listed(map(quoted, sorted(columns_of(condition.predicate)))) or "its constants"
+        names = sorted(columns_of(condition.predicate))
+        columns = listed(map(quoted, names)) if names else "its constants"
         error = cls(f"The data do not meet a condition of the plan on {columns}.")
         error.condition = condition
         return error

@@ -86,7 +86,8 @@ def form_of(blocks: Sequence[Block], forms: PlainForms) -> Form:
         scope = _scope_of_groups(blocks[0], figures, forms)
     else:
         scope = _shared_scope(figures)
-    if scope.table is None:
+    # Only groups can be chosen.
+    if scope.table is None or (not scope.keys and any(block.scope.choices for block in blocks)):
         raise t.NoWording
     measures = tuple(dict.fromkeys(measure for figure in figures for measure in _measures_in(figure)))
     if not all(_stays_within(scope_of(measure), scope) for measure in (*figures, *measures)):

@@ -300,6 +300,8 @@ class PlainForms:
         # Here it would matter how a group without rows is shown.
         if not is_detailed(groups.table.members) or padded_stacks(groups.table.members):
             raise t.NoWording
+        if not all(depends_only_on(key, inner.keys) for key in outer.keys):
+            raise t.NoWording
         # "The groups by" a key have none for a missing value.
         if any(test not in inner.tests for key in inner.keys for test in self.presence_tests(key)):
             raise t.NoWording
