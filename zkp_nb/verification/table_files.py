@@ -94,7 +94,7 @@ def _match_small_csv(
     values = PublishedValues(rows=rows, labels=0, seed=opening.seed, proof=opening.proof)
     opening.check_seal(check_values(values, record, key, verifier))
     data = file.read_bytes()
-    found = csv_match(data, decode_text(data).encode(), record, record.n_rows)
-    if not note or any(as_reason(other).code == "row-numbers" for other in found.notes):
-        return found
-    return found._replace(notes=(note, *found.notes))
+    match = csv_match(data, decode_text(data).encode(), record, record.n_rows)
+    if not note or any(as_reason(other).code == "row-numbers" for other in match.notes):
+        return match
+    return match._replace(notes=(note, *match.notes))

@@ -242,7 +242,7 @@ def test_nothing_planted_is_in_the_result_or_the_page_unless_the_preview_shows_i
     assert [word for word in planted if word in members + pages and word not in shown] == []
 
 
-def test_the_names_of_managers_do_not_stop_a_program(tmp_path):
+def test_the_names_of_managers_are_warned_of(tmp_path):
     managers = [f"{first} {last}" for first in ("Ada", "Bo", "Cy", "Di") for last in ("Ames", "Bell", "Cole")]
     shops = pd.DataFrame(
         {"store": [f"Shop {row}" for row in range(12)], "manager": managers, "days": range(12)}
@@ -252,4 +252,3 @@ def test_the_names_of_managers_do_not_stop_a_program(tmp_path):
     publication = prepare(run_notebook(tmp_path, [READ, cell]), is_attended=False)
     assert any("shows names" in warning for warning in publication.warnings)
     assert any("name 'Bo Bell'" in warning for warning in publication.warnings)
-    assert not publication.warnings

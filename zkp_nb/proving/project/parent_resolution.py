@@ -76,10 +76,8 @@ class Parentage:
 
     def _find_parents(self, variable: VariableAt, *, chosen: bool) -> dict[VariableAt, str]:
         held = self.ids_by_variable()
-        return {
-            each: held[each]
-            for each in self.code.made_from([variable], held, chosen=chosen).get(variable, ())
-        }
+        parents = self.code.made_from([variable], held, chosen=chosen).get(variable, ())
+        return {parent: held[parent] for parent in parents}
 
     def candidate_parents(self, dataset_id: str) -> list[str]:
         """Ids of all loaded tables that do not derive from this one: those with the fewest differing columns first,

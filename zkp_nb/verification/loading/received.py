@@ -167,10 +167,10 @@ class ReceivedFile:
                     notes = typed_notes(schema, self._contents, self._record, self._n_rows)
                     return FileMatch.of([*skipped, *notes], names, self._record)
                 local = Reading(replace(file, path=path), self.reading.expected)
-                found = csv_match(
+                match = csv_match(
                     decompressed_content(local), utf8_content(local), self._record, self._n_rows
                 )
-        return found._replace(notes=(*skipped, *found.notes))
+        return match._replace(notes=(*skipped, *match.notes))
 
     def _parquet_notes(self, listing: Listing) -> Iterator[str]:
         file = self.reading.file

@@ -68,7 +68,7 @@ def compare_file(
             raise ProofRejected(
                 "The author has not signed the opening, so the maker of the setup could have forged it."
             )
-        found = match_file(file, record, parsed, verification_key, verifier)
+        match = match_file(file, record, parsed, verification_key, verifier)
     except ImportError:
         return FileComparison("unchecked", _READ_HERE)
     except ProofRejected as error:
@@ -77,23 +77,23 @@ def compare_file(
         return FileComparison("differs", join_sentences([error.what, error.why, _ASK_FOR_PARQUET]))
     except ZkpError as error:
         return FileComparison("differs", str(error))
-    if cause := _refusal(found, known_names):
+    if cause := _refusal(match, known_names):
         return FileComparison("differs", cause)
-    notes = [*found.notes, rounding_note(record).strip()]
-    is_in_order = not any(as_reason(note).code in ("row-numbers", "other-order") for note in found.notes)
+    notes = [*match.notes, rounding_note(record).strip()]
+    is_in_order = not any(as_reason(note).code in ("row-numbers", "other-order") for note in match.notes)
     return FileComparison("matches", notes=tuple(filter(None, notes)), loads_in_order=is_in_order)
 
 
-def _refusal(found: FileMatch, known_names: Collection[str]) -> str:
+def _refusal(match: FileMatch, known_names: Collection[str]) -> str:
     """Returns why a file whose values match is still not the frame, or ""."""
-    for note in map(as_reason, found.notes):
+    for note in map(as_reason, match.notes):
         if note.code == "skipped-content":
             return f"It holds more than that table. {note}"
         if note.code == "loads-otherwise":
             return f"{note} {_ASK_FOR_PARQUET}"
     # DuckDB ignores case, and a person overlooks spaces.
     taken = {name.strip().casefold() for name in known_names}
-    for name in found.own_names:
+    for name in match.own_names:
         if name.strip().casefold() in taken:
             return (
                 f"It calls a hidden column {fence(name)}, which is the name of another column in the trail."
