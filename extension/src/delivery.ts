@@ -48,7 +48,7 @@ export function addDeliveryForm(
 }
 
 function input(parent: HTMLElement, type: string, value: string): HTMLInputElement {
-  const field = add(parent, 'input') as HTMLInputElement;
+  const field = add(parent, 'input');
   field.type = type;
   field.value = value;
   keepKeys(field);

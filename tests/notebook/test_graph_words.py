@@ -161,6 +161,8 @@ def test_another_notebook_replaces_no_frames(notebook, loans, monkeypatch, names
         ):
             notebook.run(cell)
     view = session.graph()
-    assert ["ages.csv" in row for row in rows(view.to_json())] == [True]
-    assert view.read().has_more
+    # Once tracking is off, a notebook without a name cannot tell its own frames.
+    others = [] if names[0] else [False, False]
+    assert ["ages.csv" in row for row in rows(view.to_json())] == [*others, True]
+    assert view.read().has_more == bool(names[0])
     assert [node["variable"] for node in graph_json(view.read_whole())["nodes"]] == ["df", "adults", "df"]

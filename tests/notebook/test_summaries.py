@@ -61,7 +61,7 @@ def test_only_a_trusted_setup_gets_the_plain_badge() -> None:
     for origin in ("dev", "strangers", "ceremony", "ptau"):
         shown = replace(verdict, origin=origin)
         html = verdict_bundle(shown)["text/html"].partition("</style>")[2]
-        assert ("zkp-untrusted" in html, "untrusted setup" in html) == (not shown.trusted,) * 2
+        assert ("zkp-untrusted" in html, "untrusted setup" in html) == (origin in ("dev", "strangers"),) * 2
 
 
 def test_a_query_is_a_code_block() -> None:

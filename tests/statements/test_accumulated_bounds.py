@@ -14,6 +14,7 @@ from zkp_nb.circuits.freedom import UNLIMITED, Bound
 from zkp_nb.cli import run
 from zkp_nb.proving.disclosure.written import Written
 from zkp_nb.proving.project.queries import Query
+from zkp_nb.proving.project.strategies import RecalculatedPlan
 from zkp_nb.views.traceview import trace_bundle
 
 RAW = pd.DataFrame({"id": range(6), "k": [0, 1, 2] * 2, "x": [7, 2, 30, 5, 11, 3]})
@@ -42,7 +43,10 @@ class Steps:
 @pytest.fixture(scope="module")
 def steps(tmp_path_factory):
     project = zkp.Project(tmp_path_factory.mktemp("bounds") / "project")
-    yield Steps(project)
+    with pytest.MonkeyPatch.context() as patched:
+        # An honest prover would calculate `z` again in each step that tests it.
+        patched.setattr(RecalculatedPlan, "propose", lambda *_: "")
+        yield Steps(project)
     project.close()
 
 

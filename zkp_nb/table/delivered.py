@@ -40,7 +40,8 @@ def _plain_values(name: str, values: Any) -> Any:
         )
     if pa.types.is_dictionary(values.type):
         chunks = [_without_views(chunk.dictionary).take(chunk.indices) for chunk in values.chunks]
-        return pa.chunked_array(chunks, _PLAIN_TYPES.get(values.type.value_type, values.type.value_type))
+        value_type: Any = _PLAIN_TYPES.get(values.type.value_type, values.type.value_type)
+        return pa.chunked_array(chunks, value_type)
     return _without_views(values)
 
 

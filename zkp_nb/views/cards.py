@@ -237,15 +237,15 @@ def dataset_bundle(dataset: Dataset) -> Bundle:
     trail = _trail_of(receipt)
     step = head(receipt.status, receipt.origin, prose(receipt.sentence))
     notes = warnings([*privacy_notes(receipt.disclosed), *filter(None, [dataset.omitted])])
-    more = [warnings(_limits(receipt)), _remarks(receipt, trail), _disclosed(receipt)]
+    remarks = [warnings(_limits(receipt)), _remarks(receipt, trail), _disclosed(receipt)]
     details = [
         table("Commitment", (), rows),
         table("Columns, as everybody may see them", ("Column", "Type"), columns),
     ]
     if trail.grade:
-        html = _trail_card(trail, notes, [step, more, details])
+        html = _trail_card(trail, notes, [step, remarks, details])
     else:
-        html = card(step, notes, more, folded("Details", details))
+        html = card(step, notes, remarks, folded("Details", details))
     return {"text/plain": str(dataset), "text/html": html, **_documents(receipt, trail)}
 
 

@@ -181,7 +181,16 @@ export class PublishDialog {
     this._body.querySelectorAll('input').forEach(input => (input.disabled = !isEnabled));
   }
 
-  private _update({ blocksKernel, progress, earlier, isFiled, withdrawable, review, outcome, error }: IUpdate): void {
+  private _update({
+    blocksKernel,
+    progress,
+    earlier,
+    isFiled,
+    withdrawable,
+    review,
+    outcome,
+    error
+  }: IUpdate): void {
     if (review || outcome || error) {
       this._settle?.();
       this._settle = null;
@@ -310,7 +319,10 @@ export class PublishDialog {
 
   /** Returns the field for what becomes of the earlier figures. It has no default, since both choices have a cost. */
   private _addFiguresChoice(removed: readonly string[]): HTMLSelectElement {
-    const field = add(add(this._choices, 'label', `The earlier edition still has ${removed.join(', ')}`), 'select');
+    const field = add(
+      add(this._choices, 'label', `The earlier edition still has ${removed.join(', ')}`),
+      'select'
+    );
     field.add(new Option('Choose…', ''));
     field.add(new Option('Delete the earlier figures', 'delete'));
     field.add(new Option('Keep them public', 'keep'));

@@ -82,7 +82,7 @@ class Chosen(Scalar):
     __sub__ = partialmethod(_operated, operator.sub, False)
     __rsub__ = partialmethod(_operated, operator.sub, True)
     __mul__ = partialmethod(_operated, operator.mul, False)
-    __rmul__ = partialmethod(_operated, operator.mul, True)  # type: ignore[assignment]
+    __rmul__ = partialmethod(_operated, operator.mul, True)
     __truediv__ = partialmethod(_operated, operator.truediv, False)
 
 

@@ -133,7 +133,7 @@ class MultiLabelBinarizer(_Encoder):
             strings = (value for value in known if isinstance(value, str))
             return [*{item for string in strings for item in string.split(c.value_of(separator))}]
 
-        return super().fit(items.holding(replace(items.col, values=values, exact=False)))
+        return super().fit(items.holding(replace(items.col, values=values, exact=False)), **options)
 
     def learned_categories(self, at: int) -> Any:
         return self.learned("classes_")

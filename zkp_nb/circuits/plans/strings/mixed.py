@@ -27,6 +27,7 @@ from zkp_nb.circuits.plans.strings.transducers import Transducer
 from zkp_nb.circuits.plans.terms import ONE, ZERO, Term, lift
 from zkp_nb.circuits.plans.values import Value, kind_name
 from zkp_nb.formats.cells.encoding import HASH_TAGS, split_digest
+from zkp_nb.formats.cells.vectors import Words
 from zkp_nb.formats.plan.expressions import Unsupported
 from zkp_nb.util.arrays import np
 
@@ -52,7 +53,7 @@ class CodeMemory(HashedMemory):
         return [b"\0" + codes[head] for head in heads.tolist()], places
 
 
-def _heads(rows: Rows, value: Value) -> Places:
+def _heads(rows: Rows, value: Value) -> Words:
     return integers.to_uint64(rows.space.values(value.number))
 
 
