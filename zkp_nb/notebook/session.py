@@ -41,7 +41,7 @@ from zkp_nb.views.graphview import GraphView
 if TYPE_CHECKING:
     from zkp_nb.notebook.tracking.tracker import Tracker
     from zkp_nb.proving import Prover
-    from zkp_nb.views.trail_summary import TrailSummary
+    from zkp_nb.views.trail_summary import Outdated, TrailSummary
 
 _projects: dict[Path, Project] = {}
 
@@ -319,7 +319,13 @@ def trail_of(receipt: Receipt) -> TrailSummary | None:
     if opened is None or opened.ledger_id != receipt.ledger_id:
         return None
     with impatiently():
-        return summarize_trail(opened, receipt)
+        return summarize_trail(opened, receipt, outdated_frames())
+
+
+def outdated_frames() -> dict[str, Outdated]:
+    """By the id of each dataset that comes from a corrected cell, why it is out of date."""
+    outdated = tracking.present().outdated if tracking else {}
+    return {version.dataset.id: why for version, why in outdated.items() if version.dataset}
 
 
 def _receipt_of(entry: int) -> bytes:

@@ -6,13 +6,12 @@ The steps are graded by the code that grades a reader's receipts, so the card an
 from __future__ import annotations
 
 from collections import Counter
-from collections.abc import Collection, Sequence
+from collections.abc import Collection, Mapping, Sequence
 from typing import TYPE_CHECKING
 
 from zkp_nb.circuits.naming import fence
 from zkp_nb.circuits.wording import rows_text
 from zkp_nb.formats.records import DatasetEntry
-from zkp_nb.notebook import session
 from zkp_nb.notebook.noting import note_of
 from zkp_nb.proving.project.flaws import why_flawed
 from zkp_nb.proving.project.ledger_trails import LedgerTrail, derived_ids, read_trail
@@ -29,7 +28,7 @@ if TYPE_CHECKING:
     from zkp_nb.receipt import Receipt
 
 
-def summarize_trail(project: Project, receipt: Receipt) -> TrailSummary:
+def summarize_trail(project: Project, receipt: Receipt, outdated: Mapping[str, Outdated]) -> TrailSummary:
     """Returns the trail of the tables that a receipt derives, commits, or states a fact about.
 
     Raises:
@@ -42,12 +41,14 @@ def summarize_trail(project: Project, receipt: Receipt) -> TrailSummary:
         if trail.trace.records[table].made_for_a_proof and table in trail.trace.order.origins:
             subjects[at] = trail.trace.order.origins[table].inputs[0]
     # The other parts of a split are no steps on the way to the first.
-    return _summary(project, trail, subjects, uncounted=subjects[1:])
+    return _summary(project, trail, subjects, outdated, uncounted=subjects[1:])
 
 
-def summarize_frames(project: Project, frames: Sequence[str]) -> TrailSummary:
+def summarize_frames(
+    project: Project, frames: Sequence[str], outdated: Mapping[str, Outdated]
+) -> TrailSummary:
     """Returns the trail of some datasets, given their ids. Raises `LedgerError` if the ledger cannot be read."""
-    return _summary(project, read_trail(project.workspace, frames), frames)
+    return _summary(project, read_trail(project.workspace, frames), frames, outdated)
 
 
 def flawed_steps(project: Project, frames: Sequence[str]) -> dict[str, TrailLink]:
@@ -58,7 +59,11 @@ def flawed_steps(project: Project, frames: Sequence[str]) -> dict[str, TrailLink
 
 
 def _summary(
-    project: Project, trail: LedgerTrail, frames: Sequence[str], uncounted: Collection[str] = ()
+    project: Project,
+    trail: LedgerTrail,
+    frames: Sequence[str],
+    outdated: Mapping[str, Outdated],
+    uncounted: Collection[str] = (),
 ) -> TrailSummary:
     trace = trail.trace
     grade = grade_trail(trace, frames, sources_of(trace, frames, trail.signers))
@@ -80,14 +85,8 @@ def _summary(
             dict.fromkeys(trail.colleagues[label] for label in labels if label in trail.colleagues)
         ),
         size="a model" if grade.frames[0].model else rows_text(grade.frames[0].record),
-        outdated=_outdated(frames),
+        outdated={frame: why for frame, why in outdated.items() if frame in frames},
     )
-
-
-def _outdated(frames: Collection[str]) -> dict[str, Outdated]:
-    outdated = session.tracking.present().outdated if session.tracking else {}
-    ids = ((version.dataset.id, why) for version, why in outdated.items() if version.dataset)
-    return {frame: why for frame, why in ids if frame in frames}
 
 
 def _subjects(receipt: Receipt) -> list[str]:

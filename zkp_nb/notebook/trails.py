@@ -75,7 +75,7 @@ def save_trail(frame: object, path: str | PathLike[str], *, quiet: bool = False)
 def preview_of(trail: TrailAudit, lead: str = "", next_step: str = "") -> TrailPreview:
     """Returns what an author is shown of a trail: the reader's verdict, any remedies, and what it discloses."""
     with session.lock:
-        summary = summarize_frames(session.project(), trail.chain.last.frames)
+        summary = summarize_frames(session.project(), trail.chain.last.frames, session.outdated_frames())
     return TrailPreview(trail, summary.remedies, lead, next_step)
 
 

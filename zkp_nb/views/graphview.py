@@ -52,6 +52,10 @@ class GraphView:
         """What `showGraph` of static/graph.js draws. A widget's state is saved and exported with its notebook."""
         return graph_json(saved_part(self.read()))
 
+    def whole_json(self) -> dict[str, Any] | None:
+        """As `to_json`, for the whole project; None if the view is about one frame. It is not to be saved."""
+        return graph_json(self.read_whole()) if self.read_whole else None
+
     def _repr_mimebundle_(self, **_: object) -> Bundle:
         return graph_bundle(self)
 

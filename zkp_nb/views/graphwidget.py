@@ -10,7 +10,6 @@ import traitlets
 
 from zkp_nb.errors import ZkpError
 from zkp_nb.views.cards import style
-from zkp_nb.views.graphview import graph_json
 
 if TYPE_CHECKING:
     from zkp_nb.views.graphview import GraphView
@@ -41,8 +40,8 @@ class GraphWidget(anywidget.AnyWidget):
 
     def _asked(self, widget: Any, content: dict[str, Any], buffers: list[bytes]) -> None:
         # A message is not saved with the notebook, as the widget's state is.
-        if content.get("whole") and self._view.read_whole:
-            self.send({"whole": graph_json(self._view.read_whole())})
+        if content.get("whole") and (whole := self._view.whole_json()):
+            self.send({"whole": whole})
         entry = content.get("receipt")
         if isinstance(entry, int):
             self.send({"receipt": entry}, buffers=[self._view.receipt(entry)])
