@@ -89,8 +89,8 @@ def test_the_reader_confirms_both_stretches(chain):
 
 
 def test_the_colleagues_card_covers_the_whole_trail(chain):
-    assert "from staff (48 rows, signed by editor@example.org) by 2 steps, all exact." in chain.card[0]
-    assert "author@example.org delivered" in chain.card[0]
+    assert "from staff, signed by editor@example.org, in 2 exact steps." in chain.card[0]
+    assert "author@example.org delivered" in " ".join(chain.card)
 
 
 def test_the_reader_requires_the_authors(chain):

@@ -175,7 +175,7 @@ def make_handover(
             If the data are at fault, the error's `report()` lists every bad cell.
 
     Examples:
-        >>> payroll = pd.DataFrame({"sex": ["F", "M"], "pay": [3100, 2900]})
+        >>> payroll = pd.DataFrame({"sex": ["F", "M"] * 20, "pay": range(3000, 3400, 10)})
         >>> zkp.make_handover(payroll, "total.agreement", organisation="Acme Ltd").path.name
         'payroll.handover'
     """
