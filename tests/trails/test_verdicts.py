@@ -51,7 +51,7 @@ def test_another_signer_or_a_method_fails_it(signed):
 def test_an_audit_keeps_its_rules(signed):
     with party("reader"):
         audit = zkp.audit("older.html")
-    assert [missing.subject for missing in audit.unconfirmed] == ["the method", "the setup"]
+    assert [missing.subject for missing in audit.unconfirmed] == ["the trail", "the setup"]
 
 
 def test_the_report_begins_with_the_graph_and_the_steps_and_claims_no_verdict(signed):
