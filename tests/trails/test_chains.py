@@ -74,7 +74,6 @@ def resealed(by, receipts, continues):
         return TrailManifest.of(frame, receipts, continues).sealed((), required_signer())
 
 
-@pytest.mark.quick
 def test_the_reader_confirms_both_stretches(chain):
     audit = check("second", chain.editor)
     assert first_line(audit).startswith("Confirmed. `train` (34 rows) came from `staff` (48 rows) by 2 steps")

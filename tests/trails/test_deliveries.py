@@ -32,7 +32,6 @@ def contents(folder):
     return {path.name: path.read_bytes() for path in Path(folder).iterdir()}
 
 
-@pytest.mark.quick
 def test_a_reader_confirms_the_folder_as_the_author_was_told(delivered):
     names = {f"{name}.{suffix}" for name in PARTS for suffix in ("parquet", "opening")}
     assert contents("out").keys() == names | {"trail.html", "setup.bases"}
