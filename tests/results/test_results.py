@@ -85,7 +85,7 @@ def test_only_an_accepted_receipt_has_results(capsys: pytest.CaptureFixture[str]
     assert zkp.verify(path).results["sum"] == -18_793_841_336
     assert not zkp.verify(path, pinned={"data": "0" * 64}).results
     assert not zkp.verify(path.read_bytes().replace(b"-18793841336", b"-18793841337")).results
-    assert run(["verify", str(path), "--json"]) == 0
+    assert run(["verify", str(path), "--json", "--allow=draft", "--allow=assumed-types"]) == 0
     mean = json.loads(capsys.readouterr().out)[0]["results"][0]
     assert (mean["name"], mean["value"]) == ("data.mean(amount)", -46_984_603.34)
     assert Fraction(mean["exact"]) == Fraction(-18_793_841_336, 400)

@@ -116,9 +116,9 @@ def test_a_query_joins_two_padded_tables(tmp_path):
     zkp_in(tmp_path, "run", "--outputs-only", "q.sql", "a.csv", "b.csv")
     assert logged(zkp.Project(tmp_path / ".zkp")) == {"a": 256, "b": 256, "q": 2}
     (receipt,) = tmp_path.rglob("q*.zkp")
-    assert zkp.verify(receipt, query=query)
-    assert not zkp.verify(receipt, query=query.replace("k=j", "k=y"))
-    assert zkp.audit(receipt, LENIENT | {"tables": {"q": {"from": ["a", "b"]}}}).ok
+    assert zkp.verify(receipt, query=query).valid
+    assert not zkp.verify(receipt, query=query.replace("k=j", "k=y")).valid
+    assert zkp.audit(receipt, LENIENT | {"tables": {"q": {"from": ["a", "b"]}}}, allow="unchecked-files").ok
 
 
 def test_a_padded_handover(notebook, tmp_path, monkeypatch):

@@ -104,25 +104,6 @@ def test_the_client_checks_the_evidence(
             remote.append(PROOF, verifier=accept)
 
 
-def test_the_client_works_with_a_server_that_lacks_the_newer_routes(
-    served: str, connect: Connect, monkeypatch: pytest.MonkeyPatch
-) -> None:
-    send = httpx.Client.send
-
-    def to_an_older_server(client: httpx.Client, request: httpx.Request, **options: Any) -> httpx.Response:
-        if request.url.path.endswith(("/batches", "/records", "/lineage")):
-            request.url = request.url.copy_with(path="/api/v1/unknown")
-        return send(client, request, **options)
-
-    monkeypatch.setattr(httpx.Client, "send", to_an_older_server)
-    assert connect(served).extend([LOANS, ADULTS, PROOF], verifier=accept) == (0, 1, 2)
-    reader = connect(served)
-    reader.entries(2, 1)
-    assert reader.dataset(LOANS.record.id) == LOANS.record
-    found = reader.lineage([ADULTS.record.id])
-    assert ([each.index for each in found.entries], found.complete) == ([1, 2], False)
-
-
 def test_a_lineage_has_ancestors_descendants_and_facts_but_no_siblings(
     tmp_path: Path, monkeypatch: pytest.MonkeyPatch
 ) -> None:

@@ -63,7 +63,7 @@ def cells(numbers: Sequence[int]) -> Cells:
 def proven(project: Project, *statements: Statement) -> Receipt:
     project._gate.clear_claims(statements)
     receipt = project._recorder.prove(conjunction(statements), None)
-    assert receipt.verify()
+    assert receipt.verify().valid
     return receipt
 
 
@@ -105,7 +105,7 @@ def test_a_false_sum_behind_steps_that_lead_past_the_order_of_the_field(project:
     last, receipts = multiplied(project, FIELD_MODULUS - 1)
     false = Sums(inputs=(last,), columns=(Total(column="due", sum="-15"),))
     receipts.append(proven(project, false, conforms().state(project._tables.bound_table(last))))
-    trace = zkp.trace(receipts)
+    trace = zkp.trace(receipts, allow="assumed-types")
     answer = trace.came_from("due 5", "amounts")
     assert (trace.ok, answer.ok) == (False, False)
     assert not trace.came_from("due 5", "amounts", allow_asserted=True)
@@ -117,7 +117,7 @@ def test_a_false_sum_behind_steps_that_lead_past_the_order_of_the_field(project:
 @pytest.mark.usefixtures("without_type_proofs")
 def test_tables_from_nowhere_vouch_for_no_numbers(project: Project) -> None:
     _, receipts = multiplied(project, FIELD_MODULUS - 1, vouched=True)
-    trace = zkp.trace(receipts)
+    trace = zkp.trace(receipts, allow="assumed-types")
     assert not trace.came_from("due 5", "amounts")
     assert not trace.ok
     assert "The numbers in due may be false" in str(trace)
@@ -149,7 +149,7 @@ def test_a_false_sum_of_means_that_are_fractions(project: Project) -> None:
         proven(project, GroupTable(inputs=(source,), outputs=(output,), by=("shop",), aggregates=(mean,))),
         proven(project, Sums(inputs=(output,), columns=(Total(column="amount", sum="5"),))),
     ]
-    trace = zkp.trace(receipts)
+    trace = zkp.trace(receipts, allow="assumed-types")
     assert not trace.ok
     assert "A receipt that `shops` conforms to its types would rule that out." in str(trace)
 
@@ -178,8 +178,8 @@ def test_a_long_chain_with_type_proofs_is_not_in_doubt(project: Project) -> None
 @pytest.mark.usefixtures("without_type_proofs")
 def test_a_long_chain_without_is_in_doubt_until_a_table_on_the_way_conforms(project: Project) -> None:
     receipts, middle = products(project)
-    trace = zkp.trace(receipts)
+    trace = zkp.trace(receipts, allow="assumed-types")
     assert trace.came_from("step 2", "source"), "an honest pipeline of a few products"
     assert not trace.came_from("step 5", "source")
     receipts.append(proven(project, conforms().state(project._tables.bound_table(middle.id))))
-    assert zkp.trace(receipts).came_from("step 5", "source")
+    assert zkp.trace(receipts, allow="assumed-types").came_from("step 5", "source")
