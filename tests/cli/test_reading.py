@@ -141,7 +141,7 @@ def test_a_frames_own_csv_is_its_table(project: Project, tmp_path: Path) -> None
     verdict = verify(receipt, table=tmp_path / "t.csv", opening=opening)
     assert verdict.ok, verdict.failure
     frame.assign(country=["N/A", "DE", None]).to_csv(tmp_path / "t.csv")
-    assert not verify(receipt, table=tmp_path / "t.csv", opening=opening).ok
+    assert not verify(receipt, table=tmp_path / "t.csv", opening=opening).valid
 
 
 @pytest.mark.parametrize(

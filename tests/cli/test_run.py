@@ -86,7 +86,7 @@ def test_functions_and_arguments(here: Path, tmp_path_factory: pytest.TempPathFa
         assert run(["verify", *files]) == 0
     (given / "states.csv").write_text((given / "states.csv").read_text().replace("CA", "WA"))
     table, opening = given / "states.csv", given / "states.csv.opening"
-    assert not verify(given / "states.csv.zkp", table=table, opening=opening)
+    assert not verify(given / "states.csv.zkp", table=table, opening=opening).valid
 
 
 @pytest.mark.usefixtures("here")

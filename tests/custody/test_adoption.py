@@ -91,7 +91,7 @@ def test_signature_travels_and_cannot_be_forged(analyst, staff, impostor):
         honest.model_copy(update={"log": foreign.log}),
     ):
         assert "signature" in zkp.verify(file.with_table_signatures([forged]).to_bytes()).failure
-    assert not zkp.verify(file.model_copy(update={"version": 5}).to_bytes())
+    assert not zkp.verify(file.model_copy(update={"version": 5}).to_bytes()).valid
 
 
 @pytest.mark.quick

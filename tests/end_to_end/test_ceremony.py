@@ -131,7 +131,7 @@ def test_a_key_does_not_choose_its_makers(world: World) -> None:
     for other in (key[:points], key.replace(b"Bo, Auditors", b"Eve, Auditor"), key[:-1] + b"\0"):
         assert other != key
         verdict = verify(with_key(world.receipt, other))
-        assert not verdict
+        assert not verdict.valid
         assert "not that of the setup" in verdict.failure
 
 

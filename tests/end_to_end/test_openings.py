@@ -99,7 +99,7 @@ def test_another_table_is_refused(given: Any, edit: Callable[[pd.DataFrame], obj
     receipt, opening = given
     for verifier in ("native", "reference"):
         verdict = verify(receipt, table=edit(LOANS), opening=opening, verifier=verifier)  # type: ignore[arg-type]
-        assert not verdict.ok
+        assert not verdict.valid
         assert verdict.checks[-1].name == "table"
         assert words in verdict.failure
 
@@ -124,9 +124,9 @@ def test_openings_of_other_tables_and_damaged_ones(given: Any, tmp_path: Path) -
         (None, "its opening"),
     ):
         verdict = verify(receipt, table=LOANS, opening=wrong)
-        assert not verdict.ok
+        assert not verdict.valid
         assert words in verdict.failure
-    assert not verify(receipt, opening=opening).ok, "no table"
+    assert not verify(receipt, opening=opening).valid, "no table"
 
 
 @pytest.mark.parametrize("part", ["seed", "proof"])
@@ -136,7 +136,7 @@ def test_any_other_digit_is_refused_by_both_verifiers(given: Any, part: str) -> 
     for place in range(0, len(digits), 37):
         changed = digits[:place] + "123456789abcdef0"[int(digits[place], 16)] + digits[place + 1 :]
         spoilt = opening.model_copy(update={part: changed})
-        assert not verify(receipt, table=LOANS, opening=spoilt, verifier="both").ok
+        assert not verify(receipt, table=LOANS, opening=spoilt, verifier="both").valid
 
 
 def test_a_frame_that_was_not_committed_has_no_opening(tmp_path: Path) -> None:

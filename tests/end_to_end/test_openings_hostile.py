@@ -71,13 +71,13 @@ def test_values_that_only_look_alike_are_others(kinds: Any, column: str, values:
     receipt, opening = kinds
     other = KINDS.assign(**{column: pd.Series(values, dtype=None if column == "time" else "object")})
     assert verify(receipt, table=KINDS, opening=opening)
-    assert not verify(receipt, table=other, opening=opening)
+    assert not verify(receipt, table=other, opening=opening).valid
 
 
 def test_columns_that_changed_their_names_are_others(kinds: Any) -> None:
     receipt, opening = kinds
     swapped = KINDS.rename(columns={"count": "price", "price": "count"})
-    assert not verify(receipt, table=swapped, opening=opening)
+    assert not verify(receipt, table=swapped, opening=opening).valid
 
 
 def test_zeros_and_nulls_are_one_whatever_their_form(kinds: Any) -> None:
@@ -99,7 +99,7 @@ def test_cells_of_a_canonical_table_count_in_its_types(kinds: Any) -> None:
     receipt, opening = kinds
     hundreds = from_frame(KINDS.assign(price=[125, 0, 350]))
     assert verify(receipt, table=from_frame(KINDS), opening=opening)
-    assert not verify(receipt, table=hundreds, opening=opening)
+    assert not verify(receipt, table=hundreds, opening=opening).valid
 
 
 def test_numbers_behind_rounded_ones_are_not_vouched_for(project: Project) -> None:
@@ -204,7 +204,7 @@ def test_both_verifiers_say_the_same_where_lanes_begin_and_end(project: Project,
     receipt, opening = project.commit(frame, f"{rows} rows").receipt, project.opening(frame)
     assert verify(receipt, table=frame, opening=opening, verifier="both")
     last = frame.assign(row=[*range(rows - 1), rows])
-    assert not verify(receipt, table=last, opening=opening, verifier="both")
+    assert not verify(receipt, table=last, opening=opening, verifier="both").valid
 
 
 def test_the_reference_verifier_makes_no_grid_that_the_set_up_has_not(

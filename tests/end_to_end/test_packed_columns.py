@@ -26,7 +26,7 @@ def test_commit_filter_search_and_open(project, tmp_path):
     kept.to_parquet(path := tmp_path / "kept.parquet")
     opening = project.opening(kept)
     assert verify(receipt, table=path, opening=opening, verifier="both").ok
-    assert not verify(receipt, table=kept.replace(LONG, LONG + "\0"), opening=opening).ok
+    assert not verify(receipt, table=kept.replace(LONG, LONG + "\0"), opening=opening).valid
 
     query = claims.query("SELECT count(*) > 1 AS many FROM t WHERE comment LIKE '%deposits%'", t=ORDERS)
     receipt = project.prove(pd.DataFrame({"many": [True]}), [query])

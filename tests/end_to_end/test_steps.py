@@ -93,7 +93,7 @@ def test_steps_cannot_be_altered(
     assert verify(resealed(forged))
     forge(forged)
     verdict = verify(resealed(forged))
-    assert not verdict
+    assert not verdict.valid
     assert why in verdict.failure
 
 

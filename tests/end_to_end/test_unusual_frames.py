@@ -88,7 +88,7 @@ def test_an_empty_table_is_committed_and_opened(local):
     assert str(receipt) == "`none` is committed: 0 rows, 3 columns. [committed]"
     opening = local.opening(NONE)
     assert zkp.verify(receipt, table=NONE, opening=opening, verifier="both")
-    assert not zkp.verify(receipt, table=SALES, opening=opening)
+    assert not zkp.verify(receipt, table=SALES, opening=opening).valid
 
 
 def test_other_claims_about_an_empty_table_are_refused(local):

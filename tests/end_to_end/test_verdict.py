@@ -75,7 +75,7 @@ def test_a_forged_result_in_a_log_of_the_forger(receipt: Receipt, tmp_path: Path
     data = project.ledger.receipt(index, verification_key=project._prover.verification_key())
     project.close()
     verdict = verify(data, verifier=verifier)
-    assert not verdict
+    assert not verdict.valid
     assert verdict.checks[-1].name == "proof"
 
 
@@ -100,24 +100,24 @@ def test_every_flipped_byte_of_a_proof_is_refused(receipt: Receipt) -> None:
     for at in range(0, len(proof), 7):
         proof[at] ^= 1
         damaged = forged(receipt, entry__proofs=[base64.b64encode(bytes(proof)).decode()])
-        assert not verify(damaged)
+        assert not verify(damaged).valid
         proof[at] ^= 1
 
 
 def test_an_entry_that_is_not_in_the_log(receipt: Receipt) -> None:
     verdict = verify(forged(receipt, entry__prover="somebody else"))
-    assert not verdict
+    assert not verdict.valid
     assert verdict.checks[-1].name == "log"
 
 
 def test_another_verification_key(receipt: Receipt) -> None:
     key = base64.b64decode(receipt.file.verification_key or "")
     verdict = verify(forged(receipt, verification_key=base64.b64encode(key[:-1] + b"\0").decode()))
-    assert not verdict
+    assert not verdict.valid
 
 
 def test_another_record(receipt: Receipt) -> None:
-    assert not verify(forged(receipt, datasets__0__record__n_rows=201))
+    assert not verify(forged(receipt, datasets__0__record__n_rows=201)).valid
 
 
 def test_damaged_files(receipt: Receipt, tmp_path: Path) -> None:
@@ -131,7 +131,7 @@ def test_damaged_files(receipt: Receipt, tmp_path: Path) -> None:
         b"[" * 100_000,
     ):
         verdict = verify(bad)
-        assert not verdict
+        assert not verdict.valid
         assert str(verdict).startswith("REFUSED: ")
     for path in (tmp_path / "nothing.zkp", "a\0b", "\ud800", "a" * 999):
         assert "cannot be read" in str(verify(path))

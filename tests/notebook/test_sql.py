@@ -122,7 +122,7 @@ def test_the_receipt_of_a_query_in_the_code_confirms_it(shop: Notebook) -> None:
     receipt = shop.run("out.zkp.prove(quiet=True)")
     assert receipt.sentence.count("ORDER BY") == 1
     assert receipt.verify(query=query).exact
-    assert not receipt.verify(query=query.replace("3", "4")).ok
+    assert not receipt.verify(query=query.replace("3", "4")).valid
 
 
 def test_a_cte_may_be_named_like_its_table(shop: Notebook) -> None:

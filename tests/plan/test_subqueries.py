@@ -81,4 +81,4 @@ def test_a_proof_is_accepted_by_both_verifiers_and_confirms_the_query(project):
     receipt = project.prove(run(query, FRAMES), [zkp.query(query, **FRAMES)])
     verdict = receipt.verify(query=query, verifier="both")
     assert verdict.exact, verdict.failure
-    assert not receipt.verify(query=query.replace("y < a", "y <= a"))
+    assert not receipt.verify(query=query.replace("y < a", "y <= a")).valid

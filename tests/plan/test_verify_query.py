@@ -57,7 +57,7 @@ def test_the_query_is_confirmed_in_any_formatting(receipt):
 )
 def test_a_changed_query_is_not_confirmed(receipt, old, new):
     verdict = verify(receipt, query=QUERY.replace(old, new))
-    assert not verdict.ok
+    assert not verdict.valid
     assert "cannot confirm" in verdict.failure
 
 

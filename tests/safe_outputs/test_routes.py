@@ -142,7 +142,7 @@ def test_a_padded_handover(notebook, tmp_path, monkeypatch):
     frame, opening = pd.read_csv(signed.file), signed.file.with_suffix(".signed.opening")
     assert zkp.verify(dataset.receipt, table=signed.file, opening=opening)
     for other in (frame[:-1], frame.reindex(range(13))):
-        assert not zkp.verify(dataset.receipt, table=other, opening=opening)
+        assert not zkp.verify(dataset.receipt, table=other, opening=opening).valid
 
     zkp.set_disclosure(outputs_only=False)
     with pytest.raises(ZkpError, match="is padded"):

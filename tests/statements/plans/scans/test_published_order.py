@@ -48,7 +48,7 @@ def test_the_receipt_holds_only_with_its_values(analyst):  # noqa: F811
     with pytest.raises(ProofRejected, match="a server does not receive"):
         verify_with_catalogue(receipt.file.entry, receipt.file.records(), key, receipt.ledger_id)
     verdict = zkp.verify(receipt.file.with_values(None))
-    assert not verdict.ok
+    assert not verdict.valid
     assert "holds only with its published values" in str(verdict)
 
 
@@ -177,7 +177,7 @@ def test_a_true_plan_does_not_cover_for_a_false_one(
         frames.reverse()
     if reason:
         verdict = zkp.verify(published_together(project, claims, frames))
-        assert not verdict.ok
+        assert not verdict.valid
         assert reason in str(verdict)
     else:
         with pytest.raises(StatementError, match="does not hold"):
