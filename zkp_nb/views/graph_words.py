@@ -9,6 +9,7 @@ from typing import Final, NamedTuple
 
 from zkp_nb.circuits.models.roles import NOUNS
 from zkp_nb.circuits.wording import count_of, listed, steps_text
+from zkp_nb.util.graphs import reachable
 from zkp_nb.util.text import printable
 from zkp_nb.verification.actions.labels import REGROUPING, joined_labels
 from zkp_nb.views.conditions import condition_in
@@ -181,9 +182,22 @@ def count_words(states: Counter[str]) -> str:
 
 def count_states(nodes: Iterable[Node]) -> Counter[str]:
     """Returns the number of frames in each state, and as "outdated" of those that are out of date."""
-    frames = [node for node in nodes if not node._step.is_intermediate and node.kind != "publish"]
-    states = Counter[str]("deferred" if node.is_deferred else node.state for node in frames)
+    nodes = [*nodes]
+    intermediates = {node.id: node for node in nodes if node._step.is_intermediate}
+    frames = [node for node in nodes if node.id not in intermediates and node.kind != "publish"]
+    states = Counter(_counted_state(frame, intermediates) for frame in frames)
     return states + Counter("outdated" for node in frames if node.outdated)
+
+
+def _counted_state(frame: Node, intermediates: Mapping[str, Node]) -> str:
+    """The steps to tables that only a proof needs are part of a frame's step, so their flaws are its own."""
+    if frame.is_deferred:
+        return "deferred"
+    if frame.state not in ("proven", "weak"):
+        return frame.state
+    earlier = reachable(frame.parents, lambda key: intermediates[key].parents if key in intermediates else ())
+    states = {frame.state, *(intermediates[key].state for key in earlier if key in intermediates)}
+    return next(state for state in ("asserted", "weak", "proven") if state in states)
 
 
 def is_join(node: Node) -> bool:
