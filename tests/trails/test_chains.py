@@ -177,7 +177,7 @@ def cause_of_refusal(name="carl"):
     with stranger(name), kernel():
         project = session.project()
         reason = receive(project, Path("clean/paid.parquet"), pd.read_parquet("clean/paid.parquet"))
-        assert not project._setups.signed_datasets()
+        assert not project._setups.signed.by_id()
     return str(reason)
 
 

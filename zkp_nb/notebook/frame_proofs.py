@@ -259,7 +259,7 @@ def _can_begin(
     project = session.project()
     if (dataset := project.dataset(frame)) is None:
         return False
-    if not project.workspace.tables.setups.signed_datasets():
+    if not project.workspace.tables.setups.signed.by_id():
         return True
     # Its step may be from before the signer's reply. A step from it would then not lead to the signed table.
     commit_beginnings(variable, frame, progress, is_table)

@@ -76,7 +76,7 @@ def own_dataset(
     names = {split_version(record.name)[0], *(at.name for at in workspace.parentage.variables(record.id))}
     if variable.name in names:
         return dataset if record.id == dataset.id else workspace.recorder.dataset(record)
-    is_given = dataset.id in parents or dataset.id in workspace.tables.setups.signed_datasets()
+    is_given = dataset.id in parents or dataset.id in workspace.tables.setups.signed.by_id()
     return dataset if is_given or not is_result_of_a_step(workspace, dataset.id) else None
 
 

@@ -94,9 +94,9 @@ def collect_trail(frames: DatasetRecord | Mapping[str, DatasetRecord]) -> TrailA
     ids = [record.id for record in named.values()]
     with session.lock:
         project = session.project()
-        signed = project._setups.signed_datasets()
+        signed = project._setups.signed.by_id()
         own = _receipts(project, named.values())
-        earlier = project._setups.earlier_trails(table for file in own for table in file.records())
+        earlier = project._setups.signed.earlier_trails(table for file in own for table in file.records())
     inherited = {file.to_bytes(): file for trail in earlier for file in trail.receipts}
     own = [file for file in own if file.to_bytes() not in inherited]
     checked = audit(dict(_named_receipts([*inherited.values()], own)))
@@ -169,25 +169,25 @@ def _dataset_of(project: Project, frame: object) -> Dataset | None:
 def _lacks_step(project: Project, dataset: Dataset, frame: object) -> bool:
     """Whether the code derives a frame that was only committed, or was proven before its source was signed."""
     variable = project.workspace.variable_of(frame)
-    if variable is None or dataset.id in project._setups.signed_datasets():
+    if variable is None or dataset.id in project._setups.signed.by_id():
         return False
     parents = [parent for parent in project.parentage.parents_in_code(variable) if parent != dataset.id]
     if not (parents or project.parentage.is_derived(variable)):
         return False
     steps = (logged.entry for logged in project.ledger.find(dataset.id, ("outputs",)))
-    has_step = any(project._setups.may_rely_on(step, dataset.record.srs_id) for step in steps)
+    has_step = any(project._setups.signed.may_rely_on(step, dataset.record.srs_id) for step in steps)
     return not has_step or project.workspace.is_outdated(dataset.record, parents)
 
 
 def _receipts(project: Project, frames: Collection[DatasetRecord]) -> list[ReceiptFile]:
     """The receipts from the nearest signed or received tables to some datasets, without a signer's own entries."""
     setups = project._setups
-    signed = setups.signed_datasets()
+    signed = setups.signed.by_id()
     ids = {frame.id for frame in frames}
     (srs_id,) = {frame.srs_id for frame in frames}
 
     def is_reliable(entry: object) -> bool:
-        return setups.may_rely_on(entry, srs_id)
+        return setups.signed.may_rely_on(entry, srs_id)
 
     def is_wanted(logged: LoggedEntry) -> bool:
         outputs = logged.entry.named().get("outputs", ())

@@ -139,7 +139,7 @@ class RemoteProver:
         """End the connections."""
         self._http.close()
 
-    def _under(self, setup: SetupOverride) -> RemoteProver:
+    def under(self, setup: SetupOverride) -> RemoteProver:
         """The same connection for another installed setup, which the server gets as it gets an agreement's."""
         other = copy.copy(self)
         other._agreed, other._key = setup, known_key(setup.srs_id)

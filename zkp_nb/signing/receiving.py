@@ -117,7 +117,7 @@ def _receive(project: Project, file: Path, table: Table) -> None:
 
 def _is_up_to_date(project: Project, dataset_id: str, chain: Chain) -> bool:
     """Whether the project has made one of its datasets itself, or has received it with this very trail."""
-    received = project._setups.received(dataset_id)
+    received = project._setups.signed.received(dataset_id)
     if received is None:
         return not project.workspace.tables.vault.note(_RECEIVED_NOTE + dataset_id)
     return received.trail == chain.last.digest and received.has_trail(project.folder)

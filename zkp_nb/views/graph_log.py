@@ -165,7 +165,7 @@ class _Reader:
         made = {table for entry in own for table in entry.words.made}
         named = {table for entry in own for table in entry.records}
         earlier = {}
-        for trail in project._setups.earlier_trails(sorted(named - made)):
+        for trail in project._setups.signed.earlier_trails(sorted(named - made)):
             for author, edges in trail.edges:
                 if edges.label not in self._earlier:
                     words = _words_of(edges.entry, edges.records)

@@ -199,7 +199,7 @@ class JobProof:
     def _receipts_that_derive(self, dataset: Dataset) -> Iterator[Receipt]:
         project = self._project
         for logged in project.ledger.find(dataset.id, ("outputs",)):
-            if project.workspace.tables.setups.may_rely_on(logged.entry, dataset.record.srs_id):
+            if project.workspace.tables.setups.signed.may_rely_on(logged.entry, dataset.record.srs_id):
                 yield project.receipt(logged.index)
 
     def _restore_order_plan(self, dataset: Dataset, receipt: Receipt) -> None:

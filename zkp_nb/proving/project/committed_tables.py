@@ -221,7 +221,7 @@ class CommittedTables:
 
     def is_in_setup(self, dataset_id: str) -> bool:
         """Whether a loaded table is under the setup of the running step."""
-        return not self.setups.signed_datasets() or self._held[dataset_id].record.srs_id == self._srs_id()
+        return not self.setups.signed.by_id() or self._held[dataset_id].record.srs_id == self._srs_id()
 
     def in_setup(self, dataset_id: str) -> str:
         """The id of a loaded table under the setup of the running step: its own, or that of a signed one or a copy.
@@ -236,7 +236,7 @@ class CommittedTables:
         """Loads the signed dataset with the values of a loaded table, and returns its id; "" if this setup has none."""
         table = self._held[dataset_id].table
         for known in self._datasets_by_digest(table.digest, made_for_a_proof=False):
-            if known.record.id in self.setups.signed_datasets() and self._cache_as_recorded(table, known):
+            if known.record.id in self.setups.signed.by_id() and self._cache_as_recorded(table, known):
                 return known.record.id
         return ""
 
@@ -444,7 +444,7 @@ class CommittedTables:
         def matches_name(known: Known) -> bool:
             # A variable whose frame got a name of its own is not another table.
             names = {each.name for each in self.variables(known.record.id)}
-            is_named_by_others = known.is_adopted or known.record.id in self.setups.signed_datasets()
+            is_named_by_others = known.is_adopted or known.record.id in self.setups.signed.by_id()
             return name is None or is_named_by_others or known.has_name(name) or name in names
 
         known = filter(matches_name, content.known)
@@ -464,7 +464,7 @@ class CommittedTables:
             # A publication chooses its own setup, so its datasets show no change of the user's.
             same_content = self._vault.datasets_of(content.digest)
             unpublished = [dataset for dataset in same_content if not is_published(self._vault, dataset)]
-            if not self.setups.signed_datasets():  # Nor do those under a signer's setup.
+            if not self.setups.signed.by_id():  # Nor do those under a signer's setup.
                 warn_of_recommit(self._ledger, record, unpublished)
         self.setups.note_committed(record.id)
         self._warn_if_resembles_adopted(content, record)
@@ -659,7 +659,7 @@ class CommittedTables:
             in_any_setup: also those under the setups of signers that steps may use.
         """
         datasets = []
-        signed = self.setups.signed_datasets()
+        signed = self.setups.signed.by_id()
         for dataset_id in reversed(self._vault.datasets_of(digest)):
             loaded = self._held.get(dataset_id)
             seed = self._vault.opening(dataset_id)

@@ -54,7 +54,9 @@ class Copies:
         entries = [logged.entry for logged in workspace.ledger.find(dataset_id, ("outputs",))]
         # A server under its own setup could otherwise have a false step proven again, and then sealed.
         own = [
-            entry for entry in entries if isinstance(entry, ProofEntry) and self._tables.setups.is_own(entry)
+            entry
+            for entry in entries
+            if isinstance(entry, ProofEntry) and self._tables.setups.signed.is_own(entry)
         ]
         proven = [entry for entry in own if self._prove_again(entry, copy_id)]
         if proven or not entries:

@@ -38,10 +38,10 @@ def read_trail(workspace: Workspace, subjects: Sequence[str]) -> LedgerTrail:
     """Returns the steps that lead to some datasets, given their ids. Raises `LedgerError` if they cannot be read."""
     setups = workspace.tables.setups
     entries, records = _read_ancestry(workspace, subjects)
-    signers = {table: setups.signers_of(table) for table in records if setups.signers_of(table)}
+    signers = {table: setups.signed.signers_of(table) for table in records if setups.signed.signers_of(table)}
     logged: list[LoggedEdges] = []
     colleagues = {}
-    for earlier in setups.earlier_trails(records):
+    for earlier in setups.signed.earlier_trails(records):
         for author, edges in earlier.edges:
             logged.append(edges)
             records |= edges.records
@@ -66,7 +66,7 @@ def _read_ancestry(workspace: Workspace, subjects: Sequence[str]) -> tuple[Entri
     """The steps that lead to some tables and the facts about their ancestors, with the records that they name."""
     entries: Entries = {}
     records: dict[str, DatasetRecord] = {}
-    signed = workspace.tables.setups.signed_datasets()
+    signed = workspace.tables.setups.signed.by_id()
     steps_to = defaultdict[str, Entries](dict)
 
     def parents(table: str) -> list[str]:
@@ -83,7 +83,9 @@ def _read_ancestry(workspace: Workspace, subjects: Sequence[str]) -> tuple[Entri
         leads_to_signed = bool(outputs) and all(table in signed for table in outputs)
         named = entry.named()
         table = next(iter(named["outputs"] or named["inputs"]))
-        return not leads_to_signed and workspace.tables.setups.may_rely_on(entry, record_of(table).srs_id)
+        return not leads_to_signed and workspace.tables.setups.signed.may_rely_on(
+            entry, record_of(table).srs_id
+        )
 
     asked: set[str] = set()
     waiting = [*subjects]

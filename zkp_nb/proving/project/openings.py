@@ -62,7 +62,7 @@ def _open_table(setups: Setups, held: CommittedTable, progress: Progress | None)
         setups.choose([record.srs_id])
         proof = setups.open(held, progress)
     opening = Opening(dataset=record.id, seed=held.seed.hex(), proof=proof.hex())
-    if not setups.is_signers(record.srs_id):
+    if not setups.signed.is_signers(record.srs_id):
         return opening
     cells = opened_table(held.table, record, held.seed).columns
     return opening.model_copy(

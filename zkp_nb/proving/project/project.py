@@ -466,7 +466,7 @@ class Project:
         """The names of those who signed one of this project's datasets, or handed it over."""
         handovers = self.endorser.handovers_of(dataset_id)
         custodians = (handover.organisation or handover.key.partition("+")[0] for handover in handovers)
-        return tuple(dict.fromkeys([*self._setups.signers_of(dataset_id), *custodians]))
+        return tuple(dict.fromkeys([*self._setups.signed.signers_of(dataset_id), *custodians]))
 
     def _publications(self) -> list[PublicationRecord]:
         """The notebooks that were published from this project, the oldest first."""

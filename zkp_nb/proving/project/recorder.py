@@ -89,7 +89,7 @@ class Recorder:
         outputs = statement.outputs or statement.inputs
         for logged in self._ledger.find(outputs[0]):
             if isinstance(logged.entry, ProofEntry) and statement.says_the_same(logged.entry.statement):
-                if not self._prover.may_rely_on(logged.entry, self._dataset_record(outputs[0]).srs_id):
+                if not self._prover.signed.may_rely_on(logged.entry, self._dataset_record(outputs[0]).srs_id):
                     continue
                 if logged.entry.unordered and self._is_order_proven_since(logged.entry, statement):
                     continue
@@ -162,7 +162,7 @@ class Recorder:
         self._gate.check_scope(self._tables[table].record for table in named if table in self._tables)
         self._gate.admit(entries)
         if not isinstance(last, DatasetEntry):
-            self._prover.note_own(last)
+            self._prover.signed.note_own(last)
         extend = partial(self._ledger.extend, entries, verifier=self.verify)
         *_, index = extend() if self.is_dry else self.endorser.signing(entries, extend)
         self._tables.mark_logged(entries)

@@ -7,26 +7,21 @@ as is everything that is derived from it. Work on other tables stays under the u
 from __future__ import annotations
 
 import os
-from collections.abc import Callable, Collection, Hashable, Iterable, Iterator
+from collections.abc import Callable, Collection, Iterator
 from contextlib import contextmanager
-from dataclasses import dataclass, field
+from dataclasses import dataclass
 from pathlib import Path
-from typing import TYPE_CHECKING, Final, NamedTuple
+from typing import TYPE_CHECKING, Final
 
 from zkp_nb import srs
 from zkp_nb.circuits.naming import fence
-from zkp_nb.errors import ProofRejected, SetupError, StatementError, VaultError
-from zkp_nb.formats.documents import sha256_hex
-from zkp_nb.formats.records import AssertedEntry, DatasetRecord, ProofEntry
-from zkp_nb.formats.signed_datasets import MAX_SIGNERS, SignerStatement
-from zkp_nb.ledger.keys import own_signer
+from zkp_nb.errors import SetupError, StatementError, VaultError
+from zkp_nb.formats.records import DatasetRecord
 from zkp_nb.progress import Progress
 from zkp_nb.proving import CommittedTable, LocalProver, Prover, Task, ceremony
-from zkp_nb.proving.project.committing import has_commitments
-from zkp_nb.proving.project.kept_datasets import noted_record
-from zkp_nb.proving.project.received import EarlierTrail, ReceivedFrame, read_received
-from zkp_nb.proving.project.signatures import read_signatures, signatures_revision, signers_setups_folder
-from zkp_nb.proving.setup_size import key_grids
+from zkp_nb.proving.project.server_proofs import ServerProofs
+from zkp_nb.proving.project.signatures import signers_setups_folder
+from zkp_nb.proving.project.signed_datasets import SignedDatasets
 from zkp_nb.proving.vault import Vault
 from zkp_nb.table import Table
 from zkp_nb.util.files import write_private
@@ -34,30 +29,10 @@ from zkp_nb.util.modules import imported
 from zkp_nb.verification.trust import setup_origin
 
 if TYPE_CHECKING:
-    from zkp_nb.proving.remote import RemoteProver
+    pass
 
-_OWN_NOTE: Final = "own entry "
 _DERIVED_NOTE: Final = "under a signer "
 _LOST_NOTE: Final = "signature lost "
-
-
-class SignedDataset(NamedTuple):
-    """A dataset at which the project's own stretch of a trail begins, and the digest of its values.
-
-    Attributes:
-        statements: those that the user's key may show; for a received frame, those on the sources of its trail.
-        received: set if a colleague has delivered it.
-    """
-
-    record: DatasetRecord
-    digest: bytes
-    statements: tuple[SignerStatement, ...]
-    received: ReceivedFrame | None = None
-
-    @property
-    def signers(self) -> list[str]:
-        """The domain or the name of each signer."""
-        return [*dict.fromkeys(statement.domain or statement.key_name for statement in self.statements)]
 
 
 @dataclass
@@ -68,17 +43,8 @@ class _Choice:
     loss: str = ""
 
 
-@dataclass
-class _Adopted:
-    """The project's signatures at one `signatures_revision`, by dataset id. `of_other_keys` has digests of values."""
-
-    revision: Hashable = ()
-    datasets: dict[str, SignedDataset] = field(default_factory=dict)
-    of_other_keys: set[bytes] = field(default_factory=set)
-
-
 class Setups:
-    """A `Prover` that works under the setup of the running step, and the signatures that decide which one that is.
+    """A `Prover` that works under the setup of the running step, which the project's signatures decide.
 
     Args:
         usual: the project's own prover.
@@ -98,7 +64,7 @@ class Setups:
         self._is_named = srs.override() is not None or bool(os.environ.get("ZKP_NB_SETUP"))
         self._choice = _Choice()
         self._is_in_scope = False
-        self._adopted = _Adopted()
+        self.signed = SignedDatasets(folder, vault)
         self._provers: dict[str, Prover] = {}
 
     # -- the prover ---------------------------------------------------------------------------
@@ -152,7 +118,7 @@ class Setups:
 
         Outside a `scope` nothing may be chosen, since the choice would stay for all later steps.
         """
-        return self._is_in_scope and not self.has_chosen and bool(self.signed_datasets())
+        return self._is_in_scope and not self.has_chosen and bool(self.signed.by_id())
 
     @property
     def is_changed(self) -> bool:
@@ -186,7 +152,7 @@ class Setups:
 
     def keep_usual(self, loss: str = "") -> None:
         """Takes the usual setup. Requires `scope`."""
-        if self.signed_datasets():
+        if self.signed.by_id():
             self._choice = _Choice(srs.srs_id_of(self.usual.verification_key()), loss)
 
     def _usual_id(self) -> str:
@@ -203,7 +169,7 @@ class Setups:
         bases = signers_setups_folder(self._folder) / f"{srs_id}.bases"
         remote = imported("zkp_nb.proving.remote")
         server = self.usual if remote and isinstance(self.usual, remote.RemoteProver) else None
-        if srs_id == self._usual_id() and not (server and self.is_signers(srs_id)):
+        if srs_id == self._usual_id() and not (server and self.signed.is_signers(srs_id)):
             return
         if srs_id not in self._provers and bases.exists():
             ceremony.install(bases)
@@ -213,50 +179,16 @@ class Setups:
             raise SetupError(f"A table has {rows:,} rows, and the setup holds {room:,}.")
         if srs_id not in self._provers:
             local = LocalProver(setup)
-            self._provers[srs_id] = self._wrap(_ServerProofs(local, server) if server else local)
+            self._provers[srs_id] = self._wrap(ServerProofs(local, server) if server else local)
 
-    # -- signatures ---------------------------------------------------------------------------
-
-    def signed_datasets(self) -> dict[str, SignedDataset]:
-        """The project's signed datasets by their ids, the oldest signature first."""
-        revision = signatures_revision(self._folder)
-        if revision != self._adopted.revision:
-            self._adopted = self._read_adopted(revision)
-        return self._adopted.datasets
-
-    def _read_adopted(self, revision: Hashable) -> _Adopted:
-        adopted = _Adopted(revision)
-        for frame in read_received(self._folder):
-            record = noted_record(self._vault, frame.dataset)
-            digest = self._vault._digest_of(frame.dataset)
-            if record and digest:
-                adopted.datasets[record.id] = SignedDataset(record, digest, frame.statements, frame)
-        signatures = read_signatures(self._folder)
-        author = own_signer() if signatures else None
-        for statement in (signature.statement for signature in signatures):
-            record = noted_record(self._vault, statement.dataset)
-            digest = self._vault._digest_of(statement.dataset)
-            if record is None or digest is None:
-                continue
-            if author is None or statement.author != str(author.key):
-                adopted.of_other_keys.add(digest)
-                continue
-            known = adopted.datasets.get(record.id)
-            earlier = known.statements if known and not known.received else ()
-            adopted.datasets[record.id] = SignedDataset(record, digest, (*earlier, statement)[-MAX_SIGNERS:])
-        return adopted
+    # -- the setups of signed datasets --------------------------------------------------------
 
     def signed_setups(self) -> set[str]:
         """The setups of signed datasets that steps may use."""
-        datasets = self.signed_datasets().values()
+        datasets = self.signed.by_id().values()
         # Single steps cannot read padding.
         setups = {dataset.record.srs_id for dataset in datasets if not dataset.record.is_padded}
         return set(filter(self._is_allowed, setups))
-
-    def is_signers(self, srs_id: str) -> bool:
-        """Whether one of the project's signers made a setup."""
-        datasets = (dataset for dataset in self.signed_datasets().values() if dataset.record.srs_id == srs_id)
-        return any(statement.contribution for dataset in datasets for statement in dataset.statements)
 
     def usable(self) -> set[str]:
         """The usual setup and the `signed_setups`."""
@@ -279,7 +211,7 @@ class Setups:
         Raises:
             StatementError: they are not signed.
         """
-        signed = self._signed_with(digest)
+        signed = self.signed.with_values(digest)
         if not signed:
             raise StatementError(
                 "Nobody has signed the values of this frame for your key.",
@@ -292,19 +224,16 @@ class Setups:
                 f"The project {self._folder} cannot be written.", why=f"{error.strerror}."
             ) from None
 
-    def _signed_with(self, digest: bytes | None) -> list[SignedDataset]:
-        return [dataset for dataset in self.signed_datasets().values() if dataset.digest == digest]
-
     def setup_for(self, digest: bytes, among: Collection[str] = ()) -> str:
         """The setup under which steps use these values as signed, preferably one of `among`; "" if there is none."""
         allowed = self.signed_setups()
-        setups = [dataset.record.srs_id for dataset in self._signed_with(digest)]
+        setups = [dataset.record.srs_id for dataset in self.signed.with_values(digest)]
         setups = [srs_id for srs_id in reversed(setups) if srs_id in allowed]
         return next((srs_id for srs_id in setups if srs_id in among), setups[0] if setups else "")
 
     def rank(self, record: DatasetRecord) -> int:
         """Orders datasets with equal values: a signed one, one derived from such, a usual one, and then copies."""
-        signed = self.signed_datasets()
+        signed = self.signed.by_id()
         if not signed or record.id in signed:
             return 0
         if self.setup_of_trail(record.id):
@@ -322,33 +251,16 @@ class Setups:
 
     def note_copied(self, original: str, copy: str) -> None:
         """Remembers why the running step uses a copy of a signed dataset, for `why_unsigned`."""
-        if original in self.signed_datasets() and self._choice.loss:
+        if original in self.signed.by_id() and self._choice.loss:
             self._vault.put_note(_LOST_NOTE + copy, copy, self._choice.loss)
-
-    def signers_of(self, dataset_id: str) -> list[str]:
-        """The domain or the name of each signer of a dataset."""
-        signed = self.signed_datasets().get(dataset_id)
-        return signed.signers if signed and not signed.received else []
-
-    def received(self, dataset_id: str) -> ReceivedFrame | None:
-        """How a colleague has delivered a dataset, if one has."""
-        signed = self.signed_datasets().get(dataset_id)
-        return signed.received if signed else None
-
-    def earlier_trails(self, dataset_ids: Iterable[str]) -> list[EarlierTrail]:
-        """The trails of those among some datasets that colleagues have delivered. May raise `VaultError`."""
-        signed = self.signed_datasets()
-        frames = (signed[table].received for table in dataset_ids if table in signed)
-        by_trail = {frame.trail: frame for frame in frames if frame}
-        return [frame.earlier_trail(self._folder) for frame in by_trail.values()]
 
     def why_unsigned(self, dataset_id: str) -> str:
         """Why a dataset lacks the signature that its values have, and the remedy; "" if they have none."""
-        if dataset_id in self.signed_datasets():
+        if dataset_id in self.signed.by_id():
             return ""
         digest = self._vault._digest_of(dataset_id)
-        if not (signed := self._signed_with(digest)):
-            is_for_other_key = digest in self._adopted.of_other_keys
+        if not (signed := self.signed.with_values(digest)):
+            is_for_other_key = self.signed.is_for_other_key(digest)
             return "Its values were signed for another key than yours." if is_for_other_key else ""
         record = signed[-1].record
         lead = f"{fence(signed[-1].signers[-1])} signed the values of {fence(record.name)}"
@@ -365,25 +277,6 @@ class Setups:
             return f"{lead}, but the signature is lost here. {loss}"
         return f"{lead} after these steps were proven. Run their cells again."
 
-    # -- own entries --------------------------------------------------------------------------
-
-    def note_own(self, entry: ProofEntry | AssertedEntry) -> None:
-        """Remembers that this project made an entry. Its index would not do, since a server could serve another."""
-        named = entry.named()
-        table = next(iter(named["outputs"] or named["inputs"]))
-        self._vault.put_note(_OWN_NOTE + sha256_hex(entry.canonical()), table, "")
-
-    def is_own(self, entry: ProofEntry | AssertedEntry) -> bool:
-        """Whether this project made an entry."""
-        return self._vault.note(_OWN_NOTE + sha256_hex(entry.canonical())) is not None
-
-    def may_rely_on(self, entry: object, srs_id: str) -> bool:
-        """Whether an entry counts for this project. A signer can forge entries under their setup, and log them."""
-        if not isinstance(entry, ProofEntry | AssertedEntry):
-            return True
-        is_signed = any(dataset.record.srs_id == srs_id for dataset in self.signed_datasets().values())
-        return not is_signed or self.is_own(entry)
-
 
 def loss_by(error: SetupError) -> str:
     """Why a step cannot stay under the setup of its signed source, and the remedy."""
@@ -391,40 +284,3 @@ def loss_by(error: SetupError) -> str:
         f"A step needs a larger setup than the signer's, or cannot use theirs. {error.what} "
         'Have the table signed again with setup="public", after `zkp setup public --rows N`.'
     )
-
-
-class _ServerProofs:
-    """Has a server make the proofs, and trusts it with nothing else: it may be run by the maker of the setup."""
-
-    def __init__(self, local: LocalProver, server: RemoteProver) -> None:
-        self._local, self._server = local, server
-
-    def verification_key(self) -> bytes:
-        return self._local.verification_key()
-
-    def commit(
-        self, table: Table, depth: int, seed: bytes, progress: Progress | None = None
-    ) -> list[dict[str, bytes]]:
-        return self._local.commit(table, depth, seed, progress)
-
-    def prove(self, task: Task, progress: Progress | None = None) -> tuple[bytes, ...]:
-        for held in task.tables.values():
-            self._check_commitments(held)
-        key = self.verification_key()
-        rows = max(held.record.n_rows for held in task.tables.values())
-        setup = srs.SetupOverride(srs.srs_id_of(key), srs.lanes_to_send(rows, *key_grids(key)))
-        return self._server._under(setup).prove(task, progress)
-
-    def _check_commitments(self, held: CommittedTable) -> None:
-        """The server may have committed a table earlier, if the signer's setup is its own."""
-        if not has_commitments(self._local, held.table, held.record, held.seed):
-            raise ProofRejected(
-                f"The server's commitment to {fence(held.record.name)} is to other values than yours.",
-                todo="Tell its operator, and go on in a new project folder.",
-            )
-
-    def open(self, held: CommittedTable, progress: Progress | None = None) -> bytes:
-        return self._local.open(held, progress)
-
-    def close(self) -> None:
-        self._local.close()

@@ -366,7 +366,7 @@ class Step:
     def _latest_receipt(self, subject: BoundTable, kind: type[ProofEntry | AssertedEntry]) -> Receipt | None:
         """The newest receipt of that kind that says where the table came from."""
         entries = self._workspace.ledger.find(subject.dataset_id, ("outputs",))
-        may_rely_on = partial(self._tables.setups.may_rely_on, srs_id=subject.record.srs_id)
+        may_rely_on = partial(self._tables.setups.signed.may_rely_on, srs_id=subject.record.srs_id)
         indices = [
             logged.index for logged in entries if isinstance(logged.entry, kind) and may_rely_on(logged.entry)
         ]

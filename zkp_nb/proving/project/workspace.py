@@ -112,7 +112,7 @@ class Workspace:
     def is_outdated(self, dataset: DatasetRecord, parents: Sequence[str]) -> bool:
         """Whether a step from these parents would now be under a signer's setup, and its earlier result is not."""
         setups = self.tables.setups
-        if not setups.signed_datasets():
+        if not setups.signed.by_id():
             return False
         signed = setups.signed_setups() & self._setups_of(
             [parent for parent in parents if parent in self.tables]
