@@ -85,3 +85,17 @@ def test_a_stage_passes_its_name_on() -> None:
     report(1, 2)
     assert seen == [("commit", 1, 2)]
     assert stage(None, "commit") is None
+
+
+def test_a_page_gets_each_new_stage_at_once_and_later_updates_when_it_can_draw_them(
+    monkeypatch: pytest.MonkeyPatch,
+) -> None:
+    updates: list[dict[str, object]] = []
+    report = progress.PageProgress(updates.append)
+    monkeypatch.setattr(progress, "REDRAW_S", 3600)
+    report("commit", 0, 2)
+    report("commit", 1, 2)
+    report("prove", 0, 2)
+    monkeypatch.setattr(progress, "REDRAW_S", -1)
+    report("prove", 1, 2)
+    assert [update["progress"] for update in updates] == [["commit", 0, 2], ["prove", 0, 2], ["prove", 1, 2]]

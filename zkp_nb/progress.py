@@ -63,6 +63,21 @@ def report_stage(progress: Progress | None, name: str) -> None:
         progress(name, 0, 0)
 
 
+class PageProgress:
+    """A `Progress` that sends updates to a page, no more often than the page can draw them."""
+
+    def __init__(self, send: Callable[[dict[str, object]], None]) -> None:
+        self._send = send
+        self._stage = ""
+        self._reported_at = 0.0
+
+    def __call__(self, stage: str, done: int, total: int) -> None:
+        if stage != self._stage or time.monotonic() > self._reported_at + REDRAW_S:
+            self._stage = stage
+            self._reported_at = time.monotonic()
+            self._send({"progress": [stage, done, total]})
+
+
 def is_quiet(asked: bool = False) -> bool:
     """Whether no bar is wanted: asked for by the caller, or by ZKP_NB_QUIET (any value but empty and 0)."""
     return asked or os.environ.get("ZKP_NB_QUIET", "") not in ("", "0")

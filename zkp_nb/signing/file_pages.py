@@ -7,7 +7,6 @@ from __future__ import annotations
 
 import json
 import os
-import time
 from collections.abc import Callable, Iterable
 from pathlib import Path
 from typing import Final
@@ -15,24 +14,10 @@ from typing import Final
 from IPython.display import display
 
 from zkp_nb.errors import ZkpError
-from zkp_nb.progress import REDRAW_S
+from zkp_nb.progress import PageProgress, Progress
 from zkp_nb.views.markup import Content, Element, element, prose
 
 MIME_TYPE: Final = "application/vnd.zkp-nb.page+json"
-
-
-class Reporter:
-    """Sends the progress of an action, no more often than a page can draw it."""
-
-    def __init__(self) -> None:
-        self._stage = ""
-        self._reported_at = 0.0
-
-    def __call__(self, stage: str, done: int, total: int) -> None:
-        if stage != self._stage or time.monotonic() > self._reported_at + REDRAW_S:
-            self._stage = stage
-            self._reported_at = time.monotonic()
-            send(progress=[stage, done, total])
 
 
 def run_action(action: Callable[..., None], options: str) -> None:
@@ -43,6 +28,11 @@ def run_action(action: Callable[..., None], options: str) -> None:
         send(error=str(error))
     except KeyboardInterrupt as interruption:
         send(error=" ".join(["It was interrupted.", *getattr(interruption, "__notes__", ())]))
+
+
+def page_progress() -> Progress:
+    """Returns the progress callback of an action."""
+    return PageProgress(lambda update: send(**update))
 
 
 def send(**update: object) -> None:

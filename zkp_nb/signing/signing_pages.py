@@ -12,7 +12,7 @@ from zkp_nb.errors import ZkpError
 from zkp_nb.ledger.keys import own_signer
 from zkp_nb.signing.adopting import adopt_signatures
 from zkp_nb.signing.author import default_author
-from zkp_nb.signing.file_pages import Reporter, card, paragraphs, run_action, send
+from zkp_nb.signing.file_pages import card, page_progress, paragraphs, run_action, send
 from zkp_nb.signing.inspecting import LASTING, InspectedRequest, InspectedTable, inspect_request
 from zkp_nb.signing.records import usual_domain
 from zkp_nb.signing.signing import sign_request
@@ -71,7 +71,7 @@ class _RequestPage:
         content, self._own_file = self._own_file, bytearray()
         if len(content) != size:
             raise ZkpError(f"{name} did not arrive whole.", todo="Choose it again.")
-        Reporter()("Comparing", 0, 0)
+        send(progress=["Comparing", 0, 0])
         with confidential_folder() as scratch:
             path = scratch / Path(name).name
             path.write_bytes(content)
@@ -86,7 +86,7 @@ class _RequestPage:
             raise ZkpError("No table is chosen.", todo="Tick those that you vouch for.")
         name = name.strip() or default_author()
         reply = sign_request(
-            inspected, statement, tables=tables, domain=domain, name=name, progress=Reporter()
+            inspected, statement, tables=tables, domain=domain, name=name, progress=page_progress()
         )
         send(outcome=card(element("h3", "It is signed"), paragraphs(reply.lines(), inspected.path.parent)))
 
@@ -123,13 +123,13 @@ def _table_card(table: InspectedTable) -> Element:
 
 
 def _check_reply(name: str) -> None:
-    checked = adopt_signatures(name, dry_run=True, progress=Reporter())
+    checked = adopt_signatures(name, dry_run=True, progress=page_progress())
     title = heading("reply", "The signer's setup and commitments match your data.")
     send(reply=card(title, paragraphs(checked.lines(), Path.cwd())))
 
 
 def _adopt_reply(name: str) -> None:
-    adopted = adopt_signatures(name, progress=Reporter())
+    adopted = adopt_signatures(name, progress=page_progress())
     send(
         outcome=card(
             element("h3", "The signature is in your project"), paragraphs(adopted.lines(), Path.cwd())

@@ -3,7 +3,6 @@
 from __future__ import annotations
 
 import os
-import time
 from collections.abc import Callable, Mapping, Sequence
 from contextlib import suppress
 from dataclasses import replace
@@ -32,7 +31,7 @@ from zkp_nb.parties.publication.request import PublishRequest, read_request
 from zkp_nb.parties.publication.requesting import unread_warning, usual_tables
 from zkp_nb.parties.publication.withdrawing import is_known_as_withdrawn, last_filed
 from zkp_nb.parties.sites.choice import Site, SiteRequest, chosen_site
-from zkp_nb.progress import REDRAW_S
+from zkp_nb.progress import PageProgress
 from zkp_nb.util.connection import Connection, using_connection
 from zkp_nb.util.files import path_from
 from zkp_nb.util.shared_work import sharing_work
@@ -73,21 +72,6 @@ class Session(NamedTuple):
     kernel_values: KernelValues
     send: Callable[[dict[str, object]], None]
     editing: Editing | None = None
-
-
-class _Reporter:
-    """Sends the progress of an action, no more often than a page can draw it."""
-
-    def __init__(self, session: Session) -> None:
-        self._send = session.send
-        self._stage = ""
-        self._reported_at = 0.0
-
-    def __call__(self, stage: str, done: int, total: int) -> None:
-        if stage != self._stage or time.monotonic() > self._reported_at + REDRAW_S:
-            self._stage = stage
-            self._reported_at = time.monotonic()
-            self._send({"progress": [stage, done, total]})
 
 
 class Dialog:
@@ -146,7 +130,7 @@ class Dialog:
         }
         self._publication = read_request(options).prepare(
             Path(notebook),
-            _Reporter(session),
+            PageProgress(session.send),
             can_ask=True,
             connection=session.connection,
             content=content.encode(),
@@ -213,7 +197,7 @@ class Dialog:
         url: str = "",
         earlier_figures: str | None = None,
     ) -> dict[str, object]:
-        progress = _Reporter(session)
+        progress = PageProgress(session.send)
         reviewed = self._reviewed()
         options = {
             "by": author,
@@ -249,7 +233,7 @@ class Dialog:
         }
 
     def _propose(self, session: Session) -> dict[str, object]:
-        return self._finish([*propose(self._reviewed(), progress=_Reporter(session)).lines()])
+        return self._finish([*propose(self._reviewed(), progress=PageProgress(session.send)).lines()])
 
     def _request(
         self, session: Session, author: str, setup: str, tables: Sequence[str] = (), to: str = ""
@@ -268,7 +252,7 @@ class Dialog:
             "to": to.split(),
             "yes": True,
         }
-        for_signer = read_request(options).write_for_signer(self._reviewed(), _Reporter(session))
+        for_signer = read_request(options).write_for_signer(self._reviewed(), PageProgress(session.send))
         return self._finish(list(for_signer.lines()))
 
     def _reviewed(self) -> Publication:

@@ -15,7 +15,7 @@ from zkp_nb.parties.questions.answering import Answer, publish_answer, review_an
 from zkp_nb.parties.questions.limits import read_question
 from zkp_nb.parties.questions.receiving import receive
 from zkp_nb.parties.questions.wording import chart_sentences, step_sections
-from zkp_nb.signing.file_pages import Reporter, card, paragraphs, run_action, send
+from zkp_nb.signing.file_pages import card, page_progress, paragraphs, run_action, send
 from zkp_nb.views.cards import quiet, warnings
 from zkp_nb.views.markup import Content, element, prose
 from zkp_nb.views.method import section_view
@@ -38,13 +38,13 @@ class _Page:
             shown = card(element("h3", "It needs your consent"), warnings([WARNING]))
             send(consents={"card": shown, "items": list(question.consents)})
             return
-        self._answer = review_answer(question, allowed, progress=Reporter())
+        self._answer = review_answer(question, allowed, progress=page_progress())
         send(answer={"card": card(_answer_view(self._answer)), "has_warnings": bool(self._answer.warnings)})
 
     def publish(self) -> None:
         if self._answer is None:
             raise ZkpError("This review is out of date.", todo="Close the question, and open it again.")
-        published = publish_answer(self._answer, progress=Reporter())
+        published = publish_answer(self._answer, progress=page_progress())
         lines = paragraphs(published.lines(), self._answer.question.path.parent)
         self._answer = None
         shown = card(element("h3", "The answer is published"), lines)
