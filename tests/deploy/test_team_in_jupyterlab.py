@@ -124,5 +124,8 @@ def test_a_team_delivers_a_training_set_each_month(library, jupyter, page, brows
 
     february = CUSTOMERS[20:].assign(spend=CUSTOMERS.spend + 11).reset_index(drop=True)
     assert verdict_on("february", february).status == "confirmed"
-    assert verdict_on("older", february[1:].reset_index(drop=True), age=21).status == "failed"
-    assert verdict_on("halves", february[2:].reset_index(drop=True), share=0.5).status == "failed"
+    older = verdict_on("older", february[1:].reset_index(drop=True), age=21)
+    halves = verdict_on("halves", february[2:].reset_index(drop=True), share=0.5)
+    for changed, difference in (older, "`age >= 21` has replaced"), (halves, "the fraction 0.5 has replaced"):
+        assert changed.status == "failed"
+        assert difference in str(changed)

@@ -31,8 +31,8 @@ FILES = "X_train=Xc, y_train=ya, X_test=Xb, y_test=yb"
 # What is replaced in the code or the files, and what the check says of it.
 CHANGES = {
     "threshold": ("> 15", "> 60", "In `late` of `y_train`, `delay > 60` has replaced `delay > 15`."),
-    "fraction": ("0.25", "0.4", "0.4"),
-    "seed": ("state=0", "state=1", "seed 1"),
+    "fraction": ("0.25", "0.4", "In the rows of `X_train`, the fraction 0.4 has replaced 0.25."),
+    "seed": ("state=0", "state=1", "In the rows of `X_train`, the seed 1 has replaced 0."),
     "filter": (">= 200", ">= 300", "`distance >= 300` has replaced `distance >= 200`"),
     "further filter": (
         "known.distance >= 200",

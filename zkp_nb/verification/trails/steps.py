@@ -8,6 +8,7 @@ from __future__ import annotations
 
 import hashlib
 import json
+import re
 from collections import Counter
 from collections.abc import Collection, Iterator, Mapping, Sequence
 from dataclasses import dataclass, field
@@ -25,6 +26,11 @@ from zkp_nb.verification.trails.course import Course
 
 _MAX_DIFFERENCES: Final = 3
 _MAX_FORMULA: Final = 160
+# A share or a shuffle is a text such as "ceil 0.25 of rows DIGEST" or "all of rows DIGEST, seed 0, RandomState".
+_DRAW_SETTINGS: Final = {
+    "seed": re.compile(r"of rows \w+, seed (\d+)"),
+    "fraction": re.compile(r"(?:ceil|floor|round) ([01]\.\d+) of rows"),
+}
 
 
 @dataclass(frozen=True)
@@ -138,6 +144,8 @@ def _change(now: Symbol, before: Symbol) -> str:
     while True:
         if now.kind == before.kind == Kind.SOURCE:
             return f"the source is {fence(now.table)}, and was {fence(before.table)}"
+        if setting := _changed_draw_setting(now, before):
+            return setting
         texts = [formula_text(symbol) for symbol in (now, before)]
         is_part_of_test = now.kind in (Kind.LITERAL, Kind.COLUMN) and clause.endswith("`")
         if (
@@ -161,3 +169,14 @@ def _change(now: Symbol, before: Symbol) -> str:
         if not (added and removed):
             return clause
         now, before = added[0], removed[0]
+
+
+def _changed_draw_setting(now: Symbol, before: Symbol) -> str:
+    """Returns a clause on the seed or the fraction in which two draws differ, or "" for any other difference."""
+    if not now.kind == before.kind == Kind.LITERAL:
+        return ""
+    for setting, pattern in _DRAW_SETTINGS.items():
+        new, old = pattern.search(now.name), pattern.search(before.name)
+        if new and old and new[1] != old[1]:
+            return f"the {setting} {new[1]} has replaced {old[1]}"
+    return ""
