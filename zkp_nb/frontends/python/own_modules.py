@@ -15,6 +15,7 @@ from typing import Any, Final
 
 from zkp_nb.frontends.python.files import statements_of
 from zkp_nb.frontends.python.slicing import loaded_by
+from zkp_nb.util.installed import is_installed
 
 _PACKAGE_FOLDERS: Final = frozenset({"site-packages", "dist-packages"})
 
@@ -104,5 +105,7 @@ def _is_own_module(members: Mapping[str, Any]) -> bool:
 def is_own_file(path: str) -> bool:
     """Whether a file belongs neither to Python nor to an installed package."""
     file = Path(path)
-    is_installed = not _PACKAGE_FOLDERS.isdisjoint(file.parts)
-    return not (is_installed or file.is_relative_to(sysconfig.get_path("stdlib")))
+    is_in_package_folder = not _PACKAGE_FOLDERS.isdisjoint(file.parts)
+    return not (
+        is_in_package_folder or file.is_relative_to(sysconfig.get_path("stdlib")) or is_installed(path)
+    )
