@@ -49,6 +49,19 @@ def test_a_proposal_gets_no_second_try(mark):
     assert states(mark(PARSED, MEANS, purpose=purposes.PROPOSAL)) == {3: "unconfirmed"}
 
 
+def test_a_second_try_does_not_hide_a_privacy_finding(mark):
+    # Only the men's strings fail, so the women's total has a plan, which shows that it leaves out one person.
+    hidden = "staff.pay.where(staff.name != 'Person 4', 0).astype(str).where(staff.sex == 'F', '1e1')"
+    marked = mark(
+        f"staff['paid'] = {hidden}.astype(float)",
+        "staff[staff.sex == 'F'].paid.sum()",
+        "staff[staff.sex == 'F'].pay.sum()",
+        "staff.paid.sum()",
+    )
+    assert states(marked) == {3: "confirmable", 4: "confirmable", 5: "unconfirmed"}
+    assert "by one person" in next(mark.detail for mark in marked.marks if mark.cell == 4)
+
+
 def test_a_table_keeps_its_other_columns(mark):
     marked = mark(SUMMARY)
     assert states(marked) == {2: "confirmable"}
