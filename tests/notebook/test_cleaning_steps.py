@@ -8,6 +8,7 @@ import pytest
 import zkp_nb as zkp
 from zkp_nb.integrations import save_receipts
 from zkp_nb.notebook import session
+from zkp_nb.proving.disclosure.people import ConsentNeeded
 from zkp_nb.proving.project.weakness import why_weak
 
 IMPORTS = """
@@ -257,3 +258,37 @@ def test_a_trace_blames_only_the_asserted_column(notebook):
     answer = origin(notebook, "some")
     assert not answer.ok
     assert "But trend of `some` is only asserted." in answer.sentence
+
+
+@pytest.mark.parametrize(
+    "correction",
+    [
+        "out = staff.dropna().reset_index(drop=True)\nout.loc[4, 'age'] = 41",
+        "out = staff.sort_values('number', ascending=False)\nout.iloc[4, 2] = 41",
+        "import polars as pl\nstaff = pl.from_pandas(staff)\n%zkp_commit staff\n"
+        "out = staff.clone()\nout[4, 'age'] = 41",
+    ],
+    ids=["renumbered", "sorted", "polars"],
+)
+def test_a_correction_by_position_needs_consent(notebook, correction):
+    start(notebook, *correction.splitlines(), tracks=False)
+    with pytest.raises(ConsentNeeded, match="by their position"):
+        notebook.run("out.zkp.prove()")
+
+
+def test_encoded_categories_are_no_corrections(notebook):
+    encoding = """
+from sklearn.preprocessing import OneHotEncoder
+filled = staff.copy()
+filled.loc[filled.age > 50, "team"] = "c"
+out = pd.DataFrame(OneHotEncoder(sparse_output=False).fit_transform(filled[["team"]]), columns=["a", "b", "c"])
+"""
+    start(notebook, encoding, tracks=False)
+    assert notebook.run("out.zkp.prove()").exact
+
+
+def test_the_remedy_for_rounding_at_a_tie_works(notebook):
+    start(notebook, "tied = staff.assign(years=(staff.age * 0.335).round(2))", tracks=False)
+    assert "add 1e-7 first" in weakness(notebook, "tied").rewrite
+    notebook.run("out = staff.assign(years=(staff.age * 0.335 + 1e-7).round(2))")
+    assert notebook.run("out.zkp.prove()").exact

@@ -67,6 +67,7 @@ _SCALED_BY_EXTREMES: Final = _words("MaxAbsScaler MinMaxScaler minmax_scale")
 _CELLS: Final = _words(
     "at first iat iloc item last nlargest nsmallest squeeze to_dict to_list to_numpy tolist unique"
 )
+_INDEXERS: Final = _words("at iat iloc loc")
 _FOREIGN: Final = _words("environ getenv input load loads open read read_text readline safe_load")
 _FORMATTING: Final = _words("add_prefix add_suffix format repr str")
 _GROUPED: Final = _words("agg aggregate cum_max expanding group_by groupby over resample rolling")
@@ -193,6 +194,14 @@ def _slice(
         elif _seeds_numpy(each.node) and any(draws_rows(it.node) for cell, it in placed if cell >= number):
             take(each)
     return found[::-1], outside | needed - functions.keys()
+
+
+def _assigns_cell(node: ast.AST) -> bool:
+    return (
+        isinstance(node, ast.Subscript)
+        and isinstance(node.ctx, ast.Store)
+        and isinstance(node.slice, ast.Tuple)
+    )
 
 
 def _seeds_numpy(node: ast.stmt) -> bool:
@@ -369,6 +378,7 @@ class _Reader:
             foreign=bool(used & _FOREIGN) or any(map(self._is_foreign, computed)),
             outside=any(name in self._outside for name in computed),
             picks=any(map(self._is_picked, computed)),
+            indexes_cells=bool(used & _INDEXERS) or any(map(_assigns_cell, self._nodes)),
             extremes=extremes,
             quantiles=bool(used & _QUANTILES) or bool(used & {"SimpleImputer", "StandardScaler"}),
             formats=any(map(self._formats_data, self._nodes)),

@@ -32,7 +32,6 @@ if TYPE_CHECKING:
     from zkp_nb.circuits.plans.statement import PlanStatement
 
 _EQUALITIES: Final = ("=", "!=", "in", "not_distinct")
-_INDEXERS: Final = frozenset({"at", "iat", "iloc", "loc"})
 
 
 class ConsentNeeded(ZkpError):
@@ -63,11 +62,10 @@ def about_people(statement: Statement, inputs: Sequence[Table], output: Table, w
             values = _values_for(column, statement, operators)
             if any(0 < rows_with(column, value) < FEW_ROWS for value in values):
                 return f"names a few people by {fence(column.name)}"
-    positions = {scan.position for scan in operators if isinstance(scan, op.Scan)}
+    positions = _row_numbers(operators) if written.indexes_cells else set()
     personal = [column for column in output.columns if is_pay(column.name) or is_life_date(column.name)]
     for picked_by, value in _corrections(operators):
-        # Row numbers that a plan counts itself have a `#` in their names.
-        if written.words & _INDEXERS and any(name in positions or "#" in name for name in picked_by):
+        if picked_by & positions:
             return "corrects cells by their position"
         for column in personal if value.value != "0" else ():
             if 0 < rows_with(column, value.value) < FEW_ROWS:
@@ -86,6 +84,26 @@ def _values_for(column: Cells, statement: Statement, operators: Sequence[op.Plan
         for test in _equalities(op.parts_of(operator)):
             if Column(name=column.name) in test.args:
                 yield from (operand.value for operand in test.args if isinstance(operand, Literal))
+
+
+def _row_numbers(operators: Sequence[op.Plan]) -> set[str]:
+    """Returns the names of the columns that number rows, or follow from such columns alone. Inputs must come first."""
+    names: set[str] = set()
+    for operator in operators:
+        match operator:
+            case op.Scan(position=str() as position):
+                names.add(position)
+            case op.Window(input=op.Aggregate(measures=())):
+                pass  # It numbers distinct values, as an encoder of categories does.
+            case op.Window():
+                names.update(
+                    measure.name for measure in operator.measures if measure.function == "row_number"
+                )
+            case op.Project():
+                for column in operator.columns:
+                    if (read := columns_of(column.expr)) and names.issuperset(read):
+                        names.add(column.name)
+    return names
 
 
 def _corrections(operators: Sequence[op.Plan]) -> Iterator[tuple[set[str], Literal]]:

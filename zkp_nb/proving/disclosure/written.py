@@ -36,6 +36,7 @@ class Written:
         outside: it uses variables that hold data, such as the list that a frame was built from.
         foreign: it uses values that follow neither from literals nor from a frame, as from a file of settings.
         picks: it takes single cells out of a frame.
+        indexes_cells: it may address cells by their row, as `df.loc[4, "age"]` and polars' `df[4, "age"]` do.
         extremes: columns whose minimum or maximum it takes; "" if it does not name them.
         quantiles: it takes a median or another quantile, or fits a scaler or an imputer to some rows.
         formats: it formats a value into a string, and that value does not follow from literals.
@@ -57,6 +58,7 @@ class Written:
     formats: bool = False
     header: bool = False
     foreign: bool = False
+    indexes_cells: bool = False
 
     @classmethod
     def of(cls, literals: Iterable[object]) -> Written:
@@ -90,6 +92,7 @@ class Written:
             outside=self.outside or called.outside,
             foreign=self.foreign or called.foreign,
             picks=self.picks or called.picks,
+            indexes_cells=self.indexes_cells or called.indexes_cells,
             extremes=self.extremes | called.extremes,
             quantiles=self.quantiles or called.quantiles,
             spreads=self.spreads | called.spreads,

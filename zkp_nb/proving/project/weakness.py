@@ -34,7 +34,7 @@ _REMEDIES: Final = {
     ),
     Cause.SPLIT: "Draw the rows with `train_test_split` or `sample`, and an integer `random_state`.",
     Cause.TIES: "Sort by a further column without repeated values.",
-    Cause.MARGIN: _ROUND,
+    Cause.MARGIN: f"{_ROUND} If it rounds a tie, such as 2.675 to two decimals, add 1e-7 first.",
     Cause.TOLERANCE: _ROUND,
     Cause.FILL: "Prove it again in a new project.",
     Cause.ASSERTED: "Compute the column with the operations that docs/supported.md lists, or drop it.",
