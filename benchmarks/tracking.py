@@ -3,16 +3,19 @@
     python benchmarks/tracking.py --runs 3 [--baseline CHECKOUT] [CASE ...]
 
 `block` is the longest that tracking's hooks hold up a cell of a tutorial, whose cells run without a pause. Its
-processor time is that of all threads meanwhile. `cells:N` is a whole notebook of N steps. Each other case is the time
-to prove the last cell of a notebook. Runs and CHECKOUT are as in steps.py.
+processor time is that of all threads meanwhile. `block:large` is the same for cells on a million rows while the prover
+is busy, so that all their steps stay pending. `cells:N` is a whole notebook of N steps. Each other case is the time to
+prove the last cell of a notebook. Runs and CHECKOUT are as in steps.py.
 """
 
 from __future__ import annotations
 
 import argparse
 import json
+import resource
 import time
 from collections import defaultdict
+from collections.abc import Sequence
 from pathlib import Path
 from typing import Any, Final
 
@@ -27,7 +30,7 @@ _WAIT: Final = "%zkp_track wait"
 _PASSENGERS: Final = """
 def passengers(n):
     return pd.DataFrame({
-        "id": range(n),
+        "seat": range(n),
         "deck": rng.integers(1, 4, n),
         "sex": rng.choice(["female", "male"], n),
         "age": np.where(rng.random(n) < 0.2, np.nan, rng.integers(1, 80, n)),
@@ -72,13 +75,22 @@ NOTEBOOKS: Final = {
     ),
 }
 TUTORIALS: Final = {"block": "02-tracking", "block:preparing": "03-preparing-data"}
+_LARGE: Final = "block:large"
+_LARGE_CELLS: Final = (
+    "df = passengers(1_000_000)",
+    "older = df[df.age >= 30]",
+    "older = older.assign(score=older.deck * 3)",
+    'df["fare"] = df.fare * 2',
+    'totals = older.groupby("deck", as_index=False).score.sum()',
+    "count = len(df)",
+)
 LENGTHS: Final = {"cells:30": 30, "cells:300": 300}
 _STEPS: Final = (
-    "df = df[df.id != {number}]",
+    "df = df[df.seat != {number}]",
     'df["score"] = df.deck * {number}',
-    "part_{number} = df[df.id > {number}]",
+    "part_{number} = df[df.seat > {number}]",
     "df.head()",
-    'totals_{number} = df[df.id > {number}].groupby("deck", as_index=False).score.sum()',
+    'totals_{number} = df[df.seat > {number}].groupby("deck", as_index=False).score.sum()',
 )
 
 
@@ -118,6 +130,22 @@ def measure_block(shell: Any, tutorial: str) -> dict[str, object]:
     """The longest time in the shell's events for one cell, and how many of the steps were proven."""
     notebook = json.loads((Path(__file__).parents[1] / "notebooks" / f"{tutorial}.ipynb").read_bytes())
     cells = ["".join(cell["source"]) for cell in notebook["cells"] if cell["cell_type"] == "code"]
+    longest = longest_block(shell, cells)
+    counts = run(shell, "%zkp_track status").counts
+    return longest | {"proven": f"{counts['proven']} of {sum(counts.values()) - counts['committed']}"}
+
+
+def measure_large_block(shell: Any) -> dict[str, object]:
+    """The longest time in the shell's events for one cell on a million rows, while no step can be proven."""
+    from zkp_nb.notebook import session  # Not at the top: another case measures the package's loading.
+
+    run(shell, _START, _PASSENGERS, _WAIT)
+    with session.lock:
+        return longest_block(shell, _LARGE_CELLS) | {"proven": "pending"}
+
+
+def longest_block(shell: Any, cells: Sequence[str]) -> dict[str, object]:
+    """Runs cells, and returns the longest time that one of them spent in the shell's events."""
     wall, cpu, trigger = defaultdict[int, float](float), defaultdict[int, float](float), shell.events.trigger
 
     def timed_trigger(*arguments: object) -> None:
@@ -129,24 +157,32 @@ def measure_block(shell: Any, tutorial: str) -> dict[str, object]:
     shell.events.trigger = timed_trigger
     for number in range(len(cells)):
         run(shell, cells[number])
-    counts = run(shell, "%zkp_track status").counts
-    proven = f"{counts['proven']} of {sum(counts.values()) - counts['committed']}"
-    return {"wall": max(wall.values()), "cpu": max(cpu.values()), "proven": proven}
+    shell.events.trigger = trigger
+    return {"wall": max(wall.values()), "cpu": max(cpu.values())}
+
+
+def measure(shell: Any, case: str) -> dict[str, object]:
+    """The times of a case, and what it has proven."""
+    if case == _LARGE:
+        return measure_large_block(shell)
+    if case in TUTORIALS:
+        return measure_block(shell, TUTORIALS[case])
+    if case in LENGTHS:
+        return measure_notebook(shell, LENGTHS[case])
+    return measure_step(shell, *NOTEBOOKS[case])
 
 
 def main() -> None:
     parser = argparse.ArgumentParser(description=__doc__.splitlines()[0])
     parser.add_argument("--here", action="store_true", help=argparse.SUPPRESS)
-    options = parse_options(parser, [*NOTEBOOKS, *TUTORIALS, *LENGTHS])
-    if not options.here:
-        columns = {"Wall (s)": "{wall:.2f}", "CPU (s)": "{cpu:.2f}", "Proven": "{proven}"}
-        print_table(options, columns, __file__, "--here")
-    elif (case := options.cases[0]) in TUTORIALS:
-        print(json.dumps(measure_block(InteractiveShell.instance(), TUTORIALS[case])))
-    elif case in LENGTHS:
-        print(json.dumps(measure_notebook(InteractiveShell.instance(), LENGTHS[case])))
+    options = parse_options(parser, [*NOTEBOOKS, *TUTORIALS, _LARGE, *LENGTHS])
+    if options.here:
+        figures = measure(InteractiveShell.instance(), options.cases[0])
+        memory = resource.getrusage(resource.RUSAGE_SELF).ru_maxrss / 1024
+        print(json.dumps(figures | {"memory": memory}))
     else:
-        print(json.dumps(measure_step(InteractiveShell.instance(), *NOTEBOOKS[case])))
+        columns = {"Wall (s)": "{wall:.2f}", "CPU (s)": "{cpu:.2f}", "Peak memory (MiB)": "{memory:,.0f}"}
+        print_table(options, columns | {"Proven": "{proven}"}, __file__, "--here")
 
 
 if __name__ == "__main__":
