@@ -9,7 +9,7 @@ from pathlib import Path
 
 import pytest
 
-from zkp_nb.notebook.tracking.isolation import become_background, isolate_warnings
+from zkp_nb.notebook.tracking.isolation import become_background, isolate_background
 from zkp_nb.notebook.tracking.tracker import current
 
 pytestmark = pytest.mark.slow("workflows")
@@ -45,7 +45,7 @@ def test_warning_filters_belong_to_the_user():
     with warnings.catch_warnings(record=True) as shown:
         warnings.simplefilter("always")
         before = [*warnings.filters]
-        isolate_warnings()
+        isolate_background()
         thread = threading.Thread(target=work, daemon=True)
         thread.start()
         entered.wait()

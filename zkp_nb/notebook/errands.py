@@ -6,7 +6,7 @@ import threading
 from collections.abc import Callable
 from contextlib import suppress
 
-from zkp_nb.notebook.tracking.isolation import become_background, isolate_warnings
+from zkp_nb.notebook.tracking.isolation import become_background, isolate_background
 from zkp_nb.notebook.tracking.preloading import preload
 
 
@@ -20,7 +20,7 @@ class Errands:
 
     def add(self, work: Callable[[], None]) -> None:
         """Queues work, unless the same is waiting already. Call it in the user's thread, which does the imports."""
-        isolate_warnings()
+        isolate_background()
         preload()
         with self._lock:
             if work not in self._queue:

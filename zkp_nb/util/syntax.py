@@ -14,7 +14,7 @@ _ATTEMPTS: Final = 20
 def parse_python(code: str) -> ast.Module:
     """Returns `ast.parse(code)`.
 
-    Before Python 3.11.5, that raises `SystemError` if a finaliser lets another thread parse meanwhile:
+    Before Python 3.11.8, that raises `SystemError` if a finaliser lets another thread parse meanwhile:
     https://github.com/python/cpython/issues/106905.
     """
     return _retrying(lambda: ast.parse(code))

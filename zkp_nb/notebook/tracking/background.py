@@ -17,7 +17,7 @@ from zkp_nb.circuits.wording import first_few, listed
 from zkp_nb.errors import LedgerError, ProvingInterrupted, VaultError, ZkpError
 from zkp_nb.notebook import session
 from zkp_nb.notebook.derivations import TooCostly
-from zkp_nb.notebook.tracking.isolation import Isolation, become_background, isolate_warnings
+from zkp_nb.notebook.tracking.isolation import Isolation, become_background, isolate_background
 from zkp_nb.notebook.tracking.job_proofs import JobProof, job_proof
 from zkp_nb.notebook.tracking.jobs import Job
 from zkp_nb.notebook.tracking.preloading import preload
@@ -221,7 +221,7 @@ class Worker:
             self._changed.notify_all()
 
     def _start(self) -> None:
-        isolate_warnings()
+        isolate_background()
         if self._thread is None or not self._thread.is_alive():
             self._thread = threading.Thread(target=self._work, name="zkp-tracking", daemon=True)
             self._thread.start()
