@@ -137,6 +137,7 @@ def follower(nodes):
 def test_the_lit_columns_are_those_that_matter(notebook, seed):
     pipeline, tables = Pipeline(seed), sources(seed)
     notebook.set(**tables)
+    notebook.run(f"%zkp_commit {' '.join(tables)}")
     for cell in ("%zkp_track on --log-all", *pipeline.cells, "%zkp_track wait"):
         notebook.run(cell)
     nodes = session.graph().to_json()["nodes"]

@@ -23,7 +23,7 @@ ORDERS = pd.DataFrame({"customer_id": [7030 + row % 20 for row in range(300)], "
 @pytest.fixture
 def tracked(notebook):
     notebook.set(staff=STAFF.copy(), orders=ORDERS.copy())
-    notebook.run("import zkp_nb as zkp\n%zkp_track on")
+    notebook.run("import zkp_nb as zkp\n%zkp_commit staff orders\n%zkp_track on")
     yield notebook
     notebook.run("%zkp_track off")
 
@@ -136,9 +136,9 @@ def test_thresholds_and_categories_never_ask(notebook):
 
 
 def test_a_correction_is_logged_only_on_request_and_with_consent(tracked):
-    tracked.set(people=PEOPLE.copy())
+    tracked.set(load=PEOPLE.copy)
     cells = NAMING[0][0].replace("out", "people"), "totals = people.groupby('team', as_index=False).pay.sum()"
-    states = settled(tracked, "pass", *cells, "%zkp_track wait")
+    states = settled(tracked, "people = load()", *cells, "%zkp_track wait")
     assert states[1:] == [("people", "deferred"), ("totals", "deferred")]
     for request in (
         "totals.zkp.prove()",

@@ -18,6 +18,7 @@ from zkp_nb.ledger.endorser import Endorser
 from zkp_nb.notebook import session
 from zkp_nb.notebook.tracking import digests, snapshots
 from zkp_nb.notebook.tracking.tracker import current
+from zkp_nb.views.card_trail import card_trail
 
 STAFF = pd.DataFrame({"age": [20 + row * 7 % 45 for row in range(60)], "team": [0, 1, 2] * 20})
 READ = "staff = pd.read_csv('staff.csv')"
@@ -112,6 +113,63 @@ def test_a_missed_parent_makes_an_asserted_step(tracked, way):
     versions = tracked(READ, *cells)
     assert (versions["out"].state, versions["out"].parents) == ("asserted", (versions["staff"],))
     assert cause in repr(current().status())
+
+
+IN_A_THREAD = """import threading
+def load():
+    global out
+    out = pd.read_csv('staff.csv').head(40)
+thread = threading.Thread(target=load)
+thread.start()
+thread.join()"""
+UNKNOWN = {
+    "no code": ([IN_A_THREAD], "No code of a cell assigns it"),
+    "lookup": ([READ, "out = globals()['staff'].head(40) + 100"], "finds variables at run time"),
+    "no parent": (
+        ["odd = pd.DataFrame({'age': range(40), 'thing': object()})", "out = odd[['age']]"],
+        "cannot be committed",
+    ),
+}
+
+
+@pytest.mark.parametrize("way", UNKNOWN)
+def test_a_frame_of_unknown_origin_is_no_source(tracked, files, way):
+    cells, cause = UNKNOWN[way]
+    versions = tracked(*cells, "child = out.head(20)")
+    assert (versions["out"].grade, versions["child"].grade) == ("asserted", "proven")
+    assert cause in repr(current().status())
+    for name in ("out", "child"):
+        receipt = versions[name].receipt
+        card = card_trail(receipt, session.trail_of(receipt))
+        assert (card.grade, card.unsigned) == ("asserted", ())
+        assert "is said to come from an unknown origin" in card.sentence
+        assert cause in " ".join(card.details)
+    nodes = {node.name: node for node in session.graph().read().nodes}
+    assert nodes["out"].state == "asserted"
+    assert "origin is unknown" in session.graph()._repr_mimebundle_()["text/plain"]
+
+
+@pytest.mark.parametrize("evidence", ["out.zkp.commit()", "out = pd.read_csv('staff.csv', nrows=40)"])
+def test_evidence_makes_a_source_of_it_for_good(tracked, files, evidence):
+    def grades_after_a_restart():
+        files.run("%zkp_track off\ndel out")
+        session.close()
+        session.tracking = None
+        return grades(tracked("%zkp_track on", IN_A_THREAD)["out"])
+
+    def grades(version):
+        return {version.grade, session.trail_of(version.receipt).grade}
+
+    tracked(IN_A_THREAD)
+    assert grades_after_a_restart() == {"asserted"}
+    assert grades(tracked(evidence)["out"]) == {"committed"}
+    assert grades_after_a_restart() == {"committed"}
+
+
+def test_a_frame_of_unknown_origin_is_proven_once_its_parent_can_be_committed(tracked):
+    first, step = UNKNOWN["no parent"][0]
+    tracked(first, step)
+    assert tracked(first.replace("object()", "1"), step)["out"].grade == "proven"
 
 
 @pytest.mark.parametrize(

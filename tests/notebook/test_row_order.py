@@ -85,6 +85,7 @@ def test_the_order_of_a_large_group_by(prove, monkeypatch):
 def test_the_receipts_of_a_script_include_the_order(notebook, loans, tmp_path):
     notebook.set(loans=loans)
     for cell in (
+        "%zkp_commit loans",
         "%zkp_track on",
         "adults = loans[loans.age >= 18]",
         "top = adults.head(3)",

@@ -31,7 +31,7 @@ def tracked(notebook, request):
             {"y": request.param, "z": request.param}
         )
     )
-    notebook.run("%zkp_track on")
+    notebook.run("%zkp_commit towns\n%zkp_track on")
     yield notebook
     notebook.run("%zkp_track off")
 

@@ -14,7 +14,7 @@ from zkp_nb.errors import ParentMissing, TableError
 from zkp_nb.notebook import session
 from zkp_nb.notebook.code.literals import query_literals
 from zkp_nb.notebook.derivations import FromCode, from_code
-from zkp_nb.notebook.noting import describe_step
+from zkp_nb.notebook.noting import describe_step, note_commitment
 from zkp_nb.notebook.shell import (
     current_shell,
     variables,
@@ -53,7 +53,11 @@ def commit(
 ) -> Dataset:
     """Commits a frame to this session's project."""
     with session.watched(quiet) as progress:
-        return session.project().commit(frame, name, scales=scales, widths=widths, progress=progress)
+        dataset = session.project().commit(frame, name, scales=scales, widths=widths, progress=progress)
+        note_commitment(session.project(), dataset.id)
+        if session.tracking is not None:
+            session.tracking.accept_as_source(dataset)
+        return dataset
 
 
 def prove(

@@ -192,6 +192,13 @@ def save_note(project: Project, dataset_id: str, note: StepNote | None) -> None:
             project._step_notes.put(dataset_id, replace(note, notebook=notebook_path()))
 
 
+def note_commitment(project: Project, dataset_id: str) -> None:
+    """Notes that the user has committed a dataset. If its origin was unknown, that makes it a source."""
+    note = project._step_notes.get(dataset_id, notebook_path())
+    if note is not None and note.doubt:
+        save_note(project, dataset_id, note.as_committed())
+
+
 def held_tables(project: Project) -> set[tuple[VariableAt, str]]:
     """Returns the ids of the loaded datasets, each after a variable that it was committed from, or one without name."""
     tables = project.workspace.tables

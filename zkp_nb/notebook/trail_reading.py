@@ -71,15 +71,20 @@ def _summary(
     typed_rows = ""
     if not grade.gap and any(source.signers for source in sources):
         typed_rows, _ = authors_share(trace, grade.steps)
+    counts = Counter(
+        grade.of_step(table) for table in grade.tables if table.steps and table.id not in uncounted
+    )
+    # A reader sees these as tables that nobody has signed. Only the vault knows that they are no sources.
+    unknown = [source.unknown_origin for source in sources if source.unknown_origin]
+    counts.update(link.grade for link in unknown)
+    flawed = [_link(project, trail, grade.first_flaw)] if grade.first_flaw else []
     labels = (label for step in grade.steps for label in step.receipts)
     return TrailSummary(
         frames={table.id: split_version(table.record.name)[0] for table in grade.frames},
         sources=sources,
-        counts=Counter(
-            grade.of_step(table) for table in grade.tables if table.steps and table.id not in uncounted
-        ),
-        grade=grade.grade,
-        first_link=_link(project, trail, grade.first_flaw) if grade.first_flaw else None,
+        counts=counts,
+        grade="asserted" if unknown else grade.grade,
+        first_link=next(iter([*unknown, *flawed]), None),
         typed_rows=typed_rows,
         colleagues=tuple(
             dict.fromkeys(trail.colleagues[label] for label in labels if label in trail.colleagues)
@@ -107,6 +112,9 @@ def _source(project: Project, trail: LedgerTrail, table: Table) -> TrailSource:
     columns = (column.name for column in table.record.columns)
     is_data = not (table.model or is_parameter_table(table.name, table.rows, columns))
     signers = tuple(dict.fromkeys(trail.signers.get(table.id, ())))
+    if note and not signers and (doubt := project._step_notes.doubt_about(table.id)):
+        link = TrailLink(table.name, "asserted", note.place, doubt.cause, doubt.rewrite, note.cell_id)
+        return TrailSource(name, size, is_data=False, id=table.id, unknown_origin=link)
     basis = note.source_text if note and is_data and not signers else ""
     if basis and note and note.is_doubtful:
         notes.append(f"{fence(table.name)} begins the trail. {basis}")

@@ -135,7 +135,7 @@ def _sentence(summary: TrailSummary) -> str:
     signers = [*dict.fromkeys(fence(signer) for source in sources for signer in source.signers)]
     is_signed = all(source.signers for source in sources)
     signed = f", signed by {listed(first_few(signers, 1))}" if is_signed else ""
-    names = listed(first_few([fence(source.name) for source in sources], _MAX_NAMED))
+    names = listed(first_few([source.label for source in sources], _MAX_NAMED))
     if not (steps := summary.counts.total()):
         is_file = sources[0].name not in summary.frames.values()
         return f"{frames} is read from {names}{signed}." if is_file else f"{frames} is a source{signed}."

@@ -206,6 +206,8 @@ def _as_known_here(
         if node.state != "proven" and project._digest_of(node.id):
             signers = None if node.parents else project._signers_of(node.id)
             reason = None if node.entry is None or logged.is_server_away else reason_of(project, node.entry)
+        if node.state == "committed" and not signers and (doubt := project._step_notes.doubt_about(node.id)):
+            node, reason = replace(node, state="asserted", sentence="Its origin is unknown."), doubt
         origin = origin_of(logged._setups.get(node.id))
         return replace(
             node,

@@ -42,6 +42,7 @@ class TrailSource:
         notes: sentences on why it is a new source, or lacks the signature that its values have.
         is_data: it is no model, and no table of a step's constants.
         basis: a sentence on why it is a source, such as that it was read from a file.
+        unknown_origin: the asserted step to it, if it is no source and has no known parent.
     """
 
     name: str
@@ -51,8 +52,16 @@ class TrailSource:
     is_data: bool = True
     basis: str = ""
     id: str = ""
+    unknown_origin: TrailLink | None = None
+
+    @property
+    def label(self) -> str:
+        """What a sentence calls it."""
+        return "an unknown origin" if self.unknown_origin else fence(self.name)
 
     def __str__(self) -> str:
+        if self.unknown_origin:
+            return self.label
         signed = f", signed by {listed(map(fence, self.signers))}" if self.signers else ""
         return f"{fence(self.name)} ({self.size}{signed})"
 

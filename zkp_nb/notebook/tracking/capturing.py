@@ -8,7 +8,6 @@ from dataclasses import replace
 from functools import cached_property
 from typing import Any, NamedTuple
 
-from zkp_nb.frontends.python.slicing import analyzed_statements
 from zkp_nb.notebook import session
 from zkp_nb.notebook.noting import SeenRead, describe_step
 from zkp_nb.notebook.state import SessionState
@@ -20,6 +19,7 @@ from zkp_nb.notebook.tracking.versions import Version, Versions
 from zkp_nb.proving.project.committed_tables import VariableAt
 from zkp_nb.proving.project.signatures import signatures_revision
 from zkp_nb.table.exports import is_of
+from zkp_nb.util.reasons import Reason
 
 
 class Making(NamedTuple):
@@ -36,7 +36,7 @@ class Making(NamedTuple):
     files: Sequence[FileRead] = ()
     read: Read | None = None
     cell_of_read: int = 0
-    doubt: str = ""
+    doubt: Reason | None = None
     is_displayed: bool = False
 
 
@@ -90,8 +90,6 @@ class JobMaker:
 
     def _capture(self, version: Version, frame: Any, making: Making) -> CapturedStep:
         at, read, variables = making.variable, making.read, self._state.variables
-        # Parsed here, since a parse in the tracking thread could disturb one of IPython's; see `parse_python`.
-        analyzed_statements(making.expression)
         order = self._versions.all()
         parents = tuple(sorted(making.parents, key=order.index, reverse=True))
         held = {variable: parent for parent in parents for variable in parent.variables}
@@ -106,6 +104,8 @@ class JobMaker:
             is_displayed=making.is_displayed,
             read=SeenRead(making.cell_of_read, read.site, read.argument) if read else None,
         )
+        if making.doubt and not parents:
+            note = replace(note, doubt=making.doubt.cause, remedy=making.doubt.rewrite)
         table = self._hashes.tables.get(version.digest)
         return CapturedStep(
             frame=self._copier.frame_of_job(frame, version.digest),
@@ -121,7 +121,7 @@ class JobMaker:
             read_frames=[name for name, value in variables.items() if id(value) in read_frames]
             if read_frames
             else (),
-            note=note if parents else replace(note, doubt=making.doubt),
+            note=note,
             folder=session.kept_folder(),
             file=read.file if read and note.is_as_read else None,
             doubt=making.doubt,

@@ -184,17 +184,32 @@ class JobProof:
             known.record, [parent.id for parent in self._parents]
         ):
             return None
-        receipts = (
-            receipt
-            for receipt in self._receipts_that_derive(known)
-            if receipt.exact or project.source_of(receipt) == self._captured.code
-        )
+        receipts = filter(self._is_final, self._receipts_that_derive(known))
         best = min(
             receipts, key=lambda receipt: (not receipt.exact, receipt.status != "proven"), default=None
         )
         if best is not None:
             self._restore_order_plan(known, best)
         return best
+
+    def _is_final(self, receipt: Receipt) -> bool:
+        """Whether the job could say no more than a logged step to its frame."""
+        if receipt.exact:
+            return True
+        if self._captured.doubt:
+            return not self._is_known_source
+        has_inputs = bool(receipt.file.entry.named()["inputs"])
+        return has_inputs and self._project.source_of(receipt) == self._captured.code
+
+    @cached_property
+    def _is_known_source(self) -> bool:
+        """Whether the frame's content has been signed, read or committed, so that no doubt about it matters."""
+        known, project = self._known, self._project
+        if known is None:
+            return False
+        if project._signers_of(known.id) or project._step_notes.shows_a_source(known.id):
+            return True
+        return next(self._receipts_that_derive(known), None) is None
 
     def _receipts_that_derive(self, dataset: Dataset) -> Iterator[Receipt]:
         project = self._project
@@ -235,8 +250,10 @@ class JobProof:
         project, step, doubt = self._project, self._step, self._captured.doubt
         if self._version.optional:
             return prove_exactly(project, step, self._progress)
-        if not self._parents or (doubt and self._known):
+        if self._is_known_source if doubt else not self._parents:
             return self._commit_source()
+        if doubt and not self._parents:
+            return self.assert_with(doubt)
         if doubt:
             receipt = prove_exactly(project, step, self._progress)
             return self.assert_with(doubt) if isinstance(receipt, str) else receipt
@@ -278,8 +295,11 @@ class JobProof:
         """Gives the version its dataset and its receipt, and returns its public name."""
         project, version, name = self._project, self._version, self._step.name
         version.dataset = self._find_dataset() if len(self._frame) else project.commit(self._frame, name)
+        note = self._captured.note
+        if self._captured.doubt and receipt.status == "committed":
+            note = version.note = note.as_committed()
         if version.dataset is not None:
-            save_note(project, version.dataset.id, self._captured.note)
+            save_note(project, version.dataset.id, note)
         version.receipt, version.state = receipt, receipt.status
         for part in [] if version.optional else self._earlier_parts():
             _tell_of_split(part, receipt)

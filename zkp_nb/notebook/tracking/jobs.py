@@ -17,6 +17,7 @@ if TYPE_CHECKING:
     from zkp_nb.proving.project.committed_tables import VariableAt
     from zkp_nb.proving.vault.step_notes import StepNote
     from zkp_nb.table import Table
+    from zkp_nb.util.reasons import Reason
 
 
 class FileRead(NamedTuple):
@@ -41,7 +42,7 @@ class CapturedStep:
         read_frames: the variables of `Written.frames`.
         folder: that of the project.
         file: the file of which it is the unchanged content, if tracking saw the call that read it.
-        doubt: why its parents are only suspected. The step is then asserted, unless its code proves it exactly.
+        doubt: why its parents are suspected or unknown. The step is then asserted, unless its code proves it exactly.
         table: the frame's cells. While they are alive, rereading the frame only compares it with them.
         is_displayed: no variable holds it.
         original: the user's frame while it is alive, which is only compared by identity.
@@ -61,7 +62,7 @@ class CapturedStep:
     note: StepNote = field(repr=False)
     folder: Path
     file: Path | None
-    doubt: str
+    doubt: Reason | None
     table: Table | None = field(repr=False)
     is_displayed: bool
     original: Callable[[], object] = field(repr=False)

@@ -1,6 +1,7 @@
 """Looks for the frames that a new frame may have come from, although its code names none.
 
 Such a frame is no source. Its step is asserted from these suspects, with the reason why it could not be followed.
+Without any suspect, it is asserted to be of unknown origin.
 """
 
 from __future__ import annotations
@@ -36,9 +37,8 @@ _LEAST_VALUES: Final = 3
 """Fewer distinct values than this are shared by chance."""
 
 _IN_A_CELL: Final = "Make it in a cell, from a variable that holds the earlier frame."
-_UNASSIGNED: Final = Reason(
-    "No code of a cell assigns it, so a callback, a thread or a magic has made it.", _IN_A_CELL
-)
+_IF_ORIGINAL: Final = "If it is original data, call `.zkp.commit()` on it."
+_UNASSIGNED: Final = "No code of a cell assigns it, so a callback, a thread or a magic has made it."
 _LOOKED_UP: Final = Reason("Its code finds variables at run time, as `globals()` and `eval` do.", _IN_A_CELL)
 
 
@@ -69,20 +69,27 @@ class Suspects:
         """Returns the doubt about a frame that some code has made; None if it is a source. The code may be empty."""
         variables = self._state.variables
         if not code:
-            return Suspicion(_UNASSIGNED, self._read_by_callbacks(name) or self._with_its_values(name, frame))
+            if parents := self._read_by_callbacks(name) or self._with_its_values(name, frame):
+                return Suspicion(Reason(_UNASSIGNED, _IN_A_CELL), parents)
+            return Suspicion(Reason(_UNASSIGNED, f"{_IF_ORIGINAL} Otherwise make it in a cell."))
         named = set[str]().union(*(loaded_by(statement.node) for statement in analyzed_statements(code)))
         named = reachable(named, partial(globals_read, variables)) - {name}
         for other in sorted(named):
             if is_followed(variables.get(other)) and self._version_of(variables[other]) is None:
                 cause = f"It was made from {fence(other)}, which cannot be committed."
-                return Suspicion(Reason(cause, "Read that table with types that can."))
+                return Suspicion(Reason(cause, f"Read that table with types that can. {_IF_ORIGINAL}"))
             if parents := self._held_by(other):
                 return Suspicion(
                     Reason(f"It came out of {fence(other)}, which holds frames.", _IN_A_CELL), parents
                 )
         if named & _LOOKUPS and (parents := self._with_its_values(name, frame)):
             return Suspicion(_LOOKED_UP, parents)
+        if named & _LOOKUPS and self._has_other_frames(name):
+            return Suspicion(_LOOKED_UP.with_rewrite(f"{_IF_ORIGINAL} Otherwise name the earlier frame."))
         return None
+
+    def _has_other_frames(self, name: str) -> bool:
+        return any(self._sources_of(other) for other in self._state.variables if other != name)
 
     def _statements(self) -> Iterator[Statement]:
         return (statement for _, statement in history_of(tuple(self._state.cells)))

@@ -240,9 +240,11 @@ class Scan:
             if version is None or is_twin:
                 version = Version(_public(name), digest, is_twin=is_twin)
                 version = self._versions.setdefault(version.key, version)
-            if self._lacks_job(version, sources):
+            if self._lacks_job(version, sources) or (
+                made is not None and _may_be_signed_now(sources, version)
+            ):
                 self._jobs.add(version, frame, self._with_suspects(making, frame, version))
-            elif made is not None and _may_be_signed_now(sources, version):
+            elif made is not None and self._shows_a_source(version, frame, making):
                 self._jobs.add(version, frame, making)
             elif made is not None and self._may_say_more(version, making):
                 self._jobs.add(version, frame, making, is_retry=version.state == "pending")
@@ -263,13 +265,19 @@ class Scan:
             return False
         return version not in with_ancestors(sources)
 
+    def _shows_a_source(self, version: Version, frame: object, making: Making) -> bool:
+        """Whether code has now read, typed or generated a version whose origin was unknown."""
+        if not version.has_unknown_origin or making.parents or id(frame) in version.explained:
+            return False
+        return self._with_suspects(making, frame, version).doubt is None
+
     def _may_say_more(self, version: Version, making: Making) -> bool:
         is_rerun = all(at.cell < self._moment.cell for at in version.variables)
         if version.state not in ("pending", "proven", "asserted") or not (
             is_rerun or making.code != version.code
         ):
             return False
-        is_source = version.state == "pending" and not version.parents
+        is_source = version.state == "pending" and not (version.parents or version.has_unknown_origin)
         return not is_source and can_say_more(version, making.parents, making.code)
 
     def _with_suspects(self, making: Making, frame: object, version: Version) -> Making:

@@ -218,6 +218,14 @@ class Tracker:
             version.dataset, version.receipt = dataset, dataset.receipt
             version.state, version.parents, version.note = "committed", (), None
 
+    def accept_as_source(self, dataset: Dataset) -> None:
+        """Makes a source of a version of unknown origin that the user has committed."""
+        for version in self.versions():
+            if version.has_unknown_origin and version.dataset and version.dataset.id == dataset.id:
+                version.note = version.note and version.note.as_committed()
+                version.state, version.receipt = "committed", dataset.receipt
+                self._count()
+
     def wait_for(self, frames: Collection[object], progress: Progress | None = None) -> None:
         """Waits for the steps that lead to some frames, even deferred ones. A new frame may come from any variable."""
         if not self._worker.has_budget:

@@ -86,6 +86,11 @@ class Version:
         )
 
     @property
+    def has_unknown_origin(self) -> bool:
+        """Whether it has no parents, although nothing shows that it is a source."""
+        return bool(self.note and self.note.doubt)
+
+    @property
     def key(self) -> bytes:
         """Its place in `Versions`."""
         return _twin_key(self.digest, self.name) if self.is_twin else self.digest
@@ -162,7 +167,8 @@ def can_say_more(version: Version, parents: Collection[Version], code: str) -> b
     receipt = version.receipt
     if receipt is not None and (receipt.exact or receipt.status == "committed"):
         return False
-    is_same_assertion = receipt is not None and receipt.status == "asserted" and code == version.code
+    is_asserted = receipt is not None and receipt.status == "asserted"
+    is_same_assertion = is_asserted and code == version.code and not version.has_unknown_origin
     return bool(parents) and not is_same_assertion and version not in with_ancestors(parents)
 
 

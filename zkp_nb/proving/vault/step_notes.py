@@ -6,12 +6,13 @@ import hashlib
 import json
 import re
 from contextlib import suppress
-from dataclasses import asdict, dataclass, fields
+from dataclasses import asdict, dataclass, fields, replace
 from typing import Final
 
 from zkp_nb.circuits.naming import fence
 from zkp_nb.proving.vault.vault import Vault
 from zkp_nb.util.addresses import base_name, redacted
+from zkp_nb.util.reasons import Reason
 
 _PREFIX: Final = "step note "
 
@@ -38,7 +39,7 @@ class StepNote:
         is_as_read: the code did nothing to a source but read it.
         is_typed: the cells of a source stand in its code.
         is_tracked: tracking has found it. Otherwise the user has committed or proven it.
-        doubt: why a source may have come from frames that tracking could not log.
+        doubt, remedy: why the origin of a frame without parents is unknown, and what its author can do about that.
         elsewhere: replaces the cell if this notebook has it no longer, or never had it. It is not stored.
     """
 
@@ -57,20 +58,23 @@ class StepNote:
     is_typed: bool = False
     is_tracked: bool = False
     doubt: str = ""
+    remedy: str = ""
     elsewhere: str = ""
 
     @property
     def is_doubtful(self) -> bool:
-        """Whether a source is known or suspected to differ from the data that entered the notebook."""
-        return bool(self.doubt or (self.origin and not self.is_as_read))
+        """Whether a source is known to differ from the data that entered the notebook."""
+        return bool(self.origin and not self.is_as_read)
+
+    def as_committed(self) -> StepNote:
+        """Returns the note for the same frame as a source that the user has committed."""
+        return replace(self, is_source=True, is_tracked=False, doubt="", remedy="")
 
     @property
     def source_text(self) -> str:
         """A sentence on why a frame is a source; empty if it is none, or if nothing is known."""
-        if not self.is_source:
+        if self.doubt or not self.is_source:
             return ""
-        if self.doubt:
-            return self.doubt
         origin = fence(self.origin) if self.files else f"the query {fence(self.origin)}"
         if self.origin and self.is_as_read:
             return f"It was read from {origin}." if self.files else f"It is the result of {origin}."
@@ -137,6 +141,15 @@ class StepNotes:
         """Returns a dataset's note from a notebook, or else its newest one."""
         notes = self.all_of(dataset_id)
         return next((note for note in notes if note.notebook == notebook), next(iter(notes), None))
+
+    def shows_a_source(self, dataset_id: str) -> bool:
+        """Whether any notebook has read, typed, generated or committed a dataset."""
+        return any(note.source_text for note in self.all_of(dataset_id))
+
+    def doubt_about(self, dataset_id: str) -> Reason | None:
+        """Returns why a dataset without a step is no source; None if it is one, or if nothing is known."""
+        doubts = [Reason(note.doubt, note.remedy) for note in self.all_of(dataset_id) if note.doubt]
+        return doubts[0] if doubts and not self.shows_a_source(dataset_id) else None
 
     @staticmethod
     def of_file(path: str) -> StepNote:
