@@ -71,7 +71,7 @@ def _summary(
     typed_rows = ""
     if not grade.gap and any(source.signers for source in sources):
         typed_rows, _ = authors_share(trace, grade.steps)
-    counts = Counter(
+    counts = Counter[str](
         grade.of_step(table) for table in grade.tables if table.steps and table.id not in uncounted
     )
     # A reader sees these as tables that nobody has signed. Only the vault knows that they are no sources.
