@@ -56,7 +56,14 @@ def test_a_sum_over_one_step_of_the_scale_and_the_director_asks(desk, summed, co
 
 
 @pytest.mark.parametrize(
-    "condition", [f"pay NOT IN {HIGHER}", "pay <> 39000", "title LIKE '%0'", "title <> 'step 35'"]
+    "condition",
+    [
+        f"pay NOT IN {HIGHER}",
+        "pay <> 39000",
+        "pay <> CASE WHEN pay > 0 THEN 39000 END",
+        "title LIKE '%0'",
+        "title <> 'step 35'",
+    ],
 )
 def test_only_a_bound_keeps_two_values_in_one_cell(desk, condition):
     findings = desk.answer(f"SELECT count(*) n FROM staff WHERE {condition}")

@@ -42,12 +42,19 @@ def risk_findings(risks: Risks, *, is_alone: bool) -> Iterator[ReviewFinding]:
     """Yields a finding for each risk of the cells.
 
     Args:
-        is_alone: there would be small cells without the earlier answers too.
+        is_alone: it would have the same fault without the earlier answers.
     """
     if risks.small:
         tests = "its tests and groups" if is_alone else f"with those of {_EARLIER}, its tests and groups"
         sentence = f"The answer is not covered: {tests} put {_people_text(risks.small)} into cells of fewer than ten."
         yield ReviewFinding("small-group", _ANSWER, sentence)
+    if risks.mixed:
+        sums = "it adds up" if is_alone else f"with {_EARLIER}, it adds up"
+        sentence = (
+            f"The answer is not covered: {sums} several values of the same {_people_text(risks.mixed)}, "
+            "and such sums can combine to one person's value."
+        )
+        yield ReviewFinding("unreviewed", _ANSWER, sentence)
     if risks.uniform:
         sentence = (
             "The cells have groups in which everybody or nobody has some value, or all but one do, "

@@ -7,6 +7,7 @@ from dataclasses import replace
 from typing import Final, NamedTuple
 
 from zkp_nb.circuits.naming import fence
+from zkp_nb.circuits.wording import listed
 from zkp_nb.errors import MethodError, ProvingInterrupted, ZkpError
 from zkp_nb.formats.methods.document import Method
 from zkp_nb.formats.methods.left_out import outputs_by_result
@@ -87,9 +88,12 @@ class ReviewedQuestion(NamedTuple):
             risks = cell_risks(
                 replace(self.footprint, splits=splits), (footprint for _, footprint in earlier)
             )
-            is_covered = not risks.small
-            is_first = not is_covered and bool(cell_risks(self.footprint, ()).small)
-            of_cells = list(risk_findings(risks, is_alone=is_first))
+            is_covered = risks.is_covered
+            is_alone = False
+            if not is_covered:
+                alone = cell_risks(self.footprint, ())
+                is_alone = bool(alone.small if risks.small else alone.mixed)
+            of_cells = list(risk_findings(risks, is_alone=is_alone))
         combined = cumulative_findings(self.footprint, earlier, is_strict=True)
         footprint = self.footprint if is_covered else replace(self.footprint, splits=())
         return Comparison((*of_cells, *self.review.findings, *combined), is_covered, footprint)
@@ -134,8 +138,8 @@ def review_question(
             causes.append(f"{fence(result)} has {measure}, which does not follow from counts and sums")
         if reads_other_rows(aggregate):
             causes.append(f"{fence(result)} takes values from the rows of other cells, through a window")
-        if not splitting.add(aggregate, result):
-            causes.append(f"the rows of {fence(result)} cannot be split into cells")
+        if cause := splitting.add(aggregate, result):
+            causes.append(cause)
     for result, plan in plans:
         if orders_by_appearance(plan, terms, tables):
             causes.append(f"{fence(result)} has groups whose order can follow that of the file")
@@ -171,20 +175,23 @@ class _Splitting:
         self._trial_count = 0
         self.splits: list[Split] = []
 
-    def add(self, aggregate: op.Aggregate, result: str) -> bool:
-        """Returns whether its rows can be split."""
+    def add(self, aggregate: op.Aggregate, result: str) -> str:
+        """Splits its rows. Returns why no cells can cover it, or "" if they may."""
         try:
             splitters = evaluated_splitters(aggregate, self._terms, self._vocabulary, self._tables)
         except ProvingInterrupted:
             raise
         except ZkpError:
-            return False
+            return f"the rows of {fence(result)} cannot be split into cells"
         for splitter in splitters:
             for source in splitter.sources:
                 if source in self._numbers:
                     self.splits.append(splitter.split(source, len(self._numbers[source])))
                     self._record_trials(splitter, source, result)
-        return True
+        for splitter in splitters:
+            if columns := splitter.combined_columns():
+                return f"{fence(result)} combines {listed(map(fence, columns))} in one test, group or sum"
+        return ""
 
     def _record_trials(self, splitter: Splitter, source: str, result: str) -> None:
         trials = dict.fromkeys(splitter.trials(source))

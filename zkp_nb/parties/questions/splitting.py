@@ -76,6 +76,18 @@ class Splitter:
         """The tables whose rows can be in its figures."""
         return tuple(table for table in op.tables_of(self._rows.plan) if table not in self._rows.excluding)
 
+    def combined_columns(self) -> list[str]:
+        """Returns the columns of a test, key or summed value that reads several, or none if each reads one.
+
+        The findings judge such a formula as a whole. But whoever knows each `pay` can choose a bound on `pay + bonus`
+        that only one person's bonus decides.
+        """
+        for term in (*self._tests, *self._summands):
+            names = [name for name in sorted(columns_of(term)) if not name.endswith(PARTNER)]
+            if len(names) > 1:
+                return [table_and_column(name)[1] for name in names]
+        return []
+
     def evaluate(self, tables: Tables) -> None:
         """Raises `ZkpError` if a test has no value on some row."""
         coded = [*self._tests, *(Column(name=name) for name in sorted(_compared_columns(self._tests)))]
@@ -248,17 +260,14 @@ def _finer_tests(test: Call, values: Container[Expr]) -> Iterator[Expr]:
     they would seem to hide the director. So only a bound, or the author's own test, may keep two values in a cell.
     """
     operands = [arg for arg in test.args if columns_of(arg)]
-    if len(operands) != 1:
-        return
-    (operand,) = operands
     numbers = [arg for arg in test.args if isinstance(arg, Literal) and arg.type == "number"]
     if test in values:
-        if test.function == "in":
-            yield call("case", test, operand, NULL)
-    elif test.function in _EQUALITIES and numbers:
-        yield call("<", operand, numbers[0])
+        if test.function == "in" and len(operands) == 1:
+            yield call("case", test, operands[0], NULL)
+    elif test.function in _EQUALITIES and numbers and operands:
+        yield call("<", operands[0], numbers[0])
     else:
-        yield operand
+        yield from operands
 
 
 def _compared_columns(terms: Collection[Expr]) -> set[str]:

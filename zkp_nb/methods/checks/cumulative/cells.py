@@ -6,6 +6,9 @@ These answers follow from each cell's count and sums, so together they tell at m
 A row that all of them filter out is in no figure, but its absence can tell. If `age >= 44 AND ill` and
 `age >= 45 AND ill` count the same rows, whoever is 44 is not ill. So the cell of such a row consists of all rows that
 are like it in the columns that do not reject it: here, of everyone who is 44.
+
+An *amount* is a summed value that is not only 0 or 1. The findings judge a cell by its count and one amount, so a cell
+may have no further sum. Two harmless totals, such as gross and net pay, can differ by one person's deduction.
 """
 
 from __future__ import annotations
@@ -42,6 +45,7 @@ class Risks(NamedTuple):
 
     Attributes:
         small: they are in cells of fewer than ten people, so the answer is not covered.
+        mixed: their cell has an amount and a further sum, so the answer is not covered.
         uniform: their whole group has one value, or lies on one side of a test.
         dominant: one or two of them make nearly all of a cell's sum.
         exceptional: in a cell's sum, they are the only one or two whose value is far from that of the others.
@@ -49,10 +53,16 @@ class Risks(NamedTuple):
     """
 
     small: int = 0
+    mixed: int = 0
     uniform: int = 0
     dominant: int = 0
     exceptional: int = 0
     set_apart: int = 0
+
+    @property
+    def is_covered(self) -> bool:
+        """Whether the cells cover the answer. It may still have findings."""
+        return not (self.small or self.mixed)
 
 
 @dataclass
@@ -116,7 +126,7 @@ class _Cells:
             self._is_rejected = dict.fromkeys(self._tested, self._no_rows())
 
     def risks(self) -> Risks:
-        """Counts the people at risk. If some cells are small, it looks no further."""
+        """Counts the people at risk. If the cells do not cover the answer, it looks no further."""
         is_used = self._is_passing(self._tested)
         is_small = self._no_rows()
         is_uniform = self._no_rows()
@@ -135,6 +145,8 @@ class _Cells:
             is_small |= has_value & (self._sizes(cells, has_value) < FEW_ROWS)
         if is_small.any():
             return Risks(small=self._count(is_small))
+        if (is_mixed := self._mixed(cells, is_used)).any():
+            return Risks(mixed=self._count(is_mixed))
 
         for columns in self._tested:
             is_uniform |= self._uniform_tests(columns)
@@ -148,7 +160,12 @@ class _Cells:
             is_dominant |= self._dominant(cells, total.amounts, has_value)
             is_exceptional |= self._exceptional(cells, total.amounts, has_value)
         is_exceptional &= ~is_dominant
-        return Risks(0, *map(self._count, (is_uniform, is_dominant, is_exceptional, is_set_apart)))
+        return Risks(
+            uniform=self._count(is_uniform),
+            dominant=self._count(is_dominant),
+            exceptional=self._count(is_exceptional),
+            set_apart=self._count(is_set_apart),
+        )
 
     def _add(self, split: Split, is_read: Mask, rows: Places) -> None:
         count = len(self._people)
@@ -174,6 +191,19 @@ class _Cells:
             merged = self._sums.setdefault(name, Sum(total.columns, np.full(count, np.nan)))
             known = merged.amounts[rows]
             merged.amounts[rows] = np.where(np.isnan(known), total.amounts[is_read], known)
+
+    def _mixed(self, cells: Places, is_used: Mask) -> Mask:
+        """The rows that add to an amount, in the cells where another summed value differs among such rows."""
+        is_mixed = self._no_rows()
+        for total in self._sums.values():
+            if _is_indicator(total.amounts):
+                continue
+            has_value = is_used & ~np.isnan(total.amounts)
+            for other in self._sums.values():
+                if other is not total:
+                    keys = np.nan_to_num(other.amounts).view(np.uint64)
+                    is_mixed |= has_value & ~_is_constant(cells, keys, has_value)
+        return is_mixed
 
     def _uniform_tests(self, columns: Columns) -> Mask:
         """The rows of the groups in which everyone has the same value, or the same unusual outcome.
