@@ -239,7 +239,9 @@ def test_most_ordinary_questions_are_covered_when_each_is_asked_first():
     assert covered >= 8
     del desk.footprints[1:]
     in_a_row = 0
+    warned = 0
     for query in ORDINARY:
-        desk.review(desk.question(query), accepts_covered=True)
+        findings = desk.review(desk.question(query), accepts_covered=True)
         in_a_row += desk.is_covered
-    print(f"Covered: {covered} when asked first, and {in_a_row} in a row.")
+        warned += desk.is_covered and bool(findings)
+    print(f"Covered: {covered} when asked first, and {in_a_row} in a row, {warned} of them with a finding.")
