@@ -33,6 +33,7 @@ t.marked.replace("none", 0).astype(float)
 t.marked.replace("none", np.nan).astype(float) * 2
 t.marked.replace("none", 0)
 t.mixed.replace("<5", 4)
+t.mixed.replace("<5", 0.1)
 t.mixed.fillna(0)
 t.mixed.replace(r"^<", "", regex=True)
 t.mixed.str.strip()

@@ -5,7 +5,7 @@ from datetime import date
 import pandas as pd
 import pytest
 
-from tests.statements.plans.building import S, T, number, select
+from tests.statements.plans.building import S, T, X, number, select
 from tests.statements.plans.forger import Forger, table
 from tests.statements.plans.strings.test_string_plans import circuit_of
 from tests.statements.plans.test_forgeries import proven
@@ -14,7 +14,7 @@ from zkp_nb.circuits.plans.strings import mixed
 from zkp_nb.circuits.plans.strings.memory import HashedMemory
 from zkp_nb.circuits.plans.strings.transducers import Transducer
 from zkp_nb.formats.cells.encoding import hash_scalar
-from zkp_nb.formats.plan.expressions import Unsupported, call
+from zkp_nb.formats.plan.expressions import NULL, Unsupported, call
 from zkp_nb.proving.evaluation.plans import bind_frames, evaluate_plan
 from zkp_nb.table import from_frame
 from zkp_nb.verification.verifiers import verify_all
@@ -66,13 +66,20 @@ def test_a_number_beyond_the_limits_is_refused(value):
         evaluate_plan(PLAN, bind_frames({"t": frame_of(value, "a")}))
 
 
-def test_a_constant_has_the_cell_of_a_committed_number():
-    plan = select(T, same=call("=", S, call("to_mixed", number("4.50"))))
-    assert evaluate_plan(plan, bind_frames({"t": frame_of(4.5, "4.5", 4)})).rows == [
-        (True,),
-        (False,),
-        (False,),
-    ]
+@pytest.mark.parametrize(("digits", "value"), [("4.50", 4.5), ("-0.1", -0.1), (str(2**53 + 1), 2**53 + 1)])
+def test_a_constant_has_the_cell_of_a_committed_number(digits, value):
+    plan = select(T, same=call("=", S, call("to_mixed", number(digits))))
+    rows = evaluate_plan(plan, bind_frames({"t": frame_of(value, str(value), 4)})).rows
+    assert rows == [(True,), (False,), (False,)]
+
+
+def test_a_constant_keeps_its_nulls_and_a_column_is_refused():
+    tables = bind_frames({"t": pd.DataFrame({"x": [1, 3]})})
+    zero_or_null = call("case", call(">", X, number(2)), number(0), NULL)
+    plan = select(T, n=call("number_of", call("to_mixed", zero_or_null)))
+    assert evaluate_plan(plan, tables).rows == [(None,), (0,)]
+    with pytest.raises(Unsupported, match="constant numbers"):
+        evaluate_plan(select(T, m=call("to_mixed", X)), tables)
 
 
 def test_the_honest_witness_holds(choices):

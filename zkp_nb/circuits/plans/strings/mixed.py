@@ -134,12 +134,13 @@ def _number_of(rows: Rows, value: Value) -> Value:
 def _to_mixed(rows: Rows, value: Value) -> Value:
     if value.kind in ("text", "mixed"):
         return replace(to_hashed(rows, value) if value.words else value, kind="mixed", literal=None)
-    if not (value.kind == "number" and value.literal):
+    # Not by its literal, which the lowering drops unless a float can hold the number.
+    if value.kind != "number" or value.number.constant is None or value.divisor != ONE:
         raise Unsupported("Only strings and constant numbers can become mixed values.")
-    code = f"number {Fraction(value.literal.value)}".encode()
+    code = f"number {value.number.constant * value.unit}".encode()
     head, tail = split_digest(sha256(HASH_TAGS["value"] + code).digest())
     _constant_codes(rows.circuit)[head] = code
-    return Value("mixed", lift(head), tail=lift(tail))
+    return Value("mixed", lift(head), value.null, tail=lift(tail))
 
 
 def _as_mixed(name: str, value: Value) -> Value:
