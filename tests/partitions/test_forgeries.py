@@ -11,6 +11,7 @@ import pytest
 import zkp_nb as zkp
 from tests.partitions.conftest import in_partitions
 from tests.partitions.test_claims import result_of
+from tests.statements.plans.building import select
 from zkp_nb.circuits.conjunctions import Conjunction
 from zkp_nb.circuits.partitions.statement import Outline
 from zkp_nb.circuits.plans import column_types
@@ -19,6 +20,7 @@ from zkp_nb.circuits.programs.usage import Property
 from zkp_nb.circuits.statement import Statement, parse
 from zkp_nb.errors import LedgerError, ProofRejected, StatementError, StatementFalse
 from zkp_nb.formats.cells.encoding import FIELD_MODULUS
+from zkp_nb.formats.plan.expressions import Literal, call
 from zkp_nb.formats.records import DatasetRecord, ProofEntry
 from zkp_nb.proving import LocalProver
 from zkp_nb.proving.project.partitions import proofs, work
@@ -132,6 +134,23 @@ def test_the_types_of_the_totals_cannot_add_a_conversion(shared):
     parts = [part.model_copy(update={"version": claim.version}) for part in checksums]
     with pytest.raises(StatementError, match="what a constant of the plan means"):
         statement.check_parts([*parts, rest], records)
+
+
+MIXED = call("number_of", call("to_mixed", Literal(type="number", value="1")))
+
+
+@pytest.mark.parametrize("field", ["shortcuts", "shares", "plan"])
+def test_a_claim_has_nothing_that_only_a_circuit_of_its_own_would_check(shared, field):
+    project, sales = shared
+    sql = "SELECT units FROM sales"
+    receipt = project.prove(result_of(sql), [zkp.query(sql)], parents=sales)
+    statement = parse(receipt.file.entry.statement)
+    (proof,), (claim,) = statement.claims, statement.parts
+    outline = Outline(claim, receipt.file.records())
+    outline._check_plan(claim, proof, iter(()))
+    changes = {"shortcuts": (0,), "shares": ((0, "ceil 0.5"),), "plan": select(claim.plan, units=MIXED)}
+    with pytest.raises(StatementError, match="cannot have shortcuts, shares or mixed values"):
+        outline._check_plan(claim.model_copy(update={field: changes[field]}), proof, iter(()))
 
 
 def test_parts_need_their_format_version(shared):

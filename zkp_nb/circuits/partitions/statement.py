@@ -36,6 +36,7 @@ from zkp_nb.circuits.partitions.splitting import (
 from zkp_nb.circuits.plans.circuit import USUAL, WIDTHS, Version
 from zkp_nb.circuits.plans.floats.units import REACH
 from zkp_nb.circuits.plans.meaning.resolution import mixes_zones, null_columns, resolve
+from zkp_nb.circuits.plans.shortcuts import SHORTCUTS_FORMAT
 from zkp_nb.circuits.plans.statement import PlanStatement, table_fields
 from zkp_nb.circuits.programs.builder import Builder
 from zkp_nb.circuits.programs.packing import Task
@@ -451,8 +452,9 @@ class Outline:
             )
 
     def _check_plan(self, claim: PlanStatement, proof: Proof, parts: Iterator[Statement]) -> None:
-        if claim.shortcuts or claim.shares:  # They are judged with a circuit, and a claim has none.
-            raise StatementError("A claim about partitions cannot have shortcuts or shares.")
+        # Shortcuts and shares are judged with a circuit, and a claim has none. No format of its parts has mixed values.
+        if claim.format_version >= SHORTCUTS_FORMAT:
+            raise StatementError("A claim about partitions cannot have shortcuts, shares or mixed values.")
         plain = plan_claim(claim.plan, self.tables, self._records[claim.outputs[0]], claim.version)
         if self.rest is None or proof.totals is None:
             _require_same(claim, plain, ties=self.settled_ties(()))
