@@ -5,10 +5,11 @@ from contextlib import closing
 import pandas as pd
 import pytest
 
-import zkp_nb as zkp
 from tests.server.conftest import serving, token
+from tests.statements.plans.building import S, T, select
 from tests.statements.plans.test_shuffles import FIRST_TWO
-from zkp_nb.circuits.plans import shortcuts
+from zkp_nb.errors import LedgerError, StatementError
+from zkp_nb.formats.plan.expressions import call
 from zkp_nb.ledger.http import Http
 from zkp_nb.proving.claim import Claim
 from zkp_nb.proving.project import Project
@@ -16,40 +17,46 @@ from zkp_nb.proving.statements.plans.statement import state_plan
 from zkp_nb.server import create_app
 
 
-def as_released(self, *arguments, _json=Http.json, **options):
-    return {key: value for key, value in _json(self, *arguments, **options).items() if key != "newest_format"}
+def state_newest_format(monkeypatch, version):
+    """Changes what the server says that it reads."""
+    read_json = Http.json
+
+    def changed_json(self, *arguments, **options):
+        document = read_json(self, *arguments, **options)
+        return document | {"newest_format": version} if "newest_format" in document else document
+
+    monkeypatch.setattr(Http, "json", changed_json)
 
 
-@pytest.mark.slow("server", cases=["remote-True", "remote-False"])
-@pytest.mark.parametrize("is_older", [False, True])
-@pytest.mark.parametrize("prover", ["local", "remote"])
-def test_a_shortcut_is_taken_only_if_the_server_reads_it(settings, tmp_path, monkeypatch, prover, is_older):
-    monkeypatch.setattr(shortcuts, "MIN_ROWS", 2)
-    if is_older:
-        monkeypatch.setattr(Http, "json", as_released)
-    table = pd.DataFrame({"x": [1, 2, 4]})
-    with (
-        serving(create_app(settings())) as url,
-        closing(Project.connect(url, token(), prover=prover, folder=tmp_path / "project")) as project,
-    ):
+def prove_through(url, folder, plan, table, output):
+    claim = Claim("drawn", lambda subject: state_plan(plan, {"t": subject.parents[0]}, subject))
+    with closing(Project.connect(url, token(), prover="remote", folder=folder)) as project:
         project.commit(table, "t")
-        receipt = project.prove(table / 3, [zkp.query("SELECT x / 3 AS x FROM t", t=table)], name="thirds")
-    assert receipt.verify().ok
-    assert receipt.file.version == (6 if is_older else 10)
+        return project.prove(output, [claim], name="output", parents=table)
 
 
-@pytest.mark.slow("server", cases=["True"])
-@pytest.mark.parametrize("is_older", [False, True])
-def test_a_shuffle_is_summed_only_if_the_server_reads_that(settings, tmp_path, monkeypatch, is_older):
-    if is_older:
-        monkeypatch.setattr(Http, "json", as_released)
+@pytest.mark.slow("server", cases=["10-6"])
+@pytest.mark.parametrize(("newest", "written"), [(10, 6), (11, 11)])
+def test_a_shuffle_is_summed_only_if_the_server_reads_that(settings, tmp_path, monkeypatch, newest, written):
+    state_newest_format(monkeypatch, newest)
     table = pd.DataFrame({"x": [10, 11, 12, 13, 14]})
-    with (
-        serving(create_app(settings())) as url,
-        closing(Project.connect(url, token(), prover="remote", folder=tmp_path / "project")) as project,
-    ):
-        project.commit(table, "t")
-        drawn = Claim("drawn", lambda subject: state_plan(FIRST_TWO, {"t": subject.parents[0]}, subject))
-        receipt = project.prove(table.sample(2, random_state=0), [drawn], name="two", parents=table)
+    with serving(create_app(settings())) as url:
+        receipt = prove_through(url, tmp_path / "project", FIRST_TWO, table, table.sample(2, random_state=0))
     assert receipt.verify().exact
-    assert receipt.file.version == (6 if is_older else 11)
+    assert receipt.file.version == written
+
+
+@pytest.mark.slow("server")
+def test_a_step_without_an_earlier_form_names_the_server_as_the_cause(settings, tmp_path, monkeypatch):
+    state_newest_format(monkeypatch, 10)
+    table = pd.DataFrame({"s": pd.Series([4, "n/a"], dtype=object)})
+    plan, output = select(T, n=call("number_of", S)), pd.DataFrame({"n": pd.array([4, None], "Int64")})
+    with serving(create_app(settings())) as url, pytest.raises(StatementError, match="Upgrade the server"):
+        prove_through(url, tmp_path / "project", plan, table, output)
+
+
+@pytest.mark.slow("server")
+def test_a_server_that_states_no_format_is_refused(settings, tmp_path, monkeypatch):
+    state_newest_format(monkeypatch, None)
+    with serving(create_app(settings())) as url, pytest.raises(LedgerError, match="older than"):
+        Project.connect(url, token(), folder=tmp_path / "project")

@@ -299,9 +299,11 @@ def safe_url(url: str) -> str:
 
 
 def newest_format_in(document: Mapping[str, Any]) -> int:
-    """The newest format version that a server says it reads. The releases that say nothing read 9."""
+    """The newest format version that a server says it reads."""
     version = document.get("newest_format")
-    return version if isinstance(version, int) else 9
+    if not isinstance(version, int):
+        raise LedgerError("The server is older than zkp_nb 0.5.0.", todo="Ask its operator to upgrade it.")
+    return version
 
 
 def nonsense() -> LedgerError:

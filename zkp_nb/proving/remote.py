@@ -32,6 +32,7 @@ from zkp_nb.errors import (
     ZkpError,
 )
 from zkp_nb.formats.parsing import check_weight
+from zkp_nb.formats.receipt import VERSION
 from zkp_nb.formats.records import ProofEntry, canonical_json
 from zkp_nb.ledger.http import Http, newest_format_in, nonsense, safe_urls
 from zkp_nb.progress import Progress, stage
@@ -130,7 +131,7 @@ class RemoteProver:
         self._tell: Callable[[str], object] | None = tell
         self._agreed = override()
         self._key = known_key(self._agreed.srs_id) if self._agreed else None
-        self._newest_format = newest_format_in({})
+        self._newest_format = VERSION  # Until the server says otherwise, here or as the project's ledger.
 
     def __repr__(self) -> str:
         return f"RemoteProver({self.url!r})"
@@ -150,10 +151,10 @@ class RemoteProver:
         """The encoded verification key of the agreement's trusted setup, or else of the server's."""
         if self._key is None:
             shown = self._http.json("/api/v1/prover")
-            self._newest_format = newest_format_in(shown)
-            self._key = _decoded(shown.get("verification_key"))
-            if srs_id_of(self._key) != shown.get("srs_id"):
+            key = _decoded(shown.get("verification_key"))
+            if srs_id_of(key) != shown.get("srs_id"):
                 raise nonsense()
+            self._newest_format, self._key = newest_format_in(shown), key
         return self._key
 
     def commit(

@@ -47,6 +47,7 @@ from zkp_nb.proving.statements.plans.short_proofs import choose_scans
 from zkp_nb.proving.statements.witness_tables import WitnessTables, witness_tables_of
 from zkp_nb.srs import MAX_SMALL_ROWS
 from zkp_nb.table import Table
+from zkp_nb.util.reasons import Reason
 from zkp_nb.verification.disclosure.choices import residual_leaks
 
 _MAX_TREE_BYTES: Final = 48_000
@@ -348,6 +349,11 @@ def state_plan(
         **table_fields(plan, {name: tables[name].source for name in tables_of(plan)}, output.source)
         | found.fields,
     )
+    if 0 < _newest_format(tables) < statement.format_version:
+        cause = (
+            f"The step needs a receipt of format {statement.format_version}, which the server cannot read."
+        )
+        raise Unsupported(Reason(cause, "Upgrade the server, and prove the step again."))
     return witnesses.committed(statement, *tables.values(), checks_fit=not settings.shares_proofs())
 
 
