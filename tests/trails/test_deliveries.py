@@ -16,6 +16,7 @@ import pytest
 import zkp_nb as zkp
 from tests.parties.conftest import party
 from tests.trails.conftest import PARTS, READ, check, first_line, kernel, parts_of, staff, write_trail
+from zkp_nb.cli import run
 from zkp_nb.formats.embedded import embedded_receipts
 from zkp_nb.notebook import frame_proofs
 from zkp_nb.verification.openings import Opening
@@ -69,7 +70,7 @@ def test_files_that_are_exchanged_with_their_openings_are_refused(delivered):
     alone = check(
         "out/trail.html", delivered.editor, table="out/X_test.parquet", opening="out/X_test.opening"
     )
-    assert alone.status == "failed"
+    assert "opening is that of another table" in failure_of(alone)
 
 
 def test_the_seal_covers_which_frame_each_file_is(delivered):
@@ -86,8 +87,20 @@ def test_a_missing_file_is_named(delivered, name):
     assert f"lacks `{name}`" in failure_of(check("out", delivered.editor))
 
 
-@pytest.mark.parametrize("name", ["X_valid.parquet", "X_train.csv", "labels.npy", "more/part.parquet"])
+@pytest.mark.parametrize(
+    "name",
+    [
+        "X_valid.parquet",
+        "X_train.csv",
+        "labels.npy",
+        "more/part.parquet",
+        "setup.bases/train.parquet",
+        "Thumbs.db/train.parquet",
+        ".ipynb_checkpoints/train.parquet",
+    ],
+)
 def test_an_added_file_is_not_confirmed(delivered, name):
+    Path("out/setup.bases").unlink()
     Path("out", name).parent.mkdir(exist_ok=True)
     shutil.copy("out/X_train.parquet", Path("out", name))
     audit = check("out", delivered.editor)
@@ -98,6 +111,8 @@ def test_an_added_file_is_not_confirmed(delivered, name):
 def test_a_covering_note_and_the_files_of_a_system_do_no_harm(delivered):
     Path("out/README.md").write_text("The split of January")
     Path("out/.DS_Store").write_bytes(b"\0")
+    Path("out/.ipynb_checkpoints").mkdir()
+    shutil.copy("out/README.md", "out/.ipynb_checkpoints/README-checkpoint.md")
     audit = check("out", delivered.editor)
     assert audit.status == "confirmed"
     assert "does not cover `README.md`" in "\n".join(audit.verdict_lines())
@@ -222,8 +237,10 @@ def test_repeated_receipts_are_verified_once(signed):
     assert len(check(write_trail(manifest, receipts * 200), signed.editor).trace.receipts) == len(receipts)
 
 
-def test_an_audit_of_a_trail_leads_to_its_check(delivered):
+def test_an_audit_of_a_trail_leads_to_its_check(delivered, capsys):
     with party("reader"):
         assert zkp.audit("older.html").unconfirmed[0].command == "zkp check FILE --signer KEY|DOMAIN"
         with pytest.raises(zkp.ZkpError, match="is a delivery"):
             zkp.audit("out")
+        assert run(["verify", "older.html"]) == 1
+    assert "is a trail. Its signatures count in `zkp check" in capsys.readouterr().out

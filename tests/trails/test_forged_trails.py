@@ -65,8 +65,9 @@ def test_a_step_left_out(signed, missing):
     del receipts[missing]
     assert "left out" in failure_of(check(write_trail(manifest, receipts), signed.editor))
     resealed = sealed_trail(manifest.frame, receipts, manifest.statements)
-    assert check(resealed, signed.editor).status == "failed"
-    assert check(resealed).status == "failed"
+    cause = ("a table that the frame does not come from", "No receipt of the trail names its frame")[missing]
+    assert cause in failure_of(check(resealed, signed.editor))
+    assert cause in failure_of(check(resealed))
 
 
 def test_a_step_taken_from_another_trail(signed):

@@ -158,6 +158,7 @@ def verify(
     """
     from zkp_nb.circuits.naming import fence
     from zkp_nb.formats.bundles import bundle_kind
+    from zkp_nb.formats.embedded import embedded_stretches, is_html
     from zkp_nb.verification.files_beside import check_files_beside
     from zkp_nb.verification.openings import SUFFIX
     from zkp_nb.verification.provenance.reading import receipts_at
@@ -195,6 +196,9 @@ def verify(
             say(
                 f"Note: what {len(about)} receipts call {fence(name)} is not one table; the ids tell which is meant."
             )
+        for path in paths:
+            if is_html(path) and embedded_stretches(path, 1):
+                say(f"Note: {path} is a trail. Its signatures count in `zkp check FILE --signer KEY|DOMAIN`.")
         if not all(verdict.log_known for _, verdict in verdicts if verdict.valid):
             say(
                 "Note: the log key identifies the ledger that recorded a receipt. To check whose ledger it is, "

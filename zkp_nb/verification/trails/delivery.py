@@ -20,11 +20,12 @@ from zkp_nb.verification.trails.files import compare_file
 from zkp_nb.verification.trails.verdict import CheckedFile, TrailAudit
 from zkp_nb.verification.verdict import Verifier
 
-_SYSTEM_FILES: Final = frozenset(
-    {".ds_store", ".gitignore", ".ipynb_checkpoints", "desktop.ini", "thumbs.db"}
-)
+_SYSTEM_FILES: Final = frozenset({".ds_store", ".gitignore", "desktop.ini", "thumbs.db"})
 _DOCUMENTS: Final = frozenset({".md", ".pdf"})
 """The suffixes of a covering note, which no library loads as a table."""
+
+_VIEWED: Final = _DOCUMENTS | {".html", OPENING_SUFFIX}
+"""The suffixes of the files of which Jupyter keeps a copy when they are opened."""
 
 _MAX_NAMED: Final = 8
 
@@ -42,10 +43,18 @@ def other_files(folder: Path, own: Collection[str]) -> list[Path]:
         ReceiptError: the folder cannot be listed.
     """
     try:
-        others = [path for path in sorted(folder.iterdir()) if path.name not in own]
+        return [path for path in sorted(folder.iterdir()) if not _is_expected(path, own)]
     except OSError as error:
         raise ReceiptError(f"The folder {folder} cannot be read.", why=f"{error.strerror}.") from None
-    return [path for path in others if not (path.name.lower() in _SYSTEM_FILES or is_apple_double(path))]
+
+
+def _is_expected(path: Path, own: Collection[str]) -> bool:
+    """A folder under a harmless name could hold data, which a library finds if it is given the whole delivery."""
+    if not path.is_dir():
+        return path.name in own or path.name.lower() in _SYSTEM_FILES or is_apple_double(path)
+    if path.name == ".ipynb_checkpoints":
+        return all(copy.is_file() and copy.suffix.lower() in _VIEWED for copy in path.iterdir())
+    return path.name in own and path.suffix == DATA_SUFFIX  # Its shards are compared with the frame.
 
 
 def is_document(path: Path) -> bool:
