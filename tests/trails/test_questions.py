@@ -2,7 +2,6 @@
 
 import json
 import random
-import shutil
 from types import SimpleNamespace
 
 import pandas as pd
@@ -22,7 +21,7 @@ START = [
     "Xa, Xb, ya, yb = train_test_split(X, y, random_state=0)",
 ]
 SPLIT = "X_train=Xa, y_train=ya, X_test=Xb, y_test=yb"
-QUESTIONS = ("paired", "parts", "fitted", "label", "columns")
+QUESTIONS = ("files", "paired", "parts", "fitted", "label", "columns")
 
 HONEST = {
     "split": ([], SPLIT),
@@ -39,8 +38,15 @@ HONEST = {
     ),
 }
 
-# The cells, the files, the question that must get no tick, and what its answer says.
+# The cells, the files, the question that must get no tick, what its answer says, and any cell that runs afterwards.
 DISHONEST = {
+    "labels reordered after the proof": (
+        [],
+        SPLIT,
+        "files",
+        "`y_train.parquet` is not shown to be",
+        'ya.sort_values("ill").to_parquet("out/y_train.parquet", index=False)',
+    ),
     "labels proven in a chosen order": (
         ['chosen = ya.sort_values("ill")'],
         "X_train=Xa, y_train=chosen",
@@ -70,6 +76,46 @@ DISHONEST = {
         "X=X, y=rigged",
         "columns",
         "income < 50000",
+    ),
+    "the same rows as two parts": (
+        [],
+        'X_train=Xa, X_test=Xa[["age"]], X_val=Xb',
+        "parts",
+        "All rows of `X_test` are in `X_train` too",
+    ),
+    "the training rows as rows of another source": (
+        ['via = outcomes[["pid"]].merge(patients, on="pid", how="left")'],
+        'train=patients[["age", "bmi"]], test=via[["age", "bmi"]]',
+        "parts",
+        "a join may give `test` the values of the other",
+    ),
+    "a statistic by way of another source": (
+        [
+            'via = outcomes[["pid"]].merge(patients, on="pid", how="left")',
+            "Va = Xa.assign(age=Xa.age - via.age.min())",
+        ],
+        "train=Va, test=Xb",
+        "fitted",
+        "over the rows of `test` too",
+    ),
+    "rows chosen by the label through a join": (
+        [
+            'some = outcomes[(outcomes.died == 1) | (outcomes.days < 20)][["pid", "days"]]',
+            'found = patients.merge(some, on="pid", how="left").dropna(subset=["days"])',
+            'found = found.merge(outcomes[["pid", "died"]], on="pid", how="left")',
+        ],
+        'X=found[["age", "bmi"]], y=found.died',
+        "label",
+        "The label `died` has a part in choosing the rows",
+    ),
+    "the labels of the next patient, by a grouping": (
+        [
+            'worst = patients.groupby("pid", as_index=False).ill.max()',
+            'following = patients[["pid"]].assign(pid=patients.pid + 1).merge(worst, on="pid", how="left")',
+        ],
+        'X=patients[["age", "bmi"]], y=following.ill',
+        "paired",
+        "move values of `y` to other rows",
     ),
 }
 
@@ -182,6 +228,70 @@ SUBTLE = {
         "columns",
         "is not shown to be a column of a source",
     ),
+    "the labels of the other part, under other names": (
+        [
+            "Hx, Hy = X.head(20), y.head(20)",
+            "Ha, Hb, ha, hb = train_test_split(Hx, Hy, test_size=0.5, random_state=0)",
+        ],
+        "train_X=Ha, train_y=hb, test_X=Hb, test_y=ha",
+        "paired",
+        "`train_X` and `train_y` are not shown to be paired",
+    ),
+    "labels from the rows before": (
+        ["before = patients.assign(ill=patients.ill.cumsum() - patients.ill)"],
+        'X=before[["age", "bmi"]], y=before.ill',
+        "paired",
+        "move values of `y` to other rows",
+    ),
+    "labels that pass through another source": (
+        [
+            'by_age = patients[["age", "ill"]].rename(columns={"age": "days"})',
+            'there = outcomes.merge(by_age, on="days", how="left")[["pid", "ill"]]',
+            'back = patients[["pid", "age", "bmi"]].merge(there, on="pid", how="left")',
+        ],
+        'X=back[["age", "bmi"]], y=back.ill',
+        "paired",
+        "move values of `y` to other rows",
+    ),
+    "test rows with the values of training rows": (
+        [
+            "old, young = patients[patients.age >= 50], patients[patients.age < 50]",
+            'copied = young[["pid"]].assign(pid=young.pid + 1).merge(old, on="pid", how="left")',
+        ],
+        'train=old[["age", "bmi"]], test=copied[["age", "bmi"]]',
+        "parts",
+        "a join may give `test` the values of the other",
+    ),
+    "a statistic of the test rows in a third part": (
+        [
+            "Va, Vb = train_test_split(Xa, random_state=3)",
+            "Tb, Tc = Xb.assign(age=Xb.age - Xb.age.min()), Vb.assign(age=Vb.age - Xb.age.min())",
+        ],
+        "train=Va, test=Tb, val=Tc",
+        "fitted",
+        "For `val`, the steps take the minimum of `age` over the rows of `test`",
+    ),
+    "rows from a typed list": (
+        [f"listed = patients[patients.age.isin({[*range(20, 80, 2)]})]"],
+        'X=listed[["age", "bmi"]], y=listed.ill',
+        "label",
+        "which rows the author picked",
+    ),
+    "rows dropped by their positions": (
+        ["rest = patients.drop(index=[3, 5, 9])"],
+        'X=rest[["age", "bmi"]], y=rest.ill',
+        "label",
+        "which rows the author picked",
+    ),
+    "a label that passes for another column": (
+        [
+            "sick = patients[patients.ill == 1]",
+            "masked = patients.assign(z=patients.pid.isin(sick.pid) & (patients.income > 0))",
+        ],
+        'X=masked[["age", "ill"]], y=masked.z',
+        "label",
+        "which columns are behind `y`",
+    ),
 }
 
 ALSO_HONEST = {
@@ -258,16 +368,21 @@ def author(tmp_path_factory):
                 yield SimpleNamespace(notebook=notebook, editor=editor)
 
 
-def deliver(author, cells, files):
+def deliver(author, cells, files, afterwards=()):
     with party("author"):
-        for cell in (*cells, f"zkp.deliver('out', {files})"):
+        for cell in (*cells, f"zkp.deliver('out', {files})", *afterwards):
             author.notebook.run(cell)
     return check("out", author.editor, allow="authors-numbers")
 
 
 def outcomes_of(audit):
-    answers = json.loads(json.dumps(audit.to_json()))["trail"]["answers"]
-    return {question: answers[question]["outcome"] for question in QUESTIONS}
+    trail = json.loads(json.dumps(audit.to_json()))["trail"]
+    if audit.status == "failed":
+        assert "answers" not in trail
+        assert "✓" not in "".join(audit.verdict_lines())
+        return {"files": "failed"}
+    assert all(file["checked"] for file in trail["files"])
+    return {"files": "fine"} | {question: answer["outcome"] for question, answer in trail["answers"].items()}
 
 
 @pytest.mark.slow("workflows", cases=[*ALSO_HONEST])
@@ -284,23 +399,29 @@ def test_an_honest_delivery_gets_every_tick(author, name):
 @pytest.mark.slow("workflows", cases=[*SUBTLE])
 @pytest.mark.parametrize("name", DISHONEST | SUBTLE)
 def test_a_dishonest_delivery_gets_no_tick(author, name):
-    cells, files, question, words = (DISHONEST | SUBTLE)[name]
-    audit = deliver(author, cells, files)
-    assert audit.status == "confirmed", "The answers inform, and do not change the verdict."
-    assert outcomes_of(audit)[question] in ("warning", "not known")
-    assert any(words in line for line in audit.verdict_lines())
+    cells, files, question, words, *afterwards = (DISHONEST | SUBTLE)[name]
+    audit = deliver(author, cells, files, afterwards)
+    # The other answers inform, and do not change the verdict.
+    assert audit.status == ("failed" if question == "files" else "confirmed")
+    assert outcomes_of(audit)[question] in ("failed", "warning", "not known")
+    assert words in "\n".join(audit.verdict_lines())
 
 
-def test_files_that_are_not_the_frames_get_no_answers(author, tmp_path):
-    assert "The 4 files hold those frames." in deliver(author, [], SPLIT).first_line
-    folder = shutil.copytree("out", tmp_path / "out")
-    pd.read_parquet(folder / "y_train.parquet").sort_values("ill").to_parquet(
-        folder / "y_train.parquet", index=False
-    )
-    audit = check(folder, author.editor)
-    assert audit.status == "failed"
-    assert "✓" not in "".join(audit.verdict_lines())
-    assert "answers" not in audit.to_json()["trail"]
+@pytest.mark.slow("workflows")
+def test_a_split_without_a_seed_may_follow_the_label(author):
+    cells = ["Ua, Ub, ua, ub = train_test_split(X, y)"]
+    audit = deliver(author, cells, "X_train=Ua, y_train=ua, X_test=Ub, y_test=ub")
+    assert outcomes_of(audit)["label"] == "not known"
+
+
+@pytest.mark.slow("workflows")
+def test_a_label_of_category_codes_is_paired(author):
+    cells = [
+        "from sklearn.preprocessing import LabelEncoder",
+        "coded = patients.assign(city=LabelEncoder().fit_transform(patients.city))",
+    ]
+    outcomes = outcomes_of(deliver(author, cells, 'X=coded[["age", "bmi"]], y=coded.city'))
+    assert (outcomes["paired"], outcomes["label"]) == ("fine", "fine")
 
 
 def test_the_author_sees_the_readers_warning_before_sending(author):

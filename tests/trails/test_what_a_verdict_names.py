@@ -2,7 +2,7 @@
 
 import pandas as pd
 
-from tests.trails.conftest import READ, check, kernel, words_of
+from tests.trails.conftest import READ, check, kernel, staff, words_of
 
 
 def saved(signed, *cells, name="frame", **options):
@@ -24,6 +24,21 @@ def test_a_long_list_of_constants_is_typed(signed):
         signed, f"frame = staff.assign(f=staff.age.isin({[*range(20, 60, 3)]}), g=staff.age.isin([20, 27]))"
     )
     assert audit.course.typed_columns == ["f"]
+
+
+def test_a_typed_list_is_found_behind_a_flag_of_another_frame(signed):
+    listed = f"listed = staff[staff.age.isin({[*range(20, 60, 3)]})]"
+    audit = saved(signed, listed, "frame = staff.assign(f=staff.age.isin(listed.age))")
+    assert audit.course.typed_columns == ["f"]
+
+
+def test_a_sort_with_ties_leaves_the_order_open(signed):
+    cells = ["flagged = staff.assign(old=staff.age >= 30)", "frame = flagged[flagged.old == True]"]
+    saved(signed, *cells, 'frame.zkp.prove(zkp.sorted_by("old"))', 'frame.zkp.save_opening("frame")')
+    staff().query("age >= 30").assign(old=True).to_parquet("frame.parquet", index=False)
+    audit = check("frame.html", signed.editor, table="frame.parquet", opening="frame.opening")
+    assert audit.course.relations.of(audit.course.frames[0].id).order[0].args, "The sort is in the trail."
+    assert audit.first_line.endswith("No proof fixes the order of its rows.")
 
 
 def test_a_converted_time_zone_is_not_typed(signed):

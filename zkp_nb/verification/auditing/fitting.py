@@ -7,9 +7,10 @@ from typing import Final, Literal, TypeAlias
 
 from zkp_nb.circuits.naming import fence
 from zkp_nb.circuits.wording import first_few, listed
-from zkp_nb.verification.auditing.flow.influence import Reading, columns_behind, readings_of
+from zkp_nb.verification.auditing.flow.influence import Reading, readings_of
+from zkp_nb.verification.auditing.flow.lookups import columns_behind, lookups_in
 from zkp_nb.verification.auditing.flow.operators import Relation
-from zkp_nb.verification.auditing.flow.row_sets import are_disjoint, contains, sources_of
+from zkp_nb.verification.auditing.flow.row_sets import are_disjoint, contains, own_sources, sources_of
 from zkp_nb.verification.auditing.flow.symbols import Kind, Rows, walk
 
 Contact: TypeAlias = Literal["reads", "may read", "avoids"]
@@ -31,7 +32,7 @@ _MAX_NAMED: Final = 4
 
 def statistics_of(relation: Relation) -> list[Reading]:
     """Returns what a table's values, or the choice of its rows, take from other rows than their own."""
-    return readings_of([*relation.columns.values(), relation.rows.unit], relation.rows.sorted_conditions)
+    return readings_of(relation.columns.values(), relation.rows)
 
 
 class HeldRows:
@@ -54,13 +55,17 @@ class HeldRows:
             return "avoids"  # It is each row's own partner.
         if contains(reading.rows, self.rows):
             return "reads"
-        partners = (
+        partners = [
             rows
             for link, rows in self._partners.items()
             # A total that is looked up, such as that of a customer's orders, does not read another such total.
             if not (is_lookup and rows.unit.kind == Kind.GROUPS)
-        )
-        is_apart = all(are_disjoint(reading.rows, rows) for rows in (self.rows, *partners))
+        ]
+        read = [reading.rows]
+        if not is_lookup and own_sources(reading.rows).isdisjoint(own_sources(self.rows)):
+            # A statistic of another table reads all that was joined to that table.
+            read += filter(None, (lookup.args[1].rows for lookup in lookups_in([reading.symbol])))
+        is_apart = all(are_disjoint(one, other) for one in read for other in (self.rows, *partners))
         return "avoids" if is_apart else "may read"
 
 

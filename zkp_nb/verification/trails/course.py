@@ -7,6 +7,7 @@ from dataclasses import dataclass
 from typing import NamedTuple
 
 from zkp_nb.circuits.bound_arithmetic import hull
+from zkp_nb.circuits.exactness import Chain
 from zkp_nb.circuits.freedom import Bound
 from zkp_nb.circuits.naming import fence
 from zkp_nb.circuits.plans.freedoms import position_notes
@@ -15,6 +16,7 @@ from zkp_nb.verification.actions.labels import NOT_PROVEN, step_labels
 from zkp_nb.verification.auditing.flow.copies import join_keys_text, outgrows_its_sources, unchanged_columns
 from zkp_nb.verification.auditing.flow.relations import Relations
 from zkp_nb.verification.auditing.flow.row_sets import may_repeat
+from zkp_nb.verification.auditing.flow.symbols import Kind
 from zkp_nb.verification.auditing.precision import strings_in_fact
 from zkp_nb.verification.edges import ProvenanceEdge
 from zkp_nb.verification.provenance import Table, Trace
@@ -136,6 +138,19 @@ class Course:
             for name, bound in columns.loose_bounds.items():
                 widest[name] = hull(widest.get(name, bound), bound)
         return widest
+
+    def has_open_order(self, table: str) -> bool:
+        """Returns whether the author could choose the order of a table's rows, given its id."""
+        chosen = [key for key in self.relations.of(table).order if key.kind == Kind.CHOSEN]
+        if not all(key.args for key in chosen):
+            return True
+        # A table that is proven to be sorted may still have ties.
+        facts = (fact.statement for fact in self.facts if fact.statement)
+        chain = Chain(facts, self.relations.records, {})
+        for step in self.grade.steps:
+            if step.statement:
+                chain.add_examined(step.statement, step.freedoms)
+        return bool(chosen) and table in chain.open
 
     @property
     def origin(self) -> str:

@@ -10,7 +10,7 @@ from zkp_nb.circuits.plans.statement import PlanStatement
 from zkp_nb.circuits.statement import Records, Statement
 from zkp_nb.formats.plan.operators import Scan, Union, operators_of, tables_of
 from zkp_nb.verification.auditing.flow import symbols
-from zkp_nb.verification.auditing.flow.influence import columns_behind
+from zkp_nb.verification.auditing.flow.lookups import columns_behind
 from zkp_nb.verification.auditing.flow.symbols import Symbol, value_parts, walk
 from zkp_nb.verification.authors_numbers.plans import AuthorsPart, AuthorsWalk, authors_part
 from zkp_nb.verification.authors_numbers.values import Kind, Value, combined, one_of, with_uneven_units
@@ -19,6 +19,7 @@ from zkp_nb.verification.provenance.copies import ColumnFlows, Flow
 
 _TYPED: Final = Value(Kind.CHOICE, has_words=True)
 _COMPARISONS: Final = ("=", "!=", "<", "<=", ">", ">=", "in", "not_distinct")
+_OF_ROWS: Final = (symbols.Kind.LINK, symbols.Kind.GROUPS)
 _MAX_CONSTANTS: Final = 12
 """With which a column may be compared, such as the months of a year. More are a list that the author typed."""
 
@@ -57,13 +58,22 @@ def typed_columns(part: AuthorsPart) -> list[str]:
 def is_typed_list(value: Symbol) -> bool:
     """Whether a formula compares some value with so many constants that it could spell out a label for each row."""
     constants = defaultdict[Symbol, set[Symbol]](set)
-    for test in walk([value], value_parts):
+    for test in walk([value], _deciding_parts):
         if test.kind in _COMPARISONS:
             literals = {arg for arg in test.args if arg.kind == symbols.Kind.LITERAL}
             # Keyed by columns, so that `id + 1 = 7` and `id + 2 = 9` count together.
             for column in columns_behind(test) if literals else ():
                 constants[column] |= literals
     return any(len(literals) > _MAX_CONSTANTS for literals in constants.values())
+
+
+def _deciding_parts(symbol: Symbol) -> Sequence[Symbol]:
+    """A flag that says whether a row is in some table has its values from the conditions of that table."""
+    parts = value_parts(symbol)
+    is_flag = symbol.kind in (symbols.Kind.JOINED, symbols.Kind.STACKED) and all(
+        part.kind == symbols.Kind.LITERAL for part in parts
+    )
+    return symbol.parts if is_flag or symbol.kind in _OF_ROWS else parts
 
 
 def _stacks_typed_rows(parts: Sequence[AuthorsPart]) -> bool:

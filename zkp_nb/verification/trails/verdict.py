@@ -17,7 +17,6 @@ from zkp_nb.circuits.wording import first_few, listed, rows_text
 from zkp_nb.formats.trails import DATA_SUFFIX, DeliveredFile
 from zkp_nb.util.text import printable
 from zkp_nb.verification.auditing.findings import Audit, Finding, Unconfirmed, _bullet_lines, with_accepted
-from zkp_nb.verification.auditing.flow.symbols import Kind
 from zkp_nb.verification.auditing.signed_data import DatasetSignature
 from zkp_nb.verification.auditing.verdicts import SHAPES, Medium, Note, Tone, Verdict, Words
 from zkp_nb.verification.provenance import Table
@@ -169,8 +168,7 @@ class TrailAudit(Audit):
         """A reader may pair a file with another by position. In a delivery, the answers say whether that is safe."""
         if self.chain.last.files or not self.files or course.frames[0].rows < 2:
             return ""
-        order = course.relations.of(self.files[0].dataset).order
-        is_open = any(key.kind == Kind.CHOSEN and not key.args for key in order)
+        is_open = course.has_open_order(self.files[0].dataset)
         return "No proof fixes the order of its rows." if is_open else ""
 
     def _author_notes(self) -> Iterator[Note]:

@@ -11,6 +11,7 @@ from collections.abc import Iterable
 from zkp_nb.circuits.naming import fence
 from zkp_nb.circuits.wording import listed
 from zkp_nb.verification.auditing.flow.influence import missing_value_test
+from zkp_nb.verification.auditing.flow.lookups import lookups_in
 from zkp_nb.verification.auditing.flow.operators import join_keys
 from zkp_nb.verification.auditing.flow.relations import Relations
 from zkp_nb.verification.auditing.flow.row_sets import copied_column, is_keyed, sources_of
@@ -20,7 +21,6 @@ from zkp_nb.verification.auditing.flow.symbols import (
     Rows,
     Symbol,
     formula_text,
-    value_parts,
     walk,
 )
 
@@ -29,7 +29,7 @@ def source_column(value: Symbol, relations: Relations) -> Symbol | None:
     """Returns the column of a source that a value is shown to be."""
     column = copied_column(value)
     is_plain = column is not None and all(
-        _is_plain_lookup(lookup, relations) for lookup in _lookups_in(value)
+        _is_plain_lookup(lookup, relations) for lookup in lookups_in([value])
     )
     return column if is_plain else None
 
@@ -42,7 +42,7 @@ def unchanged_columns(table: str, relations: Relations) -> list[str]:
 
 def join_keys_text(value: Symbol) -> str:
     """Returns the keys on which a copied column was joined, for a sentence; "" if it was not."""
-    pairs = (pair for lookup in _lookups_in(value) for pair in join_keys(lookup.args[1].args[0]) if pair)
+    pairs = (pair for lookup in lookups_in([value]) for pair in join_keys(lookup.args[1].args[0]) if pair)
     keys = dict.fromkeys(
         " = ".join(dict.fromkeys(formula_text(key) or "…" for key in pair)) for pair in pairs
     )
@@ -53,10 +53,6 @@ def outgrows_its_sources(rows: Rows, count: int, relations: Relations) -> bool:
     """Whether so many rows of a join are more than any of its sources has."""
     sizes = (relations.records[source.table].n_rows for source in sources_of(rows))
     return bool(rows.links) and count > max(sizes, default=0)
-
-
-def _lookups_in(value: Symbol) -> list[Symbol]:
-    return [part for part in walk([value], value_parts) if part.kind == Kind.JOINED]
 
 
 def _is_plain_lookup(lookup: Symbol, relations: Relations) -> bool:

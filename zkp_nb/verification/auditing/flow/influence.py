@@ -7,8 +7,10 @@ from typing import Final, NamedTuple
 
 from zkp_nb.circuits.statement import Records
 from zkp_nb.formats.plan.generators import class_ranges
+from zkp_nb.verification.auditing.flow.lookups import lookups_in
 from zkp_nb.verification.auditing.flow.row_sets import (
     is_keyed,
+    own_sources,
     places_tested,
     places_where,
     shuffle_of,
@@ -16,11 +18,6 @@ from zkp_nb.verification.auditing.flow.row_sets import (
 from zkp_nb.verification.auditing.flow.symbols import ONE, Kind, Rows, Symbol, value_parts, walk
 
 _ORDERS: Final = (Kind.POSITION, Kind.CHOSEN, Kind.TIE, "shuffled")
-
-
-def columns_behind(value: Symbol) -> set[Symbol]:
-    """Returns the columns of sources from which a value is calculated."""
-    return {part for part in walk([value], value_parts) if part.kind == Kind.COLUMN}
 
 
 def missing_value_test(condition: Symbol) -> Symbol | None:
@@ -119,11 +116,18 @@ class Influence:
             elif duplicate_keys(condition):
                 window = condition.args[0]
                 yield from window.parts[2:]  # its order and its rows
-        for place, conditions in by_place.items():
-            if strata_of(place) and not _takes_whole_parts(place, conditions):
-                yield place
             else:
+                # A joined value is also missing wherever the right side lacks a row.
+                yield from (lookup.args[1] for lookup in lookups_in([condition]))
+        for place, conditions in by_place.items():
+            strata = strata_of(place)
+            if strata is None:
                 yield from self._order_parts([place])
+            elif _takes_whole_parts(place, conditions):
+                yield from self._order_parts(strata.order)
+                yield strata.rows.symbol
+            else:
+                yield place
 
     def _is_neutral(self, condition: Symbol) -> bool:
         if value := missing_value_test(condition):
@@ -142,7 +146,8 @@ class Influence:
         waiting = [*order]
         while waiting:
             key = waiting.pop()
-            if strata := strata_of(key):
+            # The places of a fold go through one class after another.
+            if (strata := strata_of(key)) and not shuffle_of(key).folds:
                 waiting += strata.order
                 yield strata.rows.symbol
             elif key.kind == "shuffled" and key.args[0].kind == Kind.NUMBER and len(key.args) < 6:
@@ -159,18 +164,18 @@ class Reading(NamedTuple):
     rows: Rows
 
 
-def readings_of(values: Iterable[Symbol], conditions: Iterable[Symbol] = ()) -> list[Reading]:
+def readings_of(values: Iterable[Symbol], rows: Rows) -> list[Reading]:
     """Returns the statistics and the values of other rows that enter some values, or decide which rows there are."""
-    values = [*values]
+    values, conditions, own = [*values, rows.unit], rows.sorted_conditions, own_sources(rows)
     in_values = walk(values, _fitted_parts)
     # A flag of `isin` reads the other table. As a condition, it is how a split leaves out the other part.
     flags = (part for part in walk(values, value_parts) if part.kind == Kind.JOINED and part.args[0].literal)
     # Which row is drawn, or is the first of its key, is not fitted.
     tests = (test for test in conditions if not (places_tested(test) or duplicate_keys(test)))
     in_tests = (part for part in walk(tests, _fitted_parts) if part.kind != Kind.NUMBER)
-    readings = ((symbol, _rows_read_by(symbol)) for symbol in dict.fromkeys([*in_values, *in_tests]))
+    readings = ((symbol, _rows_read_by(symbol, own)) for symbol in dict.fromkeys([*in_values, *in_tests]))
     of_flags = ((flag, flag.args[1].rows) for flag in flags)
-    return [Reading(symbol, rows) for symbol, rows in (*readings, *of_flags) if rows]
+    return [Reading(symbol, read) for symbol, read in (*readings, *of_flags) if read]
 
 
 def _fitted_parts(symbol: Symbol) -> Sequence[Symbol]:
@@ -180,14 +185,16 @@ def _fitted_parts(symbol: Symbol) -> Sequence[Symbol]:
     return () if symbol.kind in _ORDERS else symbol.parts
 
 
-def _rows_read_by(symbol: Symbol) -> Rows | None:
+def _rows_read_by(symbol: Symbol, own: Set[Symbol]) -> Rows | None:
     match symbol:
         case Symbol(Kind.STATISTIC | Kind.COMPUTED):
             return symbol.rows
         case Symbol(Kind.NUMBER, keys) if any(key.kind not in _ORDERS for key in keys):
             return symbol.rows
         case Symbol(Kind.JOINED, (value, link)) if link.rows and value.kind != Kind.LITERAL:
-            is_own_partner = is_keyed(link) and link.rows.unit.kind != Kind.GROUPS
+            # By way of another table, a join on keys can lead to any row of a table's own source.
+            is_foreign = own.isdisjoint(own_sources(link.rows))
+            is_own_partner = is_foreign and is_keyed(link) and link.rows.unit.kind != Kind.GROUPS
             is_number = value.kind in (*_ORDERS, Kind.NUMBER) and link.rows.unit.kind != Kind.GROUPS
             return None if is_own_partner or is_number else link.rows
     return None

@@ -352,5 +352,10 @@ def _has_one_partner(condition: Symbol, right: Rows) -> bool:
     unit = right.unit
     if unit.name == ONE_ROW and not right.links:
         return True
-    is_grouped = unit.kind == Kind.GROUPS and not right.links
-    return is_grouped and all(Symbol(Kind.GROUP_KEY, (key, unit)) in keys for key in unit.args)
+    return not right.links and finds_one_group(condition, unit)
+
+
+def finds_one_group(condition: Symbol, unit: Symbol) -> bool:
+    """Whether the right side of a join is a grouping, and the condition compares each of its keys."""
+    keys = {pair[1] for pair in join_keys(condition) if pair}
+    return unit.kind == Kind.GROUPS and all(Symbol(Kind.GROUP_KEY, (key, unit)) in keys for key in unit.args)

@@ -54,6 +54,12 @@ def sources_of(rows: Rows) -> set[Symbol]:
     return {symbol for symbol in walk([rows.symbol], parts_of) if symbol.kind == Kind.SOURCE}
 
 
+def own_sources(rows: Rows) -> set[Symbol]:
+    """Returns the sources that these rows are made of, without any that was joined to them."""
+    made_of = walk([rows.unit], lambda unit: [branch.unit for branch in branches_of(Rows(unit))])
+    return {unit for unit in made_of if unit.kind == Kind.SOURCE}
+
+
 def _partner_links(rows: Rows) -> list[Symbol]:
     return [link for link in rows.links if link.rows and link.rows.unit.kind != Kind.GROUPS]
 

@@ -234,7 +234,8 @@ def formula_text(symbol: Symbol) -> str:
 
 def _sql_of(symbol: Symbol, optional_args: Sequence[Sql | None]) -> Sql | None:
     if symbol.kind in (Kind.NUMBER, Kind.POSITION, Kind.CHOSEN):
-        return Sql("rowid")
+        is_of_groups = symbol.rows is not None and symbol.rows.unit.kind == Kind.GROUPS
+        return None if is_of_groups else Sql("rowid")  # The code of a category numbers no row.
     args = [arg for arg in optional_args if arg]
     if len(args) < len(optional_args):
         return None

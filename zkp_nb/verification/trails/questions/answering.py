@@ -52,7 +52,8 @@ def answer_questions(
         )
         for name, dataset in datasets.items()
     ]
-    delivered = Delivered(files, course.relations, trace, course.facts, signed)
+    has_picked_rows = course.picks_rows or any(flaw.opens_rows for flaw in course.grade.flaws.values())
+    delivered = Delivered(files, course.relations, trace, course.facts, signed, has_picked_rows)
     answers = {}
     for question, answer in _QUESTIONS.items():
         try:

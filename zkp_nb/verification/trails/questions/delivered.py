@@ -2,6 +2,7 @@
 
 from __future__ import annotations
 
+import re
 from collections.abc import Collection, Iterable, Sequence
 from dataclasses import dataclass
 from functools import cached_property
@@ -16,6 +17,7 @@ from zkp_nb.verification.edges import ProvenanceEdge
 from zkp_nb.verification.provenance import Trace
 
 _MAX_NAMED: Final = 6
+_ROLE: Final = re.compile("(?<![a-z])[xy]?(train|test|val|holdout)(?:ing|id|idation)?(?:[xy]|set)?(?![a-z])")
 
 
 @dataclass(frozen=True, eq=False)
@@ -39,6 +41,11 @@ class File:
         """Its column, if it has only one."""
         columns = [*self.relation.columns.values()]
         return columns[0] if len(columns) == 1 else None
+
+    @property
+    def role(self) -> tuple[str, ...]:
+        """The words by which its name says which part it is, such as "train" in `Xtrain` and `train_labels`."""
+        return tuple(_ROLE.findall(re.sub("(?<=[a-z])(?=[A-Z])", "_", self.name).lower()))
 
     @cached_property
     def symbols(self) -> list[Symbol]:
@@ -80,6 +87,7 @@ class Delivered:
     Attributes:
         facts: what is proven about the tables on their way.
         signed: the ids of the sources for which a signer of the reader's vouches.
+        has_picked_rows: a step lets the author pick rows, or names them by their positions.
     """
 
     files: Sequence[File]
@@ -87,6 +95,7 @@ class Delivered:
     trace: Trace
     facts: Sequence[ProvenanceEdge]
     signed: Collection[str]
+    has_picked_rows: bool
 
     @cached_property
     def parts(self) -> list[Part]:

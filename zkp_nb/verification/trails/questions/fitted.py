@@ -18,13 +18,13 @@ def answer_fitting(delivered: Delivered) -> Answer:
     parts = delivered.parts
     training = _training_part(parts)
     held = {part: HeldRows([file.relation for file in part.files]) for part in parts}
-    # A statistic that several parts use is named once, for the training part if that is one of them.
-    user_of: dict[Reading, Part] = {}
-    for part in sorted(parts, key=lambda part: part is not training):
-        for reading in (reading for file in part.files for reading in statistics_of(file.relation)):
-            user_of.setdefault(reading, part)
+    # A statistic that the training part uses is named only for that part.
+    of_training = _statistics_of(training)
+    uses = [(reading, training) for reading in of_training]
+    for part in parts:
+        uses += ((reading, part) for reading in _statistics_of(part) if reading not in of_training)
     groups: dict[tuple[Part, tuple[Contact, ...], bool], list[Reading]] = {}
-    for reading, user in user_of.items():
+    for reading, user in uses:
         contacts = tuple(held[part].contact(reading) for part in parts)
         is_own = any(contains(part.rows, reading.rows) for part in (training, user))
         if is_own or any(contact != "avoids" for contact in contacts):
@@ -46,11 +46,13 @@ def answer_fitting(delivered: Delivered) -> Answer:
     return Answer(tuple(lines), {"statistics": details})
 
 
+def _statistics_of(part: Part) -> dict[Reading, None]:
+    return dict.fromkeys(reading for file in part.files for reading in statistics_of(file.relation))
+
+
 def _training_part(parts: Sequence[Part]) -> Part:
     """The part on which its reader will train: one that is called so, or else the largest."""
-    return max(
-        parts, key=lambda part: (any("train" in file.name.casefold() for file in part.files), part.count)
-    )
+    return max(parts, key=lambda part: (any("train" in file.role for file in part.files), part.count))
 
 
 def _line_on(

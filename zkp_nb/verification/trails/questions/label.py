@@ -3,12 +3,18 @@
 from __future__ import annotations
 
 from collections.abc import Iterator, Sequence
+from typing import Final
 
-from zkp_nb.verification.auditing.flow.influence import Influence, columns_behind, strata_of
-from zkp_nb.verification.auditing.flow.symbols import Symbol
+from zkp_nb.verification.auditing.flow.influence import Influence, strata_of
+from zkp_nb.verification.auditing.flow.lookups import columns_behind
+from zkp_nb.verification.auditing.flow.symbols import Kind, Symbol, list_of, value_parts, walk
 from zkp_nb.verification.trails.questions.answers import Answer, Line, Mark
 from zkp_nb.verification.trails.questions.delivered import Delivered, File, files_text, names_text
 from zkp_nb.verification.trails.questions.fitted import unfollowed_lines
+from zkp_nb.verification.trails.questions.pairing import moved_columns
+from zkp_nb.verification.trails.typed import is_typed_list
+
+_FROM_OTHER_ROWS: Final = (Kind.JOINED, Kind.STACKED, Kind.STATISTIC, Kind.TOTAL)
 
 
 def answer_label(delivered: Delivered) -> Answer:
@@ -25,6 +31,13 @@ def answer_label(delivered: Delivered) -> Answer:
     labels = [_Label(delivered, columns, files) for columns, files in files_by_columns.items()]
     lines = (line for label in labels for line in label.lines())
     return Answer(tuple(lines), {"labels": [label.to_json() for label in labels]})
+
+
+def _shows_its_columns(file: File) -> bool:
+    """A flag or a count depends on the columns that chose some rows, and a moved value on those that moved it."""
+    parts = walk(file.relation.columns.values(), value_parts)
+    has_flag = any(part.kind in _FROM_OTHER_ROWS and not columns_behind(part) for part in parts)
+    return file.is_proven and not has_flag and not moved_columns(file)
 
 
 class _Label:
@@ -53,7 +66,7 @@ class _Label:
     def lines(self) -> Iterator[Line]:
         """Yields the answer."""
         files = files_text(self._files)
-        if not self._columns or not all(file.is_proven for file in self._files):
+        if not self._columns or not all(map(_shows_its_columns, self._files)):
             yield Line(
                 Mark.UNKNOWN, f"It is not known which columns are behind {files}, or what they influenced."
             )
@@ -75,10 +88,17 @@ class _Label:
         if any(unfollowed_lines(self._delivered, self._others, "depend on")):
             unknown = "It is not known whether it influenced the values that the steps do not derive."
             yield Line(Mark.UNKNOWN, f"{label} enters no feature through a proven step. {unknown}")
+        elif self._has_picked_rows():
+            unknown = "It is not known whether it influenced which rows the author picked."
+            yield Line(Mark.UNKNOWN, f"{label} enters no feature. {unknown}")
         elif self._is_stratified():
             yield Line(Mark.FINE, f"{label} enters no feature, and its values only stratify the split.")
         else:
             yield Line(Mark.FINE, f"{label} enters no feature, and its values choose no rows.")
+
+    def _has_picked_rows(self) -> bool:
+        rows = list_of(file.relation.rows.symbol for file in self._delivered.files)
+        return self._delivered.has_picked_rows or is_typed_list(rows)
 
     def _is_stratified(self) -> bool:
         strata = (strata_of(symbol) for file in self._files for symbol in file.symbols)

@@ -10,21 +10,25 @@ from zkp_nb.circuits.naming import fence
 from zkp_nb.circuits.wording import count_of, first_few, listed
 from zkp_nb.verification.auditing.flow.copies import outgrows_its_sources
 from zkp_nb.verification.auditing.flow.influence import duplicate_keys, missing_value_test
+from zkp_nb.verification.auditing.flow.lookups import finds_own_rows, is_code, lookups_in, sources_behind
 from zkp_nb.verification.auditing.flow.row_sets import (
     are_disjoint,
     contains,
     count_shared,
+    is_keyed,
     may_repeat,
+    own_sources,
     places_tested,
     shuffle_of,
     sources_of,
 )
-from zkp_nb.verification.auditing.flow.symbols import Kind, Rows, Symbol, formula_text
+from zkp_nb.verification.auditing.flow.symbols import Kind, Rows, Symbol, formula_text, list_of, value_parts
 from zkp_nb.verification.trails.questions.answers import Answer, Line, Mark
-from zkp_nb.verification.trails.questions.delivered import Delivered, Part
+from zkp_nb.verification.trails.questions.delivered import Delivered, File, Part
 
 _MAX_LINES: Final = 3
 _MAX_CONDITION: Final = 60
+_OF_A_JOIN: Final = Line(Mark.REMARK, "Those are rows of a join, which may give one row of a source several.")
 
 
 class _Whole(NamedTuple):
@@ -39,13 +43,14 @@ def answer_overlap(delivered: Delivered) -> Answer:
     """Returns whether the parts share a row, and whether together they hold all rows that were split."""
     parts = delivered.parts
     details: dict[str, object] = {"files": [[file.name for file in part.files] for part in parts]}
-    if len(parts) < 2:
-        return Answer(tuple(_dropped_lines(delivered, parts[0].rows, parts[0].count)), details)
-    whole = _whole_of(delivered, parts)
-    doubts = [line for pair in combinations(parts, 2) if (line := _overlap_line(delivered, *pair))]
+    doubts = [line for part in parts if (line := _twice_line(part))]
+    doubts += [line for pair in combinations(parts, 2) if (line := _overlap_line(delivered, *pair))]
     if doubts:
         doubts.sort(key=lambda line: line.mark != Mark.WARNING)
         return Answer(tuple(doubts[:_MAX_LINES]), details)
+    if len(parts) < 2:
+        return Answer(tuple(_dropped_lines(delivered, parts[0].rows, parts[0].count)), details)
+    whole = _whole_of(delivered, parts)
     apart = f"No row is in {f'both {parts[0].name} and {parts[1].name}' if len(parts) == 2 else 'two parts'}"
     if whole is None:
         return Answer(tuple(_lines_without_whole(delivered, apart)), details)
@@ -56,7 +61,22 @@ def answer_overlap(delivered: Delivered) -> Answer:
         line = Line(Mark.WARNING, f"{apart}, but {missing:,} of the {whole.words} {verb} in {none}.")
     else:
         line = Line(Mark.FINE, f"{apart}, and together they hold all {whole.words}.")
-    return Answer((line, *_dropped_lines(delivered, whole.rows, whole.size)), details)
+    remarks = [_OF_A_JOIN] if whole.rows.links else _dropped_lines(delivered, whole.rows, whole.size)
+    return Answer((line, *remarks), details)
+
+
+def _twice_line(part: Part) -> Line | None:
+    """A warning if the files of one part pass for several parts."""
+    for one, other in combinations(part.files, 2):
+        if _seem_apart(one, other):
+            return Line(Mark.WARNING, f"All rows of {fence(other.name)} are in {fence(one.name)} too.")
+    return None
+
+
+def _seem_apart(one: File, other: File) -> bool:
+    if one.role and other.role:
+        return one.role != other.role
+    return one.relation.columns == other.relation.columns
 
 
 def _lines_without_whole(delivered: Delivered, apart: str) -> Iterator[Line]:
@@ -103,6 +123,9 @@ def _overlap_line(delivered: Delivered, one: Part, other: Part) -> Line | None:
     unknown = f"It is not known whether any row is in {both}"
     if not all(file.is_proven for part in (one, other) for file in part.files):
         return Line(Mark.UNKNOWN, f"{unknown}: a step has no proof.")
+    for borrower, lender in ((one, other), (other, one)):
+        if _may_borrow(borrower, lender):
+            return Line(Mark.UNKNOWN, f"{unknown}: a join may give {borrower.name} the values of the other.")
     if _have_disjoint_keys(delivered, one.rows, other.rows):
         return None
     whole = _whole_of(delivered, [one, other])
@@ -124,6 +147,31 @@ def _overlap_line(delivered: Delivered, one: Part, other: Part) -> Line | None:
             f"Of the {whole.words}, at least {one.count + other.count - whole.size:,} are in {both}.",
         )
     return Line(Mark.UNKNOWN, f"{unknown}.")
+
+
+def _may_borrow(borrower: Part, lender: Part) -> bool:
+    """Whether a join may copy the values of the lender's rows into the borrower's."""
+    lent = _values_of(lender)
+    shared_links = {lookup.args[1] for lookup in lookups_in([lent])}
+    for lookup in lookups_in([_values_of(borrower)], _copied_parts):
+        link, sources = lookup.args[1], sources_behind(lookup)
+        if link.rows is None or is_code(lookup) or finds_own_rows(link):
+            continue
+        if sources & own_sources(lender.rows):
+            if not are_disjoint(link.rows, lender.rows):
+                return True
+        elif sources & sources_behind(lent) and not (link in shared_links or is_keyed(link)):
+            return True
+    return False
+
+
+def _values_of(part: Part) -> Symbol:
+    return list_of(value for file in part.files for value in file.relation.columns.values())
+
+
+def _copied_parts(value: Symbol) -> Sequence[Symbol]:
+    """A statistic may read the training rows, which is another question."""
+    return () if value.kind == Kind.STATISTIC else value_parts(value)
 
 
 def _may_hold_copies(delivered: Delivered, one: Rows, other: Rows) -> bool:

@@ -2,13 +2,15 @@
 
 from __future__ import annotations
 
+import re
 from collections.abc import Iterator, Sequence
 from itertools import combinations
 from typing import Final
 
 from zkp_nb.circuits.wording import count_of
-from zkp_nb.verification.auditing.flow.row_sets import are_disjoint, is_keyed, sources_of
-from zkp_nb.verification.auditing.flow.symbols import Kind, Rows, Symbol, value_parts, walk
+from zkp_nb.verification.auditing.flow.lookups import is_code, sources_behind
+from zkp_nb.verification.auditing.flow.row_sets import are_disjoint, is_keyed, own_sources, sources_of
+from zkp_nb.verification.auditing.flow.symbols import NOTHING, Kind, Symbol, value_parts, walk
 from zkp_nb.verification.trails.questions.answers import Answer, Line, Mark
 from zkp_nb.verification.trails.questions.delivered import Delivered, File, files_text
 
@@ -19,7 +21,7 @@ def answer_pairing(delivered: Delivered) -> Answer:
     """Returns which files hold the same rows in the same order, and which may seem to and are not shown to."""
     sequences: dict[object, list[File]] = {}
     for file in delivered.files:
-        is_followed = file.loads_in_order and file.is_proven and not _moved_columns(file)
+        is_followed = file.loads_in_order and file.is_proven and not moved_columns(file)
         sequences.setdefault((file.relation.rows, file.relation.order) if is_followed else file, []).append(
             file
         )
@@ -60,6 +62,9 @@ def _seem_paired(one: File, other: File) -> bool:
     first, second = (file.name.casefold().partition("_")[2] for file in (one, other))
     if first and first == second:
         return True
+    first_fold, second_fold = (re.findall("[0-9]+", file.name) for file in (one, other))
+    if one.role and (one.role, first_fold) == (other.role, second_fold):
+        return True
     return one.count == other.count and not are_disjoint(one.relation.rows, other.relation.rows)
 
 
@@ -73,7 +78,7 @@ def _unpaired_line(one: File, other: File) -> Line:
             return Line(
                 Mark.UNKNOWN, f"It is not known whether {both} are paired: a step to {name} has no proof."
             )
-        if _moved_columns(file):
+        if moved_columns(file):
             cause = f"the steps move values of {name} to other rows"
             return Line(Mark.WARNING, f"{both} are not shown to be paired by position: {cause}.")
     if one.relation.rows == other.relation.rows:
@@ -86,9 +91,9 @@ def _unpaired_line(one: File, other: File) -> Line:
     return Line(Mark.WARNING, f"{both} are not shown to be paired by position. {cause}")
 
 
-def _moved_columns(file: File) -> list[str]:
-    """The columns that a row may have from another row of the author's choice."""
-    own = sources_of(Rows(file.relation.rows.unit))
+def moved_columns(file: File) -> list[str]:
+    """Returns the columns that a row may have from another row of the author's choice."""
+    own = own_sources(file.relation.rows)
     return [
         name
         for name, value in file.relation.columns.items()
@@ -96,19 +101,21 @@ def _moved_columns(file: File) -> list[str]:
     ]
 
 
-def _is_moved(value: Symbol, own_sources: set[Symbol], *, is_label: bool) -> bool:
+def _is_moved(value: Symbol, own: set[Symbol], *, is_label: bool) -> bool:
     """A feature may well be the value of the day before, or be looked up by a key that is calculated."""
     if value.kind == Kind.STATISTIC:
-        return is_label and value.name in ("lag", "first", "last")
+        measured, keys, order = value.args
+        return is_label and measured != NOTHING and bool(keys.args or order.args)
     if value.kind == Kind.COMPUTED:
         return is_label and value.rows is not None
     if value.kind != Kind.JOINED or value.args[0].kind == Kind.LITERAL:
         return False
     link = value.args[1]
-    if is_keyed(link) or link.rows is None:
+    is_foreign = own.isdisjoint(sources_behind(value))
+    if link.rows is None or (is_foreign and is_keyed(link)):
         return False
-    by_place = any(part.kind in _PLACES for part in walk(link.args[:1], value_parts))
-    is_lookup = link.rows.unit.kind == Kind.GROUPS or (
-        not is_label and own_sources.isdisjoint(sources_of(link.rows))
-    )
-    return by_place or not is_lookup
+    if any(part.kind in _PLACES for part in walk(link.args[:1], value_parts)):
+        return True
+    if is_label:
+        return not is_code(value)
+    return not is_foreign and link.rows.unit.kind != Kind.GROUPS
