@@ -66,7 +66,7 @@ def write_delivery(
     target = _folder_path(folder)
     replaced = _replaced_files(target)
     files = {name + DATA_SUFFIX: _parquet(name, frame) for name, frame in frames.items()}
-    records = {name: record_of(frame, quiet=quiet) for name, frame in frames.items()}
+    records = {name: record_of(frame, name, quiet=quiet) for name, frame in frames.items()}
     _prove_row_orders(records.values(), quiet=quiet)
     trail = collect_trail(records)
     files |= _openings(records, quiet=quiet)

@@ -4,7 +4,7 @@ from __future__ import annotations
 
 import sys
 from collections.abc import Callable, Collection, Iterator, Mapping, Sequence
-from contextlib import suppress
+from contextlib import ExitStack, suppress
 from dataclasses import replace
 from functools import partial
 from typing import TYPE_CHECKING, Final
@@ -14,7 +14,7 @@ from zkp_nb.errors import ParentMissing, TableError
 from zkp_nb.notebook import session
 from zkp_nb.notebook.code.literals import query_literals
 from zkp_nb.notebook.derivations import FromCode, from_code
-from zkp_nb.notebook.noting import describe_step, note_commitment
+from zkp_nb.notebook.noting import describe_step, note_commitment, note_of
 from zkp_nb.notebook.shell import (
     current_shell,
     variables,
@@ -23,6 +23,7 @@ from zkp_nb.notebook.sql.running import Queried, queried
 from zkp_nb.notebook.state import at_this_moment, variable_of, written_for
 from zkp_nb.notebook.steps import FrameStep, eldest_parents, prove_step
 from zkp_nb.notebook.tracking.versions import is_followed
+from zkp_nb.notebook.unnamed import UNNAMED, as_variable, expression_of_frame
 from zkp_nb.notebook.untracked_steps import UnsupportedStatements
 from zkp_nb.progress import Progress, progress_bar
 from zkp_nb.proving import claims
@@ -37,6 +38,7 @@ from zkp_nb.verification.openings import AnyOpening, Opening
 from zkp_nb.verification.verdict import AnyReceipt
 
 if TYPE_CHECKING:
+    from zkp_nb.formats.records import DatasetRecord
     from zkp_nb.proving.project.derivations import Derivation
 
 _FILES: Final = 4
@@ -67,12 +69,16 @@ def prove(
     parents: object = (),
     name: str | None = None,
     variable: str | None = None,
+    expression: str = "",
     code: str = "",
     quiet: bool = False,
 ) -> Receipt:
     """Proves claims about a frame or, without claims, its derivation from the code that assigned `variable`.
 
     For a dictionary of frames, it proves that they are a split.
+
+    Args:
+        expression: gives the frame, if no variable holds it. By default it is looked for in the running statement.
     """
     if isinstance(frame, Mapping) and frame and not wanted:
         parts = {variable_of(each) or f"part {place}": each for place, each in enumerate(frame.values(), 1)}
@@ -82,7 +88,7 @@ def prove(
     compared = (claim.compared.frame for claim in wanted if isinstance(claim, Claim) and claim.compared)
     is_plain = not (wanted or named or code) and name in (None, variable)
     session.wait_for(frame, *named, *others, *compared, quiet=quiet, tracks_new=is_plain)
-    with session.watched(quiet) as progress:
+    with session.watched(quiet) as progress, ExitStack() as stack:
         session.project().workspace.gate.check_scope()
         written = None
         asked: Derivation | None = None
@@ -99,6 +105,8 @@ def prove(
             asked = Query(
                 query.query, {each: dataset.id for each, dataset in datasets.items()}, query.orders()
             )
+        if not wanted and not named and query is None and variable is None:
+            variable = stack.enter_context(as_variable(expression or expression_of_frame()))
         if not wanted and not named and query is None and variable is not None:
             commit_beginnings(at_this_moment(variable), frame, progress)
             _restore_order_plans(at_this_moment(variable), progress)
@@ -115,6 +123,8 @@ def prove(
             written = written_for(
                 variable, made_from or [at_this_moment(each) for each in map(variable_of, named) if each]
             )
+        if variable == UNNAMED:  # The project finds the parents of a frame by its real variable.
+            parents = _records(made_from)
         if query is not None and not made_from:
             # No assignment to analyze, as in a script or in `zkp.sql(...).zkp.prove()`.
             parents = [*query.tables.values()]
@@ -139,14 +149,18 @@ def _step_from(
     step: FrameStep, code: FromCode, variable: str, parents: Mapping[VariableAt, str]
 ) -> FrameStep:
     """The same step from some of its parents, given by the ids of their datasets."""
-    tables = session.project().workspace.tables
     return replace(
         step,
-        parents=[tables[dataset_id].record for dataset_id in dict.fromkeys(parents.values())],
+        parents=_records(parents),
         derivation=replace(code, parents=parents),
         written=written_for(variable, parents),
         chosen=(),
     )
+
+
+def _records(parents: Mapping[VariableAt, str]) -> list[DatasetRecord]:
+    tables = session.project().workspace.tables
+    return [tables[dataset_id].record for dataset_id in dict.fromkeys(parents.values())]
 
 
 def _prove_earlier_steps(variable: VariableAt, frame: object, *, quiet: bool) -> None:
@@ -328,5 +342,10 @@ def source_note(frame: object) -> StepNote | None:
         session.tracking.scan_running_cell()
         version = session.tracking.version_of(frame)
         return None if isinstance(version, str) or version.parents else version.note
-    name = variable_of(frame)
-    return describe_step(at_this_moment(name), (), is_source=True) if name and current_shell() else None
+    if current_shell() is None:
+        return None
+    if name := variable_of(frame):
+        return describe_step(at_this_moment(name), (), is_source=True)
+    project = session.opened_project()
+    dataset = project and project.dataset(frame)
+    return note_of(project, dataset.id) if project and dataset else None

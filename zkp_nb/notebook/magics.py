@@ -194,7 +194,7 @@ class ZkpMagics(Magics):
         called = unquoted(given.name) if given.name else None
         held = [public_name(text) or f"part {place}" for place, text in enumerate(names, 1)]
         variable = names[0] if names[0].isidentifier() or state.variable_of(frames[0]) else None
-        if not parents and (given.where or not wanted) and variable is None:
+        if not parents and (given.where or len(frames) > 1) and variable is None:
             # No cell assigned it, so the frames that the expression reads are its parents.
             read = (self._shell.user_ns.get(each) for each in variables_in(names[0]))
             parents = [each for each in read if is_followed(each)]
@@ -211,6 +211,7 @@ class ZkpMagics(Magics):
                 parents=parents,
                 name=called or public_name(names[0]),
                 variable=variable,
+                expression=names[0],
                 quiet=given.quiet,
             )
         return self._shown(session.dry_run(proving) if given.dry_run else proving())

@@ -9,6 +9,7 @@ import re
 import sys
 from collections.abc import Collection, Iterator, Mapping, Sequence
 from contextlib import contextmanager
+from contextvars import ContextVar
 from dataclasses import dataclass, field
 from datetime import UTC, datetime
 from functools import lru_cache
@@ -70,6 +71,7 @@ _numbers: dict[str, int | None] = {}
 """The latest number of each cell, by its id."""
 _script: Any = None
 """Stands for IPython's shell where a script is followed."""
+_last_cell: Final = ContextVar[str | None]("last_cell", default=None)
 
 
 def watch_cells(shell: Any) -> None:
@@ -123,7 +125,19 @@ def shell_of(shell: Any) -> Any:
 
 def cells() -> list[str]:
     """The code of every cell that ran, oldest first, with one statement on each line."""
-    return [*map(one_per_line, _typed_cells())]
+    code = [*map(one_per_line, _typed_cells())]
+    last = _last_cell.get()
+    return code if last is None else [*code[:-1], last]
+
+
+@contextmanager
+def with_last_cell(code: str) -> Iterator[None]:
+    """Lets `cells` end with other code than that of the running cell, in this thread alone."""
+    token = _last_cell.set(code)
+    try:
+        yield
+    finally:
+        _last_cell.reset(token)
 
 
 def cell_run(position: int) -> CellRun:

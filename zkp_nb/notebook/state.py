@@ -31,6 +31,7 @@ from zkp_nb.notebook.shell import (
 )
 from zkp_nb.notebook.sql.calls import with_tables
 from zkp_nb.notebook.tracking.versions import is_followed
+from zkp_nb.notebook.unnamed import UNNAMED
 from zkp_nb.proving.disclosure.written import Written
 from zkp_nb.proving.project.committed_tables import VariableAt
 from zkp_nb.proving.project.session_code import SessionCode, Tracked
@@ -141,7 +142,7 @@ def written_for(variable: str | None, parents: Collection[VariableAt] = ()) -> W
 
 def at_this_moment(name: str) -> VariableAt:
     """A variable at the line that is running, or at the end of the last cell if none is."""
-    frame = cell_frame()
+    frame = None if name == UNNAMED else cell_frame()  # The running statement itself assigns that one.
     return VariableAt(name, len(cells()), sys.maxsize if frame is None else running_line(frame))
 
 

@@ -19,6 +19,7 @@ from zkp_nb.notebook import frame_proofs, session, state
 from zkp_nb.notebook.reporting import Report, needed_entries, without_steps
 from zkp_nb.notebook.steps import own_dataset
 from zkp_nb.notebook.trail_reading import summarize_frames
+from zkp_nb.notebook.unnamed import expression_of_frame
 from zkp_nb.receipt import Dataset
 from zkp_nb.signing.author import default_author, ensure_key
 from zkp_nb.util.commands import shell_command
@@ -141,8 +142,12 @@ def _named_receipts(
         yield f"entry-{file.inclusion.index}{SUFFIX}", file
 
 
-def record_of(frame: object, *, quiet: bool) -> DatasetRecord:
-    """Returns the record of a frame or a dataset. A step that tracking has not proven is proven now."""
+def record_of(frame: object, keyword: str = "", *, quiet: bool) -> DatasetRecord:
+    """Returns the record of a frame or a dataset. A step that tracking has not proven is proven now.
+
+    Args:
+        keyword: its name in a call of `deliver`, which it also gets if no variable holds it.
+    """
     if isinstance(frame, Dataset):
         return frame.record
     session.wait_for(frame, quiet=quiet, tracks_new=True)
@@ -152,7 +157,9 @@ def record_of(frame: object, *, quiet: bool) -> DatasetRecord:
         is_ready = dataset is not None and not _lacks_step(project, dataset, frame)
     if not is_ready:
         variable = state.variable_of(frame)
-        frame_proofs.prove(frame, (), name=None if dataset else variable, variable=variable, quiet=quiet)
+        name = None if dataset else variable or keyword or None
+        expression = expression_of_frame(keyword)
+        frame_proofs.prove(frame, (), name=name, variable=variable, expression=expression, quiet=quiet)
         with session.lock:
             dataset = _dataset_of(project, frame) or project.dataset(frame)
     assert dataset
