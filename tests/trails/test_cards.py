@@ -9,6 +9,7 @@ import zkp_nb as zkp
 from tests.notebook.conftest import notebook as notebook
 from tests.trails.conftest import READ, STEPS, check, first_line, kernel, staff
 from zkp_nb.ledger import lineage
+from zkp_nb.notebook import session
 from zkp_nb.notebook.card_actions import prepare_trail, request_signature_of
 from zkp_nb.notebook.tracking.tracker import current
 from zkp_nb.views.cards import NOTES_TYPE, dataset_bundle, receipt_bundle
@@ -82,7 +83,9 @@ def test_an_asserted_column_harms_only_the_frames_that_use_it(tracked):
     tracked.run("odd = paid.assign(code=paid.team.map(hash))")
     tracked.run("clean = odd.drop(columns='code')[odd.age > 25]")
     tracked.run("tainted = odd[odd.age > 25]")
-    assert card_of(tracked, "clean")[0].endswith("in 3 exact steps.")
+    assert card_of(tracked, "clean")[0].startswith("✓ proven")
+    claim = tracked.run("clean.zkp.save_trail('clean.html')").audit.claim
+    assert "by 3 steps, all exact but for unused columns." in claim
     assert card_of(tracked, "tainted")[1].startswith("The step to odd, in cell 5, is weak.")
 
 
@@ -157,6 +160,42 @@ def test_the_buttons_of_a_signed_trail(signed, tmp_path):
         notebook.run("rates = None")
         with pytest.raises(zkp.ZkpError, match="No variable holds"):
             request_signature_of(dataset_id)
+
+
+@pytest.mark.parametrize("start", ["%zkp_track on", "%load_ext zkp_nb"])
+def test_a_signature_is_requested_after_the_variable_has_changed(notebook, start):
+    staff().to_csv("staff.csv", index=False)
+    notebook.run(f"import pandas as pd\n{start}")
+    notebook.run(READ)
+    dataset_id = notebook.run("staff.zkp.commit()").id
+    notebook.run("staff = staff.dropna()")
+    assert "Wrote staff.request." in to_html(request_signature_of(dataset_id))
+    told = " ".join(zkp.inspect_request("staff.request").tables["staff"].sentences())
+    assert "48 rows" in told
+    assert "a file of theirs, unchanged" in told
+    assert "in place of an earlier request" in to_html(request_signature_of(dataset_id))
+    staff().head(30).to_csv("staff.csv", index=False)
+    with pytest.raises(zkp.ZkpError, match="No variable holds"):
+        request_signature_of(dataset_id)
+    notebook.run("%zkp_track off")
+
+
+@pytest.mark.parametrize(
+    "call",
+    [
+        "staff[staff.age >= 40].zkp.prove()",
+        "limit = 40; zkp.of(\n    staff[staff.age >= limit]\n).prove()",
+        "%zkp_prove staff[staff.age>=40]",
+        "zkp.deliver('out', older=staff[staff.age >= 40], ages=staff[['age']])",
+    ],
+)
+def test_a_frame_without_a_variable_is_proven_from_its_code(notebook, call):
+    staff().to_csv("staff.csv", index=False)
+    notebook.run(f"import pandas as pd, zkp_nb as zkp\n{READ}")
+    notebook.run(call)
+    graph = session.graph().read()
+    assert {node.state for node in graph.nodes} == {"committed", "proven"}
+    assert any("age >= 40" in node.sentence for node in graph.nodes)
 
 
 def test_a_merge_after_dropped_rows_is_a_step_of_its_own(tracked):

@@ -2,6 +2,7 @@
 
 from __future__ import annotations
 
+import ast
 from collections.abc import Mapping, Sequence
 from contextlib import suppress
 from typing import Any, Final, NamedTuple
@@ -15,7 +16,9 @@ from zkp_nb.formats.trails import MAX_FILES
 from zkp_nb.frontends.python.files import statements_of
 from zkp_nb.frontends.python.slicing import written_by
 from zkp_nb.notebook import session
+from zkp_nb.notebook.code.step_code import reading_calls
 from zkp_nb.notebook.delivering import write_delivery
+from zkp_nb.notebook.noting import note_of
 from zkp_nb.notebook.shell import cells, variables
 from zkp_nb.notebook.tracking.versions import is_followed
 from zkp_nb.notebook.trails import collect_trail, preview_of
@@ -97,11 +100,36 @@ def request_signature_of(dataset_id: str) -> Element:
     """Writes the request for the frame that a dataset was committed from, and returns what to do next.
 
     Raises:
-        StatementError: no variable has its values any more.
+        StatementError: neither a variable nor its file has its values any more.
     """
     tables = _deliverable()
-    request = zkp_nb.request_signature(tables[_variable_with(dataset_id, tables)])
+    try:
+        frame = tables[_variable_with(dataset_id, tables)]
+    except StatementError:
+        if (frame := _read_again(dataset_id)) is None:
+            raise
+    request = zkp_nb.request_signature(frame)
     return element("div", (element("p", prose(line)) for line in request.lines()))
+
+
+def _read_again(dataset_id: str) -> object | None:
+    """Repeats the call that read a source from its file, as after `df = df.dropna()`; None if it gives other values."""
+    project = session.opened_project()
+    note = project and note_of(project, dataset_id)
+    if not (project and note and note.files and note.is_as_read):
+        return None
+    # Only code that has run in this session runs again. The note may have come with somebody else's folder.
+    for call in _reading_calls([note.code]) & _reading_calls(cells()):
+        with suppress(Exception):  # The file, or a variable with its path, may be gone.
+            frame: object = eval(call, dict(variables()))  # noqa: S307
+            if from_frame(frame).digest == project._digest_of(dataset_id):
+                return frame
+    return None
+
+
+def _reading_calls(code: Sequence[str]) -> set[str]:
+    statements = (statement for cell in code for statement in statements_of(cell))
+    return {ast.unparse(call) for statement in statements for call in reading_calls(statement)}
 
 
 def _variable_with(dataset_id: str, tables: Mapping[str, Any]) -> str:

@@ -78,6 +78,7 @@ def write_frame_request(
     target = bundle_path(out or Path(f"{file_stem(name)}.request"), "request")
     author = (by or "").strip() or default_author()
     terms = RequestTerms.read(target, to, author, organisation, period)
+    replaces_another = target.exists()
     with confidential_folder() as scratch:
         file, read = _write_values(rows, table, name, scratch)
         shared, kept = _shared_setup(table, datasets, folder, setup)
@@ -85,7 +86,9 @@ def write_frame_request(
             shared = new_setup("public", table.n_rows, scratch, progress)
         to_sign = TableToSign(file, read, origin=None, kept=kept, note=note)
         send_request(terms, name, {name: to_sign}, folder, shared, table.n_rows, table.n_rows, progress)
-    return SignatureRequest(target, (name,), (), bool(terms.recipients), _is_of_frame=True)
+    return SignatureRequest(
+        target, (name,), (), bool(terms.recipients), _is_of_frame=True, _replaces_another=replaces_another
+    )
 
 
 def _public_name(variable: str | None, names: Sequence[str], datasets: Sequence[KeptDataset]) -> str:

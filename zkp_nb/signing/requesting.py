@@ -126,6 +126,7 @@ class SignatureRequest:
     left_out: tuple[str, ...]
     is_encrypted: bool
     _is_of_frame: bool = False
+    _replaces_another: bool = False
 
     def __fspath__(self) -> str:
         return str(self.path)
@@ -135,7 +136,8 @@ class SignatureRequest:
 
     def lines(self) -> Iterator[str]:
         """Yields what the file holds, and the next steps."""
-        yield f"Wrote {self.path}. Nothing was published."
+        replaced = ", in place of an earlier request" if self._replaces_another else ""
+        yield f"Wrote {self.path}{replaced}. Nothing was published."
         protection = "encrypted to the signer" if self.is_encrypted else "and is NOT encrypted"
         extent = "with every row and column" if self._is_of_frame else "with their whole files"
         yield f"It holds the data of {listed(map(fence, self.tables))}, {extent}, {protection}."
