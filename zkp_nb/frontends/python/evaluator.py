@@ -3,6 +3,7 @@
 from __future__ import annotations
 
 import ast
+import builtins
 import operator
 import re
 import sys
@@ -111,7 +112,8 @@ class Evaluator:
     def variable(self, name: str, scope: Scope) -> Any:
         """A variable. For a global one that could not be followed, its plain value in the session."""
         holder = scope.holder(name)
-        value = holder.values.get(name, BUILTINS.get(name, Unknown(f"`{name}` is not a committed table.")))
+        fault = "cannot be translated" if name in vars(builtins) else "is not a committed table"
+        value = holder.values.get(name, BUILTINS.get(name, Unknown(f"`{name}` {fault}.")))
         real = self._session if holder.real is None else holder.real
         if holder.outer is not None or not isinstance(value, Unknown | Library) or name not in real:
             return value
