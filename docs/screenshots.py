@@ -109,7 +109,7 @@ def take_notebook(browser: Browser) -> None:
     code = re.findall(r"```python\n(.*?)\n```", readme, re.DOTALL)[0]
     shutil.copy(TUTORIAL.with_name("staff.csv"), ".")
     with run_in_lab(browser, [code], height=940, name="staff.ipynb") as view:
-        view.get_by_text("Checked just now").nth(1).wait_for()
+        view.locator(".zkp-card-trail", has_text="counts").wait_for()
         run_command(view, "zkp-nb:show-graph")
         view.locator("#zkp-nb-graph .zkp-node", has_text="counts").first.wait_for()
         save_both_themes(view, IMAGES / "notebook")
@@ -142,7 +142,7 @@ def take_panel(browser: Browser) -> None:
         member_of(server, "analyst"),
         run_in_lab(browser, cells, height=860) as view,
     ):
-        view.get_by_text("Checked just now").wait_for(timeout=180_000)
+        view.locator(".zkp-card-trail").wait_for(timeout=180_000)
         run_command(view, "zkp-nb:show-graph")
         view.locator("#zkp-nb-graph .zkp-node .zkp-name", has_text="late").first.wait_for()
         save_both_themes(view, IMAGES / "panel")

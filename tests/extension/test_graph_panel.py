@@ -82,7 +82,7 @@ def test_the_first_tutorial_live_then_reloaded_then_restarted(
     run_all(page)
     done(page, 15)
     made = ["january", "late", "levels", "test", "train"]
-    page.get_by_role("button", name="zkp: 4 steps, of which 2 are weak and 1 is asserted").wait_for()
+    page.get_by_role("button", name="zkp: 3 steps, of which 1 is weak and 1 is asserted").wait_for()
     assert names(page) == made
     # It grew while the cells ran, frame by frame.
     seen = page.evaluate("window.seen")
@@ -98,7 +98,7 @@ def test_the_first_tutorial_live_then_reloaded_then_restarted(
 
     page.evaluate("jupyterapp.commands.execute('docmanager:save')")
     page.reload()
-    page.get_by_role("button", name="zkp: 4 steps, of which 2 are weak and 1 is asserted").wait_for()
+    page.get_by_role("button", name="zkp: 3 steps, of which 1 is weak and 1 is asserted").wait_for()
     show_panel(page)
     page.locator(".zkp-side .zkp-node").first.wait_for()
     assert names(page) == made
@@ -106,13 +106,13 @@ def test_the_first_tutorial_live_then_reloaded_then_restarted(
     page.evaluate("void jupyterapp.commands.execute('kernelmenu:restart')")
     page.get_by_role("button", name="Confirm Kernel Restart").click()
     # The log remembers: the graph is back before any cell has run, and the session has no project yet.
-    page.get_by_role("button", name="zkp: 4 steps").wait_for(state="hidden")
+    page.get_by_role("button", name="zkp: 3 steps").wait_for(state="hidden")
     page.locator(".zkp-side .zkp-node").first.wait_for()
     assert names(page) == made
     page.get_by_text("| Idle").wait_for()
     page.locator(".jp-Cell.jp-CodeCell").first.click()
     page.evaluate("jupyterapp.commands.execute('notebook:run-cell')")
-    page.get_by_role("button", name="zkp: 4 steps, of which 2 are weak and 1 is asserted").wait_for()
+    page.get_by_role("button", name="zkp: 3 steps, of which 1 is weak and 1 is asserted").wait_for()
     assert names(page) == made
 
 

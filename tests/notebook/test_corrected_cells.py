@@ -86,6 +86,9 @@ def test_a_corrected_cell_outdates_its_followers_and_then_replaces_them(page):
     page.run(select=SELECT)
     assert frames() == [("df", "40"), ("kept", "28"), ("train", "28")]
     assert page.counts() == "2 steps, all exact"
+    assert "<h1>The trail of train</h1>" in page.notebook.run("train.zkp.save_trail('t')").path.read_text(
+        "utf-8"
+    )
     whole = graph_json(session.graph().read_whole())
     assert ["earlier run" in row for row in rows(whole)] == [False, True, True, False, False]
 
@@ -101,6 +104,31 @@ def test_a_followed_remedy_takes_the_weak_step_away(page):
     assert page.counts() == "1 exact step"
     assert page.told["problem"] is None
     assert "random_state" not in repr(session.tracking.status())
+
+
+@pytest.mark.parametrize(
+    ("stratify", "shape", "count"),
+    [("None", "✓", "2 steps, all exact"), ("y", "◐", "2 steps, of which 1 is weak")],
+)
+def test_a_split_of_features_and_labels_is_one_step(page, stratify, shape, count):
+    pytest.importorskip("sklearn")
+    parts = "X_train, X_test, y_train, y_test"
+    page.run(
+        columns="from sklearn.model_selection import train_test_split\nX = df[['age', 'income']]",
+        split=f"y = df.grade\n{parts} = train_test_split(X, y, random_state=1, stratify={stratify})\ndel y",
+    )
+    assert page.counts() == count
+    shown = session.graph().to_json()
+    assert [row.split()[0] for row in rows(shown)[2:]] == [shape] * 4
+    assert all("% of the rows" in row for row in rows(shown)[2:])
+    assert "Most rows dropped" not in to_html(shown["overview"])
+    frames = ", ".join(f"{part}={part}" for part in parts.split(", "))
+    assert f"by {count}." in repr(page.notebook.run(f"zkp.deliver('out', {frames})"))
+
+
+def test_two_samples_with_one_seed_are_two_steps(page):
+    page.run(few="few = df.sample(12, random_state=1)", more="more = df.sample(20, random_state=1)")
+    assert page.counts() == "2 steps, all exact"
 
 
 def test_a_cell_that_changes_its_own_input(page):

@@ -18,7 +18,7 @@ from zkp_nb.notebook import session
 from zkp_nb.notebook.graphcomm import saved_graph
 from zkp_nb.views import graph_log
 from zkp_nb.views.graph import graph_of
-from zkp_nb.views.graph_words import GraphWords, count_words
+from zkp_nb.views.graph_words import count_words
 from zkp_nb.views.graphview import graph_json
 from zkp_nb.views.markup import Element, to_html
 
@@ -80,7 +80,7 @@ def test_the_owner_sees_their_own_words_and_nobody_else_does(tracked, tmp_path):
     steps = [node for node in session.graph().read().nodes if node.parents]
     status = repr(session.tracking.status())
     assert "5 proven, 1 weak" in status
-    assert "6 steps, of which 1 is weak" in to_html(shown["legend"])
+    assert "5 steps, of which 1 is weak" in to_html(shown["legend"])
 
     ledger = Ledger.open(session.project().folder / "ledger.sqlite")
     with closing(zkp.Project(tmp_path / "colleague", ledger=ledger)) as colleague:
@@ -105,17 +105,6 @@ def test_the_owner_sees_their_own_words_and_nobody_else_does(tracked, tmp_path):
 def test_the_graph_words_its_count_as_the_status_bar_does():
     cases = json.loads((Path(__file__).parents[2] / "extension/tests/counts.json").read_bytes())
     assert [count_words(Counter(counts)) for counts in cases.values()] == [*cases]
-
-
-def test_the_count_includes_flaws_of_tables_that_only_a_proof_needs(tracked):
-    assert "1 is weak" in GraphWords(session.graph().read()).counts()
-    run(
-        tracked,
-        "X, y = df[['age', 'income']], df.grade",
-        "X_train, X_test, y_train, y_test = train_test_split(X, y, random_state=1, stratify=y)",
-        "%zkp_track wait",
-    )
-    assert "5 are weak" in GraphWords(session.graph().read()).counts()
 
 
 def test_a_graph_reads_only_what_is_new_and_the_next_kernel_reads_nothing(tracked, monkeypatch):

@@ -68,10 +68,16 @@ def rows_text(record: DatasetRecord) -> str:
     return "at most " * record.is_padded + count_of(record.n_rows, "row")
 
 
-def steps_text(grades: Mapping[str, int]) -> str:
-    """`11 steps, all exact`, or `11 steps, of which 2 are weak`, given the number of steps of each grade."""
+def steps_text(grades: Mapping[str, int], *, is_exact: bool = False) -> str:
+    """`11 steps, all exact`, or `11 steps, of which 2 are weak`, given the number of steps of each grade.
+
+    Args:
+        is_exact: their result is exact, so any weak step only leaves columns unproven that it does not use.
+    """
     total = sum(grades.values())
     inexact = {grade: grades[grade] for grade in ("weak", "asserted") if grades.get(grade)}
+    if inexact and is_exact:
+        return f"{count_of(total, 'step')}, all exact but for unused columns"
     if total == 1:
         return f"1 {next(iter(inexact), 'exact')} step"
     if not inexact:

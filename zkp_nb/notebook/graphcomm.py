@@ -40,6 +40,7 @@ from zkp_nb.notebook.tracking.tracker import Tracker, current
 from zkp_nb.proving.project import Project, project_folder
 from zkp_nb.proving.project.folders import LEDGER_FILE
 from zkp_nb.util.interruption import impatiently
+from zkp_nb.verification.trails.step_counts import count_steps
 from zkp_nb.views.graph import Graph, Node, graph_of, node_id
 from zkp_nb.views.graph_words import count_states
 from zkp_nb.views.graphview import graph_json
@@ -171,8 +172,8 @@ class GraphComm:
         if self._tracker is None or not self._counts_versions:
             return {}
         present = self._tracker.present()
-        counts = Counter(version.grade for version in present.versions) + count_states(self._untracked)
-        counts += Counter(outdated=len(present.outdated))
+        counts = count_steps((version.grade, version.draw) for version in present.versions)
+        counts += count_states(self._untracked) + Counter(outdated=len(present.outdated))
         inexact = (version.note for version in present.versions if version.grade in _INEXACT)
         return self._status(counts, (placed(note) for note in inexact if note))
 

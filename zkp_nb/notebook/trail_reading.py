@@ -5,8 +5,7 @@ The steps are graded by the code that grades a reader's receipts, so the card an
 
 from __future__ import annotations
 
-from collections import Counter
-from collections.abc import Collection, Mapping, Sequence
+from collections.abc import Mapping, Sequence
 from typing import TYPE_CHECKING
 
 from zkp_nb.circuits.naming import fence
@@ -21,6 +20,7 @@ from zkp_nb.verification.disclosure.small_groups import is_parameter_table
 from zkp_nb.verification.provenance import Table
 from zkp_nb.verification.trails.course import authors_share
 from zkp_nb.verification.trails.grading import Flaw, grade_trail, sources_of, table_flaws
+from zkp_nb.verification.trails.step_counts import Draw, draw_of
 from zkp_nb.views.trail_summary import Outdated, TrailLink, TrailSource, TrailSummary
 
 if TYPE_CHECKING:
@@ -40,8 +40,7 @@ def summarize_trail(project: Project, receipt: Receipt, outdated: Mapping[str, O
     for at, table in enumerate(subjects):
         if trail.trace.records[table].made_for_a_proof and table in trail.trace.order.origins:
             subjects[at] = trail.trace.order.origins[table].inputs[0]
-    # The other parts of a split are no steps on the way to the first.
-    return _summary(project, trail, subjects, outdated, uncounted=subjects[1:])
+    return _summary(project, trail, subjects, outdated)
 
 
 def summarize_frames(
@@ -51,11 +50,13 @@ def summarize_frames(
     return _summary(project, read_trail(project.workspace, frames), frames, outdated)
 
 
-def flawed_steps(project: Project, frames: Sequence[str]) -> dict[str, TrailLink]:
-    """Returns what is wrong with the step to each of some datasets, by id. Exact steps and sources are left out."""
+def graded_steps(project: Project, frames: Sequence[str]) -> dict[str, tuple[TrailLink | None, Draw | None]]:
+    """Returns, by the id of each of some datasets, what is wrong with the step to it and what that has drawn."""
     trail = read_trail(project.workspace, frames)
     flaws = table_flaws(trail.trace, trail.trace.tables)
-    return {frame: _link(project, trail, flaws[frame]) for frame in frames if frame in flaws}
+    links = {frame: _link(project, trail, flaws[frame]) for frame in frames if frame in flaws}
+    draws = {table.id: draw_of(table, trail.trace.records) for table in trail.trace.tables}
+    return {frame: (links.get(frame), draws.get(frame)) for frame in frames}
 
 
 def _summary(
@@ -63,7 +64,6 @@ def _summary(
     trail: LedgerTrail,
     frames: Sequence[str],
     outdated: Mapping[str, Outdated],
-    uncounted: Collection[str] = (),
 ) -> TrailSummary:
     trace = trail.trace
     grade = grade_trail(trace, frames, sources_of(trace, frames, trail.signers))
@@ -71,9 +71,7 @@ def _summary(
     typed_rows = ""
     if not grade.gap and any(source.signers for source in sources):
         typed_rows, _ = authors_share(trace, grade.steps)
-    counts = Counter[str](
-        grade.of_step(table) for table in grade.tables if table.steps and table.id not in uncounted
-    )
+    counts = grade.counts
     # A reader sees these as tables that nobody has signed. Only the vault knows that they are no sources.
     unknown = [source.unknown_origin for source in sources if source.unknown_origin]
     counts.update(link.grade for link in unknown)

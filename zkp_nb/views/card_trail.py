@@ -142,7 +142,7 @@ def _sentence(summary: TrailSummary) -> str:
     verb = "comes" if is_one else "come"
     if summary.grade == "asserted":
         verb = f"{'is' if is_one else 'are'} said to come"
-    counted = count_of(steps, "exact step" if summary.is_exact else "step")
+    counted = count_of(steps, "exact step" if summary.counts["proven"] == steps else "step")
     return f"{frames} {verb} from {names}{signed and f'{signed},'} in {counted}."
 
 

@@ -2,7 +2,7 @@
 
 from __future__ import annotations
 
-from collections import Counter, defaultdict
+from collections import defaultdict
 from collections.abc import Iterator, Sequence
 from textwrap import shorten
 from typing import Final
@@ -32,6 +32,7 @@ from zkp_nb.verification.auditing.versions import split_version
 from zkp_nb.verification.provenance import Table, Trace
 from zkp_nb.verification.reservations import Reservation
 from zkp_nb.verification.signed_terms import term_differences
+from zkp_nb.verification.trails.step_counts import count_steps, draw_of
 from zkp_nb.views.cards import quiet, warnings
 from zkp_nb.views.editions import changes_view
 from zkp_nb.views.markup import Content, Element, bullets, element, prose, table
@@ -232,10 +233,12 @@ def subject_line(audit: Audit) -> Content:
 
 
 def overview(trace: Trace) -> str:
-    """The numbers of tables, steps and facts. Each derived table is one step, as in the graph."""
+    """The numbers of tables, steps and facts."""
     if trace.published:  # A count of steps would not match those of the method.
         return f"{count_of(len(trace.published), 'published table')} · {count_of(len(trace.receipts), 'receipt')}"
-    grades = Counter[str](table.grade for table in trace.tables if table.steps)
+    grades = count_steps(
+        (table.grade, draw_of(table, trace.records)) for table in trace.tables if table.steps
+    )
     counts = [
         count_of(len(trace.tables) - len(trace.models), "table"),
         *([count_of(len(trace.models), "model")] if trace.models else []),

@@ -17,6 +17,7 @@ from zkp_nb.formats.documents import sha256_hex
 from zkp_nb.ledger.listing import Unreadable, listing
 from zkp_nb.util.files import write_private
 from zkp_nb.util.version import package_version
+from zkp_nb.verification.trails.step_counts import Draw
 from zkp_nb.views.graph_nodes import ColumnOrigin, Graph, Node, StepFacts
 
 if TYPE_CHECKING:
@@ -93,7 +94,14 @@ def load_graph(project: Project, size: int) -> KeptGraph | None:
 def _checksum(project: Project, size: int, content: bytes) -> bytes:
     """Covers all that the content depends on. A restored ledger may have the same size, but not the same last entry."""
     last = listing(project.ledger, size - 1, 1, lambda logged: sha256_hex(logged.entry.canonical()))
-    shape = package_version(), _FIELDS, StepWords._fields, StepFacts._fields, ColumnOrigin._fields
+    shape = (
+        package_version(),
+        _FIELDS,
+        StepWords._fields,
+        StepFacts._fields,
+        ColumnOrigin._fields,
+        Draw._fields,
+    )
     key = [shape, project.ledger_id, size, [None if isinstance(it, Unreadable) else it for it in last]]
     return sha256_hex(json.dumps(key).encode() + content).encode()
 
@@ -105,7 +113,8 @@ def _node(values: list[Any]) -> Node:
 
 def _facts(values: list[Any]) -> StepFacts:
     facts = StepFacts(*_as_tuples(values))
-    return facts._replace(columns=tuple(ColumnOrigin(*column) for column in facts.columns))
+    columns = tuple(ColumnOrigin(*column) for column in facts.columns)
+    return facts._replace(columns=columns, draw=facts.draw and Draw(*facts.draw))
 
 
 def _as_tuples(values: list[Any]) -> tuple[Any, ...]:

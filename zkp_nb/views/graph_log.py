@@ -29,11 +29,12 @@ from zkp_nb.verification.actions import outline_lines
 from zkp_nb.verification.edges import Order
 from zkp_nb.verification.logged_edges import EntryOrder, LoggedEdges
 from zkp_nb.verification.outcome import why_no_proof
-from zkp_nb.verification.trails.grading import Flaw, step_flaws
+from zkp_nb.verification.provenance import Table, Trace
+from zkp_nb.verification.trails.grading import Flaw, step_flaws, worst_flaws
 from zkp_nb.verification.verdict import asserted_reason, output_ids, sentence_of
 from zkp_nb.views.graph_cache import KeptGraph, StepWords, load_graph, save_graph
 from zkp_nb.views.graph_nodes import Graph, Node, columns_of, origin_words
-from zkp_nb.views.graph_steps import operations_of, step_facts, with_freedoms
+from zkp_nb.views.graph_steps import operations_of, step_facts, table_facts, with_freedoms
 
 if TYPE_CHECKING:
     from zkp_nb.ledger.log import Lineage, LoggedEntry
@@ -287,8 +288,11 @@ def _graph(
     by_label = {entry.edges.label: entry for entry in entries if entry.edges}
     order = ordering.of([entry.edges for entry in entries if entry.edges], records)
     steps = [*{id(step): step for step in order.origins.values()}.values()]
-    flaws = step_flaws(steps, order.facts, records, ordering.names)
-    tainted = taints.of(order, flaws, records)
+    by_result = step_flaws(steps, order.facts, records, ordering.names)
+    tainted = taints.of(order, by_result, records)
+    # As for a reader, a table that only a later proof needs is a part of that step.
+    tables = {table.id: table for table in Trace((), records, ordering.names, order).tables}
+    flaws = worst_flaws(tables.values(), by_result)
     facts = _facts(order, by_label)
     used = {parent for step in steps for parent in step.inputs}
     models = model_kinds(
@@ -298,8 +302,9 @@ def _graph(
     nodes = []
     for table, record in records.items():
         step, commitment = order.origins.get(table), commitments.get(table)
-        if step is None and table not in used and record.made_for_a_proof:
-            continue  # a witness table
+        is_witness = step is None and table not in used and record.made_for_a_proof
+        if is_witness or table not in tables:
+            continue
         node = Node(
             id=table,
             name=printable(record.name),
@@ -315,8 +320,8 @@ def _graph(
             model=models.get(table, ""),
         )
         logged = by_label[step.receipts[0]] if step else commitment
-        if step and logged:
-            node = _with_step(node, logged, flaws.get(table))
+        if step:
+            node = _with_step(node, tables[table], by_label, flaws.get(table), records)
         logged_facts = node._step._replace(
             is_intermediate=record.made_for_a_proof,
             record_index=commitment.index if commitment else None,
@@ -342,16 +347,22 @@ def _facts(order: Order, by_label: Mapping[str, _Entry]) -> dict[str, list[str]]
     return facts
 
 
-def _with_step(node: Node, entry: _Entry, flaw: Flaw | None) -> Node:
+def _with_step(
+    node: Node, table: Table, by_label: Mapping[str, _Entry], flaw: Flaw | None, records: Records
+) -> Node:
+    *earlier, last = dict.fromkeys(by_label[step.receipts[0]] for step in table.steps)
+    words = [entry.words for entry in (*earlier, last)]
     causes = [flaw.cause] if flaw and flaw.cause else []
-    weakness = " ".join([*causes, *entry.words.reason])
+    weakness = " ".join([*causes, *last.words.reason])
+    outline = (line for said in words for line in said.outline or [said.sentence])
+    facts = table_facts(table, records, lambda step, output: by_label[step.receipts[0]].words.made[output])
     return replace(
         node,
         state=flaw.grade if flaw else "proven",
-        sentence=entry.sentence(causes),
-        parents=entry.inputs,
-        entry=entry.index,
-        outline=(*entry.words.outline, *causes) if entry.words.outline else (),
-        kind=entry.words.kind,
-        _step=with_freedoms(entry.words.made[node.id], flaw.step.freedoms if flaw else (), weakness),
+        sentence=" ".join([*(entry.sentence(()) for entry in earlier), last.sentence(causes)]),
+        parents=table.parents,
+        entry=last.index,
+        outline=(*outline, *causes) if any(said.outline for said in words) else (),
+        kind=last.words.kind,
+        _step=with_freedoms(facts, flaw.step.freedoms if flaw else (), weakness),
     )

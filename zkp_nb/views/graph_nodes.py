@@ -15,6 +15,7 @@ from zkp_nb.formats.records import DatasetRecord
 from zkp_nb.util.graphs import reachable
 from zkp_nb.util.reasons import Reason
 from zkp_nb.util.text import printable
+from zkp_nb.verification.trails.step_counts import Draw
 from zkp_nb.views.words import SHAPES, grade_words, type_words
 
 if TYPE_CHECKING:
@@ -58,7 +59,7 @@ class StepFacts(NamedTuple):
         tables: the ids of its inputs.
         columns: the origin of each of the node's columns; empty if that is not known.
         deciders: the columns that decide which rows the node has, or their order.
-        split: the same for the parts of one split; otherwise empty.
+        draw: tells the parts of a split.
         weakness: why it is weak or asserted.
         has_open_rows: no proof says what decided its rows.
         is_intermediate: the table was only made for a proof.
@@ -70,7 +71,7 @@ class StepFacts(NamedTuple):
     tables: tuple[str, ...] = ()
     columns: tuple[ColumnOrigin, ...] = ()
     deciders: tuple[ColumnAt, ...] = ()
-    split: str = ""
+    draw: Draw | None = None
     weakness: str = ""
     has_open_rows: bool = False
     is_intermediate: bool = False
@@ -93,7 +94,7 @@ class Node:
         facts: what else is proven about it, each a sentence.
         entry: index of the step's entry in the ledger, None where it is not logged.
         dev: whether the makers of its trusted setup could have forged the proof.
-        absorbed: names of the earlier versions and intermediate tables that are folded into it.
+        absorbed: names of the earlier frames that are folded into it.
         unlinked: the columns whose chain from the sources is not proven exactly.
         model: "linear" or "trees" for a model, and "" for data.
         outline: the lines to show before `sentence`, if that has a query. The items of lists begin with "- ".

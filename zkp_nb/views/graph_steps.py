@@ -2,7 +2,7 @@
 
 from __future__ import annotations
 
-from collections.abc import Iterable, Mapping, Sequence
+from collections.abc import Callable, Iterable, Mapping, Sequence
 from itertools import chain
 from typing import TYPE_CHECKING
 
@@ -11,10 +11,13 @@ from zkp_nb.circuits.statement import Records, Statement
 from zkp_nb.verification.actions.labels import NOT_PROVEN, column_sentences, step_labels
 from zkp_nb.verification.auditing.flow import model
 from zkp_nb.verification.auditing.flow.catalogue import catalogue_flow
+from zkp_nb.verification.trails.step_counts import draw_of
 from zkp_nb.views.graph_nodes import ColumnAt, ColumnOrigin, StepFacts
 
 if TYPE_CHECKING:
     from zkp_nb.formats.plan.operators import Plan
+    from zkp_nb.verification.edges import ProvenanceEdge
+    from zkp_nb.verification.provenance import Table
 
 
 def step_facts(
@@ -42,7 +45,6 @@ def step_facts(
         tables=tables,
         columns=tuple(columns),
         deciders=places.of(flow.rows | flow.order),
-        split=_split_key(step),
         has_open_rows=flow.asserted,
     )
 
@@ -53,7 +55,22 @@ def with_freedoms(facts: StepFacts, freedoms: Iterable[Freedom], weakness: str) 
     return facts._replace(weakness=weakness, has_open_rows=facts.has_open_rows or is_open)
 
 
-def chained_facts(facts: StepFacts, earlier: Mapping[str, StepFacts]) -> StepFacts:
+def table_facts(
+    table: Table, records: Records, facts_of: Callable[[ProvenanceEdge, str], StepFacts]
+) -> StepFacts:
+    """Returns what is said of a table from its parents on, through the tables that were made for its proofs.
+
+    Args:
+        facts_of: gives what one step says of one of its outputs.
+    """
+    facts: dict[str, StepFacts] = {}
+    for step in table.steps:
+        for output in step.outputs:
+            facts[output] = _chained_facts(facts_of(step, output), facts)
+    return facts.get(table.id, StepFacts())._replace(draw=draw_of(table, records))
+
+
+def _chained_facts(facts: StepFacts, earlier: Mapping[str, StepFacts]) -> StepFacts:
     """Returns the facts of a step together with the steps that made some of its inputs, given by their ids."""
     before = [earlier[table] for table in facts.tables if table in earlier]
     if not before:
@@ -135,17 +152,6 @@ def _flow_of(step: Statement, output: str, records: Records) -> model.Flow:
     from zkp_nb.verification.auditing.flow.plans import plan_flow
 
     return plan_flow(step, records)
-
-
-def _split_key(step: Statement) -> str:
-    """What the parts of a split share: their statement, or the shuffle that their plans draw from."""
-    if len(step.outputs) > 1:
-        return min(step.outputs)
-    if step.kind != "plan":
-        return ""
-    from zkp_nb.formats.plan.shuffles import shuffles_of
-
-    return "".join(map(repr, shuffles_of(vars(step)["plan"])))
 
 
 def operations_of(statements: Iterable[Statement]) -> str:

@@ -9,9 +9,9 @@ from typing import Final, NamedTuple
 
 from zkp_nb.circuits.models.roles import NOUNS
 from zkp_nb.circuits.wording import count_of, listed, steps_text
-from zkp_nb.util.graphs import reachable
 from zkp_nb.util.text import printable
 from zkp_nb.verification.actions.labels import REGROUPING, joined_labels
+from zkp_nb.verification.trails.step_counts import count_steps, splits_among
 from zkp_nb.views.conditions import condition_in
 from zkp_nb.views.graph_nodes import Graph, Lineage, Node, frame_name, is_displayed, unlinked_words
 
@@ -45,21 +45,7 @@ class GraphWords:
     @cached_property
     def splits(self) -> Mapping[str, str]:
         """For each part of a split, a key that it shares with the other parts."""
-        candidates: dict[str, list[Node]] = {}
-        for node in self.graph.nodes:
-            if node._step.split:
-                candidates.setdefault(node._step.split, []).append(node)
-        splits: dict[str, str] = {}
-        for key, parts in candidates.items():
-            rows = Counter[tuple[str, ...]]()
-            for part in parts:
-                rows[part.parents] += part.rows or 0
-            # One draw from a shuffle is a sample.
-            whole = [
-                part for part in parts if (table := self.input_of(part)) and rows[part.parents] == table.rows
-            ]
-            splits |= {part.id: key for part in whole if len(whole) > 1}
-        return splits
+        return splits_among({node.id: node._step.draw for node in self.graph.nodes})
 
     def parts_beside(self, node: Node) -> list[str]:
         """Returns the ids of all parts of a node's split, or else its own."""
@@ -120,11 +106,9 @@ class GraphWords:
             return [NOUNS[node.model]]
         if table is None or node.rows is None or table.rows is None:
             return [count_of(len(node.columns), "column") if node.columns else ""]
-        if node.id in self.splits:
-            return [
-                f"{node.rows / max(table.rows, 1):.0%} of the rows",
-                f"{node.rows / max(table.rows, 1):.0%}",
-            ]
+        if node.id in self.splits and (draw := node._step.draw):
+            share = f"{draw.rows / max(draw.all_rows, 1):.0%}"
+            return [f"{share} of the rows", share]
         if node.is_padded or table.is_padded:
             rows = []
         elif not REGROUPING.isdisjoint(node._step.labels) and node.rows <= table.rows:
@@ -181,23 +165,15 @@ def count_words(states: Counter[str]) -> str:
 
 
 def count_states(nodes: Iterable[Node]) -> Counter[str]:
-    """Returns the number of frames in each state, and as "outdated" of those that are out of date."""
-    nodes = [*nodes]
-    intermediates = {node.id: node for node in nodes if node._step.is_intermediate}
-    frames = [node for node in nodes if node.id not in intermediates and node.kind != "publish"]
-    states = Counter(_counted_state(frame, intermediates) for frame in frames)
+    """Returns the number of steps in each state, and as "outdated" that of the frames which are out of date."""
+    frames = [node for node in nodes if node.kind != "publish" and not _is_exact_copy(node)]
+    states = count_steps(("deferred" if node.is_deferred else node.state, node._step.draw) for node in frames)
     return states + Counter("outdated" for node in frames if node.outdated)
 
 
-def _counted_state(frame: Node, intermediates: Mapping[str, Node]) -> str:
-    """The steps to tables that only a proof needs are part of a frame's step, so their flaws are its own."""
-    if frame.is_deferred:
-        return "deferred"
-    if frame.state not in ("proven", "weak"):
-        return frame.state
-    earlier = reachable(frame.parents, lambda key: intermediates[key].parents if key in intermediates else ())
-    states = {frame.state, *(intermediates[key].state for key in earlier if key in intermediates)}
-    return next(state for state in ("asserted", "weak", "proven") if state in states)
+def _is_exact_copy(node: Node) -> bool:
+    """Whether a table was only made for a proof, such as the rounded copy for a mean, and without a flaw."""
+    return node._step.is_intermediate and node.state in ("proven", "committed")
 
 
 def is_join(node: Node) -> bool:

@@ -289,7 +289,9 @@ def legend(graph: Graph, *, has_count: bool = True) -> Element:
         element("span", word, class_=f"zkp-setup zkp-setup-{word.split()[0]}") for word in sorted(setups)
     ]
     count = element("strong", f"{GraphWords(graph).counts()} ") if has_count else None
-    return element("p", count, caveats, " ", keys, class_="zkp-legend")
+    # Without its name, the green tick beside the count would pass for a verdict.
+    key = element("span", "Key: ", keys, class_="zkp-keys") if keys else None
+    return element("p", count, caveats, " ", key, class_="zkp-legend")
 
 
 def svg_document(width: int, height: int, content: str, style: str = "") -> str:

@@ -62,7 +62,7 @@ from zkp_nb.views.markup import (
     to_html,
 )
 from zkp_nb.views.method import method_view
-from zkp_nb.views.picture import PAGE, graph_svg, is_strip, legend
+from zkp_nb.views.picture import NARROW, PAGE, graph_svg, is_strip, legend
 from zkp_nb.views.published import all_values
 from zkp_nb.views.summary import summarize
 from zkp_nb.views.traceview import trace_graph
@@ -277,7 +277,10 @@ def _picture(trace: Trace, signers: Mapping[str, Sequence[str]] | None = None) -
         return "", False
     # A trail's verdict has the count, which leaves out the other parts of a split that the picture shows.
     key = legend(whole, has_count=signers is None)
-    return f"<figure>{to_html(key)}{graph_svg(graph, PAGE)}</figure>", is_strip(graph)
+    # A trail is sent to people with phones. The style sheet shows the picture that fits.
+    widths = [PAGE] if signers is None else [PAGE, NARROW]
+    pictures = "".join(graph_svg(graph, width) for width in widths)
+    return f"<figure>{to_html(key)}{pictures}</figure>", is_strip(graph)
 
 
 def claims_and_results(trace: Trace) -> Content:

@@ -6,13 +6,14 @@ from collections.abc import Mapping, Sequence
 from dataclasses import replace
 
 from zkp_nb.util.text import printable
+from zkp_nb.verification.edges import ProvenanceEdge
 from zkp_nb.verification.provenance import Answer, Table, Trace
 from zkp_nb.verification.provenance.words import outline_step, remarks, result_origins, sentence_with_status
 from zkp_nb.verification.trust import FORGEABLE
 from zkp_nb.views.cards import Bundle, card, head, warnings
 from zkp_nb.views.folding import opening_graph
 from zkp_nb.views.graph_nodes import Graph, Node, StepFacts, columns_of, origin_words
-from zkp_nb.views.graph_steps import chained_facts, operations_of, step_facts, with_freedoms
+from zkp_nb.views.graph_steps import operations_of, step_facts, table_facts, with_freedoms
 from zkp_nb.views.graphview import graph_parts
 from zkp_nb.views.markup import element, prose
 from zkp_nb.views.picture import graph_svg
@@ -86,11 +87,8 @@ def _node(trace: Trace, table: Table, forgeable: bool) -> Node:
 
 
 def _facts(trace: Trace, table: Table) -> StepFacts:
-    """What the steps that made a table say, from its parents through the tables that were made for their proofs."""
-    facts: dict[str, StepFacts] = {}
-    for step in table.steps:
-        for output in step.outputs:
-            own = step_facts(step.statement, step.inputs, output, trace.records)
-            own = with_freedoms(own, step.freedoms, step.weakness or step.doubt or step.reason)
-            facts[output] = chained_facts(own, facts)
-    return facts.get(table.id, StepFacts())
+    def facts_of(step: ProvenanceEdge, output: str) -> StepFacts:
+        facts = step_facts(step.statement, step.inputs, output, trace.records)
+        return with_freedoms(facts, step.freedoms, step.weakness or step.doubt or step.reason)
+
+    return table_facts(table, trace.records, facts_of)

@@ -15,6 +15,7 @@ from zkp_nb.formats.trails import DATA_SUFFIX
 from zkp_nb.util.version import package_version
 from zkp_nb.verification.auditing.signed_data import DatasetSignature
 from zkp_nb.verification.auditing.verdicts import Medium, Words
+from zkp_nb.verification.auditing.versions import split_version
 from zkp_nb.verification.provenance import Table
 from zkp_nb.verification.trails.course import step_title
 from zkp_nb.verification.trails.verdict import TrailAudit
@@ -59,7 +60,9 @@ def report_parts(audit: TrailAudit, *, is_readers: bool = False) -> ReportParts:
     audit = report.for_others(audit)
     trace = audit.trace
     last = audit.chain.last
-    names = [file.name for file in last.files] or [trace.names.get(last.frames[0], "a frame")]
+    names = [file.name for file in last.files] or [
+        split_version(trace.names.get(last.frames[0], "a frame"))[0]
+    ]
     title = f"The trail of {listed(first_few([*map(without_ticks, names)], 4))}"
     written = f"Written on {datetime.now(UTC):%Y-%m-%d at %H:%M} UTC by zkp-nb {package_version()}"
     claim = Words("unconfirmed", "…", f"Not yet checked. The author says: {audit.claim}")

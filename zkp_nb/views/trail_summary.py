@@ -1,7 +1,7 @@
 """A frame's trail in a few sentences, for its owner. Cards and `%zkp_track status` take their words from here.
 
-A *step* is one derived frame on the way from the sources, as in the graph and in a saved trail. Its *grade* is
-"proven" if it is exact, and otherwise "weak" or "asserted".
+A *step* is one derived frame or one split on the way from the sources, as in the graph and in a saved trail. Its
+*grade* is "proven" if it is exact, and otherwise "weak" or "asserted".
 """
 
 from __future__ import annotations
@@ -134,7 +134,7 @@ class TrailSummary:
             f" {listed(map(fence, self.colleagues))} delivered the first of them." if self.colleagues else ""
         )
         if self.is_exact:
-            return f"{frames} came from {sources} by {steps_text({'proven': self.counts.total()})}.{earlier}"
+            return f"{frames} came from {sources} by {steps_text(self.counts, is_exact=True)}.{earlier}"
         verb = "is said to come" if len(self.frames) == 1 else "are said to come"
         return f"{frames} {verb} from {sources} by {steps_text(self.counts)}.{earlier}"
 

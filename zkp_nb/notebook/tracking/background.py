@@ -25,7 +25,7 @@ from zkp_nb.notebook.tracking.saved_frames import SavedFrames
 from zkp_nb.notebook.tracking.scheduling import Schedule
 from zkp_nb.notebook.tracking.snapshots import MAX_PENDING_BYTES
 from zkp_nb.notebook.tracking.versions import Version, Versions, can_say_more, committed, with_ancestors
-from zkp_nb.notebook.trail_reading import flawed_steps
+from zkp_nb.notebook.trail_reading import graded_steps
 from zkp_nb.progress import Progress
 from zkp_nb.proving.disclosure.people import ConsentNeeded
 from zkp_nb.receipt import Receipt
@@ -331,9 +331,9 @@ class Worker:
         }
         # The grade of the step's own receipt stands if the ledger does not answer. The thread outlives any error.
         with suppress(Exception), impatiently():
-            flaws = flawed_steps(session.project_in(folder), [*ids.values()]) if ids else {}
+            graded = graded_steps(session.project_in(folder), [*ids.values()]) if ids else {}
             for version, dataset_id in ids.items():
-                version.flaw = flaws.get(dataset_id)
+                version.flaw, version.draw = graded[dataset_id]
                 version.is_flawless = version.flaw is None
 
     def _is_wanted(self, job: Job) -> bool:

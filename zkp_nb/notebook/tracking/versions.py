@@ -16,6 +16,7 @@ if TYPE_CHECKING:
     from zkp_nb.proving.project.committed_tables import VariableAt
     from zkp_nb.proving.vault.step_notes import StepNote
     from zkp_nb.receipt import Dataset, Receipt
+    from zkp_nb.verification.trails.step_counts import Draw
     from zkp_nb.views.trail_summary import TrailLink
 
 State = Literal["pending", "deferred", "proven", "asserted", "committed", "failed"]
@@ -48,7 +49,7 @@ class Version:
         constants: the literals of its code.
         explained: by their `id`, the frames that its receipt is about. Other code can give equal rows by chance.
         note: its cell, its calls and its file, which the vault gets once it is logged.
-        flaw, is_flawless: what a reader finds of its step. Neither is set until the queue has run empty.
+        flaw, is_flawless, draw: what a reader finds of its step. None is set until the queue has run empty.
         is_twin: an earlier version has the same rows by chance, from other code and under another name.
         is_reported: a wait has ended in an error because it failed, or the user has cancelled it.
         signatures: the `signatures_revision` of the project when its step was queued.
@@ -70,6 +71,7 @@ class Version:
     note: StepNote | None = field(default=None, repr=False)
     flaw: TrailLink | None = field(default=None, repr=False)
     is_flawless: bool = False
+    draw: Draw | None = field(default=None, repr=False)
     is_twin: bool = False
     is_reported: bool = False
     signatures: object = field(default=None, repr=False)

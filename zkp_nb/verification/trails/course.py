@@ -160,7 +160,7 @@ class Course:
         if not self.derived:
             state = "is a source, and no step has changed it"
             return f"{subject} {state if is_one else 'are sources, and no step has changed them'}."
-        steps = steps_text(self.grade.counts if self.gap else {"proven": len(self.derived)})
+        steps = steps_text(self.grade.counts, is_exact=not self.gap)
         verb = "came"
         if self.gap:
             verb = "is said to come" if is_one else "are said to come"

@@ -20,6 +20,7 @@ from zkp_nb.circuits.wording import listed
 from zkp_nb.verification.edges import ProvenanceEdge
 from zkp_nb.verification.provenance import Answer, Table, Trace
 from zkp_nb.verification.provenance.accumulation import Accumulation
+from zkp_nb.verification.trails.step_counts import Draw, count_steps, draw_of
 
 Grade: TypeAlias = Literal["committed", "proven", "weak", "asserted"]
 """A source is "committed", and "proven" means exact."""
@@ -58,6 +59,7 @@ class TrailGrade:
         flaws: of the steps that are not exact, by the id of the table that each leads to.
         gap: a sentence on what keeps a frame from being exact; "" if all are.
         bounds: by the id of each frame, how far its columns can be from their exact values.
+        draws: by the id of each derived table.
     """
 
     frames: tuple[Table, ...]
@@ -65,6 +67,7 @@ class TrailGrade:
     flaws: Mapping[str, Flaw]
     gap: str
     bounds: Mapping[str, Mapping[str, Bound]]
+    draws: Mapping[str, Draw | None]
 
     @property
     def steps(self) -> list[ProvenanceEdge]:
@@ -73,8 +76,10 @@ class TrailGrade:
 
     @property
     def counts(self) -> Counter[str]:
-        """The number of derived tables with each grade."""
-        return Counter(self.of_step(table) for table in self.tables if table.steps)
+        """The number of steps with each grade."""
+        return count_steps(
+            (self.of_step(table), self.draws[table.id]) for table in self.tables if table.steps
+        )
 
     def of_step(self, table: Table) -> Grade:
         """Returns the grade of the step to a derived table."""
@@ -107,6 +112,7 @@ def grade_trail(trace: Trace, frames: Sequence[str], sources: Sequence[str]) -> 
         flaws=flaws,
         gap=next(filter(None, gaps), ""),
         bounds={frame: answer.bounds for frame, answer in zip(frames, answers, strict=True)},
+        draws={table.id: draw_of(table, trace.records) for table in tables.values() if table.steps},
     )
 
 
@@ -118,7 +124,11 @@ def sources_of(trace: Trace, frames: Iterable[str], signed: Collection[str]) -> 
 def table_flaws(trace: Trace, tables: Sequence[Table]) -> dict[str, Flaw]:
     """Returns the flaw of the step to each table that has one, by id. The tables must be given parents first."""
     facts = [fact for table in tables for fact in table.facts]
-    by_result = step_flaws(steps_of(tables), facts, trace.records, trace.names)
+    return worst_flaws(tables, step_flaws(steps_of(tables), facts, trace.records, trace.names))
+
+
+def worst_flaws(tables: Iterable[Table], by_result: Mapping[str, Flaw]) -> dict[str, Flaw]:
+    """Returns the worst of the `step_flaws` between each table and its parents, by the id of the table."""
     flaws = {}
     for table in tables:
         # The steps before a table's last one make tables that only a proof needs.

@@ -329,7 +329,7 @@ class TrailAudit(Audit):
                 ],
                 "sources": [source.id for source in course.sources],
                 "unsigned": [source.id for source in self._unsigned_sources()],
-                "steps": len(course.derived),
+                "steps": course.grade.counts.total(),
                 "steps_id": self.steps.id,
                 "tables": [_table_json(table, course) for table in (*course.tables, *course.compared)],
                 "answers": self.answers.to_json() if self.answers else None,
