@@ -144,6 +144,9 @@ def _variable_with(dataset_id: str, tables: Mapping[str, Any]) -> str:
             with suppress(TableError):
                 if tables[name].shape[0] <= record.n_rows and from_frame(tables[name]).digest == digest:
                     return name
+    note = project and note_of(project, dataset_id)
+    place = f", in {note.place}" if note and note.place else ""
     raise StatementError(
-        "No variable holds the values of this table.", todo="Run the cell that makes it, and then this one."
+        "No variable holds the values of this table.",
+        todo=f"Call zkp.request_signature on the frame where it is made{place}.",
     )
