@@ -143,6 +143,16 @@ def test_long_names_keep_their_ends() -> None:
 
 
 @pytest.mark.quick
+@pytest.mark.parametrize("name", ["features", "X_train", "customers", "older"])
+def test_a_short_name_is_not_cut_for_long_steps(name):
+    for rows in (1, 20, 300):
+        step = Node("b", name, rows, (), "proven", "", ("a",), kind="a long step, " * 9)
+        source = Node("a", "df", 1_000_000, (), "committed", "", _signers=("editor@example.org",))
+        picture = graph_svg(Graph((source, step)), NARROW)
+        assert f">{name}</text>" in picture
+        assert ">signed by editor@example.org</tspan>" in picture
+
+
 def test_names_cannot_break_out() -> None:
     evil = "</title><script>alert(1)</script>\"'"
     graph = Graph((Node("a", evil, 3, ((evil, evil),), "proven", evil, kind=evil),))

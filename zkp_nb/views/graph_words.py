@@ -139,6 +139,8 @@ class GraphWords:
             return f"{len(steps):,} steps: {titles}".removesuffix(": "), False
         if node._note and (node._note.called or _condition_of(node)):
             return step_title(node), True
+        if node.id in self.splits:
+            return "Split rows", False
         labels = dict.fromkeys(label for step in (*node._folded, node) for label in step._step.labels)
         return joined_labels([*labels]) or step_title(node), False
 

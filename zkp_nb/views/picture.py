@@ -12,6 +12,7 @@ from functools import cache, lru_cache
 from html import escape
 from importlib.resources import files
 from itertools import accumulate
+from math import ceil, floor
 from typing import Final, NamedTuple
 from unicodedata import east_asian_width
 
@@ -187,11 +188,12 @@ class Picture:
                 for row, texts in zip(self._rows, self._texts, strict=True)
             ),
         ]
+        # Whole pixels, so that rounding the starts takes nothing from a text that just fits.
         name, step, effect = _shares(
-            [max(room, 40) + _PADDING for room in wanted], end - start - cells - rows
+            [ceil(max(room, 40)) + _PADDING for room in wanted], end - start - cells - rows
         )
         starts = accumulate([start, name, step, cells, effect])
-        return _Columns(*map(round, starts), end, size)  # type: ignore[call-arg]
+        return _Columns(*map(floor, starts), end, size)  # type: ignore[call-arg]
 
     def _groups(self, width: int) -> str:
         """A box behind the versions of each variable, and behind the parts of each split."""
@@ -398,8 +400,9 @@ def _dot(node: Node, x: int) -> str:
 def _caption(caption: tuple[str, str], columns: _Columns) -> str:
     origin, signers = caption
     room = float(columns.end - columns.name)
-    signers = fitted(signers, room / 2, 11)
-    room -= text_width(f"Source: {signers}", columns.size) + _PADDING
+    left_by_origin = room - text_width(f"Source: {origin}", columns.size * _BOLD) - _PADDING
+    signers = fitted(signers, max(room / 2, left_by_origin), 11)
+    room -= text_width("Source: ", columns.size) + text_width(signers, 11) + _PADDING
     origin = fitted(origin, room, columns.size * _BOLD)
     words = f'Source: <tspan class="zkp-name">{escape(origin)}</tspan>' if origin else "Source"
     words += f'<tspan class="zkp-quiet" dx="{_PADDING}">{escape(signers)}</tspan>'
