@@ -1,6 +1,9 @@
 """Under `outputs_only`, no route logs anything but padded sources and outputs."""
 
+import csv
+
 import pandas as pd
+import pyarrow.parquet as pq
 import pytest
 
 import zkp_nb as zkp
@@ -118,7 +121,45 @@ def test_a_query_joins_two_padded_tables(tmp_path):
     (receipt,) = tmp_path.rglob("q*.zkp")
     assert zkp.verify(receipt, query=query).valid
     assert not zkp.verify(receipt, query=query.replace("k=j", "k=y")).valid
-    assert zkp.audit(receipt, LENIENT | {"tables": {"q": {"from": ["a", "b"]}}}, allow="unchecked-files").ok
+    assert zkp.audit(receipt, LENIENT | {"tables": {"q": {"from": ["a", "b"]}}}).ok
+
+
+def test_an_unpublished_output_is_confirmed_only_in_the_plain_layout(tmp_path):
+    staff_table().to_csv(tmp_path / "staff.csv", index=False)
+    (tmp_path / "job.py").write_text(
+        "import pandas as pd\nout = pd.read_csv('staff.csv').groupby('sex')[['pay']].sum()\n"
+        "out.to_csv('out/text.csv')\nout.to_parquet('out/binary.parquet')"
+    )
+    out = tmp_path / "out"
+    out.mkdir()
+    zkp_in(tmp_path, "run", "--outputs-only", "job.py")
+    assert zkp.audit(out, LENIENT).ok
+
+    pd.read_csv(out / "text.csv").to_csv(out / "text.csv", index=False, quoting=csv.QUOTE_ALL)
+    table = pq.read_table(out / "binary.parquet")
+    pq.write_table(
+        table.replace_schema_metadata(table.schema.metadata | {"top": "9"}), out / "binary.parquet"
+    )
+    for name in "text.csv", "binary.parquet":
+        audit = zkp.audit(out / f"{name}.zkp", LENIENT)
+        assert [reservation.name for reservation in audit.reservations] == ["unchecked-files"]
+        assert f"{name}. It could hold or display more" in str(audit)
+
+
+@pytest.mark.slow("workflows")
+def test_a_large_output_is_rewritten_and_a_file_with_other_values_is_refused(tmp_path):
+    pd.DataFrame({"age": range(6000), "pay": range(6000)}).to_csv(tmp_path / "staff.csv", index=False)
+    (tmp_path / "job.py").write_text(
+        "import pandas as pd\nstaff = pd.read_csv('staff.csv')\nolder = staff[staff.age >= 100]\n"
+        "older.to_csv('older.csv')\nolder.to_parquet('typed.parquet')\nolder.to_csv('part.csv', columns=['pay'])"
+    )
+    said = zkp_in(tmp_path, "run", "--outputs-only", "job.py", code=1)
+    assert "part.csv does not hold exactly the frame" in said
+    assert logged(zkp.Project(tmp_path / ".zkp")).keys() == {"staff", "older", "typed"}
+    # The script's row numbers would tell how many rows the filter dropped.
+    assert (tmp_path / "older.csv").read_text().startswith("age,pay\n100,100\n")
+    for name in "older.csv", "typed.parquet":
+        assert zkp.audit(tmp_path / f"{name}.zkp", LENIENT).ok
 
 
 def test_a_padded_handover(notebook, tmp_path, monkeypatch):

@@ -136,6 +136,16 @@ def test_a_query_from_the_command_line(tmp_path):
     assert zkp.audit(tmp_path / "sizes.csv.zkp", LENIENT | {"output_rule": "opensafely,drop_small"})
 
 
+def test_a_file_that_breaks_the_rule_is_moved_into_the_project(tmp_path):
+    STAFF.to_csv(tmp_path / "staff.csv", index=False)
+    (tmp_path / "sizes.sql").write_text("SELECT team, count(*) AS n FROM staff GROUP BY team ORDER BY team")
+    said = zkp_in(tmp_path, "run", "--outputs-only", "--rule", "opensafely", "sizes.sql", "staff.csv", code=1)
+    assert not (tmp_path / "sizes.csv").exists()
+    (kept,) = tmp_path.glob(".zkp/refused/*/sizes.csv")
+    assert str(kept) in said
+    assert pd.read_csv(kept).n.sum() == len(STAFF)
+
+
 @pytest.mark.parametrize(
     "rule",
     [

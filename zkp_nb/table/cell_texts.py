@@ -7,6 +7,13 @@ from zkp_nb.formats.cells.columns import Column
 from zkp_nb.formats.cells.encoding import to_ints
 from zkp_nb.formats.cells.packed import unpack_scalar
 from zkp_nb.formats.cells.spelling import format_cell
+from zkp_nb.formats.published import Rows
+from zkp_nb.table import Table
+
+
+def row_texts(table: Table) -> Rows:
+    """Returns the canonical text of every value, row by row. Raises as `cell_texts`."""
+    return tuple(zip(*map(cell_texts, table.columns), strict=True))
 
 
 def cell_texts(column: Column) -> list[str | None]:

@@ -42,6 +42,7 @@ from zkp_nb.verification.verifiers import OpenedTable, Verifier, check_table
 if TYPE_CHECKING:
     from zkp_nb.formats.cells.columns import Column
     from zkp_nb.formats.cells.encoding import Cells
+    from zkp_nb.formats.published import Rows
     from zkp_nb.formats.receipt import ReceiptFile
     from zkp_nb.table import Table
     from zkp_nb.table.readers.options import DataFile
@@ -367,6 +368,13 @@ def cast_to_record(frame: object, record: DatasetRecord) -> Table:
         return pad(table, record.n_rows) if record.is_padded else table
     except TableError as error:
         raise ProofRejected(different, why=error.what) from None
+
+
+def recorded_rows(file: Path, record: DatasetRecord) -> Rows:
+    """Returns the canonical text of a file's values, in the types of a record. Raises as `cast_to_record`."""
+    from zkp_nb.table.cell_texts import row_texts
+
+    return row_texts(cast_to_record(file, record))
 
 
 def check_row_count(rows: int, record: DatasetRecord) -> None:

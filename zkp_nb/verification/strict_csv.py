@@ -18,7 +18,7 @@ from zkp_nb.circuits.wording import count_of, first_few, listed, quoted
 from zkp_nb.errors import TableError
 from zkp_nb.formats.cells.spelling import format_cell, parse_cells
 from zkp_nb.formats.cells.types import ColumnType
-from zkp_nb.formats.published import MAX_BYTES, Rows
+from zkp_nb.formats.published import MAX_BYTES, MAX_CELLS, Rows
 from zkp_nb.formats.records import DatasetRecord
 from zkp_nb.util.encoding import decode_text
 from zkp_nb.util.files import beginning
@@ -53,7 +53,10 @@ def read_rows(file: Path, record: DatasetRecord) -> tuple[Rows, str]:
         ReceiptError: it cannot be read.
     """
     names = [column.name for column in record.columns]
-    lines, layout = _parse_csv(file, names)
+    # A table that is too large to publish is read only by its owner, or once it has matched its opening.
+    is_large = record.n_rows * len(names) > MAX_CELLS and file.is_file()
+    max_bytes = file.stat().st_size if is_large else _MAX_FILE_BYTES
+    lines, layout = _parse_csv(file, names, max_bytes)
     body = lines[layout.header_rows :]
     while len(body) > record.n_rows and body[-1] == [""]:
         body.pop()
@@ -91,10 +94,10 @@ def _canonical_text(text: str, type_: ColumnType, nullable: bool) -> str | None:
     return format_cell(type_, cells[0])
 
 
-def _parse_csv(file: Path, names: Sequence[str]) -> tuple[list[list[str]], _Layout]:
-    data = beginning(file, _MAX_FILE_BYTES, "The table")
-    if len(data) > _MAX_FILE_BYTES:
-        raise TableError(f"It is longer than {_MAX_FILE_BYTES:,} bytes.")
+def _parse_csv(file: Path, names: Sequence[str], max_bytes: int) -> tuple[list[list[str]], _Layout]:
+    data = beginning(file, max_bytes, "The table")
+    if len(data) > max_bytes:
+        raise TableError(f"It is longer than {max_bytes:,} bytes.")
     try:
         text = decode_text(data)
     except UnicodeDecodeError:

@@ -20,7 +20,7 @@ from zkp_nb.util.reasons import as_reason
 from zkp_nb.verification.loading.csv_files import csv_match
 from zkp_nb.verification.loading.notes import FileMatch
 from zkp_nb.verification.loading.parquet_values import NotReadable
-from zkp_nb.verification.openings import Opening
+from zkp_nb.verification.openings import Opening, recorded_rows
 from zkp_nb.verification.published import check_values
 from zkp_nb.verification.small_parquet import match_small_parquet
 from zkp_nb.verification.strict_csv import OtherRows, read_rows
@@ -34,6 +34,14 @@ _NOT_CSV: Final = re.compile(
 def is_plain_csv(file: Path) -> bool:
     """Whether a table in this file would be uncompressed CSV."""
     return file.is_file() and not _NOT_CSV.fullmatch(file.suffix.lower())
+
+
+def rows_in_file(file: Path, record: DatasetRecord) -> Rows:
+    """Returns the canonical text of a file's values. A CSV file needs no data library."""
+    if is_plain_csv(file):
+        rows, _ = read_rows(file, record)
+        return rows
+    return recorded_rows(file, record)
 
 
 def check_rows(file: Path, record: DatasetRecord, rows: Rows) -> str:

@@ -13,11 +13,10 @@ from zkp_nb.formats.records import DatasetRecord, canonical_json
 from zkp_nb.proving.bound_table import uncommitted
 from zkp_nb.proving.evaluation.plans import Result
 from zkp_nb.table import Table, from_frame
-from zkp_nb.table.cell_texts import cell_texts
-from zkp_nb.verification.openings import cast_to_record
+from zkp_nb.table.cell_texts import row_texts
 from zkp_nb.verification.output_files.grid import Published
 from zkp_nb.verification.published import PublishedTable
-from zkp_nb.verification.table_files import check_rows, is_plain_csv
+from zkp_nb.verification.table_files import check_rows, is_plain_csv, rows_in_file
 
 
 def published_rows(table: Table, name: str) -> Rows:
@@ -28,7 +27,7 @@ def published_rows(table: Table, name: str) -> Rows:
     """
     if (cells := table.n_rows * len(table.columns)) > MAX_CELLS:
         raise _too_large(name, f"It has {cells:,} cells, and a receipt holds {MAX_CELLS:,}.")
-    rows = tuple(zip(*map(cell_texts, table.columns), strict=True))
+    rows = row_texts(table)
     if (size := len(canonical_json([*map(list, rows)]))) > MAX_BYTES:
         raise _too_large(name, f"Its values take {size:,} bytes, and a receipt holds {MAX_BYTES:,}.")
     return rows
@@ -56,7 +55,7 @@ def check_published_file(file: Path, record: DatasetRecord, rows: Rows) -> None:
     try:
         if is_plain_csv(file):
             check_rows(file, record, rows)
-        elif published_rows(cast_to_record(file, record), record.name) != rows:
+        elif rows_in_file(file, record) != rows:
             raise TableError("Its values differ.")
     except ZkpError as error:
         raise TableError(

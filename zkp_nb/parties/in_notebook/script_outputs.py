@@ -2,9 +2,11 @@
 
 from __future__ import annotations
 
+import shutil
 from collections.abc import Iterator, Sequence
 from dataclasses import dataclass, field, replace
 from pathlib import Path
+from tempfile import mkdtemp
 from typing import Final
 
 from zkp_nb.circuits.naming import fence
@@ -180,6 +182,19 @@ def _prove_table(
     return prove_file(replace(table, computation=computation), None, progress, is_public=is_public)
 
 
+def _set_aside(file: Path, project: Path) -> str:
+    """Moves a file that has no proof of its output rule away from those that will be sent, and returns a note."""
+    try:
+        (project / "refused").mkdir(parents=True, exist_ok=True)
+        # Each gets a private folder, so that none replaces another of the same name.
+        place = shutil.move(file, Path(mkdtemp(dir=project / "refused"), file.name))
+    except OSError as error:
+        return (
+            f"{file.name} may break the output rule, and cannot be moved: {error.strerror}. Do not send it."
+        )
+    return f"{file.name} may break the output rule, so it was moved to {place}."
+
+
 def snapshot(_: object, frame: object, is_read: bool) -> tuple[object, WholeCode] | bytes | None:
     """A written frame with its code, or the digest of one that was read."""
     if not is_read:
@@ -281,6 +296,8 @@ class _FileProofs:
             receipts, note = self._prove(path, file, parts, is_public=is_public)
         except ZkpError as error:
             self.outputs.append(Output(path, "failed", reasons=(str(error),)))
+            if path.is_file() and any(table.rule and table.frame is not None for table in parts):
+                self.notes.append(_set_aside(path, parts[0].project.folder))
             return
         self.notes.append(note)
         self.receipts += receipts

@@ -241,7 +241,8 @@ class FileCheck:
                 else Finding("unchecked", True, detail, reservation=UNCHECKED_FILES)
             )
         is_opaque = bool(versions) and self._agreed is not None and not is_plain_csv(file)
-        if outputs and (is_opaque or table in outputs.hiding or table in outputs.strict):
+        must_be_plain = outputs and (is_opaque or table in outputs.hiding or table in outputs.strict)
+        if outputs and must_be_plain and not outputs.is_plain_unpublished(file, table):
             note = f"Its values match.{rounding_note(record)} {note}"
             return self._not_plain_finding(file, table, note, table in outputs.strict)
         # Unnamed numbers could be read as results.

@@ -11,8 +11,9 @@ from zkp_nb.circuits.plans.statement import PlanStatement
 from zkp_nb.circuits.wording import listed
 from zkp_nb.errors import ZkpError
 from zkp_nb.formats.methods.files import OutputFile, with_default_files
-from zkp_nb.formats.published import PublishedValues, output_name
+from zkp_nb.formats.published import PublishedValues, Rows, output_name
 from zkp_nb.formats.receipt import SUFFIX
+from zkp_nb.formats.records import DatasetRecord
 from zkp_nb.util.files import is_apple_double
 from zkp_nb.verification.auditing.findings import Finding
 from zkp_nb.verification.output_files.check import check_output_file
@@ -20,6 +21,7 @@ from zkp_nb.verification.output_files.content import plain_file
 from zkp_nb.verification.output_files.names import poses_as_output
 from zkp_nb.verification.output_rules import proven_rule
 from zkp_nb.verification.provenance import Trace
+from zkp_nb.verification.table_files import rows_in_file
 from zkp_nb.verification.wording import rounding_note
 
 if TYPE_CHECKING:
@@ -27,6 +29,9 @@ if TYPE_CHECKING:
 
 _WRITTEN_FROM_VALUES: Final = 4
 """The first version of `plan` whose provers write files from the values. Earlier ones left them to the script."""
+
+_MAX_LABELS: Final = 8
+"""Levels of an index that are tried for an unpublished table. Each try writes the whole file in memory."""
 
 
 class OutputFiles:
@@ -93,13 +98,21 @@ class OutputFiles:
         """Whether a file has exactly the bytes that follow from its name and the published values."""
         if table not in self._values:
             return False
-        record, values = self._records[table], self._values[table]
+        values = self._values[table]
+        return _has_plain_layout(path, self._records[table], values.rows, values.labels)
+
+    def is_plain_unpublished(self, path: Path, table: str) -> bool:
+        """As `is_plain`, for a file that matches the opening of a table whose values are not published."""
+        if table in self._values:
+            return False
+        record = self._records[table]
         try:
-            file = plain_file(path.name, record, values.labels)
-            check_output_file(path, file, {record.name: (record, values.rows)})
+            rows = rows_in_file(path, record)
         except (ZkpError, ImportError):
             return False
-        return True
+        # An opening does not say how many columns label the rows.
+        most_labels = min(len(record.columns), _MAX_LABELS)
+        return any(_has_plain_layout(path, record, rows, labels) for labels in range(most_labels + 1))
 
     def files_beside(self, receipt: Path) -> Iterator[Path]:
         """Yields the agreed files that a receipt belongs to, if they are there. That of a sheet has another name."""
@@ -169,6 +182,14 @@ class OutputFiles:
             return Finding("file", False, f"{path} does not hold {called}. {error.what}")
         rounding = "".join(rounding_note(record) for record, _ in values.values())
         return Finding("file", True, f"{path} holds {called}.{rounding}")
+
+
+def _has_plain_layout(path: Path, record: DatasetRecord, rows: Rows, labels: int) -> bool:
+    try:
+        check_output_file(path, plain_file(path.name, record, labels), {record.name: (record, rows)})
+    except (ZkpError, ImportError):
+        return False
+    return True
 
 
 def _is_copy(path: Path, method: Method) -> bool:

@@ -5,16 +5,15 @@ from __future__ import annotations
 import re
 from typing import Final
 
-from zkp_nb.errors import TableError
 from zkp_nb.formats.methods.document import Method
 from zkp_nb.formats.published import Rows
 from zkp_nb.formats.records import DatasetRecord
 from zkp_nb.methods.evaluation.output_files import write_output_file
-from zkp_nb.methods.evaluation.published import check_published_file, published_rows
+from zkp_nb.methods.evaluation.published import check_published_file
 from zkp_nb.methods.proving.publishing import PublishedFile
 from zkp_nb.parties.in_notebook.publishing.tables import WrittenTable
 from zkp_nb.progress import Progress
-from zkp_nb.table import Table
+from zkp_nb.table.cell_texts import row_texts
 from zkp_nb.table.frames import as_frame
 from zkp_nb.table.index import index_columns
 from zkp_nb.verification.output_files.content import file_bytes, plain_file
@@ -45,16 +44,10 @@ def prove_file(
         )  # Refuses before the proof.
         values[record.name] = record, rows
 
-    def collect_if_publishable(record: DatasetRecord, cells: Table) -> None:
-        try:
-            collect(record, published_rows(cells, table.name))
-        except TableError as error:
-            notes.append(f"{name} stays as it was written, and may hold suppressed values. {error.what}")
-
     if is_public:
         receipt = table.publish(method, progress, collect, labels)
     else:
-        receipt = table.prove(method, progress, collect_if_publishable)
+        receipt = table.prove(method, progress, lambda record, cells: collect(record, row_texts(cells)))
     for record, _ in values.values():
         if write_output_file(table.file, plain_file(name, record, labels), values):
             notes.append(f"{name} was rewritten in the plain layout, so that it holds only its values.")
