@@ -9,7 +9,12 @@ import pytest
 import zkp_nb as zkp
 from tests.methods.shown.notebooks import make
 from tests.parties.conftest import party
+from tests.statements.plans.building import S, T, select, string
+from zkp_nb.formats.plan.expressions import call
 from zkp_nb.methods.checks.review.reviewing import review_method
+from zkp_nb.methods.evaluation.doubtful import DoubtfulOutput
+from zkp_nb.methods.evaluation.missed_times import time_errors
+from zkp_nb.proving.evaluation.plans import bind_frames
 
 SCRIPT = """\
 import pandas as pd
@@ -35,6 +40,22 @@ def test_a_written_table_is_confirmed_with_a_warning(tmp_path, monkeypatch, caps
         assert zkp.check_result(result, agreement).status == "confirmed"
     assert int(result.tables["first"].values[0][0]) == 2020
     assert any("`first` may differ" in warning for warning in result.disclosed.warnings)
+
+
+@pytest.mark.parametrize(
+    ("dialect", "time_format", "texts"),
+    [
+        ("pandas", "%Y-%m-%d %H:%M:%S.%f", [f"2020-03-05 10:00:00.1234567{n:02}" for n in range(17)]),
+        ("duckdb", "%d/%m/%Y", ["infinity"]),
+    ],
+    ids=["many", "out-of-range"],
+)
+def test_a_table_is_refused_if_the_librarys_times_cannot_be_tried(dialect, time_format, texts):
+    time = call("read_time", S, string(time_format), string(dialect))
+    tables = bind_frames({"t": pd.DataFrame({"s": texts})})
+    error = time_errors({"out": select(T, day=call("day", time))}, tables)["out"]
+    assert "treats as missing" in error.what
+    assert not isinstance(error, DoubtfulOutput)
 
 
 def test_only_the_shown_result_that_parses_it_is_left_out(tmp_path):

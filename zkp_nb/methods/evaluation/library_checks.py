@@ -14,6 +14,6 @@ from zkp_nb.proving.evaluation.plans import ConditionFailed, Tables
 def library_errors(
     method: Method, plans: Mapping[str, op.Project], tables: Tables
 ) -> dict[str, ConditionFailed]:
-    """An error for each output that differs from the library's, and a `DoubtfulOutput` for each that may."""
+    """An error for each output that may differ from the library's. After a `DoubtfulOutput` it can be published."""
     # The times come last, since only they can show that an output is wrong.
     return {**bin_errors(method, plans, tables), **time_errors(plans, tables)}

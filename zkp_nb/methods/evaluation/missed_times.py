@@ -1,7 +1,7 @@
 """Finds the outputs that miss a time: they read a string such as `today` as null, but the script's library does not.
 
-The library gets each string for which `read_time` gives null. An output that changes with the library's times is
-wrong. Any other is only doubtful, since a plan cannot hold every time and `today` depends on the day.
+The library gets each string for which `read_time` gives null. An output is refused unless it is shown to stay
+the same with the library's times. Even then it is doubtful, since `today` depends on the day.
 """
 
 from __future__ import annotations
@@ -36,7 +36,10 @@ from zkp_nb.methods.evaluation.rows import distinct_rows
 from zkp_nb.proving.evaluation.plans import ConditionFailed, Tables, evaluate_plans, unwrap
 
 _MAX_TRIED_STRINGS: Final = 16
-_NOT_COMPARED: Final = "Its missing times could not be compared with those of the script's library."
+_NOT_COMPARED: Final = (
+    "Its missing times could not be compared with those of the script's library. "
+    "Empty the cells that hold no time, or filter them out in the script."
+)
 
 
 class _Parsing(NamedTuple):
@@ -49,7 +52,7 @@ class _Parsing(NamedTuple):
 
 
 def time_errors(plans: Mapping[str, op.Project], tables: Tables) -> dict[str, ConditionFailed]:
-    """An error for each of these outputs that misses a time. It is a `DoubtfulOutput` unless a figure changes."""
+    """An error for each of these outputs that misses a time. It is a `DoubtfulOutput` if no figure changes."""
     if not has_call([*plans.values()], "read_time"):
         return {}
     parsings = {name: [*_parsings(plan, tables)] for name, plan in plans.items()}
@@ -65,7 +68,7 @@ def time_errors(plans: Mapping[str, op.Project], tables: Tables) -> dict[str, Co
         if missed := {parsing: times[parsing] for parsing in own if times.get(parsing)}:
             errors[name] = _error_for(plans[name], missed, tables)
         elif not times.keys() >= {*own}:
-            errors[name] = DoubtfulOutput(_NOT_COMPARED)
+            errors[name] = ConditionFailed(_NOT_COMPARED)
     return errors
 
 
@@ -101,16 +104,16 @@ def _error_for(plan: op.Project, missed: Mapping[_Parsing, Times], tables: Table
         "Look for a word such as `today`, a year below 1 or with a sign, a leap second, a digit or space outside "
         "ASCII, or more than six decimals."
     )
-    return ConditionFailed(sentence) if _is_shown_wrong(plan, missed, tables) else DoubtfulOutput(sentence)
+    return DoubtfulOutput(sentence) if _is_shown_right(plan, missed, tables) else ConditionFailed(sentence)
 
 
-def _is_shown_wrong(plan: op.Project, missed: Mapping[_Parsing, Times], tables: Tables) -> bool:
-    """Whether the result changes with all the library's times. A change with some of them would show nothing."""
+def _is_shown_right(plan: op.Project, missed: Mapping[_Parsing, Times], tables: Tables) -> bool:
+    """Whether the result is the same with all the library's times. Trying only some would show nothing."""
     if max(map(len, missed.values())) > _MAX_TRIED_STRINGS:
         return False
     try:
         results = evaluate_plans({"method": plan, "script": _with_times(plan, missed)}, tables)
-        return Counter(unwrap(results["method"]).rows) != Counter(unwrap(results["script"]).rows)
+        return Counter(unwrap(results["method"]).rows) == Counter(unwrap(results["script"]).rows)
     except (OverflowError, ZkpError):
         return False
 
