@@ -3,6 +3,7 @@ from __future__ import annotations
 import base64
 import json
 import re
+from contextlib import closing
 from dataclasses import replace
 from html import unescape
 from pathlib import Path
@@ -194,6 +195,19 @@ scored.zkp.prove(zkp.accuracy("ill", "guess"))
         "splits": [{"source": "people", "test": "scored", "seed": 7, "test_size": 20}],
     }
     assert [risk.topic for risk in risks(zkp.audit(written, policy)) if risk.is_open] == ["Method", "Sender"]
+
+
+def test_a_report_tells_nothing_of_other_work_in_the_project(notebook: Notebook, loans: pd.DataFrame) -> None:
+    with closing(zkp.Project.open()) as other:
+        other.prove(other.commit(pd.DataFrame({"pay": [1, 41234]}), "salaries"), [zkp.maximum("pay")])
+    with pytest.raises(zkp.ZkpError, match="Nothing is committed yet in this notebook"):
+        notebook.run("%zkp_report")
+    notebook.set(loans=loans, zkp=zkp)
+    notebook.run("adults = loans[loans.age >= 18]\nadults.zkp.prove()")
+    for line in "%zkp_report", "%zkp_report --history":
+        written = notebook.run(line)
+        assert [table.name for table in written.audit.trace.tables] == ["loans", "adults"]
+        assert "salaries" not in written.path.read_text("utf-8")
 
 
 def test_a_report_is_about_the_final_state(notebook: Notebook, loans: pd.DataFrame) -> None:

@@ -83,7 +83,8 @@ def report(
 
     Args:
         about: a frame, a receipt, the path of a result, a receipt, a folder or a report, or a list of these.
-            A frame stands for its facts and the steps that led to it. By default, the last version of each table.
+            A frame stands for its facts and the steps that led to it. By default, the last version of each table
+            of this notebook, or of this process. Other notebooks' tables appear only as their ancestors.
         path: by default "report.html". It may also be the only argument.
         policy: as in `zkp_nb.audit`.
         method: as in `zkp_nb.check_result`. The report names it, and lists its steps.
@@ -145,7 +146,7 @@ def _session_receipts(frame: object | None, *, history: bool, all_facts: bool) -
 def lineage_receipts(
     frame: object | None, *, history: bool = False, result: Receipt | None = None, all_facts: bool = False
 ) -> list[Receipt]:
-    """Returns the receipts of a frame's facts and derivation, oldest first; for None, those of all tables.
+    """Returns the receipts of a frame's facts and derivation, oldest first; for None, those of this notebook's tables.
 
     Facts about its ancestors may be meant for other readers, so only supporting ones are included.
     It waits for tracking to finish.
@@ -163,14 +164,14 @@ def lineage_receipts(
     if session.tracking is not None:
         session.tracking.wait(needed=() if frame is None else session.tracking.behind(frame))
     with session.lock:
-        if frame is None and not session.log_size():
+        if frame is None and not (session.log_size() and _own_tables(session.project())):
             raise ReceiptError(
-                "Nothing is committed yet.", todo="Prove something first, or name a folder of receipts."
+                "Nothing is committed yet in this notebook or script.",
+                todo="Prove something first, or name a frame or a folder of receipts.",
             )
         project = session.project()
         if frame is None:
-            # The vault's tables, because a shared log also has those of colleagues.
-            waiting = project.newest_ids(project.ledger.size)
+            waiting = _own_tables(project)
             if not history:
                 # A published table need not be its variable's, since its floats may have been rewritten.
                 published = {
@@ -187,6 +188,20 @@ def lineage_receipts(
             project.ledger, waiting, result, is_whole_project=frame is None, all_facts=all_facts
         )
         return without_steps([project.receipt(index) for index in sorted(indices)])
+
+
+def _own_tables(project: Project) -> list[str]:
+    """Returns the ids of this notebook's tables, the newest first. Those of others may be for other readers."""
+    from zkp_nb.notebook import session
+    from zkp_nb.notebook.own_frames import notebook_now
+
+    notebook = notebook_now(project, session.tracking.versions() if session.tracking is not None else ())
+    loaded = project.workspace.tables
+    own = {*loaded, *project._streams, *notebook.of_this_run, *(notebook.frames or ())}
+    # A large table may no longer be loaded, but its variables are remembered.
+    return [
+        table for table in project.newest_ids(project.ledger.size) if table in own or loaded.variables(table)
+    ]
 
 
 def _outputs(logged: LoggedEntry) -> Sequence[str]:

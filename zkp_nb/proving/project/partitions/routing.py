@@ -63,6 +63,10 @@ class Streams:
         other._datasets = {**self._datasets}
         return other
 
+    def __iter__(self) -> Iterator[str]:
+        """Ids of the partitioned datasets that this session has opened."""
+        return iter(self._datasets)
+
     def close(self) -> None:
         """Deletes the results of queries that were written to disk."""
         for dataset in self._datasets.values():
