@@ -47,7 +47,7 @@ def test_offline_the_carried_history_decides(job, server):
         return zkp.check_result(result, job.id, online=False).summary
 
     assert verdict("first.result").startswith("Confirmed as of 20")
-    assert "corrected the data" in verdict(server.anyone.get(f"{job.method.page}/2.result").content)
+    assert "corrected the data" in verdict(server.client.get(f"{job.method.page}/2.result").content)
     assert "carries no history" in verdict(with_history("second.result", None))
     earlier = members_of("first.result")["history.json"]
     assert "does not list" in verdict(with_history("second.result", earlier))
@@ -94,7 +94,7 @@ def test_no_other_form_of_a_corrected_result_is_confirmed(job):
 def test_an_unconfirmed_address_is_not_contacted(job, monkeypatch):
     monkeypatch.setattr(fetching, "fetch_history", lambda *_: pytest.fail("The ledger was asked."))
     for method in None, job.method.id, "total.agreement", job.method.with_new_nonce().agreement_id:
-        assert not zkp.check_result("second.result", method, online=True)
+        assert zkp.check_result("second.result", method, online=True).failures
     with party("custodian"), pytest.raises(zkp.ZkpError, match="ZKP_NB_SERVER does not name"):
         zkp.make_handover(PAYROLL, "total.agreement")
     with pytest.raises(zkp.ZkpError, match="ZKP_NB_SERVER does not name"):
@@ -155,7 +155,8 @@ def test_a_replayed_answer_is_no_answer(job, monkeypatch):
     monkeypatch.setattr(
         fetching, "fetch_history", lambda *_: (200, members_of("first.result")["history.json"])
     )
-    assert not zkp.check_result("first.result", job.id, online=True)
+    checked = zkp.check_result("first.result", job.id, online=True)
+    assert {finding.rule for finding in checked.failures} == {"ledger"}
 
 
 def test_an_operator_who_hides_a_correction_is_caught(job, server, monkeypatch, capsys):

@@ -33,7 +33,7 @@ def file_result_of(job, server, cells, real):
         handover = zkp.make_handover(real, agreement)
     with member_of(server, "analyst"):
         result = zkp.prove_result(handover)
-    assert zkp.check_result(result, agreement.id, online=True).status == "confirmed"
+    assert zkp.check_result(result, agreement.id, online=True).verdict in ("confirmed", "no-figures")
     return agreement
 
 
@@ -86,7 +86,7 @@ def test_a_finding_that_nobody_accepted_stays_off_the_public_page(job, server, c
     assert server.anyone.get(f"{page}/2.result").status_code == 401
     assert server.anyone.get(f"{page}/latest.result").status_code == 401
     assert server.client.get(f"{page}/2.result").status_code == 200
-    assert server.anyone.get(f"{job.method.page}/2.result").status_code == 200
+    assert server.anyone.get(f"{job.method.page}/4.result").status_code == 200
     with server.node.namespaces.home.store.reading() as reader:
         assert page.rpartition("/")[2] in {row.reference for row in unaccepted_results(reader)}
 
@@ -111,16 +111,23 @@ def test_one_answer_for_all_findings(job, server):
     assert [(gap.result, gap.reason) for gap in statement.left_out] == [("cell_3", "choice")]
 
 
+def test_a_correction_takes_the_earlier_result_off_the_public_pages(job, server):
+    earlier = f"{job.method.page}/2.result"
+    assert server.anyone.get(earlier).status_code == 401
+    assert server.client.get(earlier).status_code == 200
+    assert "Download it" not in server.anyone.get(job.method.page).text
+
+
 def test_only_a_custodian_unpublishes_and_only_results(job, server):
     def served():
         return [server.anyone.get(f"{job.method.page}/{position}.result").is_success for position in (2, 4)]
 
-    for name, position, changes in ("union", 2, {}), ("union", 2, {"key": job.key}), ("custodian", 3, {}):
+    for name, position, changes in ("union", 4, {}), ("union", 4, {"key": job.key}), ("custodian", 3, {}):
         with member_of(server, name):
             request = UnpublishRequest.sign(required_signer(), job.method.reference, (position,))
         answer = server.client.post("/api/v1/register/unpublished", json=request.model_dump() | changes)
         assert "register-refused" in answer.text
-    assert served() == [True, True]
+    assert served() == [False, True]
 
     with member_of(server, "custodian"):
         assert run(["handover", "--method", "total.agreement", "--unpublish"]) == 0

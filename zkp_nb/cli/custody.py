@@ -127,8 +127,8 @@ def handover(
     be published and a privacy review, and stops at probable misreadings of FILE. --details prints the whole method,
     and every figure, note and bad cell.
 
-    Several files, --to and --out need an agreement. With --withdraw, --name chooses the source. --unpublish works
-    alone, or with --correction. A withdrawal always unpublishes.
+    Several files, --to and --out need an agreement. With --withdraw, --name chooses the source. A correction and a
+    withdrawal always unpublish the earlier results.
     """
     from zkp_nb.cli.handover_output import HandoverPrinter, print_refusal
     from zkp_nb.formats.bundles import bundle_kind
@@ -216,7 +216,6 @@ def handover(
                 out=out,
                 project=folder,
                 to=to,
-                unpublish=unpublish,
             )
     except DataRefused as refusal:
         print_refusal(refusal, details=details)
@@ -380,7 +379,7 @@ def check(
         if not receipts:
             raise click.UsageError("--method confirms a result. Give that with --receipts.")
         result = check_result(receipts, method, allow=allow)
-        if not result.ok:
+        if result.failures or result.reservations:
             return print_audit(result, lines=map(str, result.failures))
         if (
             not result.is_draft

@@ -36,9 +36,9 @@ from zkp_nb.parties.custody.recipients import (
     remember_recipients,
 )
 from zkp_nb.parties.filing import filed_state
-from zkp_nb.parties.register import offer_to_unpublish
+from zkp_nb.parties.register import unpublish_results
 from zkp_nb.parties.setups import under_setup
-from zkp_nb.progress import Progress, clear_bar, with_progress_bar
+from zkp_nb.progress import Progress, with_progress_bar
 from zkp_nb.proving.project import Project
 from zkp_nb.proving.project.handover_terms import terms_for
 from zkp_nb.proving.project.signed_files import default_name
@@ -54,6 +54,7 @@ CONFIDENTIAL: Final = (
     "This file is CONFIDENTIAL. It holds the whole data files, with every column and sheet, and the secrets of their "
     "commitments. It is not encrypted. Send it only to the analyst, as securely as the data themselves."
 )
+_UNPUBLISHED: Final = "The earlier results are off the register's public pages. Readers keep their copies."
 
 
 @dataclass(frozen=True)
@@ -157,6 +158,7 @@ def make_handover(
         to: the analyst's `encryption_key`, or several keys. Only their owners can then open the file.
             A correction goes by default to the keys of the handover that it replaces.
         correction: the public reason why these tables replace ones that you handed over for the same terms.
+            A register then serves the earlier results only to readers with a token.
         accept: the findings to sign in spite of. Those on the files are named by a refusal, and readers are told of
             them. Those on the results have names such as "extreme:cell_4"; a kind alone covers all results.
         person: the column that identifies a person, or "each-row", or "none" if the data are not about people.
@@ -164,8 +166,7 @@ def make_handover(
         leave_out: the shown results not to publish, such as "cell_4". One that lists single people is left out
             unless you accept it. Readers see each gap.
         on_findings: "publish", "leave-out" or "stop": the answer for all other findings, so that nobody is asked.
-        ask: whether to ask about the other findings; by default only in a notebook. Otherwise those results are
-            published, but not on the public pages of a register.
+        ask: whether to ask about the other findings; by default only in a notebook. Otherwise they stop it.
         dry_run: run every check, sign nothing, and return a preview of the figures that would be published.
         progress: is called with a stage, the work done and its total. If it is left out, a bar is shown.
 
@@ -211,9 +212,8 @@ def write_handover(
     out: str | os.PathLike[str] | None,
     project: str | Path | None,
     to: str | Sequence[str],
-    unpublish: bool = False,
 ) -> HandoverFile | HandoverPreview:
-    """See `make_handover`. With `unpublish`, the caller takes earlier results down, so that is not asked."""
+    """See `make_handover`."""
     recipients = parse_recipients(to)
     with open_bundle(agreement, "agreement") as bundle, confidential_folder() as scratch:
         method = Method.in_bundle(bundle)
@@ -280,9 +280,9 @@ def write_handover(
         )
         if recipients:
             write_encrypted(plain, target, recipients)
-    if filed and filed.result and options.correction and options.show_review and not unpublish:
-        clear_bar(progress)
-        offer_to_unpublish(method)
+    # The earlier figures may be what had to go, and beside the new ones they show what changed.
+    if filed and filed.last_result and options.correction and unpublish_results(method):
+        preview = replace(preview, notes=(_UNPUBLISHED, *preview.notes))
     return HandoverFile(
         target,
         method,

@@ -12,7 +12,6 @@ from zkp_nb.formats.bundles import open_bundle, with_history
 from zkp_nb.formats.methods.document import AnyMethod, Method
 from zkp_nb.formats.register import RegisterError, UnpublishRequest, WithdrawalEvent
 from zkp_nb.ledger.keys import own_signer, required_signer
-from zkp_nb.parties.custody.questions import wants_to_unpublish
 from zkp_nb.parties.filing import register_client
 from zkp_nb.signing.reasons import parse_reason
 from zkp_nb.util.files import save
@@ -122,12 +121,6 @@ def unpublish_results(agreement: AnyMethod, *, current: bool = False) -> int:
     if positions:
         register.unpublish(UnpublishRequest.sign(required_signer(), method.reference, positions))
     return len(positions)
-
-
-def offer_to_unpublish(method: Method) -> None:
-    """Asks whether to unpublish the earlier results, if there are any."""
-    if register_client(method).state().earlier_results and wants_to_unpublish():
-        unpublish_results(method)
 
 
 def file_result(result: str | os.PathLike[str]) -> Method:

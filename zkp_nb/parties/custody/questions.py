@@ -99,12 +99,6 @@ def ask_about(decision: Decision) -> Decision:
     return decision
 
 
-def wants_to_unpublish() -> bool:
-    """Asks whether to take the results that are no longer current off the public pages."""
-    question = "Earlier results can still be downloaded from the register. Take them off its public pages?"
-    return _answer(question, {"y": "yes", "n": "no"}) == "y"
-
-
 def _choose(question: str, choices: Mapping[str, str]) -> str:
     if (answer := _answer(question, {**choices, **_STOP})) not in choices:
         raise MethodError("You stopped the handover, so nothing is signed.")
