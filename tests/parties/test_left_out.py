@@ -19,6 +19,7 @@ from zkp_nb.formats.handovers import LeftOut
 from zkp_nb.formats.methods.left_out import left_out_by, narrowed
 from zkp_nb.formats.methods.output_rules import guarded_output, method_overlaps
 from zkp_nb.formats.receipt import ReceiptFile
+from zkp_nb.integrations.ci import junit_xml
 
 CELLS = [
     "assert (df.pay > 0).all()\ndf.groupby('name').pay.sum()",
@@ -161,12 +162,13 @@ def test_a_handover_without_any_result_goes_on_and_confirms_no_figure(job, capsy
     with party("analyst"):
         assert run(["prove", str(handover.path)]) == 0
     options = ["--method", agreement.id, "--report", "r.html", "--notebook", "r.ipynb"]
-    assert run(["check", "job.result", *options]) == 0
-    for text in (
-        capsys.readouterr().out,
-        Path("r.html").read_text("utf-8"),
-        Path("r.ipynb").read_text("utf-8"),
-    ):
+    assert run(["check", "job.result", *options]) == 1
+    assert not Path("r.ipynb").exists()
+    checked = zkp.check_result("job.result", agreement.id)
+    assert (checked.ok, checked.status, checked.verdict) == (False, "unconfirmed", "no-figures")
+    assert not checked.failures
+    assert b'failures="1"' in junit_xml(checked)
+    for text in ("".join(capsys.readouterr()), Path("r.html").read_text("utf-8")):
         assert "It covers 0 of the 1 agreed results" in text
         assert "No figures" in text
         assert "✓ Confirmed" not in text

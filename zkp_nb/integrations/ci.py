@@ -16,7 +16,13 @@ from zkp_nb.verification.auditing.findings import MARKS
 def junit_xml(audit: Audit) -> bytes:
     """One test case for each check and each open reservation. A failure that the policy allows is a skipped test."""
     of_failures = {finding.reservation.name for finding in audit.failures if finding.reservation}
-    reservations = [reservation for reservation in audit.reservations if reservation.name not in of_failures]
+    reservations: dict[str, str] = {
+        reservation.name: str(reservation)
+        for reservation in audit.reservations
+        if reservation.name not in of_failures
+    }
+    if audit.verdict == "no-figures":
+        reservations["no-figures"] = "No result remains, so nothing is confirmed."
     counts = {
         "tests": str(len(audit.findings) + len(reservations)),
         "failures": str(len(audit.failures) + len(reservations)),
@@ -39,9 +45,9 @@ def junit_xml(audit: Audit) -> bytes:
         body.text = "\n".join(
             map(printable, [str(finding), *(line for step in finding.steps for line in step.split("\n"))])
         )
-    for reservation in reservations:
-        case = SubElement(suite, "testcase", classname="zkp.audit", name=reservation.name)
-        SubElement(case, "failure", message=str(reservation))
+    for name, message in reservations.items():
+        case = SubElement(suite, "testcase", classname="zkp.audit", name=name)
+        SubElement(case, "failure", message=message)
     indent(root)
     return bytes(tostring(root, encoding="utf-8", xml_declaration=True))
 

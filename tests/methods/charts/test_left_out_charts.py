@@ -77,7 +77,7 @@ def test_the_job_goes_on(tmp_path, monkeypatch, cells):
     TENTHS.to_csv("staff.csv", index=False)
     result = zkp.prove_result(zkp.make_handover("staff.csv", agreement, on_findings="publish"))
     checked = zkp.check_result(result, agreement.id)
-    assert checked.status == "confirmed"
+    assert checked.status == ("unconfirmed" if len(cells) == 1 else "confirmed")
     assert checked.summary.startswith("No figures" if len(cells) == 1 else "Confirmed")
     assert "cell_2" not in result.tables
 

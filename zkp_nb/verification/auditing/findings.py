@@ -251,15 +251,23 @@ class Audit:
 
     @property
     def ok(self) -> bool:
-        """Whether every check passed, and no reservation is open."""
-        return not self.failures and not self.reservations
+        """Whether every check passed, no reservation is open, and a result remains."""
+        return not self.failures and not self.reservations and not self.lacks_figures
+
+    @cached_property
+    def lacks_figures(self) -> bool:
+        """Whether its method has no result, or the custodians have left out every one."""
+        if self.method is None:
+            return False
+        # Imported on first use: building the classes of plans takes time.
+        from zkp_nb.formats.methods.placeholders import is_empty_method
+
+        return is_empty_method(self.method) or self.left_out.keys() >= outputs_by_result(self.method).keys()
 
     @property
     def status(self) -> Status:
-        """The verdict: "confirmed", "failed", or "unconfirmed" if it has `unconfirmed` or `reservations`."""
-        return (
-            "unconfirmed" if self.checks_status == "confirmed" and self.reservations else self.checks_status
-        )
+        """The verdict: "confirmed", "failed", or "unconfirmed" if something is open or no result remains."""
+        return "unconfirmed" if self.checks_status == "confirmed" and not self.ok else self.checks_status
 
     @property
     def checks_status(self) -> Status:

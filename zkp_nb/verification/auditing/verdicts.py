@@ -12,7 +12,7 @@ Each status word has one meaning:
     Confirmed      The reader's own check passed, for the id that they gave.
     Proven         Someone else's check passed, such as a register's.
     Draft          The check passed, but the author may have made the trusted setup.
-    No figures     The check passed, but no result remains.
+    No figures     The proofs are valid, but no result remains, so it is no success.
     Not confirmed  The proofs are valid, but something is open that no proof can settle, or a reservation is.
     Failed         A proof is invalid, or something is not as required.
 """
@@ -27,7 +27,7 @@ from zkp_nb.circuits.naming import fence
 from zkp_nb.circuits.wording import count_of, listed
 from zkp_nb.formats.handovers import HandoverStatement
 from zkp_nb.formats.methods.headline import headline_of
-from zkp_nb.formats.methods.left_out import narrowed, outputs_by_result
+from zkp_nb.formats.methods.left_out import narrowed
 from zkp_nb.formats.methods.questions import question_of
 from zkp_nb.verification.auditing.conclusions import author_vouches, is_draft, is_publication
 from zkp_nb.verification.auditing.signed_data import SignedData
@@ -210,15 +210,9 @@ def _answer_sentence(audit: Audit) -> str:
 
 
 def _verdict_of(audit: Audit) -> Verdict:
-    method = audit.method
     if audit.checks_status != "confirmed":
         return audit.checks_status
-    if method is None:
-        return "draft" if is_draft(audit) else "confirmed"
-    # Imported on first use: building the classes of plans takes time.
-    from zkp_nb.formats.methods.placeholders import is_empty_method
-
-    if is_empty_method(method) or audit.left_out.keys() >= outputs_by_result(method).keys():
+    if audit.lacks_figures:
         return "no-figures"
     return "draft" if is_draft(audit) else "confirmed"
 
