@@ -5,6 +5,7 @@ from __future__ import annotations
 import gc
 import os
 import shutil
+import sys
 from collections.abc import Iterator
 from functools import cache
 from pathlib import Path
@@ -23,6 +24,8 @@ if TYPE_CHECKING:
 pytest_plugins = ["tests.selection"]
 
 DEEP = bool(os.environ.get("ZKP_NB_DEEP"))
+
+_RECURSION_LIMIT = sys.getrecursionlimit()
 
 # No deadline and no check of speed in either profile: a busy machine must not fail a test.
 settings.register_profile(
@@ -48,7 +51,9 @@ def pytest_collection_modifyitems(items: list[pytest.Item]) -> None:
 
 
 def pytest_collection_finish() -> None:
-    """Keeps the garbage collector off what stays to the end, and makes it run less often."""
+    """Restores the recursion limit, keeps the garbage collector off what stays, and makes it run less often."""
+    # Test modules import py_ecc, which raises the limit to 100,000. Deeply nested JSON then overflows the C stack.
+    sys.setrecursionlimit(_RECURSION_LIMIT)
     gc.collect()
     gc.freeze()
     gc.set_threshold(20_000)
