@@ -1,6 +1,6 @@
 """Publications across an upgrade and a rollback, with real processes of both releases on the same stored data.
 
-The previous release is 0.2.0, which has no editions or answers.
+The previous release is 0.5.0, which has editions and answers, but cannot read the entry of a summed shuffle.
 """
 
 import os
@@ -12,6 +12,7 @@ from contextlib import closing, contextmanager
 from pathlib import Path
 
 import httpx
+import pandas as pd
 import psycopg
 import pytest
 
@@ -24,8 +25,12 @@ from tests.register.conftest import TOKEN
 from tests.server import services
 from tests.server.conftest import JWT_SECRET, bearer
 from tests.server.test_cluster_jobs import toml
+from tests.statements.plans.test_shuffles import FIRST_TWO
 from zkp_nb.parties.questions.answering import publish_answer
 from zkp_nb.parties.questions.articles import Article
+from zkp_nb.proving.claim import Claim
+from zkp_nb.proving.project import Project
+from zkp_nb.proving.statements.plans.statement import state_plan
 
 pytestmark = pytest.mark.slow("server")
 
@@ -97,6 +102,11 @@ class Deployment:
         command = [PREVIOUS, "-c", RUN_CHECK, CHECK_DATA, self.conninfo]
         return subprocess.run(command, capture_output=True, text=True, check=False)
 
+    def assert_rollback_is_allowed(self):
+        if self.conninfo:
+            checked = self.check_data()
+            assert checked.returncode == 0, checked.stderr
+
     def assert_rollback_is_refused(self):
         before = self.stored_rows()
         if self.conninfo:
@@ -151,7 +161,7 @@ def publish_with_answer(capsys):
 
 
 @needs_previous
-def test_an_earlier_publication_keeps_its_link_and_its_edition_stops_a_rollback(deployment, capsys):
+def test_an_earlier_publication_keeps_its_link_through_an_upgrade_and_a_rollback(deployment, capsys):
     with deployment.served_by(PREVIOUS):
         deployment.open_register()
         published = run_previous(*PUBLISH)
@@ -162,13 +172,10 @@ def test_an_earlier_publication_keeps_its_link_and_its_edition_stops_a_rollback(
     with deployment.served_by(sys.executable):
         assert deployment.get(f"/register/{result}").status_code == 200
         assert_says(capsys, ["check", "--allow", "draft", link], 0, "Draft")
-        assert_says(capsys, ["agree", "--about", "pay.result"], 1, "An earlier release published it")
         assert_says(capsys, ["publish", link, "--withdraw", "Wrong year"], 0, "is withdrawn")
         assert_says(capsys, ["check", "--allow", "draft", link], 1, "Wrong year")
 
-    # A withdrawal has no new format, so this rollback works.
-    if deployment.conninfo:
-        assert deployment.check_data().returncode == 0
+    deployment.assert_rollback_is_allowed()
     with deployment.served_by(PREVIOUS) as ready, party("reader"):
         assert ready.status_code == 200
         assert deployment.get(f"/register/{result}").status_code == 401
@@ -177,17 +184,23 @@ def test_an_earlier_publication_keeps_its_link_and_its_edition_stops_a_rollback(
 
     with deployment.served_by(sys.executable):
         assert_says(capsys, [*PUBLISH, "--edition", "The right year"], 0, "It is edition 2")
-    deployment.assert_rollback_is_refused()
-    with deployment.served_by(sys.executable) as ready:
+    deployment.assert_rollback_is_allowed()
+    with deployment.served_by(PREVIOUS) as ready:
         assert ready.status_code == 200
         assert_says(capsys, ["check", "--allow", "draft", link], 0, "This is edition 2")
 
 
 @needs_previous
-def test_an_answer_stops_a_rollback(deployment, capsys):
+def test_a_summed_shuffle_stops_a_rollback(deployment, capsys):
+    table = pd.DataFrame({"x": [10, 11, 12, 13, 14]})
+    drawn = Claim("drawn", lambda subject: state_plan(FIRST_TWO, {"t": subject.parents[0]}, subject))
     with deployment.served_by(sys.executable):
         deployment.open_register()
         _, answer = publish_with_answer(capsys)
+        with closing(Project.connect(deployment.url, TOKEN, prover="remote", folder="steps")) as project:
+            project.commit(table, "t")
+            receipt = project.prove(table.sample(2, random_state=0), [drawn], name="two", parents=table)
+    assert receipt.file.version == 11
     deployment.assert_rollback_is_refused()
     with deployment.served_by(sys.executable) as ready:
         assert ready.status_code == 200
