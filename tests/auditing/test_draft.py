@@ -40,7 +40,7 @@ def test_the_draft_demands_the_results_and_trusts_nothing(release):
     } in policy["claims"]
     policy["allow"] = {"untrusted_setup": True, "chosen_splits": True}
     assert zkp.audit(release.receipts, policy).ok
-    assert not zkp.audit(release.receipts / "split.zkp", policy).ok
+    assert zkp.audit(release.receipts / "split.zkp", policy).status == "failed"
 
 
 def test_the_command_overwrites_only_with_force(release, tmp_path, monkeypatch, capsys):

@@ -77,7 +77,7 @@ def test_chosen_splits_accepts_a_split_of_rows_in_any_order(sender, key, options
         "scored = test.assign(guess=(test.age > 50).astype(int))",
     )
     metric = sender.shell.run("scored.zkp.prove(zkp.confusion('ill', 'guess'))")
-    assert not sender.audit(metric).ok
+    assert "lineage" in {finding.rule for finding in sender.audit(metric).failures}
     audit = sender.audit(metric, allow=["chosen_splits"])
     assert audit.ok, audit
 

@@ -24,9 +24,9 @@ def test_every_claim_and_every_kind_is_a_valid_name():
 
 
 def test_accuracy_is_checked_like_confusion(release):
-    for least, ok in ((0.9, True), (0.91, False)):
+    for least, status in ((0.9, "confirmed"), (0.91, "failed")):
         claim = {"kind": "accuracy", "tables": "test", "results": {"accuracy": {"min": least}}}
-        assert audit(release.receipts, {"chosen_splits": True}, claims=[claim]).ok == ok
+        assert audit(release.receipts, {"chosen_splits": True}, claims=[claim]).status == status
 
 
 def test_a_claim_is_not_met_by_another_of_its_kind(project):
@@ -69,7 +69,7 @@ def test_a_name_finds_a_later_version(edited):
     result = audit(edited[18], tables={"adults": rule})
     assert result.ok, result
     assert "`adults` means `adults, version 2`" in str(result)
-    assert not audit(edited[16], tables={"adults": rule}).ok
+    assert [finding.rule for finding in audit(edited[16], tables={"adults": rule}).failures] == ["query"]
 
 
 def test_all_rules_are_about_the_same_version(edited):

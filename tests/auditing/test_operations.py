@@ -23,7 +23,7 @@ def test_a_named_operation_has_no_tolerance_unless_the_policy_accepts_it(project
 
     (failure,) = audit(kind="cast").failures
     assert "such a step to within 5.1e-1" in failure.detail
-    assert not audit(kind="cast", rounding=0.5)
+    assert audit(kind="cast", rounding=0.5).status == "failed"
     assert audit(kind="cast", rounding=0.51)
     assert audit(kind="plan")
 
@@ -35,7 +35,8 @@ def test_a_copy_within_a_tolerance_is_a_change(project, shift):
     claim = zkp.query("SELECT id FROM same", same=sender.datasets["same"])
     sender.step("out", LOANS[["id"]] + shift, claim, "same")
     assert sender.receipts[-1].exact
-    assert sender.audit(tables={"out": {"from": ["patients"], "unchanged_columns": ["id"]}}).ok == (not shift)
+    audit = sender.audit(tables={"out": {"from": ["patients"], "unchanged_columns": ["id"]}})
+    assert audit.status == "failed" if shift else audit.ok
 
 
 def test_the_check_of_one_hot_chooses_no_rows(project):

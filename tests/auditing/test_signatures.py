@@ -19,7 +19,9 @@ FRAME = pd.DataFrame({"age": [17, 40, 65]})
 
 
 def signed_by(receipts, key):
-    return zkp.audit(receipts, {"allow": {"untrusted_setup": True}, "trust": {"signers": key}}).ok
+    audit = zkp.audit(receipts, {"allow": {"untrusted_setup": True}, "trust": {"signers": key}})
+    assert audit.ok or {finding.rule for finding in audit.failures} == {"signer"}
+    return audit.ok
 
 
 def test_without_a_key_a_receipt_has_the_earlier_format(project):
@@ -61,7 +63,8 @@ def test_each_user_signs_only_their_own_entries(project, become):
     assert not signed_by(project.receipt(loans.index), bo)
     for key in (ada, bo):
         policy = {"allow": {"untrusted_setup": True}, "tables": {"loans": {"signed_by": key}}}
-        assert zkp.audit(receipt.to_bytes(), policy).ok == (key == ada)
+        audit = zkp.audit(receipt.to_bytes(), policy)
+        assert audit.ok if key == ada else audit.status == "failed"
 
 
 def test_a_reviewer_adds_a_signature(release, tmp_path, capsys):
@@ -78,7 +81,7 @@ def test_a_reviewer_adds_a_signature(release, tmp_path, capsys):
     assert run(["verify", str(path), "--verifier", "native"]) == 0
     assert "Signed by `ada@example.org` and `bo@example.org`" in capsys.readouterr().out
     policy = {"allow": {"untrusted_setup": True}, "tables": {"test": {"signed_by": reviewer}}}
-    assert not zkp.audit(path, policy)
+    assert zkp.audit(path, policy).status == "failed"
     assert run(["sign", str(path), "--tables"]) == 0
     assert zkp.audit(path, policy)
 

@@ -83,7 +83,7 @@ def test_a_seeded_split_passes_a_strict_policy_and_nothing_else_does(sender):
     assert "demands test_start = 0" in sender.failures(seed=7, test="X_train")
     assert "do not show that `X` and `scored` have no row" in sender.failures(train="X")
     assert "do not show that each row" in sender.failures(unchanged_columns={"label": "id"})
-    assert not sender.audit(claims=[{"kind": "split", "tables": ["X_test", "y_test"]}]).ok
+    assert sender.audit(claims=[{"kind": "split", "tables": ["X_test", "y_test"]}]).status == "failed"
 
     sender.run(
         "picked = patients[patients.id.isin([3, 8, 21])]",

@@ -81,7 +81,7 @@ def test_signature_travels_and_cannot_be_forged(analyst, staff, impostor):
     assert [(signer.key, signer.trusted) for signer in audit.table_endorsements[staff.id]] == [
         (staff.key, True)
     ]
-    assert not zkp.audit(file, policy(impostor.key)).ok
+    assert zkp.audit(file, policy(impostor.key)).status == "failed"
 
     (honest,), (foreign,) = file.table_signatures, read_handover(impostor.file)[1].signatures_on(impostor.id)
     for forged in (

@@ -71,7 +71,7 @@ def test_a_reader_confirms_and_requires_it(shop):
     assert verdict.exact, verdict.failure
     assert "is the result of your query. It has no rows." in verdict.checks[-1].detail
     assert audit(receipt, query=CHEAP).ok
-    assert not audit(receipt, query=CHEAP.replace("<", ">")).ok
+    assert audit(receipt, query=CHEAP.replace("<", ">")).status == "failed"
     with pytest.raises(PolicyError, match="any table meets after some filter"):
         audit(receipt)
 

@@ -127,7 +127,7 @@ def test_verify_a_variable_and_a_file(ready: Notebook, tmp_path: Path) -> None:
         assert verdict.log_known
     data = (tmp_path / "the sum.zkp").read_bytes()
     (tmp_path / "bad.zkp").write_bytes(data.replace(b"loans", b"loams", 1))
-    assert not ready.run("%zkp_verify bad.zkp")
+    assert not ready.run("%zkp_verify bad.zkp").valid
     assert not ready.run("%zkp_verify missing.zkp")
 
 
@@ -215,7 +215,7 @@ def test_verify_a_frame(ready: Notebook) -> None:
     ready.run('receipt = %zkp_prove loans sum("age")\nadults = loans[loans.age >= 18]\n%zkp_prove adults')
     assert ready.run("%zkp_verify loans").sentence.startswith("The sum of age")
     assert ready.run("adults.zkp.verify()").sentence.startswith("`adults` is exactly")
-    assert not ready.run("adults.zkp.verify(receipt)")
+    assert not ready.run("adults.zkp.verify(receipt)").valid
     with pytest.raises(ZkpError, match="Commit it first"):
         ready.run("loans.head(3).zkp.verify()")
 

@@ -140,7 +140,7 @@ def test_a_report_or_a_folder_is_checked_by_the_id(job, tmp_path):
         with party("union"):
             assert zkp.check_result(sent).summary == "Valid, but you have not confirmed the method."
     with party("union"):
-        assert not zkp.check_result(tmp_path / "sent/files")
+        assert zkp.check_result(tmp_path / "sent/files").failures
     with pytest.raises(zkp.ZkpError, match="an id is not enough"):
         zkp.check_result(tmp_path / "sent/files", job.agreement.id)
 

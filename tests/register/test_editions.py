@@ -110,9 +110,9 @@ def test_an_old_file_is_superseded_and_says_what_it_changed(story):
     assert corrected.number == 3
     ages = STAFF.age.head(60)
     assert corrected.moves == (Move("Older", str(sum(ages > 40)), str(sum(ages >= 50))),)
-    assert not zkp.check_result(
+    assert zkp.check_result(
         "second.result", story.second.method.agreement_id, online=False, allow="draft"
-    ).ok
+    ).failures
 
 
 @pytest.mark.slow("page")

@@ -36,8 +36,8 @@ def test_a_method_passes_on_a_padded_source(analyst):
     assert "at most 256 rows" in str(receipt.disclosed)
     assert zkp.verify(receipt, verifier="reference")
     assert zkp.audit("sent", LENIENT, method=method).ok
-    for rule, ok in (({"min_rows": 100}, False), ({}, True)):
-        assert zkp.audit("sent", LENIENT | {"tables": {"staff": rule}}, method=method).ok == ok
+    for rule, status in (({"min_rows": 100}, "failed"), ({}, "confirmed")):
+        assert zkp.audit("sent", LENIENT | {"tables": {"staff": rule}}, method=method).status == status
     (statement,) = (step.statement for table in zkp.trace(receipt).tables for step in table.steps)
     with pytest.raises(StatementError, match="is padded"):
         statement.model_copy(update={"version": 2}).programs(receipt.file.records())
@@ -102,7 +102,7 @@ def test_repeated_rows_that_fill_the_bucket_are_not_the_source(analyst):
     analyst.publish("out = pd.concat([staff, staff], ignore_index=True)", staff=staff_table(128))
     rule = {"from": ["staff"]}
     assert zkp.audit("sent", LENIENT | {"tables": {"out": rule}}).ok
-    assert not zkp.audit("sent", LENIENT | {"tables": {"out": rule | {"all_rows": True}}}).ok
+    assert zkp.audit("sent", LENIENT | {"tables": {"out": rule | {"all_rows": True}}}).status == "failed"
 
 
 def test_a_query_does_not_see_the_marker(analyst):

@@ -259,4 +259,6 @@ def test_a_site_of_another_key_or_certificate_confirms_nothing(story, site, monk
     with party("editor"):
         zkp.write_signer_list(site.root)
     monkeypatch.delenv("SSL_CERT_FILE")
-    assert check(story.published, site.domain).status == "unconfirmed"
+    unanswered = check(story.published, site.domain)
+    assert unanswered.checks_status == "unconfirmed"
+    assert not unanswered.to_json()["signed"]["signed_results"]

@@ -118,6 +118,7 @@ def test_a_false_sum_behind_steps_that_lead_past_the_order_of_the_field(project:
 def test_tables_from_nowhere_vouch_for_no_numbers(project: Project) -> None:
     _, receipts = multiplied(project, FIELD_MODULUS - 1, vouched=True)
     trace = zkp.trace(receipts, allow="assumed-types")
+    assert not trace.reservations
     assert not trace.came_from("due 5", "amounts")
     assert not trace.ok
     assert "The numbers in due may be false" in str(trace)
@@ -150,7 +151,7 @@ def test_a_false_sum_of_means_that_are_fractions(project: Project) -> None:
         proven(project, Sums(inputs=(output,), columns=(Total(column="amount", sum="5"),))),
     ]
     trace = zkp.trace(receipts, allow="assumed-types")
-    assert not trace.ok
+    assert (trace.ok, trace.reservations) == (False, ())
     assert "A receipt that `shops` conforms to its types would rule that out." in str(trace)
 
 

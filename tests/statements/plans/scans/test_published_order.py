@@ -61,7 +61,7 @@ def test_a_later_claim_is_audited_with_the_published_table(analyst):  # noqa: F8
     out = analyst.notebook.shell.user_ns["out"]
     claim = project.prove(out, [zkp.sum("pay")])
     assert zkp.audit([claim, *project.history(out), project.receipt(published.index)], LENIENT)
-    assert not zkp.audit([claim, published.file.with_values(None)], LENIENT)
+    assert zkp.audit([claim, published.file.with_values(None)], LENIENT).status == "failed"
 
 
 def test_the_receipt_of_a_server_holds_without_values(analyst, settings):  # noqa: F811
