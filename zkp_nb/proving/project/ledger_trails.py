@@ -9,6 +9,7 @@ from itertools import chain
 from typing import TYPE_CHECKING
 
 from zkp_nb.formats.records import AssertedEntry, DatasetEntry, DatasetRecord, ProofEntry
+from zkp_nb.ledger.log import Ledger
 from zkp_nb.util.graphs import reachable
 from zkp_nb.verification.logged_edges import EntryOrder, LoggedEdges
 from zkp_nb.verification.provenance import Trace
@@ -64,6 +65,7 @@ def derived_ids(entry: ProofEntry | AssertedEntry) -> list[str]:
 
 def _read_ancestry(workspace: Workspace, subjects: Sequence[str]) -> tuple[Entries, dict[str, DatasetRecord]]:
     """The steps that lead to some tables and the facts about their ancestors, with the records that they name."""
+    ledger = workspace.ledger
     entries: Entries = {}
     records: dict[str, DatasetRecord] = {}
     signed = workspace.tables.setups.signed.by_id()
@@ -74,7 +76,7 @@ def _read_ancestry(workspace: Workspace, subjects: Sequence[str]) -> tuple[Entri
 
     def record_of(table: str) -> DatasetRecord:
         if table not in records:
-            records[table] = workspace.ledger.dataset(table)
+            records[table] = ledger.dataset(table)
         return records[table]
 
     def counts(entry: ProofEntry | AssertedEntry) -> bool:
@@ -90,7 +92,8 @@ def _read_ancestry(workspace: Workspace, subjects: Sequence[str]) -> tuple[Entri
     asked: set[str] = set()
     waiting = [*subjects]
     while waiting:
-        lineage = workspace.ledger.lineage(waiting)
+        # A source may have thousands of descendants, but a server lists no ancestors alone.
+        lineage = ledger._ancestry(waiting) if isinstance(ledger, Ledger) else ledger.lineage(waiting)
         asked.update(waiting)
         for logged in lineage.entries:
             if isinstance(entry := logged.entry, DatasetEntry):
