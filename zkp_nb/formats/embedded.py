@@ -36,18 +36,24 @@ _CHECKSUM: Final = b"<!-- zkp-nb sha256 "
 
 def with_checksum(html: bytes) -> bytes:
     """Returns a report with a last line that holds the digest of all others."""
-    return html + _CHECKSUM + hashlib.sha256(html).hexdigest().encode() + b" -->\n"
+    return html + _checksum_line(html) + b"\n"
+
+
+def _checksum_line(html: bytes | memoryview) -> bytes:
+    return _CHECKSUM + hashlib.sha256(html).hexdigest().encode() + b" -->"
 
 
 def has_checksum(html: bytes) -> bool:
     """Whether a file states one. Pages, and the reports of earlier releases, do not."""
-    return _CHECKSUM in html
+    return html.rfind(_CHECKSUM) >= 0  # It is near the end.
 
 
 def matches_checksum(html: bytes) -> bool:
     """Whether a report is unchanged, apart from the line endings that mail and Git may convert."""
-    html = html.replace(b"\r\n", b"\n")
-    return with_checksum(html.rpartition(_CHECKSUM)[0]).rstrip() == html.rstrip()
+    if b"\r" in html:  # A trail has 19 MB, and one byte is found much faster than two.
+        html = html.replace(b"\r\n", b"\n")
+    start = html.rfind(_CHECKSUM)
+    return start >= 0 and html[start:].rstrip() == _checksum_line(memoryview(html)[:start])
 
 
 def without_verifier(html: bytes) -> bytes:

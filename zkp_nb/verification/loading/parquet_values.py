@@ -72,8 +72,11 @@ def read_chunk(data: bytes, chunk: Chunk, decode: Decoder) -> tuple[list[Any], l
         levels = levels if chunk.column.is_optional else [1] * page.n_values
         if len(levels) != page.n_values or not {*levels} <= {0, 1} or sum(levels) != len(present):
             raise NotReadable
-        remaining = iter(present)
-        values += [next(remaining) if level else None for level in levels]
+        if len(present) == page.n_values:
+            values += present
+        else:
+            remaining = iter(present)
+            values += [next(remaining) if level else None for level in levels]
     return values, dictionary
 
 

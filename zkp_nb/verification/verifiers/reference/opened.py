@@ -4,6 +4,7 @@ from __future__ import annotations
 
 import hashlib
 from collections.abc import Sequence
+from operator import mul
 
 from zkp_nb.errors import ProofRejected
 from zkp_nb.verification.verifiers.reference.encodings import decode_key, decode_point, u32
@@ -22,7 +23,7 @@ def check_table(
     context: bytes,
     opening: bytes,
 ) -> None:
-    """Check an opening, in about a second for 100,000 cells.
+    """Check an opening.
 
     Args:
         columns: the cells of each, as integers.
@@ -67,8 +68,8 @@ def check_table(
     over_depth = lagrange_basis(axis_points(depth), depth, beta)
     folded = [0] * lanes
     for cells, weight in zip(columns, weights, strict=True):
-        for row, cell in enumerate(cells):
-            folded[row // data] += weight * cell % ORDER * over_depth[row % data]
+        for lane, start in enumerate(range(0, len(cells), data)):
+            folded[lane] += weight * sum(map(mul, cells[start : start + data], over_depth))
     folded[0] += over_depth[data] * sum(w * b for w, b in zip(weights, blinding, strict=True))
     over_lanes = lagrange_basis(axis_points(used)[:lanes], used, z)
     value = sum(each * at for each, at in zip(folded, over_lanes, strict=True)) % ORDER
