@@ -10,7 +10,7 @@ from tests.statements.plans.forger import Forger, table
 from tests.statements.plans.strings.test_string_plans import circuit_of
 from tests.statements.plans.test_forgeries import proven
 from zkp_nb.circuits.plans.constraints import Balance, Zero
-from zkp_nb.circuits.plans.strings import mixed
+from zkp_nb.circuits.plans.strings import mixed, sha256_trace
 from zkp_nb.circuits.plans.strings.memory import HashedMemory
 from zkp_nb.circuits.plans.strings.transducers import Transducer
 from zkp_nb.formats.cells.encoding import hash_scalar
@@ -108,6 +108,21 @@ def test_a_word_as_another_kind(choices, monkeypatch):
     assert forger_of(claim([4.5, None, 7, None], [False] * 4), choices).violated(with_output=False) == [
         Balance
     ]
+
+
+def test_a_string_that_spells_a_code_is_not_opened_under_its_own_tag(choices, monkeypatch):
+    """Its hash is right, so only the tag of the second table tells it from a number."""
+    spelled = b"\0number 8"
+    rows = {"t": from_frame(frame_of(4.5, spelled.decode(), 7, None))}
+    with_codes(monkeypatch, lambda codes: codes | {hash_scalar("text", spelled)[0]: spelled[1:]})
+    padded_message = sha256_trace.padded_message
+
+    def under_the_tag_of_strings(text, tag):
+        return padded_message(text, sha256_trace.TAG if text == spelled else tag)
+
+    monkeypatch.setattr(sha256_trace, "padded_message", under_the_tag_of_strings)
+    forger = Forger(PLAN, rows, claim([4.5, 8, 7, None], [False] * 4), choices=choices, version=3)
+    assert forger.violated() == [Zero]
 
 
 def test_a_number_as_another_kind(choices, monkeypatch):
