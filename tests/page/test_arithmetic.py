@@ -172,8 +172,8 @@ def test_a_record_belongs_to_one_secret(in_page, monkeypatch):
 
 def test_forged_receipts(page):
     files = sorted((Path(__file__).parents[1] / "compatibility/forged").glob("*.zkp"))
-    assert (
-        [check(page, file) for file in files]
-        == [[zkp.audit(file).status] for file in files]
-        == [["failed"]] * 4
-    )
+    # The last one breaks only a type that its format assumes, which no verifier can see.
+    expected = ["failed", "failed", "failed", "unconfirmed"]
+    assert [zkp.audit(file).status for file in files] == expected
+    assert [check(page, file) for file in files] == [[status] for status in expected]
+    assert "assumes its column types, so its maker could have made it false" in page.inner_text("#verdict")

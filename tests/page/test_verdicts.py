@@ -15,6 +15,7 @@ from tests.methods.test_output_files import make  # noqa: F401
 from tests.methods.test_publishing import owner, sent  # noqa: F401
 from tests.page.reader import check
 from tests.parties.conftest import finished_job, job, repack  # noqa: F401
+from tests.strangers import stranger
 from zkp_nb.cli import run
 
 # ruff: noqa: F811
@@ -94,7 +95,8 @@ def test_the_honest_folder(parties, shared_verdict):
         shared_verdict(owner.home / "out", reader.home / "job.method", reader.home / "policy.toml")
         == "confirmed"
     )
-    assert shared_verdict(owner.home / "out", reader.home / "job.method") == "unconfirmed"
+    with stranger():  # The page has no setup of its own.
+        assert shared_verdict(owner.home / "out", reader.home / "job.method") == "unconfirmed"
 
 
 @pytest.mark.parametrize("cheat", REASONS)
