@@ -171,7 +171,7 @@ class TrailAudit(Audit):
         is_open = course.has_open_order(self.files[0].dataset)
         return "No proof fixes the order of its rows." if is_open else ""
 
-    def _author_notes(self) -> Iterator[Note]:
+    def _author_notes(self, medium: Medium) -> Iterator[Note]:
         """Yields the whole key of each stretch, since anyone can make a key with any name."""
         stretches = self.chain.stretches
         if len(stretches) == 1:
@@ -182,8 +182,9 @@ class TrailAudit(Audit):
             yield Note(f"Stretch {number}, up to {listed(frames)}, is sealed by {stretch.author}")
         if not self.knows_authors:
             maker = "The maker of the setup" if self.chain.is_under_signers_setup else "Anyone with the files"
+            option = " with --author" if medium == "terminal" else ""
             yield Note(
-                f"{maker} could have added a stretch. Give each author's key with --author to rule that out."
+                f"{maker} could have added a stretch. Give each author's key{option} to rule that out."
             )
 
     def _notes(self, course: Course, medium: Medium) -> Iterator[Note]:
@@ -203,7 +204,7 @@ class TrailAudit(Audit):
         if steps_id := self.steps.id:
             yield Note(f"The id of the steps is {steps_id}")
         if len(self.chain.stretches) > 1 or any(signature.counts for signature in signed.signatures):
-            yield from self._author_notes()
+            yield from self._author_notes(medium)
         if signed.setup_maker:
             maker = fence(signed.setup_maker)
             yield Note(
