@@ -225,6 +225,24 @@ def test_nothing_of_dropped_rows_and_columns_is_in_a_delivery(signed):
         assert base64.b64encode(seed) not in whole
 
 
+def test_another_frame_with_the_values_of_an_expression_stays_private(signed):
+    cells = [
+        "quokka = staff[staff.age > 29.5]",
+        "zkp.deliver('first', adults=staff[staff.age >= 30])",
+        "staff[staff.age > 29].zkp.save_trail('alone.html')",
+        "zkp.deliver('again', adults=staff[staff.age >= 30])",
+    ]
+    with kernel(TRACK, READ, *cells):
+        pass
+    for path, condition in (("first", "age >= 30"), ("alone.html", "age > 29"), ("again", "age >= 30")):
+        audit = check(path, signed.editor)
+        steps = "\n".join(audit.lines())
+        assert audit.status == "confirmed"
+        assert condition in steps
+        assert "quokka" not in steps
+        assert "29.5" not in steps
+
+
 def test_a_trail_that_is_cut_short_is_called_so(signed):
     whole = Path("older.html").read_bytes()
     Path("cut.html").write_bytes(whole[: whole.rindex(b' data-receipt="') + 200])

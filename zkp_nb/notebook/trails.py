@@ -6,7 +6,7 @@ from collections.abc import Collection, Iterator, Mapping, Sequence
 from dataclasses import dataclass, replace
 from os import PathLike
 from pathlib import Path
-from typing import TYPE_CHECKING, Self
+from typing import TYPE_CHECKING, Final, Self
 
 from zkp_nb.circuits.naming import fence
 from zkp_nb.circuits.wording import listed
@@ -19,7 +19,7 @@ from zkp_nb.notebook import frame_proofs, session, state
 from zkp_nb.notebook.reporting import Report, needed_entries, without_steps
 from zkp_nb.notebook.steps import own_dataset
 from zkp_nb.notebook.trail_reading import summarize_frames
-from zkp_nb.notebook.unnamed import expression_of_frame
+from zkp_nb.notebook.unnamed import as_variable, expression_of_frame
 from zkp_nb.receipt import Dataset
 from zkp_nb.signing.author import default_author, ensure_key
 from zkp_nb.util.commands import shell_command
@@ -31,6 +31,7 @@ from zkp_nb.verification.trails.chain import Chain
 from zkp_nb.verification.trails.checking import check_trail
 from zkp_nb.verification.trails.grading import sources_of
 from zkp_nb.verification.trails.verdict import TrailAudit
+from zkp_nb.verification.verdict import output_ids
 from zkp_nb.views.cards import card
 from zkp_nb.views.markup import Element
 from zkp_nb.views.page.trail_page import trail_page
@@ -39,6 +40,8 @@ from zkp_nb.views.trail_preview import TrailPreview
 if TYPE_CHECKING:
     from zkp_nb.ledger import LoggedEntry
     from zkp_nb.proving.project import Project
+
+_UNNAMED_FRAME: Final = "frame"
 
 
 @dataclass(frozen=True, repr=False, kw_only=True)
@@ -151,26 +154,34 @@ def record_of(frame: object, keyword: str = "", *, quiet: bool) -> DatasetRecord
     if isinstance(frame, Dataset):
         return frame.record
     session.wait_for(frame, quiet=quiet, tracks_new=True)
+    expression = expression_of_frame(keyword)
+    own_name = state.variable_of(frame) or keyword or _UNNAMED_FRAME
     with session.lock:
         project = session.project()
-        dataset = _dataset_of(project, frame)
+        dataset = _dataset_of(project, frame, own_name, expression)
         is_ready = dataset is not None and not _lacks_step(project, dataset, frame)
     if not is_ready:
         variable = state.variable_of(frame)
-        name = None if dataset else variable or keyword or None
-        expression = expression_of_frame(keyword)
-        frame_proofs.prove(frame, (), name=name, variable=variable, expression=expression, quiet=quiet)
+        name = None if dataset else own_name
+        receipt = frame_proofs.prove(
+            frame, (), name=name, variable=variable, expression=expression, quiet=quiet
+        )
+        outputs = output_ids(receipt.file.entry)
+        if variable is None and len(outputs) == 1:  # Its values alone may lead to another dataset.
+            return receipt.file.records()[outputs[0]]
         with session.lock:
-            dataset = _dataset_of(project, frame) or project.dataset(frame)
+            dataset = _dataset_of(project, frame, own_name, expression) or project.dataset(frame)
     assert dataset
     return dataset.record
 
 
-def _dataset_of(project: Project, frame: object) -> Dataset | None:
-    variable = project.workspace.variable_of(frame)
-    if variable is None:
-        return project.dataset(frame)
-    return own_dataset(project, frame, variable, project.parentage.parents_in_code(variable))
+def _dataset_of(project: Project, frame: object, name: str, expression: str) -> Dataset | None:
+    """Returns a frame's own dataset. The trail of other code with equal values would disclose that code."""
+    if variable := project.workspace.variable_of(frame):
+        return own_dataset(project, frame, variable, project.parentage.parents_in_code(variable))
+    with as_variable(expression) as unnamed:
+        parents = project.parentage.parents_in_code(state.at_this_moment(unnamed)) if unnamed else []
+    return own_dataset(project, frame, state.at_this_moment(name), parents)
 
 
 def _lacks_step(project: Project, dataset: Dataset, frame: object) -> bool:
