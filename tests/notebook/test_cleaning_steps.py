@@ -174,6 +174,18 @@ def test_running_all_cells_mends_a_split_of_a_saved_frame(notebook):
     assert origin(notebook, "train").exact
 
 
+@pytest.mark.slow("workflows")
+def test_a_weak_split_is_not_proven_again_if_its_parts_come_in_another_order(notebook, monkeypatch):
+    split = "train, test = train_test_split(staff, random_state=0, stratify=staff.team)"
+    start(notebook, split)
+    entries = session.log_size()
+    restart(notebook)
+    monkeypatch.setattr("zkp_nb.notebook.tracking.scheduling._priority", lambda job: -job.number)
+    start(notebook, split)
+    assert session.tracking.counts() == {"committed": 1, "weak": 2}
+    assert session.log_size() == entries
+
+
 def test_the_remedy_for_a_stratified_split_works(notebook):
     split = "train, test = train_test_split(staff, random_state=0, stratify=staff.team)"
     start(notebook, split)

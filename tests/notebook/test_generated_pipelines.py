@@ -120,6 +120,7 @@ def kernel(folder, monkeypatch):
     """A new shell, which shares only the project in the folder with earlier ones."""
     folder.mkdir(exist_ok=True)
     monkeypatch.setenv("ZKP_NB_PROJECT", str(folder / "project"))
+    monkeypatch.setenv("ZKP_NB_PUBLISH", "people")  # Some steps correct a cell.
     monkeypatch.chdir(folder)
     InteractiveShell.clear_instance()
     notebook = Notebook(InteractiveShell.instance(config=Config({"HistoryManager": {"enabled": False}})))

@@ -327,9 +327,9 @@ class JobProof:
         return parts if len(parts) <= _MOST_PARTS else []
 
     def _logged_split(self, parts: Sequence[Version]) -> Receipt | None:
-        """The receipt of a split into the frame and these parts. It may name them in another order."""
+        """The receipt of a split into the frame, these parts and perhaps others, in any order."""
         known = self._known
-        if known is None or not parts:
+        if known is None:
             return None
         outputs = {known.id, *(part.dataset.id for part in parts if part.dataset)}
         inputs = {parent.id for parent in self._parents}
