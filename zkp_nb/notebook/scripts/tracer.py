@@ -16,6 +16,7 @@ import sys
 from collections import Counter
 from collections.abc import Callable, Mapping, Sequence
 from itertools import chain, count
+from keyword import iskeyword
 from pathlib import Path
 from types import FrameType
 from typing import Any, Final
@@ -284,7 +285,7 @@ class Follower:
     def _hold(self, run: Run, names: Sequence[str], code: str, value: object) -> ast.Name:
         """A variable for a frame that has none, until the running statement is done."""
         plain = [re.sub(r"\W+", "_", name).strip("_") for name in names]
-        plain = [name if name.isidentifier() else f"data_{name}" for name in plain]
+        plain = [name if name.isidentifier() and not iskeyword(name) else f"data_{name}" for name in plain]
         taken = self._variables()
         names_left = chain(plain, (f"{plain[-1]}_{number}" for number in count(2)))
         free = next(name for name in names_left if name not in taken)
