@@ -27,9 +27,8 @@ _FLOAT_NOISE: Final = 1e-15
 
 _FOLLOWED: Final = "draws are followed"
 _UNSEEDED: Final = Reason(
-    "Which rows are drawn can be proven only from an integer seed, such as `random_state`, "
-    "of a generator that has drawn nothing but rows.",
-    "Give this call an integer seed.",
+    "The rows are drawn at random, and no known seed fixes this draw.",
+    "Give this call an integer seed, such as `random_state=0`.",
 )
 _PRIVATE_CLASS_SIZES: Final = Reason(
     "A stratified split is exact only if its class sizes are public.",
