@@ -27,7 +27,7 @@ class Sender:
     def __init__(self, shell):
         self.shell = shell
         shell.set(patients=PATIENTS.copy())
-        shell.run("%zkp_track on --log-all")
+        shell.run("%zkp_commit patients\n%zkp_track on --log-all")
         self.run(BEGINNING)
 
     def run(self, *cells):

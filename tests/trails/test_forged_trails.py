@@ -151,7 +151,11 @@ def test_a_second_derivation_that_types_what_the_first_leaves_unproven(signed):
         "import zlib\nout = staff.assign(pay=[99_000 + zlib.crc32(bytes([age])) * 0 for age in staff.age])"
     )
     trails_of(unproven, 'out.zkp.save_trail("first")', "out = staff.assign(pay=99_000)", names=["out"])
-    assert check("first.html", signed.editor).verdict == "unconfirmed"
+    first = check("first.html", signed.editor)
+    assert (first.verdict, [reservation.name for reservation in first.reservations]) == (
+        "unconfirmed",
+        ["asserted"],
+    )
     assert len(parts_of("out.html")[1]) == 2
     assert first_line(check("out.html", signed.editor)).endswith("numbers or text are in `pay`.")
 

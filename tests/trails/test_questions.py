@@ -438,4 +438,4 @@ def test_a_policy_can_require_an_answer(author):
     assert audit.status == "failed"
     assert "You require the answer `fitted` to be fine. For `X_train`" in audit.first_line
     assert check("out", author.editor, policy={"trail": {"answers": ["paired"]}}).status == "confirmed"
-    assert not zkp.audit("out/trail.html", {"trail": {"answers": ["paired"]}}, allow="draft").ok
+    assert zkp.audit("out/trail.html", {"trail": {"answers": ["paired"]}}, allow="draft").failures

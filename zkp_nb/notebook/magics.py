@@ -410,7 +410,7 @@ class ZkpMagics(Magics):
 
     @no_var_expand
     @magic_arguments()
-    @argument("about", nargs="*", metavar="FRAME", help="frames or receipts; by default the whole project")
+    @argument("about", nargs="*", metavar="FRAME", help="frames or receipts; by default this notebook's")
     @argument("--out", metavar="FILE", help="by default report.html")
     @argument("--policy", metavar="FILE", help="a TOML file, as for zkp audit")
     @argument("--method", metavar="FILE", help="a method file, as for zkp audit")
