@@ -10,47 +10,20 @@ from __future__ import annotations
 
 import argparse
 import json
-import os
 import shutil
-import subprocess
 import sys
-import time
 from multiprocessing import Pool
 from pathlib import Path
 from tempfile import TemporaryDirectory
-from typing import Final, NamedTuple
+from typing import Final
 
+from processes import Run, run_in, total_of
 from proof_sizes import proof_size
 
 from zkp_nb.formats.bundles import open_bundle
 from zkp_nb.formats.receipt import MAX_RECEIPT_BYTES, ReceiptFile
 
 ROOT: Final = Path(__file__).resolve().parents[1]
-
-
-class Run(NamedTuple):
-    """A finished process. Runs sort by their processor time."""
-
-    cpu: float
-    wall: float
-    mebibytes: int
-    output: str
-
-
-def run_in(folder: Path, *command: str) -> Run:
-    """Runs a command as the party that owns the folder."""
-    folder.mkdir(exist_ok=True)
-    own = {"ZKP_NB_DATA": ".data", "ZKP_NB_PROJECT": ".zkp", "ZKP_NB_CACHE": ".cache"}
-    started = time.perf_counter()
-    with subprocess.Popen(
-        command, cwd=folder, env=os.environ | own, stdout=subprocess.PIPE, text=True
-    ) as process:
-        assert process.stdout
-        output = process.stdout.read()
-        _, status, usage = os.wait4(process.pid, 0)
-    if status:
-        sys.exit(f"{' '.join(command)} failed.\n{output}")
-    return Run(usage.ru_utime + usage.ru_stime, time.perf_counter() - started, usage.ru_maxrss >> 10, output)
 
 
 def write_payroll(work: Path, rows: int) -> None:
@@ -87,12 +60,7 @@ def measure_route(work: Path, rows: int, runs: int) -> Run:
     check = zkp("union", "check", str(result), *method)
     print("| Command | Wall (s) | CPU (s) | Peak memory (MiB) |\n|---|---:|---:|---:|")
     steps = {"`zkp agree`": agree, "`zkp handover`": handover, "`zkp prove`": first, "`zkp check`": check}
-    steps["The whole job"] = Run(
-        sum(run.cpu for run in steps.values()),
-        sum(run.wall for run in steps.values()),
-        max(run.mebibytes for run in steps.values()),
-        "",
-    )
+    steps["The whole job"] = total_of(steps.values())
     steps["`zkp prove` again"] = prove
     for name, run in steps.items():
         print(f"| {name} | {run.wall:.1f} | {run.cpu:.1f} | {run.mebibytes:,} |")
