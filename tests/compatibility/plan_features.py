@@ -17,7 +17,7 @@ from zkp_nb.circuits.plans.floats import functions as floats
 from zkp_nb.circuits.plans.floats.leeway import Decision
 from zkp_nb.circuits.plans.scans import groups, tabulation
 from zkp_nb.circuits.plans.statement import PlanStatement
-from zkp_nb.circuits.plans.strings import acceptors
+from zkp_nb.circuits.plans.strings import acceptors, mixed
 from zkp_nb.circuits.plans.strings import functions as strings
 from zkp_nb.circuits.plans.strings.memory import Memory
 from zkp_nb.formats.plan import operators as op
@@ -28,13 +28,14 @@ _DISPATCH = (
     ("function", calls.FUNCTIONS),
     ("function", functions.FUNCTIONS),
     ("function", strings.FUNCTIONS),
+    ("function", mixed.FUNCTIONS),
     ("function", quantizing.FUNCTIONS),
     ("float overload", floats.OVERLOADS),
 )
 
 _RECIPE_FIELDS = ("skip", "choice", "test", "folds")
 
-_STATEMENT_FIELDS = ("rounded", "withholds_choices", "strict", "published_order")
+_STATEMENT_FIELDS = ("rounded", "withholds_choices", "strict", "published_order", "sums_shuffles", "shares")
 _FLOAT_FIELDS = ("floating", "tolerances", "compact", "tie_margin")
 
 _GADGETS = {
