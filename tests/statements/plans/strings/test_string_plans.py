@@ -162,10 +162,10 @@ def test_a_hash_is_opened_to_another_string(monkeypatch):
 @pytest.mark.parametrize(("word", "kinds"), [("byte", [Balance]), ("w", [Zero, Zero])])
 def test_other_bytes_beside_the_true_rounds(word, kinds, monkeypatch):
     class Forged(sha256_trace.Trace):
-        def __init__(self, texts):
-            vars(self).update(vars(sha256_trace.Trace([each.replace(b"y", b"b") for each in texts])))
+        def __init__(self, texts, tag):
+            vars(self).update(vars(sha256_trace.Trace([each.replace(b"y", b"b") for each in texts], tag)))
             for name in {"byte", word}:
-                setattr(self, name, getattr(sha256_trace.Trace(texts), name))
+                setattr(self, name, getattr(sha256_trace.Trace(texts, tag), name))
 
     texts_of = memory.HashedMemory.texts_of
     monkeypatch.setattr(sha256, "Trace", Forged)
@@ -183,8 +183,8 @@ def test_other_bytes_beside_the_true_rounds(word, kinds, monkeypatch):
 def test_a_second_hash_of_one_string_by_other_padding(at, kind, monkeypatch):
     honest = sha256_trace.padded_message
 
-    def forged(text):
-        message = bytearray(honest(text))
+    def forged(text, tag):
+        message = bytearray(honest(text, tag))
         message[at] ^= 8 * (text == b"b")
         return bytes(message)
 
