@@ -37,6 +37,7 @@ def trace_of(notebook, name):
     ("frequency", "saving", "reading"),
     [
         pytest.param("D", 'clean.to_csv("clean.csv", index=False)', READ, id="days"),
+        pytest.param("D", 'clean.reset_index(drop=True).to_csv("clean.csv")', READ, id="row numbers"),
         pytest.param("7h", 'clean.to_csv("clean.csv", index=False)', READ, id="times"),
         pytest.param(
             "7h", 'pl.from_pandas(clean).write_csv("clean.csv")', 'pl.read_csv("clean.csv")', id="polars"
@@ -49,7 +50,9 @@ def trace_of(notebook, name):
         ),
     ],
 )
-def test_dates_in_another_type_continue_the_trail(notebook, capsys, frequency, saving, reading):
+def test_dates_in_another_type_and_row_numbers_continue_the_trail(
+    notebook, capsys, frequency, saving, reading
+):
     save_and_restart(notebook, saving, frequency)
     notebook.run(f"again = {reading}")
     notebook.run(
@@ -94,6 +97,32 @@ def test_a_copy_with_other_values_is_a_new_source_and_says_why(notebook, capsys)
         assert cause in said
         assert cause in why_new_source(session.project().workspace, dataset.id)
         assert "1010" not in said
+
+
+RATIOS = """
+staff = pd.DataFrame({"age": range(20, 50), "pay": range(1000, 1030)})
+%zkp_commit staff
+clean = staff.assign(ratio=staff.age / staff.pay)
+clean.zkp.prove()
+clean.to_csv("clean.csv", float_format="%.15g")  # as inexact as the reader of pandas 2
+again = pd.read_csv("clean.csv")
+"""
+
+
+def test_floats_that_lost_their_last_digit_continue_the_trail(notebook):
+    notebook.run("import pandas as pd" + RATIOS)
+    assert not notebook.run("again.ratio.equals(clean.ratio)")
+    notebook.run("%zkp_commit again")
+    notebook.run("high = again[again.ratio > 0.0305]")
+    assert notebook.run("high.zkp.prove()").exact
+    assert trace_of(notebook, "high").came_from("high", "staff").exact
+
+
+def test_floats_that_were_edited_are_a_new_source(notebook, capsys):
+    notebook.run("import pandas as pd" + RATIOS)
+    notebook.run('again.assign(ratio=again.ratio * 1.000001).to_csv("edited.csv", index=False)')
+    notebook.run('edited = pd.read_csv("edited.csv")\nedited.zkp.commit()')
+    assert "`edited` is a new source" in capsys.readouterr().err
 
 
 def test_a_new_version_of_the_source_is_not_taken_for_a_copy(notebook, capsys):

@@ -56,6 +56,14 @@ class Outline(Frozen):
         """Its columns that an earlier table lacks, or has with other values or in another type."""
         return [name for name, digest in self.digests.items() if earlier.digests.get(name) != digest]
 
+    def added_index(self, earlier: Outline) -> set[str]:
+        """Its columns that hold a saved index, and that an earlier table lacks."""
+        return (self.digests.keys() - earlier.digests.keys()) & _SAVED_INDEX
+
+    def may_have_lost_digits(self, earlier: Outline, name: str) -> bool:
+        """Whether a changed column held floats, which a reader may have parsed inexactly."""
+        return earlier.kinds[name] == "float64" and self.kinds[name] in _NUMBERS
+
     def count_equal_columns(self, earlier: Outline) -> int:
         """The number of its columns that an earlier table has too."""
         return len(self.digests) - len(self.changed_columns(earlier))
@@ -84,7 +92,7 @@ class Outline(Frozen):
                 f"It has {self.n_rows:,} rows, and not {earlier.n_rows:,}.",
                 "Read the whole file unchanged, and select rows in a later statement.",
             )
-        if (self.digests.keys() - earlier.digests.keys()) & _SAVED_INDEX:
+        if self.added_index(earlier):
             return Reason(
                 "Its index was saved as a further column.",
                 "Save it with index=False, or read it with index_col=0.",
@@ -99,16 +107,16 @@ class Outline(Frozen):
             return Reason("Its columns are in another order.", _USE_PARQUET)
         # A CSV file has no types, so its dates are the least likely cause.
         name = min(changed, key=lambda column: earlier.kinds[column] in ("date", "timestamp"))
+        if self.may_have_lost_digits(earlier, name):
+            return Reason(
+                f"Column {quoted(name)} has other values.",
+                "If the file is unchanged, its reader lost a last digit. Use engine='pyarrow', or save it as Parquet.",
+            )
         return _column_difference(name, self.kinds[name], earlier.kinds[name])
 
 
 def _column_difference(name: str, kind: str, earlier_kind: str) -> Reason:
     other_values = f"Column {quoted(name)} has other values."
-    if earlier_kind == "float64" and kind in _NUMBERS:
-        return Reason(
-            other_values,
-            "If the file is unchanged, its reader lost a last digit. Use engine='pyarrow', or save it as Parquet.",
-        )
     if kind == earlier_kind == "text":
         return Reason(
             other_values,

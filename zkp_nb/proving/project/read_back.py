@@ -1,7 +1,9 @@
 """Continues the trail of a frame that was saved and is read back, or says why it is a new source.
 
 A frame with the same values and types is the same dataset, and needs nothing from here. A CSV file loses the types of
-dates, though. The earlier table is then rebuilt from the frame, and one step proves the conversion.
+dates, though, and may gain a column of row numbers. The earlier table is then rebuilt from the frame, and one step
+proves the conversion. The default reader of pandas 2 also changes the last digit of some floats. That cannot be
+undone, so such a frame continues the trail only while the earlier table is loaded.
 """
 
 from __future__ import annotations
@@ -9,7 +11,7 @@ from __future__ import annotations
 import re
 import sys
 import threading
-from collections.abc import Iterator, Mapping
+from collections.abc import Collection, Iterator, Mapping
 from contextlib import suppress
 from dataclasses import dataclass, replace
 from typing import TYPE_CHECKING, Any, Final
@@ -51,35 +53,40 @@ class _Conversion:
 
 @dataclass(frozen=True)
 class _ReadBack:
-    """The derivation of a frame that has the rows of a dataset, with some dates in another type.
+    """The derivation of a frame that has the rows of a dataset, as a CSV file gives them back.
 
     Attributes:
         columns: the name that the dataset has for each column of the frame.
+        numbering: the further columns of the frame, which must number its rows from 0.
     """
 
     dataset_id: str
     columns: Mapping[str, str]
     conversions: Mapping[str, _Conversion]
+    numbering: Collection[str]
 
     def readings(self, inputs: Inputs) -> list[Reading]:
         """See `Derivation`."""
         # Imported on first use, like the front ends themselves.
-        from zkp_nb.formats.plan.expressions import Column
+        from zkp_nb.formats.plan.expressions import Column, call
         from zkp_nb.frontends.pandas import times
         from zkp_nb.frontends.pandas.cols import Col
         from zkp_nb.frontends.relations.rows import Rows
-        from zkp_nb.frontends.symbolic import CONTEXT, Context, Source
+        from zkp_nb.frontends.symbolic import CONTEXT, Context, Source, literal
         from zkp_nb.proving.project.derivations import Reading
 
         name, saved = inputs.add_dataset(self.dataset_id)
         token = CONTEXT.set(Context())
         try:
             rows = Rows.scan(Source(name, saved.table.names, None, saved.table.n_rows))
-            columns = []
+            columns = [(label, rows.position()) for label in self.numbering]
             for label, committed in self.columns.items():
                 col = Col(Column(name=committed), "time")
                 conversion = self.conversions.get(label)
-                if conversion and conversion.read_kind == "text":
+                if conversion and conversion.saved_kind == "float64":
+                    # A copied column must be equal, but a calculated one has a tolerance.
+                    col = Col(call("*", col.expr, literal(1)))
+                elif conversion and conversion.read_kind == "text":
                     col = times.strftime(col, conversion.time_format)
                 elif conversion and conversion.saved_kind == "text":
                     col = times.to_datetime(replace(col, kind="string"), format=conversion.time_format)
@@ -92,19 +99,23 @@ class _ReadBack:
 def continue_trail(
     workspace: Workspace, frame: object, content: Content, name: str | None, progress: Progress | None
 ) -> bool:
-    """Proves a new frame from the result of an earlier step, if only the types of their dates differ."""
+    """Proves a new frame from the result of an earlier step, if they differ only by what a CSV file changes."""
     from zkp_nb.proving.project.step import Step  # A step calls this function.
 
     if (outline := content.outline) is None or workspace.gate.policy.outputs_only:
         return False
     for earlier in outline.lookalikes(workspace.tables.vault):
-        restored = _restore_dates(frame, outline, earlier)
+        restored = _restore_table(frame, outline, earlier)
         if restored is None or not is_result_of_a_step(workspace, earlier.dataset_id):
             continue
         table, conversions = restored
-        if (saved := workspace.tables.load(table, earlier.dataset_id)) is None:
+        saved: DatasetRecord | None
+        if earlier.dataset_id in workspace.tables:
+            saved = workspace.tables[earlier.dataset_id].record
+        elif (saved := workspace.tables.load(table, earlier.dataset_id)) is None:
             continue
-        derivation = _ReadBack(saved.id, workspace.committed_names(saved.id, table.names), conversions)
+        names = workspace.committed_names(saved.id, table.names)
+        derivation = _ReadBack(saved.id, names, conversions, outline.added_index(earlier))
         written = Written(known=True, closed=True, header=True)
         with workspace.tables.step_scope():
             step = Step(workspace, frame, name, saved, (), (), written, progress)
@@ -178,15 +189,21 @@ def _tell(
         print(printable(f"Note: {message}"), file=sys.stderr)
 
 
-def _restore_dates(
+def _restore_table(
     frame: object, outline: Outline, earlier: Outline
 ) -> tuple[Table, dict[str, _Conversion]] | None:
-    """The earlier table and the conversions since, if the frame differs only in its dates and column order."""
-    if outline.n_rows != earlier.n_rows or outline.digests.keys() != earlier.digests.keys():
+    """The earlier table and the conversions since, if the frame may be its copy. Floats stay as they are."""
+    index = outline.added_index(earlier)
+    if outline.n_rows != earlier.n_rows or outline.digests.keys() - index != earlier.digests.keys():
         return None
     restored_columns, conversions = {}, {}
     for name in outline.changed_columns(earlier):
+        if name in index:
+            continue
         saved_kind, read_kind = earlier.kinds[name], outline.kinds[name]
+        if outline.may_have_lost_digits(earlier, name):
+            conversions[name] = _Conversion(saved_kind, read_kind, "")
+            continue
         if saved_kind == read_kind or not {saved_kind, read_kind} <= _TIME_KINDS:
             return None
         for form, time_format in _forms_of_dates(frame, name):
