@@ -58,3 +58,8 @@ def test_a_mixed_column_that_is_only_copied_is_not_opened():
     plan = Followed("t[t.mixed != 'n/a']", {"t": generated()}).fit().planned.plan
     assert not has_call([plan], "number_of")
     assert not has_call([plan], "string_of")
+
+
+def test_replacing_a_marker_in_a_whole_frame_leaves_its_times():
+    table = generated()[["id", "marked"]].assign(day=pd.date_range("2024-01-01", periods=30))
+    assert Followed("t.replace({'<1.00': 0, 'none': 0})", {"t": table}).fit(partial=True).unproven == {}

@@ -1,8 +1,9 @@
 """A story loses only the steps and the columns that have no proof."""
 
+import pandas as pd
 import pytest
 
-from tests.methods.marks.authoring import READ, run_notebook
+from tests.methods.marks.authoring import READ, run_notebook, staff_table
 from zkp_nb.compiler.compilation import OMITTED_CELL
 from zkp_nb.methods.marks import purposes
 from zkp_nb.methods.marks.marking import Editing, mark_notebook
@@ -60,6 +61,20 @@ def test_a_second_try_does_not_hide_a_privacy_finding(mark):
     )
     assert states(marked) == {3: "confirmable", 4: "confirmable", 5: "unconfirmed"}
     assert "by one person" in next(mark.detail for mark in marked.marks if mark.cell == 4)
+
+
+@pytest.mark.slow("workflows")
+def test_replacing_a_marker_in_a_whole_workbook_needs_no_prepared_data(mark, tmp_path):
+    staff = staff_table().assign(hired=lambda table: pd.to_datetime(table.hired))
+    staff["hours"] = [row % 7 + 0.5 if row % 9 else "<1" for row in range(80)]
+    staff.to_excel(tmp_path / "staff.xlsx", index=False)
+    marked = mark(
+        "staff = pd.read_excel('staff.xlsx', engine='openpyxl').replace({'<1.00': 0, '<1': 0})",
+        "staff.hours.astype(float).sum()",
+        "len(staff.desk.unique())",
+        "staff.groupby(staff.hired.dt.year).pay.sum()",
+    )
+    assert states(marked) == {3: "confirmable", 4: "confirmable", 5: "confirmable"}
 
 
 def test_a_table_keeps_its_other_columns(mark):

@@ -700,10 +700,17 @@ def comparable(col: Col, value: Any) -> bool:
     if kind in TEXT:
         return kind == "object" or isinstance(value, str) or kind == "mixed"
     if kind == "time":
-        return isinstance(value, date | np.datetime64) or (
-            isinstance(value, str) and any(map(str.isdigit, value))
-        )
+        return isinstance(value, date | np.datetime64) or (isinstance(value, str) and _spells_time(value))
     return not isinstance(value, str | date)
+
+
+def _spells_time(text: str) -> bool:
+    """Whether pandas reads a string as a fixed time. Words such as "today" and markers such as "<5" are none."""
+    try:
+        pd.Timestamp(text)
+    except ValueError:
+        return False
+    return any(map(str.isdigit, text))
 
 
 def by_type_of(col: Col, result: Col) -> Col:

@@ -90,7 +90,7 @@ class NotebookDraft(ShownDraft):
         self.preparation = compiled.preparation
         self.prepared = prepared_files(self.compilation)
         self.unrepeated: set[str] = set()
-        self.unproven: set[str] = set()
+        self.unproven = {*self.selection.unprovable}
         self.whole_inputs: set[str] = set()
         self.circuits: Collection[CircuitSize] = ()
         self.rehearsed = RehearsedWork()
