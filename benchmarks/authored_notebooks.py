@@ -65,6 +65,8 @@ from zkp_nb.verification.row_flow import RowFlow
 from zkp_nb.verification.shown_cells import Passage, ShownNotebook
 
 PROVEN_STATES: Final = ("confirmable", "prepared")
+ALLOWED: Final = ("draft", "authors-numbers", "prepared-data")
+"""The reservations of a draft. The benchmark counts the last two itself."""
 INPUT_TABLE: Final = "so readers get the table that"
 
 
@@ -94,7 +96,7 @@ def publish_notebook(job: Path, work: Path, options: argparse.Namespace) -> Outc
             return outcome
         published = publish(publication)
         use_home(work.parent / "_reader")
-        checked = zkp.check_result(published.result, published.method.agreement_id)
+        checked = zkp.check_result(published.result, published.method.agreement_id, allow=ALLOWED)
         confirmed = nbformat.read(zkp.write_confirmed_notebook(checked, work / "confirmed.ipynb"), 4)
     except (StepError, ZkpError) as error:
         outcome.failure = str(error)

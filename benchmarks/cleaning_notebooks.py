@@ -1,10 +1,11 @@
-"""Runs public notebooks that clean data with tracking on, and grades the trail of each one's final frame.
+"""Runs public notebooks that clean data with tracking on, and grades the trail of each one's final frames.
 
     python benchmarks/cleaning_notebooks.py FOLDER [NAME ...] [--remedies] [--cards]
 
 This RUNS the notebooks, so read them first. cleaning_notebooks.toml lists their sources, and FOLDER has a checkout of
 each repository under its NAME. They were written for pandas 2. With --remedies, the changes that their weak steps
-advise are made first. --cards prints what each frame's card says of its trail.
+advise are made first. The frames are delivered, and graded by the reader's check. A trail that begins at a file which
+the notebook wrote is not exact. --cards prints the author's verdict, with the first weak step and its remedy.
 """
 
 from __future__ import annotations
@@ -44,9 +45,10 @@ def cells_of(path: Path, entry: dict[str, Any], *, with_remedies: bool) -> dict[
 
 
 def grade(name: str, *, with_remedies: bool) -> dict[str, Any]:
-    """Runs a notebook in the working directory, and returns the figures of its final frame."""
+    """Runs a notebook in the working directory, and returns the figures of its final frames."""
     from zkp_nb.notebook import session
-    from zkp_nb.notebook.trails import collect_trail, record_of
+    from zkp_nb.notebook.delivering import write_delivery
+    from zkp_nb.proving.project.read_back import why_new_source
 
     entry = NOTEBOOKS[name]
     cells = cells_of(Path(Path(entry["path"]).name), entry, with_remedies=with_remedies)
@@ -57,29 +59,32 @@ def grade(name: str, *, with_remedies: bool) -> dict[str, Any]:
         for code in ("%load_ext zkp_nb", "%zkp_track on", *cells.values()):
             shell.run_cell(code, store_history=True).raise_error()
 
-    frame = shell.user_ns[entry["frame"]]
-    summary = session.trail_of(frame.zkp.prove(quiet=True))
-    dataset = session.project().dataset(frame)
-    trace = collect_trail(record_of(frame, quiet=True)).trace
-    steps = filter(None, map(trace.order.origins.get, trace.above(dataset.id)))
+    frames = {variable: shell.user_ns[variable] for variable in entry["frames"]}
+    delivery = write_delivery("delivery", frames, quiet=True)
+    course = delivery.audit.course
+    flaws = course.grade.flaws
+    is_cut = any(why_new_source(session.project().workspace, source.id) for source in course.sources)
     return {
-        "grades": summary.counts,
-        "sources": len(summary.sources),
-        "rows": all(step.proven and not step.open_rows for step in steps),
-        "columns": [len(trace.unbroken(dataset.id)), len(dataset.columns)],
-        "card": "\n".join([summary.sentence, *summary.warnings]),
+        "grades": course.grade.counts,
+        "sources": len(course.sources),
+        "is_exact": not (course.gap or is_cut),
+        "rows": not any(flaw.opens_rows for flaw in flaws.values()),
+        "card": repr(delivery),
     }
 
 
 def run(folder: Path, name: str, *, with_remedies: bool) -> dict[str, Any]:
-    """Grades a notebook in a new process and a copy of its folder."""
+    """Grades a notebook in a new process and a copy of its repository."""
     with TemporaryDirectory(prefix="zkp-bench-") as scratch:
-        shutil.copytree((folder / name / NOTEBOOKS[name]["path"]).parent, copy := Path(scratch, "notebook"))
+        checkout = shutil.copytree(folder / name, Path(scratch, "checkout"))
+        notebook = checkout / NOTEBOOKS[name]["path"]
         environment = os.environ | {"ZKP_NB_PROJECT": str(Path(scratch, "project")), "ZKP_NB_SERVER": ""}
         environment |= {"MPLBACKEND": "Agg", "IPYTHONDIR": str(Path(scratch, "ipython"))}
         command = [sys.executable, str(Path(__file__).resolve()), ".", name, "--here"]
         command += ["--remedies"] if with_remedies else []
-        done = subprocess.run(command, cwd=copy, env=environment, stdout=subprocess.PIPE, check=True)
+        done = subprocess.run(
+            command, cwd=notebook.parent, env=environment, stdout=subprocess.PIPE, check=True
+        )
     figures: dict[str, Any] = json.loads(done.stdout.splitlines()[-1])
     return figures
 
@@ -100,16 +105,15 @@ def main() -> None:
     if options.here:
         print(json.dumps(grade(options.names[0], with_remedies=options.remedies)))
         return
-    print("| Notebook | Set | Sources | Exact, weak, asserted steps | Exact rows | Exact columns |")
-    print("|---|---|---:|---|---|---:|")
+    print("| Notebook | Set | Sources | Exact, weak, asserted steps | Exact rows | Exact trail |")
+    print("|---|---|---:|---|---|---|")
     for name in options.names:
         figures = run(options.folder, name, with_remedies=options.remedies)
         grades = ", ".join(str(figures["grades"].get(kind, 0)) for kind in ("proven", "weak", "asserted"))
-        exact_columns, columns = figures["columns"]
         print(
             f"| `{name}` | {NOTEBOOKS[name]['set']} | {figures['sources']} | {grades} "
             f"| {'yes' if figures['rows'] else 'no'} "
-            f"| {exact_columns} of {columns} |",
+            f"| {'yes' if figures['is_exact'] else 'no'} |",
             flush=True,
         )
         if options.cards:
