@@ -108,7 +108,7 @@ def take_notebook(browser: Browser) -> None:
     readme = (IMAGES.parents[1] / "README.md").read_text("utf-8")
     code = re.findall(r"```python\n(.*?)\n```", readme, re.DOTALL)[0]
     shutil.copy(TUTORIAL.with_name("staff.csv"), ".")
-    with run_in_lab(browser, [code], height=940, name="staff.ipynb") as view:
+    with run_in_lab(browser, [code], height=610, name="staff.ipynb") as view:
         view.locator(".zkp-card-trail", has_text="counts").wait_for()
         run_command(view, "zkp-nb:show-graph")
         view.locator("#zkp-nb-graph .zkp-node", has_text="counts").first.wait_for()
@@ -121,7 +121,7 @@ def take_marks(browser: Browser) -> None:
     shutil.copy(tutorials / "staff.csv", ".")
     tutorial = nbformat.read(tutorials / "14-marks.ipynb", 4)
     cells = [cell.source for cell in tutorial.cells if cell.cell_type == "code"]
-    with run_in_lab(browser, cells[:3], height=800, name="pay.ipynb") as view:
+    with run_in_lab(browser, cells[:3], height=850, name="pay.ipynb") as view:
         run_command(view, "zkp-nb:toggle-marks")
         view.get_by_text("✓ Can be confirmed").wait_for()
         save_both_themes(view, IMAGES / "marks")
@@ -140,7 +140,7 @@ def take_panel(browser: Browser) -> None:
     with (
         running_node(Path("ledger").absolute()) as server,
         member_of(server, "analyst"),
-        run_in_lab(browser, cells, height=860) as view,
+        run_in_lab(browser, cells, height=600) as view,
     ):
         view.locator(".zkp-card-trail").wait_for(timeout=180_000)
         run_command(view, "zkp-nb:show-graph")
