@@ -68,7 +68,7 @@ def splits_among(draws: Mapping[Frame, Draw | None]) -> dict[Frame, str]:
     for frame, draw in draws.items():
         if draw is not None:
             candidates[draw.key, draw.whole][frame] = draw
-    splits = {}
+    splits: dict[Frame, str] = {}
     for parts in candidates.values():
         rows = sum(draw.rows for draw in parts.values())
         if len(parts) > 1:  # One draw from a shuffle is a sample.
