@@ -2,7 +2,7 @@
 
 import { PathExt } from '@jupyterlab/coreutils';
 import { ABCWidgetFactory, DocumentWidget, type DocumentRegistry } from '@jupyterlab/docregistry';
-import type { Contents, KernelMessage, ServiceManager, Session } from '@jupyterlab/services';
+import type { KernelMessage, ServiceManager, Session } from '@jupyterlab/services';
 import type { JSONObject } from '@lumino/coreutils';
 import type { Message } from '@lumino/messaging';
 import { Widget } from '@lumino/widgets';
@@ -31,7 +31,7 @@ export abstract class KernelPage<Update> extends Widget {
   protected readonly actions = add(this.node, 'div', undefined, 'zkp-question-actions');
   private _session: Promise<Session.ISessionConnection> | null = null;
   private _folder = '';
-  /** The time and the size of the file that is shown. */
+  /** When the file that is shown was last modified. The document's context does not keep its size. */
   private _stamp = '';
   private _runningCalls = 0;
 
@@ -46,7 +46,7 @@ export abstract class KernelPage<Update> extends Widget {
     this.node.tabIndex = 0;
     this.status.setAttribute('role', 'status');
     void context.ready.then(() => {
-      this._stamp = stampOf(context.contentsModel);
+      this._stamp = context.contentsModel?.last_modified ?? '';
       return this.begin();
     });
   }
@@ -65,7 +65,7 @@ export abstract class KernelPage<Update> extends Widget {
   }
 
   private async _beginAgainIfReplaced(): Promise<void> {
-    const stamp = stampOf(await this.services.contents.get(this.context.path, { content: false }));
+    const { last_modified: stamp } = await this.services.contents.get(this.context.path, { content: false });
     if (this._stamp && stamp !== this._stamp && this._runningCalls === 0 && !this.isDisposed) {
       this._stamp = stamp;
       this.forget();
@@ -160,10 +160,6 @@ export abstract class KernelPage<Update> extends Widget {
     prose(this.status, 'span', error, 'zkp-publish-error');
     this.offerAfterError();
   }
-}
-
-function stampOf(file: Pick<Contents.IModel, 'last_modified' | 'size'> | null): string {
-  return `${file?.last_modified} ${file?.size}`;
 }
 
 type PageClass = new (context: DocumentRegistry.Context, services: ServiceManager.IManager) => Widget;
