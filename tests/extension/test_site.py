@@ -173,9 +173,8 @@ def test_the_first_link_tells_the_truth_at_each_stage(
         run_notebook(desk, [*CELLS[:2], OLDER.format(30)])
 
     new_laptop("second")
-    publish_with(
-        "pay.ipynb", "--setup", "draft", "--site", str(site), "--edition", "The limit is 30", "--yes"
-    )
+    edition = "--edition", "The limit is 30", "--earlier-figures", "keep"  # Its cells have other numbers.
+    publish_with("pay.ipynb", "--setup", "draft", "--site", str(site), *edition, "--yes")
     assert "cannot be compared" not in capsys.readouterr().out
     assert older(30) in visit(reader, link)
     assert "edition 3: changed steps, same data" in confirm(reader)
