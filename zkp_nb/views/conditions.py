@@ -8,6 +8,9 @@ from functools import lru_cache
 from typing import Final
 
 _FILTERS: Final = ("filter", "query")
+_FRAME: Final = "\0"
+"""Stands for the frame's name, so that one pattern serves all frames."""
+_OF_FRAME: Final = re.compile(rf"(?<![\w.{_FRAME}]){_FRAME}(?:\['([^']*)'\]|\.)")
 _COLUMN: Final = re.compile(r"\b\w+\.col\('([^']*)'\)")
 
 
@@ -49,6 +52,6 @@ def _is_condition(node: ast.expr) -> bool:
 
 
 def _without_frame(condition: ast.expr, frame: ast.expr) -> str:
-    name = re.escape(ast.unparse(frame).removesuffix(".loc"))
-    text = re.sub(rf"(?<![\w.]){name}(?:\['([^']*)'\]|\.)", r"\1", ast.unparse(condition))
-    return _COLUMN.sub(r"\1", text)
+    name = ast.unparse(frame).removesuffix(".loc")
+    text = _OF_FRAME.sub(r"\1", ast.unparse(condition).replace(name, _FRAME))
+    return _COLUMN.sub(r"\1", text.replace(_FRAME, name))

@@ -240,5 +240,7 @@ def free_numbering_plan(table: str, position: str) -> Plan:
 @shared_by()
 def is_free_numbering(plan: Plan) -> bool:
     """Whether it is a plan of `free_numbering_plan`."""
+    if not (isinstance(plan, op.Project) and len(plan.columns) == 1):  # Building the other plan is slow.
+        return False
     scan = next(operators_of(plan))
     return isinstance(scan, op.Scan) and plan == free_numbering_plan(scan.table, scan.position or "")

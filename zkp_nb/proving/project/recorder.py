@@ -203,4 +203,6 @@ class Recorder:
 
     def verification_key(self, srs_id: str) -> bytes | None:
         """The verification key of the trusted setup in use, or of an earlier one."""
-        return self._prover.verification_key() if self._prover.current_id() == srs_id else known_key(srs_id)
+        if key := known_key(srs_id):  # The prover would load all points of its setup.
+            return key
+        return self._prover.verification_key() if self._prover.current_id() == srs_id else None
