@@ -77,6 +77,19 @@ def test_replacing_a_marker_in_a_whole_workbook_needs_no_prepared_data(mark, tmp
     assert states(marked) == {3: "confirmable", 4: "confirmable", 5: "confirmable"}
 
 
+@pytest.mark.parametrize(
+    "step",
+    [
+        "kept = staff[(staff.pay % 7).astype(str).add('e1').astype(float).ge(0) & (staff.name != 'Person 4')]",
+        "kept = staff.assign(pay=staff.pay.where(staff.name != 'Person 4', 0).astype(str).add('e0').astype(float))",
+    ],
+    ids=["a row less", "one value changed"],
+)
+def test_a_prepared_total_is_compared_with_that_of_the_file(mark, step):
+    marked = mark(step, "kept.pay.sum()", "staff.pay.sum()")
+    assert "by one person" in next(mark.detail for mark in marked.marks if mark.cell == 4)
+
+
 def test_a_table_keeps_its_other_columns(mark):
     marked = mark(SUMMARY)
     assert states(marked) == {2: "confirmable"}

@@ -71,7 +71,8 @@ class People:
         sentence: what was given or assumed. It holds no value.
         dates: the columns of dates, also as text.
         lists_groups: each row is a place, a class or a post, with one person. `column` names them, if any does.
-        original: another source that is the same file and stands for this one, or "".
+        original: another source that stands for this one, or "". It is the same file, or this one is prepared from it.
+        original_rows: for a prepared source, the row of the original that each row stands for, or -1 for none.
     """
 
     column: str
@@ -82,6 +83,7 @@ class People:
     dates: frozenset[str] = frozenset()
     lists_groups: bool = False
     original: str = ""
+    original_rows: Places | None = field(default=None, repr=False)
 
 
 class _Profile:

@@ -93,6 +93,9 @@ def people_with_prepared(
             people[name] = replace(people[name], numbers=numbers, sentence=_INHERITED)
         elif any(other in unknown or _has_repeats(people[other].numbers) for other in lineage.ancestors):
             unknown.add(name)
+    files = [name for name in sources if name not in lineages and not people[name].original]
+    for name, lineage in lineages.items():
+        people[name] = _with_original(people[name], lineage, people, files)
     return PreparedPeople(_restricted(people, sources), unknown)
 
 
@@ -158,6 +161,29 @@ def _inherited_numbers(
     if lineage.parent in about_people and lineage.parent not in unknown:
         return people[lineage.parent].numbers[lineage.parent_rows]
     return None
+
+
+def _with_original(
+    own: People, lineage: Lineage, people: Mapping[str, People], files: Sequence[str]
+) -> People:
+    """Ties prepared rows to the rows of a file, so that the figures of both are compared for differences.
+
+    Args:
+        files: the sources that are not prepared.
+    """
+    if lineage.parent in files:
+        return replace(own, original=lineage.parent, original_rows=lineage.parent_rows)
+    parent = people.get(lineage.parent)
+    if parent and parent.original in files:
+        rows = lineage.parent_rows
+        if parent.original_rows is not None:
+            rows = parent.original_rows[rows]
+        return replace(own, original=parent.original, original_rows=rows)
+    for file in files:
+        persons = pd.Index(people[file].numbers)
+        if file in lineage.ancestors and persons.is_unique and not _has_repeats(own.numbers):
+            return replace(own, original=file, original_rows=persons.get_indexer(pd.Index(own.numbers)))
+    return own
 
 
 def _restricted(people: Mapping[str, People], names: Collection[str]) -> dict[str, People]:

@@ -92,8 +92,12 @@ class Tracer:
             return None
         parts = []
         for name, own in self._people.items():
-            original = own.original if own.original in about_people else name
-            parts.append(self._starts[original] + np.arange(len(own.numbers)))
+            positions = np.arange(len(own.numbers))
+            rows = self._starts[name] + positions
+            if own.original in about_people:
+                places = positions if own.original_rows is None else own.original_rows
+                rows = np.where(places < 0, rows, self._starts[own.original] + places)
+            parts.append(rows)
         return np.concatenate(parts)
 
     def _source_rows(self, table: str, count: int) -> Origins:
