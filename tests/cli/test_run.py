@@ -193,7 +193,7 @@ def test_what_cannot_be_followed_is_not_called_proven(here: Path) -> None:
     assert all(f"FROM part_{state}" in outputs["both.parquet"]["sentences"][0] for state in ("NY", "CA"))
     # It holds what `old` was made of.
     assert "age > 50" in outputs["young.parquet"]["sentences"][0]
-    assert outputs["hidden.parquet"]["status"] == "committed"
+    assert outputs["hidden.parquet"]["status"] == "asserted"
     assert outputs["often.parquet"]["status"] == "committed"
     said = trace([each for output in outputs.values() for each in output["receipts"]])
     roots = [said.records[each] for each in said.roots(outputs["last.parquet"]["id"])]
