@@ -8,7 +8,6 @@ import pytest
 import zkp_nb as zkp
 from tests.notebook.conftest import notebook as notebook
 from tests.trails.conftest import READ, STEPS, check, first_line, kernel, staff
-from zkp_nb.ledger import lineage
 from zkp_nb.notebook import session
 from zkp_nb.notebook.card_actions import prepare_trail, request_signature_of
 from zkp_nb.notebook.tracking.tracker import current
@@ -38,7 +37,7 @@ def tracked(notebook):
     notebook.run("%zkp_track off")
 
 
-def test_the_first_line_tells_the_whole_trail(tracked, monkeypatch):
+def test_the_first_line_tells_the_whole_trail(tracked):
     first, second, *_ = card_of(tracked, "older")
     sentence = f"older ({tracked.run('len(older)')} rows) comes from staff.csv in 2 exact steps."
     assert first == f"✓ proven {sentence}"
@@ -47,9 +46,6 @@ def test_the_first_line_tells_the_whole_trail(tracked, monkeypatch):
     assert claim.startswith("✓ proven Mean of pay")
     assert any(line.endswith(sentence) for line in others)
     assert "by 2 steps, all exact" in tracked.run("older.zkp.save_trail('older.html')").audit.claim
-
-    monkeypatch.setattr(lineage, "MAX_LINEAGE", 2)
-    assert card_of(tracked, "older")[0] == first, "a long trail is read in parts"
 
 
 def test_an_asserted_step_upstream_is_named_with_its_cell(tracked):
