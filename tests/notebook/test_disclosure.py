@@ -193,7 +193,8 @@ def test_tracking(notebook):
         status = notebook.run("%zkp_track wait")
     finally:
         notebook.run("%zkp_track off")
-    assert status.counts["proven"] + status.counts["asserted"] == 4, status
+    # No statement names the frame of the last cell, so its step is asserted.
+    assert (status.counts["proven"], status.counts["asserted"]) == (4, 1), status
     assert not status.counts["failed"]
     assert not re.search(ALWAYS_PRIVATE, whole_log())
 

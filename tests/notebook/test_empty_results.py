@@ -97,6 +97,7 @@ def test_each_question_has_its_own_answer(shop, is_tracked):
         sentence = shop.run(f"%zkp_prove {name}").sentence
         assert sentence.startswith(f"`{name}` is exactly")
         assert test in sentence
+    shop.run("%zkp_track off" if is_tracked else "pass")
 
 
 @pytest.mark.parametrize("assignment", ["", "out = "])
