@@ -87,6 +87,16 @@ def new_servers(own_folders: None) -> None:
     Path(os.environ["ZKP_NB_DATA"], "servers.json").unlink(missing_ok=True)
 
 
+@pytest.fixture(autouse=True)
+def no_key_left_behind(own_folders: None) -> Iterator[None]:
+    """Removes a key that a test makes in the run's data folder, since it would sign the receipts of later tests."""
+    key = Path(os.environ["ZKP_NB_DATA"], "signing.key")
+    had_key = key.exists()
+    yield
+    if not had_key:
+        key.unlink(missing_ok=True)
+
+
 _KEPT = ("fastest_layouts", "compile_programs")
 """What keeps programs for a while."""
 
