@@ -31,7 +31,7 @@ def test_answering_takes_two_clicks(page, jupyter, at_work, shot, dark, monkeypa
     cells = [READ, "staff.groupby('sex').pay.mean().round()", "staff.groupby('desk').size()"]
     published = publish(prepare(run_notebook(at_work, cells), project=at_work / ".zkp"))
     article = Article.read(published.result)
-    fair = "print(staff[staff.desk != 'sport'].groupby('sex').pay.mean().round())"
+    fair = "print(staff[staff.desk != 'sport'].groupby('sex').size())"
     question = asked(article, "no_sport.py", fair, "Without the <b>sports</b> desk")
     highest = pd.read_csv(STAFF).pay.max()
     asked(article, "hostile.py", f"print(staff[(staff.pay < {highest}) & (staff.age * 2 > 0)].pay.mean())")

@@ -18,6 +18,7 @@ from zkp_nb.parties.questions.limits import check_question
 from zkp_nb.parties.questions.reviewing import review_question
 from zkp_nb.proving.evaluation.plans import bind_frames
 
+NO_COUNT = "and is no count or share"
 ARTICLE = (
     "SELECT sex, avg(pay) a, avg(pay / hours) b, avg(age) c FROM staff GROUP BY sex",
     "SELECT shift, count(*) n, avg(is_ill) ill FROM staff GROUP BY shift",
@@ -116,16 +117,25 @@ class Desk:
         assert self.consents(question) == []
         return self.review(question)
 
-    def review(self, question, *, accepts_covered=False):
+    def answer_sum(self, *queries):
+        """Like `answer`, for an author who accepts that no sum of amounts is covered. Returns the other findings."""
+        question = self.question(*queries)
+        assert self.consents(question) == []
+        findings = self.review(question, accepted=NO_COUNT)
+        assert not self.is_covered
+        return findings
+
+    def review(self, question, *, accepts_covered=False, accepted=None):
         tables = self._tables(question)
         reviewed = review_question(question, self.article, tables, people_in(question, tables, ()))
         names = {name: name for name in tables}
         explored = [split for story in self.explored for split in explored_splits(story, names, tables)]
         comparison = reviewed.compared_with(self.footprints, explored)
         self.is_covered = comparison.is_covered
-        if not comparison.findings or (accepts_covered and self.is_covered):
+        findings = [own for own in map(str, comparison.findings) if not (accepted and accepted in own)]
+        if not findings or (accepts_covered and self.is_covered):
             self.footprints.append((f"answer {len(self.footprints) + 1}", comparison.footprint))
-        return [*map(str, comparison.findings)]
+        return findings
 
     def _tables(self, method):
         return bind_frames({name: self.frames[name] for name in method.sources})

@@ -10,16 +10,26 @@ from tests.questions.tables import ARTICLE, Desk, published_desk, staff_table
 from zkp_nb.errors import MethodError
 from zkp_nb.methods.checks.cumulative.footprint import Footprint
 
-OLDER = "SELECT avg(pay) a FROM staff WHERE age >= 44"
-STILL_OLDER = "SELECT sum(pay) s FROM staff WHERE age >= 45"
+OLDER = "SELECT avg(is_ill) a FROM staff WHERE age >= 44"
+STILL_OLDER = "SELECT sum(is_ill) s FROM staff WHERE age >= 45"
 SLOW = pytest.mark.slow("methods")
 NEWCOMERS = staff_table(150).tail(30).assign(age=25)
 
 
 def test_the_usual_objection_has_no_finding():
     desk = published_desk()
-    query = "SELECT sex, avg(pay) a, count(*) n FROM staff WHERE shift <> 'night' GROUP BY sex"
+    query = "SELECT sex, avg(is_ill) a, count(*) n FROM staff WHERE shift <> 'night' GROUP BY sex"
     assert desk.answer(query) == desk.answer(query) == []
+
+
+def test_an_ordinary_mean_is_not_covered_and_has_no_other_finding():
+    (finding,) = published_desk().answer(
+        "SELECT sex, avg(pay) a FROM staff WHERE shift <> 'night' GROUP BY sex"
+    )
+    assert finding == (
+        "The answer is not covered: it adds up `pay`, and is no count or share, "
+        "so the guarantee does not protect the 80 people in its figures."
+    )
 
 
 def test_two_questions_that_differ_by_one_person():
@@ -83,14 +93,14 @@ def test_other_data_are_not_compared():
 
 def test_three_figures_of_which_no_two_are_close():
     desk = published_desk()
-    assert desk.answer("SELECT sum(pay) s FROM staff WHERE age < 44") == []
-    (finding,) = desk.answer(STILL_OLDER)
+    assert desk.answer_sum("SELECT sum(pay) s FROM staff WHERE age < 44") == []
+    (finding,) = desk.answer_sum("SELECT sum(pay) s FROM staff WHERE age >= 45")
     assert "of article 1 and answer 2" in finding
 
 
 def test_a_mean_and_the_articles_capped_mean():
     desk = published_desk(queries=["SELECT sex, avg(least(pay, 90000)) a FROM staff GROUP BY sex"])
-    (finding,) = desk.answer("SELECT avg(pay) a FROM staff")
+    (finding,) = desk.answer_sum("SELECT avg(pay) a FROM staff")
     assert "one person" in finding
 
 
@@ -98,7 +108,7 @@ def test_a_mean_and_the_articles_capped_mean():
 def test_a_capped_mean_in_another_unit(formula):
     capped = formula.format("least(pay, 90000)")
     desk = published_desk(queries=[f"SELECT sex, avg({capped}) a FROM staff GROUP BY sex"])
-    (finding,) = desk.answer("SELECT avg(pay) a FROM staff")
+    (finding,) = desk.answer_sum("SELECT avg(pay) a FROM staff")
     assert "one person" in finding
 
 
@@ -131,7 +141,7 @@ def test_a_person_with_several_rows():
     months = pd.concat([staff_table().assign(month=month) for month in (1, 2, 3)])
     desk = published_desk(months, [*ARTICLE, "SELECT month, sum(pay) s FROM staff GROUP BY month"])
     assert desk.answer(OLDER) == []
-    uncovered, finding = desk.answer("SELECT month, sum(pay) s FROM staff WHERE age >= 45 GROUP BY month")
+    uncovered, finding = desk.answer("SELECT month, sum(is_ill) s FROM staff WHERE age >= 45 GROUP BY month")
     assert "put one person into cells" in uncovered
     assert "one person" in finding
 
@@ -242,7 +252,7 @@ def test_no_allowed_questions_give_a_persons_value_without_a_finding(seed):
         is_nearby = answered and rng.random() < 0.5
         condition = nearby_filter(rng, rng.choice(answered)) if is_nearby else random_filter(rng)
         sql, column, figures = random_question(rng, staff, condition)
-        is_answered = not desk.answer(sql)
+        is_answered = not desk.answer_sum(sql)
         is_leak = gives_one_persons_value([*known[column], *figures])
         assert not (is_leak and is_answered), sql
         if is_answered:

@@ -357,7 +357,7 @@ def test_the_tables_and_columns_are_listed(story):
         ),
         (
             "query.sql",
-            "SELECT sex, avg(pay) AS pay FROM Staff WHERE shift <> 'night' GROUP BY sex ORDER BY sex",
+            "SELECT sex, count(*) AS n FROM Staff WHERE shift <> 'night' GROUP BY sex ORDER BY sex",
         ),
     ],
 )
@@ -373,8 +373,7 @@ def test_questions_in_each_language_are_answered(story, name, code, capsys, monk
     prompts = []
     monkeypatch.setattr("click.confirm", lambda prompt: not prompts.append(prompt))
     assert run(capsys, "publish", question)[0] == 0
-    # The counts of the shifts tie, and a median does not follow from sums.
-    is_covered = name not in ("counts.py", "ratio.py")
+    is_covered = name == "query.sql"  # The others have means, medians, or counts that tie.
     assert prompts == ["Publish the answer?" if is_covered else "Publish the answer, despite the warnings?"]
     with party("critic"):
         answer = question.with_suffix(".answer.result")

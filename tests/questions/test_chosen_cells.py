@@ -80,7 +80,7 @@ def test_a_cell_must_hide_its_exception_whichever_column_chose_it(desk):
         "nearly equal" in finding
         for finding in desk.answer("SELECT sum(gross) s FROM staff WHERE pay >= 39000")
     )
-    assert desk.answer("SELECT sum(gross) s FROM staff WHERE pay < 35000") == []
+    assert desk.answer_sum("SELECT sum(gross) s FROM staff WHERE pay < 30500") == []
 
 
 def test_an_explored_table_splits_the_cells_of_an_answer():
@@ -90,9 +90,9 @@ def test_an_explored_table_splits_the_cells_of_an_answer():
     staff.loc[[0, 1], "age"] = 45
     desk = published_desk(staff)
     desk.explore("SELECT age > 45 old, sex, count(*) n, sum(pay) s FROM staff GROUP BY 1, 2")
-    assert desk.answer("SELECT shift, sum(pay) s FROM staff WHERE age <= 45 GROUP BY shift") == []
+    assert desk.answer("SELECT shift, sum(is_ill) s FROM staff WHERE age <= 45 GROUP BY shift") == []
     del desk.footprints[1:]
-    (finding,) = desk.answer("SELECT sum(pay) s FROM staff WHERE age <= 44")
+    (finding,) = desk.answer("SELECT sum(is_ill) s FROM staff WHERE age <= 44")
     assert "explored tables, its tests and groups put 2 people into cells" in finding
 
 

@@ -124,8 +124,8 @@ def test_rows_that_every_answer_filters_out_make_no_small_cells():
     staff = staff_table()
     staff.loc[:11, "hours"] = 999
     desk = published_desk(staff, [query.replace("GROUP", "WHERE hours < 999 GROUP") for query in ARTICLE])
-    assert desk.answer("SELECT shift, avg(age) a FROM staff WHERE hours < 999 GROUP BY shift") == []
-    assert "not covered" in desk.answer("SELECT avg(age) a FROM staff")[0]
+    assert desk.answer("SELECT shift, avg(is_ill) a FROM staff WHERE hours < 999 GROUP BY shift") == []
+    assert "not covered" in desk.answer("SELECT avg(is_ill) a FROM staff")[0]
 
 
 def test_a_cell_needs_ten_people_with_a_value():
@@ -158,8 +158,8 @@ def test_a_dominated_cell_within_a_large_figure():
     staff["bonus"] = np.where(staff["shift"] == "day", staff.index % 5, staff.pay)
     staff.loc[0, "bonus"] = 20_000
     desk = published_desk(staff, ["SELECT avg(bonus) a FROM staff", "SELECT shift FROM staff GROUP BY shift"])
-    (finding,) = desk.answer("SELECT sum(bonus) s FROM staff WHERE shift IN ('day', 'night')")
-    assert "dominate" in finding
+    (finding,) = desk.answer_sum("SELECT sum(bonus) s FROM staff WHERE shift IN ('day', 'night')")
+    assert "nearly equal but for one or two people" in finding
 
 
 @pytest.mark.parametrize(
@@ -174,10 +174,10 @@ def test_the_articles_own_steps_are_split_too(rows):
     others = staff_table(240).tail(120).assign(age=lambda staff: staff.age.replace(44, 45))
     desk = Desk({"staff": staff_table(), "others": others})
     desk.publish(f"SELECT sex, avg(pay) p, avg(age) a FROM {rows} GROUP BY sex")
-    assert desk.answer(f"SELECT sum(pay) s FROM {rows} WHERE age >= 44 AND sex <> 'X'") == []
+    assert desk.answer(f"SELECT count(*) n FROM {rows} WHERE age >= 44 AND sex <> 'X'") == []
     assert (
         "put one person into cells"
-        in desk.answer(f"SELECT sum(pay) s FROM {rows} WHERE age >= 45 AND sex <> 'X'")[0]
+        in desk.answer(f"SELECT count(*) n FROM {rows} WHERE age >= 45 AND sex <> 'X'")[0]
     )
 
 

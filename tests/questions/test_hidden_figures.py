@@ -80,16 +80,24 @@ def test_months_that_differ_by_a_person_who_joined(query):
 
 def test_several_rows_of_a_person_are_no_finding_by_themselves():
     desk = monthly_desk(lambda payroll: (payroll.index < 12) & (payroll.month == 1))
-    assert desk.answer("SELECT month, sum(pay) s FROM staff GROUP BY month") == []
+    assert desk.answer("SELECT month, sum(is_ill) s FROM staff GROUP BY month") == []
+    del desk.footprints[1:]
+    assert desk.answer("SELECT is_ill, count(*) n FROM staff GROUP BY is_ill") == []
+
+
+def test_a_known_number_of_rows_is_a_weight():
+    """One person has three rows and all others four, so the remainder of a count tells whether they are ill."""
     desk = monthly_desk(lambda payroll: (payroll.index < 1) & (payroll.month == 1))
-    assert desk.answer("SELECT is_ill, sum(pay) s FROM staff GROUP BY is_ill") == []
+    assert desk.frames["staff"].is_ill.sum() % 4 == 3
+    (finding,) = desk.answer("SELECT count(*) n FROM staff WHERE is_ill = 1")
+    assert "can tell about one person" in finding
 
 
 def test_a_copy_of_the_table_does_not_give_a_second_set_of_cells():
     desk = Desk({"staff": staff_table(), "scored": staff_table().assign(score=1)})
     desk.publish("SELECT avg(pay) p, avg(age) a FROM staff", "SELECT avg(pay) p, avg(age) a FROM scored")
     sums = [f"SELECT sum(pay) s FROM {rows}" for rows in ("staff WHERE age >= 44", "scored WHERE age >= 45")]
-    assert "The cells have nearly the same people" in desk.answer(*sums)[0]
+    assert "The cells have nearly the same people" in desk.answer_sum(*sums)[0]
 
 
 def test_a_value_from_other_peoples_rows():
@@ -125,4 +133,4 @@ def test_two_counts_that_only_the_outsider_could_tell_apart(figures):
 
 def test_someone_whom_no_figure_counts_is_no_finding():
     query = "SELECT count(bonus), avg(bonus) FROM staff WHERE is_ill = 1"
-    assert desk_with_an_outsider().answer(query) == []
+    assert desk_with_an_outsider().answer_sum(query) == []

@@ -82,7 +82,7 @@ def question(rng, staff, secret, earlier):
     if rng.random() < 0.3:
         halves = (sorted(rng.sample(AGES, 20)) for _ in range(rng.choice([1, 6, 30])))
         choices = [(f"age IN {tuple(ages)}", staff.age.isin(ages)) for ages in halves]
-    is_sum = test == "TRUE" or rng.random() < 0.4
+    is_sum = rng.random() < (0.7 if secret == "ill" else 0.1)  # Only a sum of 0 and 1 can be covered.
     measure = f"sum({secret})" if is_sum else "count(*)"
     columns = [f"{measure} FILTER ({sql}) x{number}" for number, (sql, _) in enumerate(choices)]
     grouping = f"GROUP BY {key}" if key else ""

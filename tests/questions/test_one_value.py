@@ -1,16 +1,15 @@
-"""A covered answer reads one column at a time, and a cell has one amount. The fixtures show what would leak."""
+"""A covered answer reads one column at a time, and only counts. The fixtures show what would leak."""
 
 import random
 
 import pandas as pd
 import pytest
 
-from tests.questions.tables import published_desk
+from tests.questions.tables import NO_COUNT, published_desk
 
 TOP = 183_457
 DEDUCTION = 7_311
 FLAGS = "count(*) FILTER (pay > 40000) a, count(*) FILTER (pay > 50000) b"
-SEVERAL = "it adds up several values of the same 40 people"
 
 
 @pytest.fixture
@@ -45,33 +44,46 @@ def scale(staff):
 
 
 def test_two_columns_that_differ_in_one_person(deductions):
-    (finding,) = deductions.answer("SELECT sum(pay) p, sum(net) n FROM staff WHERE team = 'a'")
-    assert f"not covered: {SEVERAL}" in finding
+    assert NO_COUNT in deductions.answer("SELECT sum(pay) p, sum(net) n FROM staff WHERE team = 'a'")[0]
     assert not deductions.is_covered
-
-
-@pytest.mark.parametrize("earlier", ["answer", "explore"])
-def test_the_other_column_is_already_public(deductions, earlier):
-    publish = getattr(deductions, earlier)
-    assert not publish("SELECT team, count(*) n, sum(pay) p FROM staff GROUP BY team")
-    (finding,) = deductions.answer("SELECT sum(net) n FROM staff WHERE team = 'a'")
-    assert "not covered: with earlier answers and explored tables, it adds up several values" in finding
-    assert deductions.answer("SELECT avg(pay) p, count(pay) n FROM staff WHERE team = 'a'") == []
 
 
 @pytest.mark.parametrize("steps", [FLAGS, "sum(grade) g"], ids=["flags", "grades"])
 def test_a_second_sum_that_explains_the_first(scale, steps):
-    (finding,) = scale.answer(f"SELECT count(*) n, sum(pay) p, {steps} FROM staff WHERE team = 'a'")
-    assert SEVERAL in finding
+    assert NO_COUNT in scale.answer(f"SELECT count(*) n, sum(pay) p, {steps} FROM staff WHERE team = 'a'")[0]
 
 
-def test_an_explored_table_that_explains_a_sum(scale):
-    scale.explore(f"SELECT team, count(*) n, {FLAGS} FROM staff GROUP BY team")
-    assert "several values" in scale.answer("SELECT sum(pay) p FROM staff WHERE team = 'a'")[0]
+@pytest.mark.parametrize(
+    "query",
+    [
+        f"SELECT count(*) n, {FLAGS} FROM staff",
+        "SELECT grade, count(*) n FROM staff GROUP BY grade",
+        "SELECT pay, count(*) n FROM staff WHERE pay < 100000 GROUP BY pay",
+    ],
+    ids=["flags", "grades", "steps without the director"],
+)
+def test_counts_that_explain_the_storys_total(scale, query):
+    (finding,) = scale.answer(query)
+    assert "a published sum of them can tell about one person" in finding
 
 
-def test_a_cell_without_an_amount_may_have_several_counts(scale):
-    assert scale.answer(f"SELECT count(*) n, {FLAGS} FROM staff WHERE team = 'a'") == []
+def test_counts_that_explain_no_total(scale):
+    assert scale.answer("SELECT team, count(*) n FROM staff GROUP BY team") == []
+
+
+def test_a_known_column_over_the_people_whom_a_secret_selects(staff):
+    """The total age of the ill is the least that so many people can have, so they are the youngest."""
+    staff["ill"] = (staff.age < 30).astype(int)
+    desk = published_desk(staff, ["SELECT avg(age) a, avg(ill) i FROM staff"])
+    assert NO_COUNT in desk.answer("SELECT count(*) n, sum(age) s FROM staff WHERE ill = 1")[0]
+
+
+def test_a_total_beside_the_storys_mean_of_a_similar_column(staff):
+    draw = random.Random(1)
+    staff["pay"] = [TOP, *(draw.randrange(30_000, 60_000) for _ in staff.index[1:])]
+    staff["gross"] = staff.pay + [draw.randrange(400) for _ in staff.index]
+    story = ["SELECT avg(gross) g FROM staff WHERE gross < 100000", "SELECT median(pay) p FROM staff"]
+    assert NO_COUNT in published_desk(staff, story).answer("SELECT sum(pay) s FROM staff")[0]
 
 
 @pytest.fixture

@@ -72,8 +72,8 @@ def test_a_sum_over_a_range_in_which_one_value_differs():
     query = "SELECT sex, sum(age) s FROM staff WHERE age BETWEEN 43 AND 44 GROUP BY sex"
     staff = staff_table()
     staff.loc[60:, "age"] = 43
-    (finding,) = published_desk(staff).answer(query)
-    assert "all but one or two" in finding
+    (finding,) = published_desk(staff).answer_sum(query)
+    assert "nearly equal but for one or two" in finding
 
 
 @pytest.mark.parametrize("key", [SECRET, call("checked", _division_checks(QUOTIENT)[0], QUOTIENT)])

@@ -44,7 +44,7 @@ class Answer:
         shown: the figures as readers would get them.
         warnings: what the author accepts by publishing.
         reviewed: the part of the review that no other publication changes.
-        is_covered: it follows from the counts and sums of cells.
+        is_covered: it follows from the counts of cells.
         has_deviations: its proofs tell more than its figures, as the warnings say.
         setup_rows: of the largest table that the proofs commit.
     """

@@ -10,11 +10,13 @@ from zkp_nb.circuits.plans.circuit import DEFAULT_WIDTH
 from zkp_nb.formats.methods.document import Method
 from zkp_nb.formats.methods.left_out import outputs_by_result
 from zkp_nb.methods.checks.cumulative.cells import Risks
+from zkp_nb.methods.checks.cumulative.footprint import Footprint
+from zkp_nb.methods.checks.cumulative.splits import FOREIGN, is_indicator
 from zkp_nb.methods.checks.rehearsal import CircuitSize
 from zkp_nb.methods.checks.review import ReviewFinding
 
 GUARANTEE: Final = (
-    "It and all earlier covered answers follow from the counts and sums of cells of at least ten people."
+    "It and all earlier covered answers follow from the counts of cells of at least ten people."
 )
 
 _EARLIER: Final = "earlier answers and explored tables"
@@ -38,6 +40,18 @@ class Gap(NamedTuple):
         return ReviewFinding("unreviewed", _ANSWER, sentence)
 
 
+def amount_gap(answer: Footprint) -> Gap | None:
+    """Returns the gap of an answer that adds up a value other than 0 and 1.
+
+    No size of a cell protects such a sum. Whoever knows each age can tell from the total age of the ill who they are.
+    """
+    for total in (total for split in answer.splits for total in split.sums.values()):
+        if total.columns and not is_indicator(total.amounts):
+            column = total.columns[0].rpartition(FOREIGN)[2]
+            return Gap(f"it adds up {fence(column)}, and is no count or share", answer.count_people())
+    return None
+
+
 def risk_findings(risks: Risks, *, is_alone: bool) -> Iterator[ReviewFinding]:
     """Yields a finding for each risk of the cells.
 
@@ -48,13 +62,6 @@ def risk_findings(risks: Risks, *, is_alone: bool) -> Iterator[ReviewFinding]:
         tests = "its tests and groups" if is_alone else f"with those of {_EARLIER}, its tests and groups"
         sentence = f"The answer is not covered: {tests} put {_people_text(risks.small)} into cells of fewer than ten."
         yield ReviewFinding("small-group", _ANSWER, sentence)
-    if risks.mixed:
-        sums = "it adds up" if is_alone else f"with {_EARLIER}, it adds up"
-        sentence = (
-            f"The answer is not covered: {sums} several values of the same {_people_text(risks.mixed)}, "
-            "and such sums can combine to one person's value."
-        )
-        yield ReviewFinding("unreviewed", _ANSWER, sentence)
     if risks.uniform:
         sentence = (
             "The cells have groups in which everybody or nobody has some value, or all but one do, "
@@ -63,8 +70,8 @@ def risk_findings(risks: Risks, *, is_alone: bool) -> Iterator[ReviewFinding]:
         yield ReviewFinding("small-group", _ANSWER, sentence)
     if risks.exceptional:
         sentence = (
-            "The cells have sums in which all but one or two values are nearly equal, "
-            f"which can tell about {_people_text(risks.exceptional)}."
+            "The cells have values that are nearly equal but for one or two people, "
+            f"so a published sum of them can tell about {_people_text(risks.exceptional)}."
         )
         yield ReviewFinding("small-group", _ANSWER, sentence)
     if risks.set_apart:
@@ -73,10 +80,6 @@ def risk_findings(risks: Risks, *, is_alone: bool) -> Iterator[ReviewFinding]:
             f"the differences can tell about {_people_text(risks.set_apart)}."
         )
         yield ReviewFinding("small-group", _ANSWER, sentence)
-    if risks.dominant:
-        people = _people_text(risks.dominant)
-        sentence = f"The cells have sums that one or two people dominate, which can tell about {people}."
-        yield ReviewFinding("extreme", _ANSWER, sentence)
 
 
 def deviation_findings(question: Method, circuits: Mapping[str, CircuitSize]) -> Iterator[ReviewFinding]:

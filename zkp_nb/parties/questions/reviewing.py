@@ -27,7 +27,7 @@ from zkp_nb.methods.checks.review.reviewing import Reviewer, traced_evaluation
 from zkp_nb.methods.checks.review.steps import Tracer
 from zkp_nb.methods.evaluation.outputs import Evaluation
 from zkp_nb.parties.questions.allowed import needed_consents
-from zkp_nb.parties.questions.coverage import Gap, risk_findings
+from zkp_nb.parties.questions.coverage import Gap, amount_gap, risk_findings
 from zkp_nb.parties.questions.first_aggregates import (
     first_aggregates,
     implied_table,
@@ -89,11 +89,12 @@ class ReviewedQuestion(NamedTuple):
                 replace(self.footprint, splits=splits), (footprint for _, footprint in earlier)
             )
             is_covered = risks.is_covered
-            is_alone = False
-            if not is_covered:
-                alone = cell_risks(self.footprint, ())
-                is_alone = bool(alone.small if risks.small else alone.mixed)
+            is_alone = not is_covered and not cell_risks(self.footprint, ()).is_covered
             of_cells = list(risk_findings(risks, is_alone=is_alone))
+            # The cells of a sum are still judged, so that the author can tell an ordinary mean from a trap.
+            if is_covered and (gap := amount_gap(self.footprint)):
+                is_covered = False
+                of_cells.insert(0, gap.finding())
         combined = cumulative_findings(self.footprint, earlier, is_strict=True)
         footprint = self.footprint if is_covered else replace(self.footprint, splits=())
         return Comparison((*of_cells, *self.review.findings, *combined), is_covered, footprint)
@@ -135,7 +136,7 @@ def review_question(
         causes.append("it has steps that needed your consent")
     for aggregate, result in results.items():
         if measure := uncovered_measure(aggregate):
-            causes.append(f"{fence(result)} has {measure}, which does not follow from counts and sums")
+            causes.append(f"{fence(result)} has {measure}, which does not follow from counts")
         if reads_other_rows(aggregate):
             causes.append(f"{fence(result)} takes values from the rows of other cells, through a window")
         if cause := splitting.add(aggregate, result):

@@ -1,20 +1,20 @@
 """Decides whether an answer is covered, by the partitioning of Chin and Özsoyoğlu.
 
 Two rows share a *cell* if each test and key of the answer, and of all covered answers before it, treats them alike.
-These answers follow from each cell's count and sums, so together they tell at most that one table.
+These answers only count rows, so together they tell at most one table of counts.
 
 A row that all of them filter out is in no figure, but its absence can tell. If `age >= 44 AND ill` and
 `age >= 45 AND ill` count the same rows, whoever is 44 is not ill. So the cell of such a row consists of all rows that
 are like it in the columns that do not reject it: here, of everyone who is 44.
 
-An *amount* is a summed value that is not only 0 or 1. The findings judge a cell by its count and one amount, so a cell
-may have no further sum. Two harmless totals, such as gross and net pay, can differ by one person's deduction.
+A covered answer adds up no *amount*, a value that is not only 0 or 1. Other publications do, and counts can explain
+such a sum: the numbers of people on each step of a scale, with the story's total pay, give the director's.
 """
 
 from __future__ import annotations
 
 import os
-from collections.abc import Iterable, Sequence
+from collections.abc import Iterable, Iterator, Sequence
 from dataclasses import dataclass
 from typing import Final, NamedTuple
 
@@ -25,8 +25,7 @@ from zkp_nb.circuits.plans.integers import Places
 from zkp_nb.formats.cells.vectors import Mask
 from zkp_nb.methods.checks.cumulative.footprint import Footprint
 from zkp_nb.methods.checks.cumulative.row_keys import Keys, Population, classes_of, mix
-from zkp_nb.methods.checks.cumulative.splits import FOREIGN, PARTNER, Columns, Split, Sum
-from zkp_nb.methods.checks.review.groups import DOMINANCE
+from zkp_nb.methods.checks.cumulative.splits import FOREIGN, PARTNER, Columns, Split, Sum, is_indicator
 from zkp_nb.methods.checks.review.influence import Floats
 from zkp_nb.verification.disclosure.small_groups import FEW_ROWS
 
@@ -45,24 +44,20 @@ class Risks(NamedTuple):
 
     Attributes:
         small: they are in cells of fewer than ten people, so the answer is not covered.
-        mixed: their cell has an amount and a further sum, so the answer is not covered.
         uniform: their whole group has one value, or lies on one side of a test.
-        dominant: one or two of them make nearly all of a cell's sum.
-        exceptional: in a cell's sum, they are the only one or two whose value is far from that of the others.
+        exceptional: in their cell, they are the only one or two whose published amount is far from the usual one.
         set_apart: they have rows in several cells, and fewer than ten people have them in the same ones.
     """
 
     small: int = 0
-    mixed: int = 0
     uniform: int = 0
-    dominant: int = 0
     exceptional: int = 0
     set_apart: int = 0
 
     @property
     def is_covered(self) -> bool:
         """Whether the cells cover the answer. It may still have findings."""
-        return not (self.small or self.mixed)
+        return not self.small
 
 
 @dataclass
@@ -88,12 +83,17 @@ def cell_risks(new: Footprint, earlier: Iterable[Footprint]) -> Risks:
     placed = [(split, places[split.source]) for split in new.splits]
     if not placed:
         return Risks()
+    published: list[tuple[Floats, Places]] = []
     for footprint in earlier:
-        for name in dict.fromkeys(split.source for split in footprint.splits):
+        split_sources = {split.source for split in footprint.splits}
+        for name, amounts in footprint.amounts_by_source().items():
+            if not amounts and name not in split_sources:
+                continue
             rows = population.place(footprint.sources[name].rows)
             if (rows >= 0).any():
                 placed += [(split, rows) for split in footprint.splits if split.source == name]
-    return _Cells(population.people, placed).risks()
+                published += [(own.astype(np.float64), rows) for own in amounts]
+    return _Cells(population.people, placed, published).risks()
 
 
 class _Cells:
@@ -101,9 +101,15 @@ class _Cells:
 
     Args:
         placed: each split, with the place in `people` of each row of its source.
+        published: what the rows of a source add to the sums of another publication, with the same places.
     """
 
-    def __init__(self, people: Places, placed: Sequence[tuple[Split, Places]]) -> None:
+    def __init__(
+        self,
+        people: Places,
+        placed: Sequence[tuple[Split, Places]],
+        published: Sequence[tuple[Floats, Places]],
+    ) -> None:
         self._random = np.random.default_rng(int.from_bytes(os.urandom(16)))
         is_kept = np.zeros(len(people), np.bool_)
         for _, rows in placed:
@@ -119,6 +125,11 @@ class _Cells:
         for split, rows in placed:
             is_read = is_kept[rows]
             self._add(split, is_read, numbers[rows[is_read]])
+        self._amounts = [total.amounts for total in self._sums.values()]
+        for amounts, rows in published:
+            is_read = is_kept[rows]
+            self._amounts.append(np.full(len(self._people), np.nan))
+            self._amounts[-1][numbers[rows[is_read]]] = amounts[is_read]
         self._is_rejected = {
             columns: tested.rejections == self._reader_counts for columns, tested in self._tested.items()
         }
@@ -131,6 +142,8 @@ class _Cells:
         is_small = self._no_rows()
         is_uniform = self._no_rows()
         is_set_apart = self._no_rows()
+        is_exceptional = self._no_rows()
+        distances = [*self._distances()]
         rejections, examples = self._rejections()
         for number, example in enumerate(examples):
             passed = [columns for columns in self._tested if not self._is_rejected[columns][example]]
@@ -139,30 +152,21 @@ class _Cells:
             is_small |= is_member & (self._sizes(cells, is_member) < FEW_ROWS)
             is_uniform |= is_member & ~_has_any(cells, is_used)
             is_set_apart |= self._set_apart(cells, is_member)
+            for own in distances:
+                is_exceptional |= self._exceptional(cells, own, is_member & ~np.isnan(own))
         cells = self._groups(self._tested)
         for total in self._sums.values():
             has_value = is_used & ~np.isnan(total.amounts)
             is_small |= has_value & (self._sizes(cells, has_value) < FEW_ROWS)
         if is_small.any():
             return Risks(small=self._count(is_small))
-        if (is_mixed := self._mixed(cells, is_used)).any():
-            return Risks(mixed=self._count(is_mixed))
 
         for columns in self._tested:
             is_uniform |= self._uniform_tests(columns)
-        is_dominant = self._no_rows()
-        is_exceptional = self._no_rows()
         for total in self._sums.values():
             is_uniform |= self._uniform_sum(total)
-            has_value = is_used & ~np.isnan(total.amounts)
-            if _is_indicator(total.amounts):
-                continue
-            is_dominant |= self._dominant(cells, total.amounts, has_value)
-            is_exceptional |= self._exceptional(cells, total.amounts, has_value)
-        is_exceptional &= ~is_dominant
         return Risks(
             uniform=self._count(is_uniform),
-            dominant=self._count(is_dominant),
             exceptional=self._count(is_exceptional),
             set_apart=self._count(is_set_apart),
         )
@@ -192,19 +196,6 @@ class _Cells:
             known = merged.amounts[rows]
             merged.amounts[rows] = np.where(np.isnan(known), total.amounts[is_read], known)
 
-    def _mixed(self, cells: Places, is_used: Mask) -> Mask:
-        """The rows that add to an amount, in the cells where another summed value differs among such rows."""
-        is_mixed = self._no_rows()
-        for total in self._sums.values():
-            if _is_indicator(total.amounts):
-                continue
-            has_value = is_used & ~np.isnan(total.amounts)
-            for other in self._sums.values():
-                if other is not total:
-                    keys = np.nan_to_num(other.amounts).view(np.uint64)
-                    is_mixed |= has_value & ~_is_constant(cells, keys, has_value)
-        return is_mixed
-
     def _uniform_tests(self, columns: Columns) -> Mask:
         """The rows of the groups in which everyone has the same value, or the same unusual outcome.
 
@@ -221,7 +212,7 @@ class _Cells:
             has_value = ~np.isnan(total.amounts)
             is_counted |= has_value
             keys += self._salt() * has_value
-            if _is_indicator(total.amounts):
+            if is_indicator(total.amounts):
                 keys += self._salt() * (total.amounts == 1)
         groups = classes_of(keys)[0]
         is_exposed &= is_counted
@@ -244,10 +235,13 @@ class _Cells:
         """The keys of the groups that the tests of all other columns tell apart, and the rows that those do not reject.
 
         Exchanging the secret values within a group changes no count, and no sum of them. So the asker cannot tell
-        whose value is which, unless all are equal.
+        whose value is which, unless all are equal. Only people with equally many rows in it can exchange values.
         """
         known = [columns for columns in self._tested if _are_independent(columns, secret)]
-        return self._keys(known), self._is_passing(known)
+        keys = self._keys(known)
+        rows_of_person = classes_of(keys + self._hashed(self._people))[0]
+        keys += self._hashed(np.bincount(rows_of_person)[rows_of_person])
+        return keys, self._is_passing(known)
 
     def _set_apart(self, cells: Places, is_member: Mask) -> Mask:
         """The rows of the people on whom a difference of cells can rest, if a person's value repeats in their rows.
@@ -266,29 +260,38 @@ class _Cells:
         alike = classes_of(spreads)[0]
         return np.asarray(is_open & (np.bincount(alike)[alike[self._people]] < FEW_ROWS))
 
-    def _dominant(self, cells: Places, amounts: Floats, has_value: Mask) -> Mask:
-        rows = pd.DataFrame({"cell": cells, "person": self._people, "amount": np.abs(amounts)})[has_value]
-        shares = rows.groupby(["cell", "person"], as_index=False).sum().sort_values("amount")
-        largest = shares.groupby("cell").tail(2)
-        totals = np.bincount(shares.cell, shares.amount, len(cells))
-        of_largest = np.bincount(largest.cell, largest.amount, len(cells))
-        is_dominated = (totals > 0) & (of_largest >= DOMINANCE * totals)
-        people = largest.person[is_dominated[largest.cell] & (largest.amount > 0)]
-        return np.isin(self._people, people)
+    def _distances(self) -> Iterator[Floats]:
+        """Yields, for each published amount, how far each row is from what the counts let a reader expect.
 
-    def _exceptional(self, cells: Places, amounts: Floats, has_value: Mask) -> Mask:
-        """The rows of the people whose value follows from a cell's sum, for whoever knows its usual value.
-
-        Whichever column has chosen them, twelve people on 30,000 and a director have a sum that tells the director's
-        pay. The error of that estimate is the root of the others' squared distances from the median.
+        That is the median of the rows that are counted alike, or that of all rows if those are few.
         """
-        rows = pd.DataFrame({"cell": cells, "person": self._people, "amount": amounts})[has_value]
-        rows["amount"] = (rows.amount - rows.groupby("cell").amount.transform("median")).abs()
-        distances = rows.groupby(["cell", "person"], as_index=False).sum().sort_values("amount")
-        farthest = distances.groupby("cell").tail(2)
-        others = distances.drop(farthest.index)
-        errors = np.sqrt(np.bincount(others.cell, others.amount**2, len(cells)))
-        return np.isin(self._people, farthest.person[errors[farthest.cell] < _MIN_ERROR * farthest.amount])
+        keys = self._keys(self._tested)
+        for total in self._sums.values():
+            if is_indicator(total.amounts):
+                keys += self._salt() * (total.amounts == 1)
+        alike = classes_of(keys)[0]
+        for amounts in self._amounts:
+            if is_indicator(amounts):
+                continue
+            has_value = ~np.isnan(amounts)
+            medians = pd.Series(amounts).groupby(alike).transform("median").to_numpy()
+            is_few = self._sizes(alike, has_value) < FEW_ROWS
+            yield np.abs(amounts - np.where(is_few, np.nanmedian(amounts), medians))
+
+    def _exceptional(self, cells: Places, distances: Floats, has_value: Mask) -> Mask:
+        """The rows of the people whose amount would follow from a cell's sum, for whoever knows its usual value.
+
+        Twelve people on 30,000 and a director have a sum that tells the director's pay. The error of that estimate is
+        the root of the others' squared distances. A story's total gives that sum once the other cells are counted.
+        """
+        rows = pd.DataFrame({"cell": cells, "person": self._people, "distance": distances})[has_value]
+        people = rows.groupby(["cell", "person"], as_index=False).sum().sort_values("distance")
+        farthest = people.groupby("cell").tail(2)
+        others = people.drop(farthest.index)
+        errors = np.sqrt(np.bincount(others.cell, others.distance**2, len(cells)))
+        has_others = np.bincount(others.cell, minlength=len(cells)) > 0
+        is_told = has_others[farthest.cell] & (errors[farthest.cell] < _MIN_ERROR * farthest.distance)
+        return np.isin(self._people, farthest.person[is_told])
 
     def _rejections(self) -> tuple[Places, Places]:
         """Numbers the rows by the columns that reject them, and gives one row for each number."""
@@ -336,10 +339,6 @@ def _are_independent(known: Columns, secret: Columns) -> bool:
     if any(name.endswith(PARTNER) for name in secret) and any(FOREIGN in name for name in known):
         return False
     return set(known).isdisjoint(secret)
-
-
-def _is_indicator(amounts: Floats) -> bool:
-    return bool(((amounts == 0) | (amounts == 1) | np.isnan(amounts)).all())
 
 
 def _has_any(groups: Places, mask: Mask) -> Mask:

@@ -87,6 +87,15 @@ class Footprint:
             people = people[np.isin(self.classes, np.concatenate(shown))]
         return len(np.unique(people[people >= 0]))
 
+    def amounts_by_source(self) -> dict[str, list[Amounts]]:
+        """Returns the parts of `amounts` in which each source has a value."""
+        sizes = (len(source.rows.people) for source in self.sources.values())
+        spans = pairwise(np.cumsum([0, *sizes]))
+        return {
+            name: [own[start:end] for own in self.amounts if not np.isnan(own[start:end]).all()]
+            for name, (start, end) in zip(self.sources, spans, strict=True)
+        }
+
     def to_bytes(self) -> bytes:
         """Its file, an archive of numpy arrays."""
         index = _Index(

@@ -65,6 +65,11 @@ class _Index(Frozen):
     splits: list[tuple[str, list[Columns], dict[str, Columns]]]
 
 
+def is_indicator(amounts: Floats) -> bool:
+    """Returns whether each row adds 0, 1 or nothing, so that a sum is a count."""
+    return bool(((amounts == 0) | (amounts == 1) | np.isnan(amounts)).all())
+
+
 def split_arrays(splits: Sequence[Split]) -> dict[str, npt.NDArray[np.generic]]:
     """The members that a footprint's file has for its splits."""
     entries = []
