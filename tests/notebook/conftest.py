@@ -96,6 +96,9 @@ def notebook(
     made = Notebook(InteractiveShell.instance(config=quiet), witness_check)
     made.run("%load_ext zkp_nb")
     yield made
+    if session.tracking:
+        session.tracking.stop()
+        session.tracking = None
     session.close()
     # Else each of a thousand shells would collect all garbage once more when the run ends.
     atexit.unregister(made.shell.atexit_operations)

@@ -97,11 +97,12 @@ def test_each_question_has_its_own_answer(shop, is_tracked):
         sentence = shop.run(f"%zkp_prove {name}").sentence
         assert sentence.startswith(f"`{name}` is exactly")
         assert test in sentence
-    shop.run("%zkp_track off" if is_tracked else "pass")
 
 
+@pytest.mark.parametrize("tracking", ["pass", "%zkp_track on --log-all"])
 @pytest.mark.parametrize("assignment", ["", "out = "])
-def test_two_tables_with_equal_rows_keep_their_names(notebook, assignment):
+def test_two_tables_with_equal_rows_keep_their_names(notebook, assignment, tracking):
+    notebook.run(tracking)
     query = "SELECT a.x, b.x AS y FROM a JOIN b ON a.x < b.x"
     notebook.run(
         "import pandas as pd, zkp_nb as zkp\na = pd.DataFrame({'x': [1, 2]})\nb = pd.DataFrame({'x': [1, 2]})"

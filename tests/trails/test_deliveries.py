@@ -29,6 +29,10 @@ def failure_of(audit):
     return " ".join(finding.detail for finding in audit.failures)
 
 
+def steps_of(path, signed):
+    return "\n".join(check(path, signed.editor).lines())
+
+
 def contents(folder):
     return {path.name: path.read_bytes() for path in Path(folder).iterdir()}
 
@@ -241,6 +245,43 @@ def test_another_frame_with_the_values_of_an_expression_stays_private(signed):
         assert condition in steps
         assert "quokka" not in steps
         assert "29.5" not in steps
+
+
+@pytest.mark.parametrize("tracking", [TRACK, "pass"])
+def test_an_expression_in_a_loop_has_its_own_steps(signed, tracking):
+    twin = "quokka = staff[staff.age > 29.5]\nquokka.zkp.prove()"
+    loop = """for limit in (30, 40):
+    if limit == 30:
+        zkp.deliver('constant', adults=staff[staff.age >= 30])
+    zkp.deliver(f'from{limit}', adults=staff[staff.age >= limit])"""
+    with kernel(tracking, READ, twin, loop):
+        pass
+    assert "age >= 30" in steps_of("constant", signed)
+    assert check("constant", signed.editor).status == "confirmed"
+    for folder in ("constant", "from30", "from40"):
+        assert "quokka" not in steps_of(folder, signed)
+        assert "29.5" not in steps_of(folder, signed)
+
+
+@pytest.mark.parametrize("limit", [30, 40], ids=["equal rows", "some of its rows"])
+def test_a_frame_inside_a_function_gets_no_other_cells_trail(signed, limit):
+    send = f"def send():\n    zkp.deliver('out', adults=staff[staff.age >= {limit}])"
+    with kernel(TRACK, READ, "quokka = staff[staff.age > 29.5]", "%zkp_track wait", send) as notebook:
+        with pytest.raises(zkp.ZkpError, match="Assign it to a variable"):
+            notebook.run("send()")
+        assert not Path("out").exists()
+        notebook.run(f"adults = staff[staff.age >= {limit}]\nzkp.deliver('out', adults=adults)")
+    assert "29.5" not in steps_of("out", signed)
+
+
+def test_a_frame_that_a_function_has_proven_keeps_its_trail(signed):
+    send = (
+        "def send():\n    adults = staff[staff.age >= 30]\n"
+        "    adults.zkp.prove(zkp.filter('age >= 30'), parents=staff)\n    zkp.deliver('out', adults=adults)"
+    )
+    with kernel(READ, send, "send()"):
+        pass
+    assert "age >= 30" in steps_of("out", signed)
 
 
 def test_a_trail_that_is_cut_short_is_called_so(signed):

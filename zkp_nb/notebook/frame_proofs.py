@@ -23,7 +23,7 @@ from zkp_nb.notebook.sql.running import Queried, queried
 from zkp_nb.notebook.state import at_this_moment, variable_of, written_for
 from zkp_nb.notebook.steps import FrameStep, eldest_parents, prove_step
 from zkp_nb.notebook.tracking.versions import is_followed
-from zkp_nb.notebook.unnamed import UNNAMED, as_variable, expression_of_frame
+from zkp_nb.notebook.unnamed import UNNAMED, as_variable, expression_of_frame, note_proof
 from zkp_nb.notebook.untracked_steps import UnsupportedStatements
 from zkp_nb.progress import Progress, progress_bar
 from zkp_nb.proving import claims
@@ -83,6 +83,7 @@ def prove(
     if isinstance(frame, Mapping) and frame and not wanted:
         parts = {variable_of(each) or f"part {place}": each for place, each in enumerate(frame.values(), 1)}
         return prove_split(parts, parents=parents, quiet=quiet)
+    note_proof(frame)
     named = [*parents] if isinstance(parents, (list, tuple)) else [parents]
     others = (other for claim in wanted if isinstance(claim, Claim) for other in claim.others)
     compared = (claim.compared.frame for claim in wanted if isinstance(claim, Claim) and claim.compared)
@@ -92,10 +93,11 @@ def prove(
         session.project().workspace.gate.check_scope()
         written = None
         asked: Derivation | None = None
-        if not wanted and not named and (known := _proven_by_tracking(frame)):
+        query = None if wanted or named else queried(frame)
+        known = None if wanted or named else _proven_by_tracking(frame)
+        if known and not (query and _lacks_a_table(known, query)):
             return known
         made_from: Mapping[VariableAt, str] = {}
-        query = None if wanted or named else queried(frame)
         if query is not None:
             sources: dict[str, object] = {}
             datasets = {
@@ -238,6 +240,12 @@ def _proven_by_tracking(frame: object) -> Receipt | None:
     return version.receipt
 
 
+def _lacks_a_table(receipt: Receipt, query: Queried) -> bool:
+    """Whether tracking took two frames with equal rows for one table, although a query reads them as two."""
+    frames = {id(table) for table in query.tables.values()}
+    return len({*receipt.file.entry.named()["inputs"]}) < len(frames)
+
+
 def commit_beginnings(
     variable: VariableAt,
     frame: object,
@@ -290,6 +298,8 @@ def prove_split(
     """Proves that each row of another frame is in exactly one of the parts, which are given by their variables."""
     (variable, first), *others = parts.items()
     session.wait_for(*parts.values(), quiet=quiet)
+    for part in parts.values():
+        note_proof(part)
     workspace = session.project().workspace
     with session.lock, workspace.tables.step_scope():
         with session.watched(quiet) as progress:

@@ -10,16 +10,19 @@ from typing import TYPE_CHECKING, Final, Self
 
 from zkp_nb.circuits.naming import fence
 from zkp_nb.circuits.wording import listed
-from zkp_nb.errors import LedgerError, ReceiptError, SetupError
+from zkp_nb.errors import LedgerError, ReceiptError, SetupError, StatementError
 from zkp_nb.formats.receipt import SUFFIX, ReceiptFile
 from zkp_nb.formats.records import DatasetRecord
 from zkp_nb.formats.trails import TrailManifest
 from zkp_nb.ledger.keys import required_signer
 from zkp_nb.notebook import frame_proofs, session, state
+from zkp_nb.notebook.noting import note_of
 from zkp_nb.notebook.reporting import Report, needed_entries, without_steps
+from zkp_nb.notebook.sql.running import queried
 from zkp_nb.notebook.steps import own_dataset
 from zkp_nb.notebook.trail_reading import summarize_frames
-from zkp_nb.notebook.unnamed import as_variable, expression_of_frame
+from zkp_nb.notebook.unnamed import as_variable, expression_of_frame, was_proven
+from zkp_nb.proving.project.read_back import is_result_of_a_step
 from zkp_nb.receipt import Dataset
 from zkp_nb.signing.author import default_author, ensure_key
 from zkp_nb.util.commands import shell_command
@@ -176,12 +179,34 @@ def record_of(frame: object, keyword: str = "", *, quiet: bool) -> DatasetRecord
 
 
 def _dataset_of(project: Project, frame: object, name: str, expression: str) -> Dataset | None:
-    """Returns a frame's own dataset. The trail of other code with equal values would disclose that code."""
+    """Returns a frame's own dataset. The trail of other code with equal values would disclose that code.
+
+    Raises:
+        StatementError: only its values tell where it came from.
+    """
     if variable := project.workspace.variable_of(frame):
         return own_dataset(project, frame, variable, project.parentage.parents_in_code(variable))
     with as_variable(expression) as unnamed:
         parents = project.parentage.parents_in_code(state.at_this_moment(unnamed)) if unnamed else []
-    return own_dataset(project, frame, state.at_this_moment(name), parents)
+    dataset = own_dataset(project, frame, state.at_this_moment(name), parents)
+    if parents or (dataset and _needs_no_code(project, dataset, frame)):
+        return dataset
+    if queried(frame) is not None:
+        return None
+    raise StatementError(
+        f"The steps that made {fence(name)} are not known.",
+        why="No variable of the notebook or script holds it, and other code may have made the same values.",
+        todo="Assign it to a variable outside any function, and pass that variable.",
+    )
+
+
+def _needs_no_code(project: Project, dataset: Dataset, frame: object) -> bool:
+    """Whether a dataset is a source, or has its steps from the user's proof of this very frame and from no variable."""
+    if dataset.id in project._setups.signed.by_id() or not is_result_of_a_step(project.workspace, dataset.id):
+        return True
+    note = note_of(project, dataset.id)
+    has_variable = project.parentage.variables(dataset.id) or (note and note.variable)
+    return was_proven(frame) and not has_variable
 
 
 def _lacks_step(project: Project, dataset: Dataset, frame: object) -> bool:

@@ -8,13 +8,27 @@ from __future__ import annotations
 
 import ast
 from collections.abc import Iterator
-from contextlib import contextmanager
+from contextlib import contextmanager, suppress
 from typing import Final
+from weakref import WeakValueDictionary
 
 from zkp_nb.frontends.python.files import called_name, statements_of
 from zkp_nb.notebook.shell import cell_frame, cells, running_line, with_last_cell
 
 UNNAMED: Final = "_unnamed"
+
+_proven: Final = WeakValueDictionary[int, object]()
+
+
+def note_proof(frame: object) -> None:
+    """Remembers that the user had this object proven."""
+    with suppress(TypeError):  # A path or a dictionary has no weak reference.
+        _proven[id(frame)] = frame
+
+
+def was_proven(frame: object) -> bool:
+    """Returns whether the user had this object proven, and not just one with its values."""
+    return id(frame) in _proven
 
 
 def expression_of_frame(keyword: str = "") -> str:
@@ -23,8 +37,7 @@ def expression_of_frame(keyword: str = "") -> str:
     Args:
         keyword: the frame's name in a call of `deliver`.
     """
-    statement = _running_statement()
-    nodes = ast.walk(statement) if statement else ()
+    nodes = [node for statement in _running_statements()[-1:] for node in ast.walk(statement)]
     values = [value for node in nodes for value in _frames_given(node, keyword)]
     expressions = {ast.unparse(value) for value in values if not isinstance(value, ast.Name)}
     return expressions.pop() if len(expressions) == 1 else ""
@@ -33,23 +46,28 @@ def expression_of_frame(keyword: str = "") -> str:
 @contextmanager
 def as_variable(expression: str) -> Iterator[str | None]:
     """Lets the running statement assign an expression, and yields the variable; None if that cannot be done."""
-    statement = _running_statement()
-    if statement is None or not expression:
+    statements = _running_statements()
+    if not (statements and expression):
         yield None
         return
-    earlier_lines = cells()[-1].split("\n")[: statement.lineno - 1]
+    earlier_lines = cells()[-1].split("\n")[: statements[0].lineno - 1]
     with with_last_cell("\n".join([*earlier_lines, f"{UNNAMED} = {expression}"])):
         yield UNNAMED
 
 
-def _running_statement() -> ast.stmt | None:
-    """The top-level statement that is running. A loop or a block is left out, since it may change variables itself."""
+def _running_statements() -> list[ast.stmt]:
+    """The blocks around the cell's running line, outermost first, and its own statement; empty if that is none."""
     frame = cell_frame()
     if frame is None or not cells():
-        return None
+        return []
     line = running_line(frame)
-    begun = [statement for statement in statements_of(cells()[-1]) if statement.lineno <= line]
-    return begun[-1] if begun and isinstance(begun[-1], ast.Expr | ast.Assign | ast.AnnAssign) else None
+    nodes = (node for statement in statements_of(cells()[-1]) for node in ast.walk(statement))
+    running = [
+        node
+        for node in nodes
+        if isinstance(node, ast.stmt) and node.lineno <= line <= (node.end_lineno or node.lineno)
+    ]
+    return running if running and isinstance(running[-1], ast.Expr | ast.Assign | ast.AnnAssign) else []
 
 
 def _frames_given(node: ast.AST, keyword: str) -> list[ast.expr]:
