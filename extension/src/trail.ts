@@ -18,6 +18,7 @@ export interface ITrail {
   readonly cellId: string;
   readonly reservation: string;
   readonly isDraft: boolean;
+  readonly isOutdated: boolean;
   readonly hasFacts: boolean;
   readonly details: readonly string[];
   readonly frames: readonly Frame[];
@@ -65,6 +66,7 @@ export function trailOf(data: unknown): ITrail {
     cellId: text(fields.cell_id),
     reservation: text(fields.reservation),
     isDraft: fields.is_draft === true,
+    isOutdated: fields.is_outdated === true,
     hasFacts: fields.has_facts !== false,
     details: list(fields.details ?? fields.warnings).map(text),
     frames: frames(fields.frames),
@@ -85,9 +87,7 @@ export function showTrail(card: HTMLElement, trail: ITrail, isTrusted: boolean):
   }
   const block = add(card, 'div', undefined, 'zkp-card-trail');
   const line = add(block, 'p', undefined, 'zkp-line');
-  const [shape, label] = BADGES[trail.grade];
-  const mark = badge(line, trail.grade, shape, label);
-  mark.classList.toggle('zkp-draft', trail.isDraft && trail.grade === 'proven');
+  const mark = addBadge(line, trail, trail.grade);
   mark.title = NOT_CHECKED;
   prose(line, 'span', trail.sentence);
   for (const warning of [trail.problem, trail.reservation].filter(Boolean)) {
@@ -109,6 +109,18 @@ export function showTrail(card: HTMLElement, trail: ITrail, isTrusted: boolean):
   if (isTrusted) {
     more.append(...receipt.filter(part => !part.textContent.startsWith('Privacy: ')));
   }
+}
+
+/** Appends the badge that `trail_badge` of card_trail.py describes. */
+function addBadge(line: HTMLElement, trail: ITrail, grade: keyof typeof BADGES): HTMLElement {
+  if (trail.isOutdated && (grade === 'committed' || grade === 'proven')) {
+    return badge(line, 'weak', '↻', 'out of date');
+  }
+  const [shape, label] = BADGES[grade];
+  const isDraft = trail.isDraft && grade === 'proven';
+  const mark = badge(line, grade, shape, isDraft ? `${label}, draft` : label);
+  mark.classList.toggle('zkp-draft', isDraft);
+  return mark;
 }
 
 /** Appends the buttons of a trail, the next action first. What the kernel answers appears in `reply`. */

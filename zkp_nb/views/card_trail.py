@@ -17,7 +17,7 @@ from zkp_nb.util.text import printable
 from zkp_nb.verification.trust import TRUSTED
 from zkp_nb.verification.verdict import output_ids
 from zkp_nb.views.graph_nodes import outdated_sentence
-from zkp_nb.views.words import grade_of
+from zkp_nb.views.words import SHAPES, grade_of
 
 if TYPE_CHECKING:
     from zkp_nb.errors import ZkpError
@@ -32,6 +32,8 @@ TRAIL_LABELS: Final = {
     "unchecked": "not checked",
 }
 """The badge of each grade. extension/src/trail.ts has the same."""
+
+_OUTDATED: Final = ("↻", "out of date", "weak")
 
 MAX_WORDS: Final = 60
 """A card has at most so many, without its details, buttons, facts and privacy warnings."""
@@ -51,6 +53,7 @@ class CardTrail:
         cell_id: that of the cell.
         reservation: why a reader would not rely on the frame, even without the problem.
         is_draft: that reason is the trusted setup.
+        is_outdated: a frame comes from a cell that was corrected since.
         has_facts: the receipt states facts or values, which stay in view.
         details: sentences with all that the others leave out.
         frames: the id and the name of each frame whose trail can be saved.
@@ -64,6 +67,7 @@ class CardTrail:
     cell_id: str = ""
     reservation: str = ""
     is_draft: bool = False
+    is_outdated: bool = False
     has_facts: bool = False
     details: tuple[str, ...] = ()
     frames: tuple[tuple[str, str], ...] = ()
@@ -79,7 +83,9 @@ def card_trail(receipt: Receipt, summary: TrailSummary) -> CardTrail:
     is_signed = any(source.signers for source in summary.sources)
     is_draft = not is_signed and receipt.status != "asserted" and receipt.origin not in TRUSTED
     sentence, reservation = _sentence(summary), _reservation(summary, unsigned, is_draft=is_draft)
-    room = MAX_WORDS - 1 - _words(f"{TRAIL_LABELS[grade]} {sentence} {reservation}")
+    is_outdated = bool(summary.outdated)
+    shape, label, _ = trail_badge(grade, is_draft=is_draft, is_outdated=is_outdated)
+    room = MAX_WORDS - _words(f"{shape} {label} {sentence} {reservation}")
     problem, cell_id = _problem(summary, room)
     hides_a_gap = not summary.is_exact and grade_of(receipt) != summary.grade
     plain = [summary.sentence, summary.warnings[0]] if hides_a_gap else []
@@ -91,12 +97,22 @@ def card_trail(receipt: Receipt, summary: TrailSummary) -> CardTrail:
         cell_id=cell_id,
         reservation=printable(reservation),
         is_draft=is_draft,
+        is_outdated=is_outdated,
         has_facts=has_facts,
         details=tuple(map(printable, [summary.sentence, *summary.warnings])),
         frames=tuple((table, printable(name)) for table, name in summary.frames.items() if can_be_saved),
         unsigned=tuple((source.id, printable(source.name)) for source in unsigned[:_MAX_NAMED]),
         plain_lines=tuple(map(printable, [*plain, *summary.outdated_lines])),
     )
+
+
+def trail_badge(grade: str, *, is_draft: bool, is_outdated: bool) -> tuple[str, str, str]:
+    """Returns the symbol, the label and the style of a badge. Only a current frame that is no draft is green."""
+    if grade in ("committed", "proven") and is_outdated:
+        return _OUTDATED
+    if grade == "proven" and is_draft:
+        return SHAPES[grade], "proven, draft", "draft"
+    return SHAPES[grade], TRAIL_LABELS[grade], grade
 
 
 def unread_trail(receipt: Receipt, error: ZkpError) -> CardTrail:

@@ -28,7 +28,7 @@ from zkp_nb.verification.entries import assumes_types
 from zkp_nb.verification.outcome import why_no_proof
 from zkp_nb.verification.reservations import unconfirmed_line
 from zkp_nb.verification.verdict import Verdict, output_ids, shape_of
-from zkp_nb.views.card_trail import TRAIL_LABELS, CardTrail, card_trail, unread_trail
+from zkp_nb.views.card_trail import CardTrail, card_trail, trail_badge, unread_trail
 from zkp_nb.views.markup import Content, Element, element, folded, minified, prose, table, to_html
 from zkp_nb.views.published import receipt_summary
 from zkp_nb.views.summary import Summary
@@ -137,8 +137,8 @@ def _trail_card(
     trail: CardTrail, notes: Content, details: Content, claim: Content = None, figures: Content = None
 ) -> str:
     """A card that leads with a frame's trail, or with a claim about it, as in extension/src/trail.ts."""
-    tone = "draft" if trail.is_draft and trail.grade == "proven" else trail.grade
-    mark = _badge(trail.grade, TRAIL_LABELS[trail.grade], tone)
+    shape, label, tone = trail_badge(trail.grade, is_draft=trail.is_draft, is_outdated=trail.is_outdated)
+    mark = _badge(tone if trail.is_outdated else trail.grade, shape, label, tone)
     sentence = prose(trail.sentence)
     return card(
         element("p", mark, " ", claim or sentence, class_="zkp-line"),
@@ -309,12 +309,12 @@ def card(*content: Content) -> str:
 
 def badge(grade: str, origin: str) -> Element:
     """Returns a receipt's status as a shape, words and a colour. `origin` is that of its setup."""
-    return _badge(grade, *badge_words(grade, origin))
+    return _badge(grade, SHAPES[grade], *badge_words(grade, origin))
 
 
-def _badge(grade: str, label: str, tone: str) -> Element:
+def _badge(grade: str, shape: str, label: str, tone: str) -> Element:
     classes = " ".join(f"zkp-{each}" for each in dict.fromkeys(("badge", grade, tone)))
-    return element("span", element("span", SHAPES[grade], aria_hidden="true"), f" {label}", class_=classes)
+    return element("span", element("span", shape, aria_hidden="true"), f" {label}", class_=classes)
 
 
 def head(grade: str, origin: str, headline: Content, lead: str = "") -> Element:
