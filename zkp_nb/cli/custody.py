@@ -222,7 +222,7 @@ def handover(
         return 1
     if isinstance(outcome, HandoverFile):
         printer.print_handover(outcome)
-        if unpublish:
+        if unpublish and not options.correction:  # A correction has done so.
             unpublish_earlier(method)
     else:
         printer.print_dry_run(outcome)

@@ -39,7 +39,7 @@ def read_trail(workspace: Workspace, subjects: Sequence[str]) -> LedgerTrail:
     """Returns the steps that lead to some datasets, given their ids. Raises `LedgerError` if they cannot be read."""
     setups = workspace.tables.setups
     entries, records = _read_ancestry(workspace, subjects)
-    signers = {table: setups.signed.signers_of(table) for table in records if setups.signed.signers_of(table)}
+    signers = {table: keys for table in records if (keys := setups.signed.signers_of(table))}
     logged: list[LoggedEdges] = []
     colleagues = {}
     for earlier in setups.signed.earlier_trails(records):
