@@ -43,6 +43,6 @@ def test_a_constant_that_marks_the_partners_is_a_column():
 def test_the_rows_of_a_lookup_table_are_no_people():
     shifts = pd.DataFrame({"department": ["day", "late", "night"], "start": [6, 14, 22]})
     desk = Desk({"staff": staff_table(), "shifts": shifts})
-    query = "SELECT start, avg(is_ill) p, avg(age) a FROM staff LEFT JOIN shifts ON shift = department WHERE age > {} GROUP BY start"
-    desk.publish(query.format(0))
-    assert desk.answer(query.format(40).replace(", avg(age) a", "")) == []
+    rows = "staff LEFT JOIN shifts ON shift = department"
+    desk.publish(f"SELECT start, avg(is_ill) i, avg(age) a FROM {rows} GROUP BY start")
+    assert desk.answer(f"SELECT start, avg(is_ill) i FROM {rows} WHERE age > 40 GROUP BY start") == []
