@@ -18,7 +18,7 @@ from tests.parties.conftest import party
 from tests.trails.conftest import PARTS, READ, check, first_line, kernel, parts_of, staff, write_trail
 from zkp_nb.cli import run
 from zkp_nb.formats.embedded import embedded_receipts
-from zkp_nb.notebook import frame_proofs
+from zkp_nb.notebook import session
 from zkp_nb.verification.openings import Opening
 
 TRACK = "%zkp_track on"
@@ -212,7 +212,7 @@ def test_nothing_of_dropped_rows_and_columns_is_in_a_delivery(signed):
         'train = adults.drop(columns="note")',
     ]
     with kernel(TRACK, *cells, "zkp.deliver('private', train=train)") as notebook:
-        seeds = [frame_proofs.opening(notebook.shell.user_ns[name]).seed for name in ("people", "adults")]
+        seeds = [session.opening(notebook.shell.user_ns[name]).seed for name in ("people", "adults")]
     decoded = [
         *contents("private").values(),
         repr(pq.read_table("private/train.parquet").to_pydict()).encode(),

@@ -119,9 +119,9 @@ class Evidence:
         """
         opening: Any = Path(f"{file}{OPENING_SUFFIX}")
         if table.id in self.frames:
-            from zkp_nb.notebook import frame_proofs
+            from zkp_nb.notebook import session
 
-            opening = frame_proofs.opening(self.frames[table.id])
+            opening = session.opening(self.frames[table.id])
         elif not opening.exists():
             raise ReceiptError(
                 f"{opening} is missing, so {file} cannot be checked against the receipts.",

@@ -173,10 +173,10 @@ class ZkpAccessor:
             >>> verdict.ok, verdict.sentence
             (True, 'The sum of age in `loans` is 122.')
         """
-        from zkp_nb.notebook import frame_proofs, session
+        from zkp_nb.notebook import session
         from zkp_nb.verification.verdict import verify
 
-        held = frame_proofs.opening(self._frame, quiet=quiet) if opening is None else opening
+        held = session.opening(self._frame, quiet=quiet) if opening is None else opening
         if receipt is None:
             history = self.history()
             with session.lock:
@@ -287,9 +287,9 @@ class ZkpAccessor:
             >>> zkp.verify(dataset.receipt, table=loans, opening=opening).ok
             True
         """
-        from zkp_nb.notebook import frame_proofs
+        from zkp_nb.notebook import session
 
-        return frame_proofs.opening(self._frame, quiet=quiet).save(path)
+        return session.opening(self._frame, quiet=quiet).save(path)
 
     def adopt(self, receipt: str | PathLike[str], opening: str | PathLike[str]) -> Dataset:
         """Returns this frame as the dataset that someone else committed, so that your proofs continue from theirs.

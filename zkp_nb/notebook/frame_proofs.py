@@ -25,7 +25,7 @@ from zkp_nb.notebook.steps import FrameStep, eldest_parents, prove_step
 from zkp_nb.notebook.tracking.versions import is_followed
 from zkp_nb.notebook.unnamed import UNNAMED, as_variable, expression_of_frame, note_proof
 from zkp_nb.notebook.untracked_steps import UnsupportedStatements
-from zkp_nb.progress import Progress, progress_bar
+from zkp_nb.progress import Progress
 from zkp_nb.proving import claims
 from zkp_nb.proving.claim import Claim
 from zkp_nb.proving.disclosure.written import Written
@@ -34,7 +34,7 @@ from zkp_nb.proving.project.queries import Query
 from zkp_nb.proving.project.row_order import tables_with_unproven_order
 from zkp_nb.proving.vault.step_notes import StepNote
 from zkp_nb.receipt import Dataset, Receipt
-from zkp_nb.verification.openings import AnyOpening, Opening
+from zkp_nb.verification.openings import AnyOpening
 from zkp_nb.verification.verdict import AnyReceipt
 
 if TYPE_CHECKING:
@@ -312,15 +312,6 @@ def prove_split(
         # `folds` states the same for more parts than one proof holds.
         claim = (claims.split if len(parts) <= MAX_SPLIT else claims.folds)(*committed)
         return prove(first, [claim], parents=parents, name=name or variable, variable=variable, quiet=quiet)
-
-
-def opening(frame: object, *, quiet: bool = False) -> Opening:
-    """The opening of a committed frame's commitment; see `Project.opening`."""
-    if session.tracking is not None:
-        session.tracking.scan_running_cell()
-    session.wait_for(frame, quiet=quiet)
-    with session.lock, progress_bar(quiet) as progress:
-        return session.project().opening(frame, progress)
 
 
 def _written_query(query: Queried) -> Written:

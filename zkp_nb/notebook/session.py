@@ -41,6 +41,7 @@ from zkp_nb.views.graphview import GraphView
 if TYPE_CHECKING:
     from zkp_nb.notebook.tracking.tracker import Tracker
     from zkp_nb.proving import Prover
+    from zkp_nb.verification.openings import Opening
     from zkp_nb.views.trail_summary import Outdated, TrailSummary
 
 _projects: dict[Path, Project] = {}
@@ -280,6 +281,15 @@ def wait_for(*frames: object, quiet: bool = True, tracks_new: bool = False) -> N
             tracking.scan_for(frames)
         with progress_bar(quiet) as progress:
             tracking.wait_for(frames, progress)
+
+
+def opening(frame: object, *, quiet: bool = False) -> Opening:
+    """The opening of a committed frame's commitment; see `Project.opening`."""
+    if tracking is not None:
+        tracking.scan_running_cell()
+    wait_for(frame, quiet=quiet)
+    with lock, progress_bar(quiet) as progress:
+        return project().opening(frame, progress)
 
 
 def graph(frame: object | None = None) -> GraphView:
