@@ -303,3 +303,12 @@ def test_an_audit_of_a_trail_leads_to_its_check(delivered, capsys):
             zkp.audit("out")
         assert run(["verify", "older.html"]) == 1
     assert "is a trail. Its signatures count in `zkp check" in capsys.readouterr().out
+
+
+def test_a_frame_that_is_read_back_with_its_index_counts_as_a_step(signed):
+    cell = """older = staff[staff.age >= 30].reset_index(drop=True)
+older.to_csv('stage.csv')
+again = pd.read_csv('stage.csv')"""
+    with kernel(TRACK, READ, cell, "%zkp_track wait"):
+        states = {version.name: version.state for version in session.tracking.versions()}
+    assert states == {"staff": "committed", "older": "proven", "again": "proven"}

@@ -274,12 +274,12 @@ class JobProof:
         return receipt
 
     def _commit_source(self) -> Receipt:
-        """Commits a frame that no logged frame went into."""
+        """Commits a frame that no logged frame went into. A saved copy of an earlier result gets a step from it."""
         self._version.parents = ()
         step = self._step
-        return self._project.commit(
-            self._frame, step.name, written=step.written, progress=self._progress
-        ).receipt
+        dataset = self._project.commit(self._frame, step.name, written=step.written, progress=self._progress)
+        exact = (receipt for receipt in self._receipts_that_derive(dataset) if receipt.exact)
+        return next(exact, dataset.receipt)
 
     def assert_with(self, why: str) -> Receipt:
         """Logs the step as asserted, for a reason."""
