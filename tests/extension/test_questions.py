@@ -28,7 +28,7 @@ def test_answering_takes_two_clicks(page, jupyter, at_work, shot, dark, monkeypa
 
     monkeypatch.chdir(at_work)
     shutil.copy(STAFF, at_work)
-    cells = [READ, "staff.groupby('sex').pay.mean().round()", "staff.groupby('desk').size()"]
+    cells = [READ, "staff[staff.pay > 0].groupby('sex').size()", "staff.groupby('desk').size()"]
     published = publish(prepare(run_notebook(at_work, cells), project=at_work / ".zkp"))
     article = Article.read(published.result)
     fair = "print(staff[staff.desk != 'sport'].groupby('sex').size())"
@@ -63,7 +63,7 @@ def test_answering_takes_two_clicks(page, jupyter, at_work, shot, dark, monkeypa
     shot("consent-dark")
     button("Compute the answer").press("Enter")
     expect(button("Publish despite the warnings")).to_be_visible(timeout=PATIENCE)
-    expect(viewer).to_contain_text("tells about one person")
+    expect(viewer).to_contain_text("is not covered")
     shot("warnings-dark")
     button("Decline").click()
     expect(viewer).to_contain_text("Nothing was published")

@@ -23,6 +23,11 @@ ARTICLE = (
     "SELECT sex, avg(pay) a, avg(pay / hours) b, avg(age) c FROM staff GROUP BY sex",
     "SELECT shift, count(*) n, avg(is_ill) ill FROM staff GROUP BY shift",
 )
+COUNTS = (
+    "SELECT sex, count(*) n, avg(is_ill) ill FROM staff GROUP BY sex",
+    "SELECT shift, count(*) n FROM staff WHERE age >= 30 AND pay > 0 GROUP BY shift",
+)
+"""A story without amounts, so that answers about it can be covered."""
 
 
 def staff_table(rows=120):
@@ -117,13 +122,11 @@ class Desk:
         assert self.consents(question) == []
         return self.review(question)
 
-    def answer_sum(self, *queries):
-        """Like `answer`, for an author who accepts that no sum of amounts is covered. Returns the other findings."""
+    def accept(self, *queries):
+        """Like `answer`, for an author who accepts that it is not covered. Returns the other findings."""
         question = self.question(*queries)
         assert self.consents(question) == []
-        findings = self.review(question, accepted=NO_COUNT)
-        assert not self.is_covered
-        return findings
+        return self.review(question, accepted="The answer is not covered")
 
     def review(self, question, *, accepts_covered=False, accepted=None):
         tables = self._tables(question)

@@ -6,7 +6,7 @@ import numpy as np
 import pandas as pd
 import pytest
 
-from tests.questions.tables import ARTICLE, Desk, published_desk, staff_table
+from tests.questions.tables import ARTICLE, COUNTS, Desk, published_desk, staff_table
 from zkp_nb.errors import MethodError
 from zkp_nb.methods.checks.cumulative.footprint import Footprint
 
@@ -17,7 +17,7 @@ NEWCOMERS = staff_table(150).tail(30).assign(age=25)
 
 
 def test_the_usual_objection_has_no_finding():
-    desk = published_desk()
+    desk = published_desk(staff_table(240), COUNTS)
     query = "SELECT sex, avg(is_ill) a, count(*) n FROM staff WHERE shift <> 'night' GROUP BY sex"
     assert desk.answer(query) == desk.answer(query) == []
 
@@ -34,12 +34,9 @@ def test_an_ordinary_mean_is_not_covered_and_has_no_other_finding():
 
 def test_two_questions_that_differ_by_one_person():
     desk = published_desk()
-    assert desk.answer(OLDER) == []
-    assert desk.answer(STILL_OLDER) == [
-        "The answer is not covered: with those of earlier answers and explored tables, its tests and groups "
-        "put one person into cells of "
-        "fewer than ten.",
-        "`line_1` tells about one person when it is combined with the figures of answer 2.",
+    assert desk.accept(OLDER) == []
+    assert desk.accept(STILL_OLDER) == [
+        "`line_1` tells about one person when it is combined with the figures of answer 2."
     ]
 
 
@@ -55,11 +52,10 @@ def test_two_questions_that_differ_by_one_person():
 )
 def test_two_questions_an_edition_apart(update):
     desk = published_desk()
-    assert desk.answer(OLDER) == []
+    assert desk.accept(OLDER) == []
     desk.frames["staff"] = update(desk.frames["staff"])
     assert desk.publish(*ARTICLE) == []
-    uncovered, finding = desk.answer(STILL_OLDER)
-    assert "not covered" in uncovered
+    (finding,) = desk.accept(STILL_OLDER)
     assert finding.endswith("one person when it is combined with the figures of answer 2.")
 
 
@@ -93,14 +89,14 @@ def test_other_data_are_not_compared():
 
 def test_three_figures_of_which_no_two_are_close():
     desk = published_desk()
-    assert desk.answer_sum("SELECT sum(pay) s FROM staff WHERE age < 44") == []
-    (finding,) = desk.answer_sum("SELECT sum(pay) s FROM staff WHERE age >= 45")
+    assert desk.accept("SELECT sum(pay) s FROM staff WHERE age < 44") == []
+    (finding,) = desk.accept("SELECT sum(pay) s FROM staff WHERE age >= 45")
     assert "of article 1 and answer 2" in finding
 
 
 def test_a_mean_and_the_articles_capped_mean():
     desk = published_desk(queries=["SELECT sex, avg(least(pay, 90000)) a FROM staff GROUP BY sex"])
-    (finding,) = desk.answer_sum("SELECT avg(pay) a FROM staff")
+    (finding,) = desk.accept("SELECT avg(pay) a FROM staff")
     assert "one person" in finding
 
 
@@ -108,18 +104,18 @@ def test_a_mean_and_the_articles_capped_mean():
 def test_a_capped_mean_in_another_unit(formula):
     capped = formula.format("least(pay, 90000)")
     desk = published_desk(queries=[f"SELECT sex, avg({capped}) a FROM staff GROUP BY sex"])
-    (finding,) = desk.answer_sum("SELECT avg(pay) a FROM staff")
+    (finding,) = desk.accept("SELECT avg(pay) a FROM staff")
     assert "one person" in finding
 
 
 @pytest.mark.parametrize("is_ill", [0, 1])
 @pytest.mark.parametrize("published", ["avg(is_ill)", "sum(is_ill)", "sum(is_ill * 250)"])
 def test_a_person_who_adds_nothing(published, is_ill):
-    """The cells of the answer are large, and it differs from the article's figure by the person who is 44."""
+    """The answer differs from the article's figure by the person who is 44."""
     staff = staff_table()
     staff.loc[staff.age == 44, "is_ill"] = is_ill
     desk = published_desk(staff, [f"SELECT {published} a FROM staff WHERE age >= 44"])
-    (finding,) = desk.answer("SELECT avg(CASE WHEN age >= 45 THEN is_ill ELSE 0 END) a FROM staff")
+    (finding,) = desk.accept("SELECT avg(CASE WHEN age >= 45 THEN is_ill ELSE 0 END) a FROM staff")
     assert "one person when it is combined with the figures of article 1" in finding
 
 
@@ -140,9 +136,8 @@ def test_two_similar_files(published, decoy):
 def test_a_person_with_several_rows():
     months = pd.concat([staff_table().assign(month=month) for month in (1, 2, 3)])
     desk = published_desk(months, [*ARTICLE, "SELECT month, sum(pay) s FROM staff GROUP BY month"])
-    assert desk.answer(OLDER) == []
-    uncovered, finding = desk.answer("SELECT month, sum(is_ill) s FROM staff WHERE age >= 45 GROUP BY month")
-    assert "put one person into cells" in uncovered
+    assert desk.accept(OLDER) == []
+    (finding,) = desk.accept("SELECT month, sum(is_ill) s FROM staff WHERE age >= 45 GROUP BY month")
     assert "one person" in finding
 
 
@@ -154,9 +149,9 @@ def test_a_formula_of_aggregates_hides_no_small_group():
 def test_counts_that_tell_by_whom_they_leave_out():
     desk = published_desk()
     assert desk.frames["staff"].query("age == 44").is_ill.item() == 0
-    assert desk.answer("SELECT count(*) n FROM staff WHERE age = 44 AND is_ill = 1")
-    assert desk.answer("SELECT count(*) n FROM staff WHERE age >= 44 AND is_ill = 1") == []
-    assert desk.answer("SELECT count(*) FILTER (age >= 45 AND is_ill = 1) n FROM staff")
+    assert desk.accept("SELECT count(*) n FROM staff WHERE age = 44 AND is_ill = 1")
+    assert desk.accept("SELECT count(*) n FROM staff WHERE age >= 44 AND is_ill = 1") == []
+    assert desk.accept("SELECT count(*) FILTER (age >= 45 AND is_ill = 1) n FROM staff")
 
 
 def test_a_variance_that_one_person_makes():
@@ -174,13 +169,12 @@ def test_rows_are_refused_even_with_consent():
 
 def test_a_footprint_is_read_back_and_a_damaged_one_is_not(tmp_path):
     desk = published_desk()
-    desk.answer(OLDER)
+    desk.accept(OLDER)
     path = tmp_path / "footprint.npz"
     content = desk.footprints[-1][1].to_bytes()
     path.write_bytes(content)
     desk.footprints[-1] = ("the file", Footprint.read(path))
-    uncovered, difference = desk.answer(STILL_OLDER)
-    assert "earlier answers" in uncovered
+    (difference,) = desk.accept(STILL_OLDER)
     assert "the file" in difference
     for damaged in (b"", content[:100], content[:-30], content[:900] + b"x" + content[901:]):
         path.write_bytes(damaged)
@@ -252,7 +246,7 @@ def test_no_allowed_questions_give_a_persons_value_without_a_finding(seed):
         is_nearby = answered and rng.random() < 0.5
         condition = nearby_filter(rng, rng.choice(answered)) if is_nearby else random_filter(rng)
         sql, column, figures = random_question(rng, staff, condition)
-        is_answered = not desk.answer_sum(sql)
+        is_answered = not desk.accept(sql)
         is_leak = gives_one_persons_value([*known[column], *figures])
         assert not (is_leak and is_answered), sql
         if is_answered:
@@ -269,7 +263,7 @@ def test_a_count_that_leaves_out_two_people_of_an_articles_group():
     desk = published_desk(
         table, ["SELECT age < 50 young, count(*) n, sum(is_ill) ill, avg(age) a FROM staff GROUP BY 1"]
     )
-    (finding,) = desk.answer("SELECT count(*) n FROM staff WHERE is_ill = 0 AND age <= 48")
+    (finding,) = desk.accept("SELECT count(*) n FROM staff WHERE is_ill = 0 AND age <= 48")
     assert finding == "`line_1` tells about 2 people when it is combined with the figures of article 1."
 
 

@@ -373,8 +373,7 @@ def test_questions_in_each_language_are_answered(story, name, code, capsys, monk
     prompts = []
     monkeypatch.setattr("click.confirm", lambda prompt: not prompts.append(prompt))
     assert run(capsys, "publish", question)[0] == 0
-    is_covered = name == "query.sql"  # The others have means, medians, or counts that tie.
-    assert prompts == ["Publish the answer?" if is_covered else "Publish the answer, despite the warnings?"]
+    assert prompts == ["Publish the answer, despite the warnings?"], "the story has a sum of pay"
     with party("critic"):
         answer = question.with_suffix(".answer.result")
         code, shown = run(

@@ -63,9 +63,12 @@ def test_a_sum_over_one_step_of_the_scale_and_the_director_asks(desk, summed, co
         "pay <> CASE WHEN pay > 0 THEN 39000 END",
         "title LIKE '%0'",
         "title <> 'step 35'",
+        "pay >= 35000",
+        "pay > 30000 AND (pay < 180000 OR pay > 190000)",
+        "coalesce(pay, 185000) BETWEEN 180000 AND 190000",
     ],
 )
-def test_only_a_bound_keeps_two_values_in_one_cell(desk, condition):
+def test_no_test_of_the_askers_keeps_two_values_in_one_cell(desk, condition):
     findings = desk.answer(f"SELECT count(*) n FROM staff WHERE {condition}")
     assert "not covered: its tests and groups put one person into cells" in findings[0]
 
@@ -75,25 +78,16 @@ def test_a_test_of_any_column_of_a_summed_formula_must_be_a_bound(desk):
     assert "picks the values of `pay + bonus`" in item
 
 
-def test_a_cell_must_hide_its_exception_whichever_column_chose_it(desk):
-    assert any(
-        "nearly equal" in finding
-        for finding in desk.answer("SELECT sum(gross) s FROM staff WHERE pay >= 39000")
-    )
-    assert desk.answer_sum("SELECT sum(gross) s FROM staff WHERE pay < 30500") == []
-
-
 def test_an_explored_table_splits_the_cells_of_an_answer():
-    """The two people who are 44 or 45 are in different cells of the table."""
+    """The two people who are 45 are on one side of the story's test, and on the other side of the table's."""
     staff = staff_table(240)
     staff.loc[staff.age.isin([44, 45]), "age"] = 43
     staff.loc[[0, 1], "age"] = 45
-    desk = published_desk(staff)
-    desk.explore("SELECT age > 45 old, sex, count(*) n, sum(pay) s FROM staff GROUP BY 1, 2")
-    assert desk.answer("SELECT shift, sum(is_ill) s FROM staff WHERE age <= 45 GROUP BY shift") == []
-    del desk.footprints[1:]
-    (finding,) = desk.answer("SELECT sum(is_ill) s FROM staff WHERE age <= 44")
-    assert "explored tables, its tests and groups put 2 people into cells" in finding
+    question = "SELECT count(*) n FROM staff WHERE is_ill = 1 AND age <= 44"
+    desk = published_desk(staff, ["SELECT age <= 44 young, avg(is_ill) i FROM staff GROUP BY 1"])
+    assert desk.answer(question) == []
+    desk.explore("SELECT age > 45 old, sex, count(*) n FROM staff GROUP BY 1, 2")
+    assert "explored tables, its tests and groups put 2 people into cells" in desk.answer(question)[0]
 
 
 def test_an_explored_join_cannot_be_computed_from_one_of_its_tables():
@@ -106,11 +100,11 @@ def test_an_explored_join_cannot_be_computed_from_one_of_its_tables():
 
 
 def test_the_review_finds_the_explored_tables_of_the_project(tmp_path):
-    explored = "# zkp: explore\nstaff.assign(old=staff.age > 44).groupby('old').pay.agg(['count', 'sum'])"
+    explored = "# zkp: explore\nstaff.assign(old=staff.age > 44).groupby('old').size()"
+    counts = "print(len(staff[staff.age > 43]))"
     no_page = patch("zkp_nb.parties.publication.destinations.write_result_page", return_value=None)
     with chdir(tmp_path), party("author"), no_page:
-        notebook = run_notebook(tmp_path, [READ, explored])
+        notebook = run_notebook(tmp_path, [READ, explored, counts])
         article = Article.read(publish(prepare(notebook), by="Desk").result)
-        younger = pd.read_csv("staff.csv").age.loc[lambda ages: ages <= 44].max()
-        question = asked(article, "younger.py", f"print(staff[staff.age < {younger}].pay.sum())")
+        question = asked(article, "older.py", counts)
         assert any("explored tables" in warning for warning in reviewed(Path(question.path)).warnings)

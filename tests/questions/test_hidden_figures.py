@@ -53,51 +53,39 @@ def test_one_persons_value_as_the_name_of_a_column():
     rule = CategoryRule(name="ill", type="number", rows=op.Project(input=person, columns=(ILL,)))
     total = op.Aggregate(input=op.Scan(table="staff"), measures=(COUNT,))
     plan = op.Project(input=total, columns=(op.Named(name=rule.token, expr=Column(name="n")),))
-    assert (
-        "put one person into cells" in desk.review(handmade(desk, Template(plan=plan, categories=(rule,))))[0]
-    )
-
-
-def monthly_desk(is_absent):
-    """Each person has the same pay in four months."""
-    payroll = pd.concat([staff_table().assign(month=month) for month in range(1, 5)])
-    article = "SELECT sex, avg(pay) a, avg(month) m, avg(is_ill) i FROM staff GROUP BY sex"
-    return published_desk(payroll[~is_absent(payroll)], [article])
+    assert "into cells of fewer" in desk.review(handmade(desk, Template(plan=plan, categories=(rule,))))[0]
 
 
 @pytest.mark.parametrize(
     "query",
     [
-        "SELECT month, sum(pay) s FROM staff GROUP BY month",
-        "SELECT month <= 2 early, sum(pay) s FROM staff GROUP BY 1",
         "SELECT month, count(*) n FROM staff WHERE is_ill = 1 GROUP BY month",
+        "SELECT count(*) n FROM staff WHERE is_ill = 1",
     ],
 )
-def test_months_that_differ_by_a_person_who_joined(query):
-    desk = monthly_desk(lambda payroll: (payroll.name == "Person 2") & (payroll.month == 1))
-    assert any("tell about one person" in finding for finding in desk.answer(query))
-
-
-def test_several_rows_of_a_person_are_no_finding_by_themselves():
-    desk = monthly_desk(lambda payroll: (payroll.index < 12) & (payroll.month == 1))
-    assert desk.answer("SELECT month, sum(is_ill) s FROM staff GROUP BY month") == []
-    del desk.footprints[1:]
-    assert desk.answer("SELECT is_ill, count(*) n FROM staff GROUP BY is_ill") == []
-
-
-def test_a_known_number_of_rows_is_a_weight():
+def test_people_with_several_rows_are_not_covered(query):
     """One person has three rows and all others four, so the remainder of a count tells whether they are ill."""
-    desk = monthly_desk(lambda payroll: (payroll.index < 1) & (payroll.month == 1))
-    assert desk.frames["staff"].is_ill.sum() % 4 == 3
-    (finding,) = desk.answer("SELECT count(*) n FROM staff WHERE is_ill = 1")
-    assert "can tell about one person" in finding
+    payroll = pd.concat([staff_table().assign(month=month) for month in range(1, 5)]).iloc[1:]
+    assert payroll.is_ill.sum() % 4 == 3
+    desk = published_desk(payroll, ["SELECT month, avg(is_ill) i FROM staff GROUP BY month"])
+    assert "not covered: people have several rows" in desk.answer(query)[0]
 
 
 def test_a_copy_of_the_table_does_not_give_a_second_set_of_cells():
     desk = Desk({"staff": staff_table(), "scored": staff_table().assign(score=1)})
-    desk.publish("SELECT avg(pay) p, avg(age) a FROM staff", "SELECT avg(pay) p, avg(age) a FROM scored")
-    sums = [f"SELECT sum(pay) s FROM {rows}" for rows in ("staff WHERE age >= 44", "scored WHERE age >= 45")]
-    assert "The cells have nearly the same people" in desk.answer_sum(*sums)[0]
+    counts = [
+        f"SELECT count(*) n FROM {rows} AND is_ill = 1"
+        for rows in ("staff WHERE age >= 44", "scored WHERE age >= 45")
+    ]
+    desk.publish(*(count.replace("AND", "OR") for count in counts))
+    assert "not covered" in desk.answer(*counts)[0]
+
+
+def test_a_share_of_a_few_known_people_in_a_large_group():
+    staff = staff_table().assign(is_rep=lambda staff: (staff.index < 4).astype(int))
+    desk = published_desk(staff, ["SELECT avg(is_rep) r, avg(is_ill) i FROM staff"])
+    (finding,) = desk.answer("SELECT is_ill, avg(is_rep) r FROM staff GROUP BY is_ill")[:1]
+    assert "put 4 people into cells" in finding
 
 
 def test_a_value_from_other_peoples_rows():
@@ -128,9 +116,4 @@ def desk_with_an_outsider():
 )
 def test_two_counts_that_only_the_outsider_could_tell_apart(figures):
     findings = desk_with_an_outsider().answer(f"SELECT {figures} FROM staff WHERE is_ill = 1")
-    assert any("one person" in finding for finding in findings)
-
-
-def test_someone_whom_no_figure_counts_is_no_finding():
-    query = "SELECT count(bonus), avg(bonus) FROM staff WHERE is_ill = 1"
-    assert desk_with_an_outsider().answer_sum(query) == []
+    assert "into cells of fewer than ten" in findings[0]

@@ -1,7 +1,7 @@
 """An asker who knows every column but one asks for many rounds, and an integer solver looks for what that gave them.
 
-The table has three teams in which no two people have the same age. The solver gets only the accepted figures, which the
-test computes with pandas, and the known columns.
+The table has three teams in which no two people have the same age, and the story has only counts. The solver gets only
+the accepted figures, which the test computes with pandas, and the known columns.
 """
 
 import random
@@ -82,7 +82,7 @@ def question(rng, staff, secret, earlier):
     if rng.random() < 0.3:
         halves = (sorted(rng.sample(AGES, 20)) for _ in range(rng.choice([1, 6, 30])))
         choices = [(f"age IN {tuple(ages)}", staff.age.isin(ages)) for ages in halves]
-    is_sum = rng.random() < (0.7 if secret == "ill" else 0.1)  # Only a sum of 0 and 1 can be covered.
+    is_sum = (test == "TRUE" or rng.random() < 0.4) and secret != "pay"  # No sum of pay is covered.
     measure = f"sum({secret})" if is_sum else "count(*)"
     columns = [f"{measure} FILTER ({sql}) x{number}" for number, (sql, _) in enumerate(choices)]
     grouping = f"GROUP BY {key}" if key else ""
@@ -154,8 +154,14 @@ def play(secret, seed, rounds):
     rng = random.Random(f"{secret} {seed}")
     staff = table(rng, secret)
     desk = Desk({"staff": staff})
-    desk.publish(f"SELECT team, sum({secret}) s, avg(age) a, avg(night) n FROM staff GROUP BY team")
-    figures = [Figure((staff.team == team).to_numpy(), is_sum=True) for team in TEAMS]
+    bands = "age >= 30 a, age < 30 b, age >= 40 c, age < 40 d, age >= 50 e, age < 50 f"
+    counts = ", ".join(f"count(*) FILTER ({secret} >= {edge}) x{edge}" for edge in THRESHOLDS[secret])
+    desk.publish(
+        f"SELECT team, {counts}, avg(night) n FROM staff GROUP BY team",
+        f"SELECT {bands}, count(*) n FROM staff GROUP BY ALL",
+    )
+    teams = [(staff.team == team).to_numpy() for team in TEAMS]
+    figures = [Figure(team, is_sum=False, low=edge) for team in teams for edge in THRESHOLDS[secret]]
     accepted = []
     for _ in range(rounds):
         sql, condition, asked = question(rng, staff, secret, accepted)
@@ -164,7 +170,7 @@ def play(secret, seed, rounds):
             assert desk.is_covered
             figures += asked
             accepted.append(condition)
-    assert len(accepted) >= 2
+    assert accepted
     return staff, figures
 
 
@@ -185,4 +191,5 @@ def test_covered_answers_determine_nobodys_value(secret, seed, rounds):
 )
 def test_without_the_rule_they_do(secret, seed, rounds, monkeypatch):
     monkeypatch.setattr("zkp_nb.parties.questions.reviewing.cell_risks", lambda *_: Risks())
+    monkeypatch.setattr("zkp_nb.parties.questions.reviewing.amount_gap", lambda _: None)
     assert determined_person(secret, *play(secret, seed, rounds)) is not None

@@ -18,9 +18,8 @@ def joined_desk(how, *, has_case=True, figure="count(*)"):
 def test_equal_counts_tell_whether_one_person_has_a_partner(how, counted):
     desk = joined_desk(how, has_case=how == "ANTI")
     query = f"SELECT count({counted}) n FROM staff {how} JOIN cases ON id = who WHERE age >= "
-    assert desk.answer(query + "44") == []
-    uncovered, finding = desk.answer(query + "45")
-    assert "not covered" in uncovered
+    assert desk.accept(query + "44") == []
+    (finding,) = desk.accept(query + "45")
     assert "one person" in finding
 
 
@@ -44,5 +43,13 @@ def test_the_rows_of_a_lookup_table_are_no_people():
     shifts = pd.DataFrame({"department": ["day", "late", "night"], "start": [6, 14, 22]})
     desk = Desk({"staff": staff_table(), "shifts": shifts})
     rows = "staff LEFT JOIN shifts ON shift = department"
-    desk.publish(f"SELECT start, avg(is_ill) i, avg(age) a FROM {rows} GROUP BY start")
-    assert desk.answer(f"SELECT start, avg(is_ill) i FROM {rows} WHERE age > 40 GROUP BY start") == []
+    desk.publish(f"SELECT start, avg(is_ill) i FROM {rows} WHERE age > 40 GROUP BY start")
+    assert desk.answer(f"SELECT start, count(*) n FROM {rows} WHERE age > 40 GROUP BY start") == []
+
+
+def test_a_join_that_repeats_people_is_not_covered():
+    cases = pd.DataFrame({"who": [*range(120), *range(60)]})
+    desk = Desk({"staff": staff_table().assign(id=range(120)), "cases": cases})
+    query = "SELECT sex, count(*) n FROM staff JOIN cases ON id = who GROUP BY sex"
+    desk.publish(query)
+    assert any("several rows" in finding for finding in desk.answer(query))

@@ -5,7 +5,7 @@ import random
 import pandas as pd
 import pytest
 
-from tests.questions.tables import NO_COUNT, published_desk
+from tests.questions.tables import COUNTS, NO_COUNT, published_desk
 
 TOP = 183_457
 DEDUCTION = 7_311
@@ -50,7 +50,7 @@ def test_two_columns_that_differ_in_one_person(deductions):
 
 @pytest.mark.parametrize("steps", [FLAGS, "sum(grade) g"], ids=["flags", "grades"])
 def test_a_second_sum_that_explains_the_first(scale, steps):
-    assert NO_COUNT in scale.answer(f"SELECT count(*) n, sum(pay) p, {steps} FROM staff WHERE team = 'a'")[0]
+    assert NO_COUNT in scale.answer(f"SELECT count(*) n, sum(pay) p, {steps} FROM staff WHERE team = 'a'")[-1]
 
 
 @pytest.mark.parametrize(
@@ -63,12 +63,23 @@ def test_a_second_sum_that_explains_the_first(scale, steps):
     ids=["flags", "grades", "steps without the director"],
 )
 def test_counts_that_explain_the_storys_total(scale, query):
-    (finding,) = scale.answer(query)
-    assert "a published sum of them can tell about one person" in finding
+    assert any("could explain a sum or a mean that you have published" in own for own in scale.answer(query))
 
 
-def test_counts_that_explain_no_total(scale):
-    assert scale.answer("SELECT team, count(*) n FROM staff GROUP BY team") == []
+@pytest.mark.parametrize("earlier", ["story", "variance", "answer", "explored table"])
+def test_a_count_that_turns_a_mean_into_a_total(earlier):
+    desk = published_desk(queries=COUNTS)
+    count = "SELECT count(*) n FROM staff WHERE is_ill = 1"
+    assert desk.answer(count) == []
+    mean = "SELECT avg(age) a FROM staff WHERE is_ill = 1"
+    if earlier == "answer":
+        assert desk.accept(mean) == []
+    elif earlier == "explored table":
+        desk.explore(mean)
+    else:
+        desk.publish(mean.replace("avg", "stddev") if earlier == "variance" else mean)
+    (finding,) = desk.answer(count)
+    assert "its counts could explain" in finding
 
 
 def test_a_known_column_over_the_people_whom_a_secret_selects(staff):

@@ -2,7 +2,7 @@
 
 import pytest
 
-from tests.questions.tables import published_desk, staff_table
+from tests.questions.tables import published_desk
 from tests.questions.test_allowed import plan_question
 from tests.questions.test_limits import PAY, SCAN, filtered, number
 from zkp_nb.formats.plan import operators as op
@@ -18,24 +18,21 @@ QUOTIENT = call("/", number(1), SECRET)
 @pytest.mark.parametrize("count", ["sum(pay) / avg(pay)", "var_pop(pay) / var_samp(pay)"])
 def test_a_count_that_follows_from_other_statistics(count):
     desk = published_desk()
-    assert desk.answer("SELECT is_ill, count(*) n FROM staff WHERE age >= 44 GROUP BY is_ill") == []
-    uncovered, finding = desk.answer(f"SELECT is_ill, {count} n FROM staff WHERE age >= 45 GROUP BY is_ill")
-    assert "not covered" in uncovered
+    assert desk.accept("SELECT is_ill, count(*) n FROM staff WHERE age >= 44 GROUP BY is_ill") == []
+    (finding,) = desk.accept(f"SELECT is_ill, {count} n FROM staff WHERE age >= 45 GROUP BY is_ill")
     assert "one person" in finding
 
 
 def test_a_comparison_that_looks_like_a_test_for_empty_cells():
     is_ill = "(CASE WHEN is_ill = 1 THEN 1 END) IS NOT NULL"
     counts = f"count(*) FILTER (age >= 44) a, count(*) FILTER (age >= 45) b FROM staff WHERE {is_ill}"
-    uncovered, finding = published_desk().answer(f"SELECT {counts}")
-    assert "put one person into cells" in uncovered
+    (finding,) = published_desk().accept(f"SELECT {counts}")
     assert "one person" in finding
 
 
 def test_a_count_of_nobody_beside_another_figure():
     query = "SELECT count(*) a, count(*) FILTER (age = 44 AND is_ill = 1 AND hours <> 20) b FROM staff"
-    (finding,) = published_desk().answer(query)
-    assert "not covered" in finding
+    assert "into cells of fewer than ten" in published_desk().answer(query)[0]
 
 
 @pytest.mark.parametrize(
@@ -66,14 +63,6 @@ def test_a_sum_of_picked_values_needs_consent(query):
 def test_a_sum_over_a_range_needs_none(query):
     desk = published_desk()
     assert desk.consents(desk.question(query)) == []
-
-
-def test_a_sum_over_a_range_in_which_one_value_differs():
-    query = "SELECT sex, sum(age) s FROM staff WHERE age BETWEEN 43 AND 44 GROUP BY sex"
-    staff = staff_table()
-    staff.loc[60:, "age"] = 43
-    (finding,) = published_desk(staff).answer_sum(query)
-    assert "nearly equal but for one or two" in finding
 
 
 @pytest.mark.parametrize("key", [SECRET, call("checked", _division_checks(QUOTIENT)[0], QUOTIENT)])

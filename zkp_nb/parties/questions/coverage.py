@@ -46,17 +46,21 @@ def amount_gap(answer: Footprint) -> Gap | None:
     No size of a cell protects such a sum. Whoever knows each age can tell from the total age of the ill who they are.
     """
     for total in (total for split in answer.splits for total in split.sums.values()):
-        if total.columns and not is_indicator(total.amounts):
-            column = total.columns[0].rpartition(FOREIGN)[2]
-            return Gap(f"it adds up {fence(column)}, and is no count or share", answer.count_people())
+        if is_indicator(total.amounts):
+            continue
+        if not total.columns:
+            return Gap("a join gives some people several rows", answer.count_people())
+        column = total.columns[0].rpartition(FOREIGN)[2]
+        return Gap(f"it adds up {fence(column)}, and is no count or share", answer.count_people())
     return None
 
 
-def risk_findings(risks: Risks, *, is_alone: bool) -> Iterator[ReviewFinding]:
-    """Yields a finding for each risk of the cells.
+def risk_findings(risks: Risks, gap: Gap | None, *, is_alone: bool) -> Iterator[ReviewFinding]:
+    """Yields a finding for each risk of the cells, but only the first of the causes that no cells could mend.
 
     Args:
-        is_alone: it would have the same fault without the earlier answers.
+        gap: see `amount_gap`.
+        is_alone: it would have small cells without the earlier answers too.
     """
     if risks.small:
         tests = "its tests and groups" if is_alone else f"with those of {_EARLIER}, its tests and groups"
@@ -64,22 +68,16 @@ def risk_findings(risks: Risks, *, is_alone: bool) -> Iterator[ReviewFinding]:
         yield ReviewFinding("small-group", _ANSWER, sentence)
     if risks.uniform:
         sentence = (
-            "The cells have groups in which everybody or nobody has some value, or all but one do, "
+            "The cells have groups in which everybody or nobody has some value, "
             f"which can tell about {_people_text(risks.uniform)}."
         )
         yield ReviewFinding("small-group", _ANSWER, sentence)
-    if risks.exceptional:
-        sentence = (
-            "The cells have values that are nearly equal but for one or two people, "
-            f"so a published sum of them can tell about {_people_text(risks.exceptional)}."
-        )
-        yield ReviewFinding("small-group", _ANSWER, sentence)
-    if risks.set_apart:
-        sentence = (
-            "The cells have nearly the same people. If their values repeat from row to row, "
-            f"the differences can tell about {_people_text(risks.set_apart)}."
-        )
-        yield ReviewFinding("small-group", _ANSWER, sentence)
+    if gap is None and risks.repeated:
+        gap = Gap("people have several rows", risks.repeated)
+    if gap is None and risks.summed:
+        gap = Gap("its counts could explain a sum or a mean that you have published", risks.summed)
+    if gap:
+        yield gap.finding()
 
 
 def deviation_findings(question: Method, circuits: Mapping[str, CircuitSize]) -> Iterator[ReviewFinding]:

@@ -30,6 +30,7 @@ from zkp_nb.parties.questions.allowed import needed_consents
 from zkp_nb.parties.questions.coverage import Gap, amount_gap, risk_findings
 from zkp_nb.parties.questions.first_aggregates import (
     first_aggregates,
+    has_variance,
     implied_table,
     orders_by_appearance,
     reads_other_rows,
@@ -84,17 +85,12 @@ class ReviewedQuestion(NamedTuple):
             of_cells = [self.gap.finding()]
         else:
             sources = {split.source for split in self.footprint.splits}
-            splits = (*self.footprint.splits, *(split for split in explored if split.source in sources))
-            risks = cell_risks(
-                replace(self.footprint, splits=splits), (footprint for _, footprint in earlier)
-            )
-            is_covered = risks.is_covered
-            is_alone = not is_covered and not cell_risks(self.footprint, ()).is_covered
-            of_cells = list(risk_findings(risks, is_alone=is_alone))
-            # The cells of a sum are still judged, so that the author can tell an ordinary mean from a trap.
-            if is_covered and (gap := amount_gap(self.footprint)):
-                is_covered = False
-                of_cells.insert(0, gap.finding())
+            explored = [split for split in explored if split.source in sources]
+            risks = cell_risks(self.footprint, explored, (footprint for _, footprint in earlier))
+            gap = amount_gap(self.footprint)
+            is_covered = risks.is_covered and gap is None
+            is_alone = bool(risks.small and cell_risks(self.footprint, (), ()).small)
+            of_cells = list(risk_findings(risks, gap, is_alone=is_alone))
         combined = cumulative_findings(self.footprint, earlier, is_strict=True)
         footprint = self.footprint if is_covered else replace(self.footprint, splits=())
         return Comparison((*of_cells, *self.review.findings, *combined), is_covered, footprint)
@@ -134,6 +130,8 @@ def review_question(
     causes = []
     if needed_consents(question, article, {name: bound.record for name, bound in tables.items()}):
         causes.append("it has steps that needed your consent")
+    if has_variance(article):
+        causes.append("its counts could explain the story's variance or standard deviation")
     for aggregate, result in results.items():
         if measure := uncovered_measure(aggregate):
             causes.append(f"{fence(result)} has {measure}, which does not follow from counts")

@@ -33,8 +33,6 @@ from zkp_nb.parties.questions.unfiltered import Unfiltered, row_number_of, unfil
 from zkp_nb.proving.evaluation.plans import LoweredPlan, Tables, read_plans, unwrap
 
 _LOGIC: Final = frozenset({"and", "or", "not"})
-_BOUNDS: Final = frozenset({"<", "<=", ">", ">=", "is_null"})
-_EQUALITIES: Final = frozenset({"=", "!=", "not_distinct"})
 
 
 class Trial(NamedTuple):
@@ -57,6 +55,7 @@ class Splitter:
         self, rows: Unfiltered, keys: Iterable[Expr], measures: Sequence[op.Measure], values: Container[Expr]
     ) -> None:
         self._rows = rows
+        self._own_filters = [term for term in rows.conditions if term in values]
         self._keys = [rows.term(key) for key in keys]
         self._choices: dict[tuple[Expr, ...], None] = {(): None}
         self._summands: dict[Expr, None] = {}
@@ -121,7 +120,7 @@ class Splitter:
         tests = {}
         for columns, terms in by_columns.items():
             compared = (Column(name=name) for name in _compared_columns(terms))
-            conditions = [term for term in terms if term in self._rows.conditions]
+            conditions = [term for term in terms if term in self._own_filters]
             tests[columns] = Tests(
                 copies.classes(self._joint_keys(terms)),
                 copies.classes(self._joint_keys(compared)),
@@ -240,7 +239,7 @@ class _Copies:
 
 
 def _comparisons_in(term: Expr, values: Container[Expr]) -> Iterator[Expr]:
-    """Yields each test within a term, and what makes its cells single values or unbroken ranges."""
+    """Yields each test within a term, and what makes the cells of an asker's test single values."""
     for part in walk(term):
         if not isinstance(part, Call):
             continue
@@ -249,25 +248,26 @@ def _comparisons_in(term: Expr, values: Container[Expr]) -> Iterator[Expr]:
             yield from (operand for operand in operands if len(columns_of(operand)) == 1)
         elif part.definition.result == "bool":
             yield part
-            if part.function not in _BOUNDS:
+            if part.function != "is_null":
                 yield from _finer_tests(part, values)
 
 
 def _finer_tests(test: Call, values: Container[Expr]) -> Iterator[Expr]:
-    """Yields the terms that take apart what a test other than a bound lumps together.
+    """Yields the terms that take apart what a test lumps together. Only the author's may keep two values in a cell.
 
-    The rows that pass `pay NOT IN (31000, ..., 100000)` are the lowest step of a scale and the director. As one cell,
-    they would seem to hide the director. So only a bound, or the author's own test, may keep two values in a cell.
+    With a list or a bound of their choice, an asker could put the director beside people whose pay they know, or close
+    in on one person's value. Split by every value, the cells do not depend on the asker's constants.
     """
     operands = [arg for arg in test.args if columns_of(arg)]
-    numbers = [arg for arg in test.args if isinstance(arg, Literal) and arg.type == "number"]
     if test in values:
         if test.function == "in" and len(operands) == 1:
             yield call("case", test, operands[0], NULL)
-    elif test.function in _EQUALITIES and numbers and operands:
-        yield call("<", operands[0], numbers[0])
-    else:
-        yield from operands
+        return
+    for operand in operands:
+        if operand in values:
+            yield operand
+        else:
+            yield from (Column(name=name) for name in sorted(columns_of(operand)))
 
 
 def _compared_columns(terms: Collection[Expr]) -> set[str]:

@@ -14,9 +14,10 @@ import numpy as np
 import numpy.typing as npt
 
 from zkp_nb.circuits.plans.integers import Places
+from zkp_nb.formats.cells.vectors import Mask
 from zkp_nb.formats.documents import Frozen
 from zkp_nb.methods.checks.cumulative.row_keys import TableRows
-from zkp_nb.methods.checks.cumulative.splits import Split, split_arrays, splits_in
+from zkp_nb.methods.checks.cumulative.splits import Split, is_indicator, split_arrays, splits_in
 
 Amounts: TypeAlias = npt.NDArray[np.float32]
 
@@ -87,14 +88,14 @@ class Footprint:
             people = people[np.isin(self.classes, np.concatenate(shown))]
         return len(np.unique(people[people >= 0]))
 
-    def amounts_by_source(self) -> dict[str, list[Amounts]]:
-        """Returns the parts of `amounts` in which each source has a value."""
-        sizes = (len(source.rows.people) for source in self.sources.values())
-        spans = pairwise(np.cumsum([0, *sizes]))
-        return {
-            name: [own[start:end] for own in self.amounts if not np.isnan(own[start:end]).all()]
-            for name, (start, end) in zip(self.sources, spans, strict=True)
-        }
+    def rows_with_amounts(self) -> dict[str, Mask]:
+        """Returns, for each source, the rows of which it has added up a value that is not only 0 or 1."""
+        has_amount = np.zeros(len(self.classes), np.bool_)
+        for amounts in self.amounts:
+            if not is_indicator(amounts):
+                has_amount |= ~np.isnan(amounts)
+        ends = np.cumsum([len(source.rows.people) for source in self.sources.values()])
+        return dict(zip(self.sources, np.split(has_amount, ends[:-1]), strict=True))
 
     def to_bytes(self) -> bytes:
         """Its file, an archive of numpy arrays."""

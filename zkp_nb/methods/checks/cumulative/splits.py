@@ -29,7 +29,7 @@ class Tests(NamedTuple):
     Attributes:
         outcomes: equal for the rows that each test treats alike.
         values: equal for the rows that have the same values. All are equal if only their presence is tested.
-        is_rejected: a filter on these columns keeps the row out of every figure.
+        is_rejected: one of the story's own filters on these columns keeps the row out of every figure.
     """
 
     outcomes: Places
@@ -65,7 +65,7 @@ class _Index(Frozen):
     splits: list[tuple[str, list[Columns], dict[str, Columns]]]
 
 
-def is_indicator(amounts: Floats) -> bool:
+def is_indicator(amounts: Floats | npt.NDArray[np.float32]) -> bool:
     """Returns whether each row adds 0, 1 or nothing, so that a sum is a count."""
     return bool(((amounts == 0) | (amounts == 1) | np.isnan(amounts)).all())
 
