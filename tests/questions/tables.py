@@ -1,6 +1,6 @@
 """Articles and questions in SQL, which are reviewed without a project or a proof."""
 
-from dataclasses import dataclass, field
+from dataclasses import dataclass, field, replace
 from functools import cache
 
 import pandas as pd
@@ -13,9 +13,9 @@ from zkp_nb.methods.checks.cumulative.comparing import cumulative_findings
 from zkp_nb.methods.checks.cumulative.recording import article_footprint
 from zkp_nb.methods.checks.review.reviewing import Reviewer, people_in, traced_evaluation
 from zkp_nb.parties.questions.allowed import needed_consents
-from zkp_nb.parties.questions.explored import explored_splits
 from zkp_nb.parties.questions.limits import check_question
 from zkp_nb.parties.questions.reviewing import review_question
+from zkp_nb.parties.questions.story_cells import story_splits
 from zkp_nb.proving.evaluation.plans import bind_frames
 
 NO_COUNT = "and is no count or share"
@@ -23,10 +23,7 @@ ARTICLE = (
     "SELECT sex, avg(pay) a, avg(pay / hours) b, avg(age) c FROM staff GROUP BY sex",
     "SELECT shift, count(*) n, avg(is_ill) ill FROM staff GROUP BY shift",
 )
-COUNTS = (
-    "SELECT sex, count(*) n, avg(is_ill) ill FROM staff GROUP BY sex",
-    "SELECT shift, count(*) n FROM staff WHERE age >= 30 AND pay > 0 GROUP BY shift",
-)
+COUNTS = ("SELECT sex, count(*) n, avg(is_ill) ill FROM staff WHERE age > 0 AND pay > 0 GROUP BY sex",)
 """A story without amounts, so that answers about it can be covered."""
 
 
@@ -86,7 +83,6 @@ class Desk:
     article: Method | None = None
     footprints: list = field(default_factory=list)
     is_covered: bool = False
-    explored: list = field(default_factory=list)
 
     def publish(self, *queries):
         """Returns the findings against the earlier publications."""
@@ -96,17 +92,16 @@ class Desk:
             traced_evaluation(method, tables), list(method.outputs), people_in(method, tables, ())
         )
         footprint = article_footprint(method, tables, reviewer, ())
+        splits = story_splits(method, {name: name for name in tables}, tables)
         findings = cumulative_findings(footprint, self.footprints, is_strict=False)
-        self.footprints.append((f"article {len(self.footprints) + 1}", footprint))
+        self.footprints.append((f"article {len(self.footprints) + 1}", replace(footprint, splits=splits)))
         return [*map(str, findings)]
 
     def explore(self, query):
-        """Publishes a further story, whose one table readers can explore."""
-        story = sql_method(self.frames, query)
-        part = TablePart(output="line_1", is_explored=True)
-        result = ShownResult(name="line_1", kind="value", status="confirmed", parts=(part,))
-        notebook = Notebook(cells=(NotebookCell(kind="code", results=(result,)),))
-        self.explored.append(story.model_copy(update={"notebook": notebook}))
+        """Publishes a further story, while questions stay about the present one."""
+        article = self.article
+        self.publish(query)
+        self.article = article
 
     def question(self, *queries):
         return sql_method(self.frames, *queries, about=self.article.reference)
@@ -131,9 +126,7 @@ class Desk:
     def review(self, question, *, accepts_covered=False, accepted=None):
         tables = self._tables(question)
         reviewed = review_question(question, self.article, tables, people_in(question, tables, ()))
-        names = {name: name for name in tables}
-        explored = [split for story in self.explored for split in explored_splits(story, names, tables)]
-        comparison = reviewed.compared_with(self.footprints, explored)
+        comparison = reviewed.compared_with(self.footprints)
         self.is_covered = comparison.is_covered
         findings = [own for own in map(str, comparison.findings) if not (accepted and accepted in own)]
         if not findings or (accepts_covered and self.is_covered):

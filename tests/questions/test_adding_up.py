@@ -17,7 +17,7 @@ NEWCOMERS = staff_table(150).tail(30).assign(age=25)
 
 
 def test_the_usual_objection_has_no_finding():
-    desk = published_desk(staff_table(240), COUNTS)
+    desk = published_desk(staff_table(240), [*COUNTS, "SELECT shift, count(*) n FROM staff GROUP BY shift"])
     query = "SELECT sex, avg(is_ill) a, count(*) n FROM staff WHERE shift <> 'night' GROUP BY sex"
     assert desk.answer(query) == desk.answer(query) == []
 

@@ -15,7 +15,7 @@ from tests.questions.tables import Desk, published_desk, staff_table
 from zkp_nb.parties.publication.preparing import prepare
 from zkp_nb.parties.publication.publishing import publish
 from zkp_nb.parties.questions.articles import Article
-from zkp_nb.parties.questions.explored import explored_splits
+from zkp_nb.parties.questions.story_cells import story_splits
 
 TOP = 183_457
 STEPS = range(30_000, 40_000, 1_000)
@@ -87,16 +87,27 @@ def test_an_explored_table_splits_the_cells_of_an_answer():
     desk = published_desk(staff, ["SELECT age <= 44 young, avg(is_ill) i FROM staff GROUP BY 1"])
     assert desk.answer(question) == []
     desk.explore("SELECT age > 45 old, sex, count(*) n FROM staff GROUP BY 1, 2")
-    assert "explored tables, its tests and groups put 2 people into cells" in desk.answer(question)[0]
+    assert "your other figures, its tests and groups put 2 people into cells" in desk.answer(question)[0]
 
 
 def test_an_explored_join_cannot_be_computed_from_one_of_its_tables():
     desk = Desk({"staff": staff_table(), "shifts": pd.DataFrame({"kind": ["day", "late"], "start": [6, 14]})})
-    desk.explore("SELECT start, count(*) n FROM staff JOIN shifts ON shift = kind GROUP BY start")
-    (story,) = desk.explored
-    tables = desk._tables(story)
-    assert explored_splits(story, {"staff": "staff"}, {"staff": tables["staff"]}) is None
-    assert explored_splits(story, {name: name for name in tables}, tables)
+    desk.publish("SELECT start, count(*) n FROM staff JOIN shifts ON shift = kind GROUP BY start")
+    tables = desk._tables(desk.article)
+    assert story_splits(desk.article, {"staff": "staff"}, {"staff": tables["staff"]}) == []
+    assert story_splits(desk.article, {name: name for name in tables}, tables)
+
+
+@pytest.mark.parametrize("is_ill", [0, 1])
+def test_the_storys_count_without_the_one_temp(is_ill):
+    """The size of the team, less this answer and the story's count, is the temp's value."""
+    staff = staff_table().assign(is_temp=lambda staff: staff.index == 0)
+    staff.loc[0, "is_ill"] = is_ill
+    desk = published_desk(
+        staff, ["SELECT sex, count(*) n FROM staff WHERE NOT is_temp AND is_ill = 1 GROUP BY sex"]
+    )
+    finding = desk.answer("SELECT count(*) n FROM staff WHERE sex = 'F' AND is_ill = 0")[0]
+    assert "your other figures, its tests and groups put one person" in finding
 
 
 def test_the_review_finds_the_explored_tables_of_the_project(tmp_path):
@@ -106,5 +117,15 @@ def test_the_review_finds_the_explored_tables_of_the_project(tmp_path):
     with chdir(tmp_path), party("author"), no_page:
         notebook = run_notebook(tmp_path, [READ, explored, counts])
         article = Article.read(publish(prepare(notebook), by="Desk").result)
-        question = asked(article, "older.py", counts)
-        assert any("explored tables" in warning for warning in reviewed(Path(question.path)).warnings)
+        warnings = reviewed(Path(asked(article, "older.py", counts).path)).warnings
+        assert "with those of your other figures, its tests and groups put 2 people" in warnings[0]
+
+
+def test_a_story_of_counts_gets_an_answer_without_a_finding(tmp_path):
+    counts = "print(staff.groupby('sex').size())\nprint(staff.groupby('desk').size())"
+    no_page = patch("zkp_nb.parties.publication.destinations.write_result_page", return_value=None)
+    with chdir(tmp_path), party("author"), no_page:
+        article = Article.read(publish(prepare(run_notebook(tmp_path, [READ, counts])), by="Desk").result)
+        question = asked(article, "city.py", "print(staff[staff.desk == 'city'].groupby('sex').size())")
+        answer = reviewed(Path(question.path))
+    assert (answer.is_covered, answer.warnings) == (True, [])

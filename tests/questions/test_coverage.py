@@ -24,9 +24,8 @@ def test_many_sums_of_which_no_combination_isolates_anybody():
     desk = published_desk(staff, ["SELECT team, sum(pay) s, avg(age) a FROM staff GROUP BY team"])
     halves = (tuple(rng.sample(range(20, 60), 20)) for _ in range(38))
     sums = ", ".join(f"sum(pay) FILTER (age IN {ages}) s{number}" for number, ages in enumerate(halves))
-    assert desk.answer(f"SELECT team, {sums} FROM staff GROUP BY team")[0] == (
-        "The answer is not covered: its tests and groups put 120 people into cells of fewer than ten."
-    )
+    (finding,) = desk.answer(f"SELECT team, {sums} FROM staff GROUP BY team")
+    assert "not covered" in finding
 
 
 @pytest.mark.parametrize(
@@ -105,12 +104,9 @@ def test_a_uniform_group_of_new_rows():
 def test_the_articles_filter_before_its_own_step_is_a_test_too(rows):
     """The person who is 44 is not ill, and so is in neither count."""
     desk = Desk({"staff": staff_table(), "shifts": pd.DataFrame({"department": ["day", "late", "night"]})})
-    desk.publish(f"SELECT age >= 44 a, age >= 45 b, count(*) n FROM {rows} GROUP BY 1, 2")
+    desk.publish(f"SELECT age >= 44 a, count(*) n FROM {rows} GROUP BY 1")
     assert desk.answer(f"SELECT count(*) n FROM {rows} WHERE age >= 44") == []
-    assert (
-        "not covered: with those of earlier"
-        in desk.answer(f"SELECT count(*) n FROM {rows} WHERE age >= 45")[0]
-    )
+    assert "not covered" in desk.answer(f"SELECT count(*) n FROM {rows} WHERE age >= 45")[0]
 
 
 def test_a_list_splits_cells_by_each_of_its_items():
@@ -120,16 +116,11 @@ def test_a_list_splits_cells_by_each_of_its_items():
     assert "put one person into cells" in finding
 
 
-def test_rows_that_the_storys_filter_keeps_out_make_no_small_cells():
+def test_rows_that_a_filter_rejects_need_cells_too():
     staff = staff_table()
-    staff.loc[:11, "hours"] = 999
-    desk = published_desk(staff, ["SELECT shift, count(*) n FROM staff WHERE hours < 999 GROUP BY shift"])
-    assert (
-        "not covered"
-        in desk.answer("SELECT shift, count(*) n FROM staff WHERE hours < 998 GROUP BY shift")[0]
-    )
-    assert desk.answer("SELECT shift, count(*) n FROM staff WHERE hours < 999 GROUP BY shift") == []
-    assert "not covered" in desk.answer("SELECT count(*) n FROM staff")[0]
+    staff.loc[:1, "hours"] = 999
+    query = "SELECT count(*) n FROM staff WHERE hours < 999"
+    assert "put 2 people into cells" in published_desk(staff, [query]).answer(query)[0]
 
 
 def test_a_cell_needs_ten_people_with_a_value():
@@ -166,11 +157,10 @@ def test_a_uniform_cell_within_a_large_figure(query):
     ids=["union", "window"],
 )
 def test_the_articles_own_steps_are_split_too(rows):
-    everybody = staff_table(240)
+    everybody = staff_table(240).assign(pay=lambda staff: 1_000 * (1 + staff.index % 2))
     everybody["age"] = np.where(everybody.index == 7, 44, 30 + 20 * (everybody.index % 2))
     desk = Desk({"staff": everybody.head(120), "others": everybody.tail(120)})
-    query = f"SELECT count(*) n FROM {rows} WHERE age > 0 AND pay > 0"
-    desk.publish(query)
+    desk.publish(f"SELECT pay, count(age + 0) n FROM {rows} GROUP BY pay")
     assert desk.answer(f"SELECT count(age) n FROM {rows}") == []
     assert "put one person into cells" in desk.answer(f"SELECT count(*) n FROM {rows} WHERE age >= 45")[0]
 
@@ -218,22 +208,18 @@ def traffic_stops(rows=20_000):
 
 
 @SLOW
-def test_some_ordinary_questions_are_covered_when_each_is_asked_first():
-    """With `-s`, it also prints how many are covered if each covered answer is published in turn."""
-    desk = Desk(traffic_stops())
-    keys = ["race", "district", "sex", "violation", "month(time)", "age // 10", NIGHT]
-    desk.publish(*(f"SELECT {key} k, {RATE}, {HITS} {STOPS} GROUP BY 1" for key in keys))
+@pytest.mark.parametrize(("breakdowns", "expected"), [(1, 1), (7, 0)])
+def test_ordinary_questions_when_each_is_asked_first(breakdowns, expected):
+    """The story has the rate of searches by race, or by seven columns, each alone."""
+    stops = traffic_stops()
+    stops["stops"] = stops["stops"].dropna().query("minutes < 999")
+    desk = Desk(stops)
+    keys = ["race", "district", "sex", "violation", "month(time)", "age // 10", NIGHT][:breakdowns]
+    used = "district <> '' AND sex <> '' AND violation <> '' AND found <> '' AND month(time) > 0 AND hour(time) >= 0"
+    desk.publish(*(f"SELECT {key} k, {RATE} {STOPS} AND {used} GROUP BY 1" for key in keys))
     covered = 0
     for query in ORDINARY:
         del desk.footprints[1:]
-        desk.answer(query)
+        desk.review(desk.question(query))
         covered += desk.is_covered
-    assert covered >= 3
-    del desk.footprints[1:]
-    in_a_row = 0
-    warned = 0
-    for query in ORDINARY:
-        findings = desk.review(desk.question(query), accepts_covered=True)
-        in_a_row += desk.is_covered
-        warned += desk.is_covered and bool(findings)
-    print(f"Covered: {covered} when asked first, and {in_a_row} in a row, {warned} of them with a finding.")
+    assert covered == expected

@@ -116,4 +116,4 @@ def desk_with_an_outsider():
 )
 def test_two_counts_that_only_the_outsider_could_tell_apart(figures):
     findings = desk_with_an_outsider().answer(f"SELECT {figures} FROM staff WHERE is_ill = 1")
-    assert "into cells of fewer than ten" in findings[0]
+    assert "not covered" in findings[0]

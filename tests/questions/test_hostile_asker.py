@@ -19,7 +19,7 @@ SLOW = pytest.mark.slow("methods")
 TEAMS = "abc"
 AGES = range(20, 60)
 LEVELS = {"ill": (0, 1), "grade": (1, 2, 3, 4), "pay": range(24_000, 70_000)}
-THRESHOLDS = {"ill": [1], "grade": [2, 3, 4], "pay": [35_000, 47_000, 58_000]}
+THRESHOLDS = {"ill": [1], "grade": [2, 3, 4], "pay": [47_000]}
 OPTIMAL, INFEASIBLE = 0, 2
 
 
@@ -154,14 +154,12 @@ def play(secret, seed, rounds):
     rng = random.Random(f"{secret} {seed}")
     staff = table(rng, secret)
     desk = Desk({"staff": staff})
-    bands = "age >= 30 a, age < 30 b, age >= 40 c, age < 40 d, age >= 50 e, age < 50 f"
-    counts = ", ".join(f"count(*) FILTER ({secret} >= {edge}) x{edge}" for edge in THRESHOLDS[secret])
+    lowest = THRESHOLDS[secret][0]
     desk.publish(
-        f"SELECT team, {counts}, avg(night) n FROM staff GROUP BY team",
-        f"SELECT {bands}, count(*) n FROM staff GROUP BY ALL",
+        f"SELECT count(*) FILTER ({secret} >= {lowest}) n FROM staff",
+        "SELECT team, count(*) n FROM staff WHERE age > 0 AND night >= 0 GROUP BY team",
     )
-    teams = [(staff.team == team).to_numpy() for team in TEAMS]
-    figures = [Figure(team, is_sum=False, low=edge) for team in teams for edge in THRESHOLDS[secret]]
+    figures = [Figure(np.ones(len(staff), bool), is_sum=False, low=lowest)]
     accepted = []
     for _ in range(rounds):
         sql, condition, asked = question(rng, staff, secret, accepted)
@@ -191,5 +189,4 @@ def test_covered_answers_determine_nobodys_value(secret, seed, rounds):
 )
 def test_without_the_rule_they_do(secret, seed, rounds, monkeypatch):
     monkeypatch.setattr("zkp_nb.parties.questions.reviewing.cell_risks", lambda *_: Risks())
-    monkeypatch.setattr("zkp_nb.parties.questions.reviewing.amount_gap", lambda _: None)
     assert determined_person(secret, *play(secret, seed, rounds)) is not None

@@ -41,7 +41,7 @@ def test_a_constant_that_marks_the_partners_is_a_column():
 
 def test_the_rows_of_a_lookup_table_are_no_people():
     shifts = pd.DataFrame({"department": ["day", "late", "night"], "start": [6, 14, 22]})
-    desk = Desk({"staff": staff_table(), "shifts": shifts})
+    desk = Desk({"staff": staff_table(480), "shifts": shifts})
     rows = "staff LEFT JOIN shifts ON shift = department"
     desk.publish(f"SELECT start, avg(is_ill) i FROM {rows} WHERE age > 40 GROUP BY start")
     assert desk.answer(f"SELECT start, count(*) n FROM {rows} WHERE age > 40 GROUP BY start") == []

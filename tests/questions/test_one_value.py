@@ -50,7 +50,7 @@ def test_two_columns_that_differ_in_one_person(deductions):
 
 @pytest.mark.parametrize("steps", [FLAGS, "sum(grade) g"], ids=["flags", "grades"])
 def test_a_second_sum_that_explains_the_first(scale, steps):
-    assert NO_COUNT in scale.answer(f"SELECT count(*) n, sum(pay) p, {steps} FROM staff WHERE team = 'a'")[-1]
+    assert NO_COUNT in scale.answer(f"SELECT count(*) n, sum(pay) p, {steps} FROM staff WHERE team = 'a'")[0]
 
 
 @pytest.mark.parametrize(
@@ -63,23 +63,26 @@ def test_a_second_sum_that_explains_the_first(scale, steps):
     ids=["flags", "grades", "steps without the director"],
 )
 def test_counts_that_explain_the_storys_total(scale, query):
-    assert any("could explain a sum or a mean that you have published" in own for own in scale.answer(query))
+    assert "not covered" in scale.answer(query)[0]
 
 
-@pytest.mark.parametrize("earlier", ["story", "variance", "answer", "explored table"])
-def test_a_count_that_turns_a_mean_into_a_total(earlier):
+@pytest.mark.parametrize(
+    "figure",
+    [
+        "SELECT avg(age) a FROM staff WHERE is_ill = 1",
+        "SELECT stddev(age) a FROM staff WHERE is_ill = 1",
+        "SELECT median(age) a FROM staff WHERE is_ill = 1",
+        "SELECT avg(a) a FROM (SELECT sex, avg(age) a FROM staff GROUP BY sex)",
+    ],
+)
+@pytest.mark.parametrize("is_answer", [False, True])
+def test_a_count_beside_another_kind_of_figure(figure, is_answer):
     desk = published_desk(queries=COUNTS)
     count = "SELECT count(*) n FROM staff WHERE is_ill = 1"
     assert desk.answer(count) == []
-    mean = "SELECT avg(age) a FROM staff WHERE is_ill = 1"
-    if earlier == "answer":
-        assert desk.accept(mean) == []
-    elif earlier == "explored table":
-        desk.explore(mean)
-    else:
-        desk.publish(mean.replace("avg", "stddev") if earlier == "variance" else mean)
+    assert not (desk.accept if is_answer else desk.explore)(figure)
     (finding,) = desk.answer(count)
-    assert "its counts could explain" in finding
+    assert "figures that are not plain counts" in finding
 
 
 def test_a_known_column_over_the_people_whom_a_secret_selects(staff):

@@ -32,11 +32,16 @@ def publishing_lock(project: Path) -> AbstractContextManager[None]:
     return file_lock(project / "publications" / "review")
 
 
-def earlier_footprints(project: Path) -> Iterator[tuple[str, Footprint]]:
-    """Yields each publication's footprint, with the words that name it."""
+def published_footprints(project: Path) -> Iterator[tuple[PublicationRecord, Footprint]]:
+    """Yields each publication that has a footprint, with that."""
     for record in read_publications(project):
         if footprint := Footprint.read(record.footprint_path(project)):
-            yield _name_of(record), footprint
+            yield record, footprint
+
+
+def earlier_footprints(project: Path) -> Iterator[tuple[str, Footprint]]:
+    """Yields each publication's footprint, with the words that name it."""
+    return ((name_of(record), footprint) for record, footprint in published_footprints(project))
 
 
 def uncompared_warnings(project: Path, datasets: Collection[str]) -> Iterator[str]:
@@ -44,7 +49,7 @@ def uncompared_warnings(project: Path, datasets: Collection[str]) -> Iterator[st
     for record in read_publications(project):
         is_related = any(source.dataset in datasets for source in record.sources.values())
         if is_related and Footprint.read(record.footprint_path(project)) is None:
-            yield f"It was not compared with {_name_of(record)}, since the project has no usable record of its figures."
+            yield f"It was not compared with {name_of(record)}, since the project has no usable record of its figures."
 
 
 def uncompared_editions(notebook: Path, registers: Registers, request: EditionRequest | None) -> list[str]:
@@ -134,5 +139,6 @@ def reviewing_again(review: Review, footprint: Footprint, project: Path) -> Iter
         yield
 
 
-def _name_of(record: PublicationRecord) -> str:
+def name_of(record: PublicationRecord) -> str:
+    """Returns the words that name a publication in a finding."""
     return f"{fence(record.title)} of {record.time[:10]}"

@@ -14,7 +14,6 @@ import numpy as np
 
 from zkp_nb.errors import MethodError
 from zkp_nb.methods.checks.cumulative.footprint import Footprint
-from zkp_nb.methods.checks.cumulative.splits import Split
 from zkp_nb.methods.checks.rehearsal import CircuitSize, rehearse_answer, rehearse_figures, report_on
 from zkp_nb.methods.checks.review import ReviewFinding
 from zkp_nb.methods.checks.review.people import People, find_people
@@ -22,18 +21,19 @@ from zkp_nb.methods.evaluation.outputs import Evaluation
 from zkp_nb.methods.making.draft import Draft
 from zkp_nb.methods.making.pipeline import Purpose
 from zkp_nb.parties.publication.earlier import (
-    earlier_footprints,
     lacking_footprints,
+    name_of,
+    published_footprints,
     story_references,
     uncompared_warnings,
 )
 from zkp_nb.parties.publication.registers import Registers
 from zkp_nb.parties.publication.sources import inspect_sources
 from zkp_nb.parties.questions.coverage import deviation_findings
-from zkp_nb.parties.questions.explored import explored_in_project
 from zkp_nb.parties.questions.receiving import ReceivedQuestion
 from zkp_nb.parties.questions.released import released_footprints
 from zkp_nb.parties.questions.reviewing import Comparison, ReviewedQuestion, review_question
+from zkp_nb.parties.questions.story_cells import with_story_splits
 from zkp_nb.progress import Progress
 from zkp_nb.proving.evaluation.plans import Tables, bind_frames
 from zkp_nb.signing.setups import UsableSetup, setup_of_datasets
@@ -134,28 +134,25 @@ def compare_with_earlier(
     project = question.project
     datasets = {source.dataset for source in question.method.sources.values()}
     digests = {name: source.digest for name, source in values.items()}
-    earlier = list(earlier_footprints(project))
+    earlier = []
+    for record, footprint in published_footprints(project):
+        if reviewed.gap is None:
+            footprint = with_story_splits(footprint, record, project, reviewed.evaluation.tables, digests)
+        earlier.append((name_of(record), footprint))
     warnings = list(uncompared_warnings(project, datasets))
     if question.article.ledger and not warnings:  # The project may be older than the register.
         references = story_references(question.article, Registers(project, question.site))
         warnings += lacking_footprints(project, references)
-    for title, footprint in released_footprints(
+    for title, released in released_footprints(
         project, reviewed.evaluation, reviewed.review._people, digests
     ):
-        if footprint:
-            earlier.append((title, footprint))
+        if released:
+            earlier.append((title, released))
         else:
             warnings.append(
                 f"It was not compared with {title}, which cannot be computed again from these data."
             )
-    explored: list[Split] = []
-    for title, splits in explored_in_project(project, reviewed.evaluation.tables, digests):
-        if splits is None:
-            warnings.append(
-                f"Its cells were not compared with {title}, which these tables alone do not give."
-            )
-        explored += splits or ()
-    return reviewed.compared_with(earlier, explored), warnings
+    return reviewed.compared_with(earlier), warnings
 
 
 def _people_of(question: ReceivedQuestion, tables: Tables) -> dict[str, People]:

@@ -9,7 +9,6 @@ from __future__ import annotations
 from collections.abc import Iterator, Sequence
 from typing import Final
 
-from zkp_nb.formats.methods.document import Method
 from zkp_nb.formats.plan import operators as op
 from zkp_nb.formats.plan.expressions import NULL, Column, Expr, all_of, call, columns_of
 from zkp_nb.parties.questions.conditions import ONE, split_measured
@@ -67,18 +66,6 @@ def uncovered_measure(aggregate: op.Aggregate) -> str:
         if measure.function not in ("count", "sum", "avg"):
             return "a figure other than a count, a sum or a mean"
     return ""
-
-
-def has_variance(method: Method) -> bool:
-    """Returns whether a method has a variance. That is a sum of squares, which its footprint does not show."""
-    operators = (operator for own in method.outputs.values() for operator in op.operators_of(own.plan))
-    measures = (
-        measure
-        for operator in operators
-        if isinstance(operator, op.Aggregate)
-        for measure in operator.measures
-    )
-    return any(measure.function in ("var_samp", "var_pop") for measure in measures)
 
 
 def reads_other_rows(aggregate: op.Aggregate) -> bool:

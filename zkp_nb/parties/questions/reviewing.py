@@ -18,7 +18,7 @@ from zkp_nb.methods.checks.cumulative.cells import cell_risks
 from zkp_nb.methods.checks.cumulative.comparing import cumulative_findings
 from zkp_nb.methods.checks.cumulative.footprint import TESTS, Footprint
 from zkp_nb.methods.checks.cumulative.recording import Recorder
-from zkp_nb.methods.checks.cumulative.splits import Split
+from zkp_nb.methods.checks.cumulative.splits import FOREIGN, Split, Sum
 from zkp_nb.methods.checks.review import Review, ReviewFinding
 from zkp_nb.methods.checks.review.findings import unreviewed_finding
 from zkp_nb.methods.checks.review.origins import CONSTANT
@@ -27,10 +27,9 @@ from zkp_nb.methods.checks.review.reviewing import Reviewer, traced_evaluation
 from zkp_nb.methods.checks.review.steps import Tracer
 from zkp_nb.methods.evaluation.outputs import Evaluation
 from zkp_nb.parties.questions.allowed import needed_consents
-from zkp_nb.parties.questions.coverage import Gap, amount_gap, risk_findings
+from zkp_nb.parties.questions.coverage import Gap, risk_findings
 from zkp_nb.parties.questions.first_aggregates import (
     first_aggregates,
-    has_variance,
     implied_table,
     orders_by_appearance,
     reads_other_rows,
@@ -70,27 +69,21 @@ class ReviewedQuestion(NamedTuple):
     footprint: Footprint
     gap: Gap | None
 
-    def compared_with(
-        self, earlier: Iterable[tuple[str, Footprint]], explored: Iterable[Split]
-    ) -> Comparison:
+    def compared_with(self, earlier: Iterable[tuple[str, Footprint]]) -> Comparison:
         """Returns all its findings.
 
         Args:
             earlier: the footprints of other publications, each with the words that name it.
-            explored: how their explored tables split the rows of its sources.
         """
         earlier = list(earlier)
         if self.gap:
             is_covered = False
             of_cells = [self.gap.finding()]
         else:
-            sources = {split.source for split in self.footprint.splits}
-            explored = [split for split in explored if split.source in sources]
-            risks = cell_risks(self.footprint, explored, (footprint for _, footprint in earlier))
-            gap = amount_gap(self.footprint)
-            is_covered = risks.is_covered and gap is None
-            is_alone = bool(risks.small and cell_risks(self.footprint, (), ()).small)
-            of_cells = list(risk_findings(risks, gap, is_alone=is_alone))
+            risks = cell_risks(self.footprint, (footprint for _, footprint in earlier))
+            is_covered = risks.is_covered
+            is_alone = bool(risks.small and cell_risks(self.footprint, ()).small)
+            of_cells = list(risk_findings(risks, is_alone=is_alone))
         combined = cumulative_findings(self.footprint, earlier, is_strict=True)
         footprint = self.footprint if is_covered else replace(self.footprint, splits=())
         return Comparison((*of_cells, *self.review.findings, *combined), is_covered, footprint)
@@ -130,8 +123,6 @@ def review_question(
     causes = []
     if needed_consents(question, article, {name: bound.record for name, bound in tables.items()}):
         causes.append("it has steps that needed your consent")
-    if has_variance(article):
-        causes.append("its counts could explain the story's variance or standard deviation")
     for aggregate, result in results.items():
         if measure := uncovered_measure(aggregate):
             causes.append(f"{fence(result)} has {measure}, which does not follow from counts")
@@ -142,6 +133,7 @@ def review_question(
     for result, plan in plans:
         if orders_by_appearance(plan, terms, tables):
             causes.append(f"{fence(result)} has groups whose order can follow that of the file")
+    causes += (_amount_cause(total) for split in splitting.splits for total in split.amounts())
     footprint = replace(recorder.footprint(), splits=splitting.splits)
     gap = None
     if causes and (count := footprint.count_people()):
@@ -150,6 +142,13 @@ def review_question(
     return ReviewedQuestion(
         evaluation, replace(review, findings=tuple(reversed(findings.values()))), footprint, gap
     )
+
+
+def _amount_cause(total: Sum) -> str:
+    """No size of a cell protects a sum. Whoever knows each age can tell from the total age of the ill who they are."""
+    if not total.columns:
+        return "a join gives some people several rows"
+    return f"it adds up {fence(total.columns[0].rpartition(FOREIGN)[2])}, and is no count or share"
 
 
 class _Splitting:

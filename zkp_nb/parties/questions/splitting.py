@@ -55,7 +55,6 @@ class Splitter:
         self, rows: Unfiltered, keys: Iterable[Expr], measures: Sequence[op.Measure], values: Container[Expr]
     ) -> None:
         self._rows = rows
-        self._own_filters = [term for term in rows.conditions if term in values]
         self._keys = [rows.term(key) for key in keys]
         self._choices: dict[tuple[Expr, ...], None] = {(): None}
         self._summands: dict[Expr, None] = {}
@@ -120,18 +119,13 @@ class Splitter:
         tests = {}
         for columns, terms in by_columns.items():
             compared = (Column(name=name) for name in _compared_columns(terms))
-            conditions = [term for term in terms if term in self._own_filters]
             tests[columns] = Tests(
-                copies.classes(self._joint_keys(terms)),
-                copies.classes(self._joint_keys(compared)),
-                copies.total(self._meets(conditions)) == 0,
+                copies.classes(self._joint_keys(terms)), copies.classes(self._joint_keys(compared))
             )
         if (copies.counts > 1).any():
             foreign = (test for test in self._tests if FOREIGN in "".join(_columns_from(source, test)))
             outcomes = np.where(copies.counts > 1, copies.classes(self._joint_keys(foreign)) + 1, 0)
-            tests[(FOREIGN + PARTNER,)] = Tests(
-                outcomes, np.zeros_like(outcomes), np.zeros(row_count, np.bool_)
-            )
+            tests[(FOREIGN + PARTNER,)] = Tests(outcomes, np.zeros_like(outcomes))
         sums = {}
         for summand in self._summands:
             amounts = self._numbers[summand]

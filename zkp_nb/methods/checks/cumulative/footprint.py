@@ -14,10 +14,9 @@ import numpy as np
 import numpy.typing as npt
 
 from zkp_nb.circuits.plans.integers import Places
-from zkp_nb.formats.cells.vectors import Mask
 from zkp_nb.formats.documents import Frozen
 from zkp_nb.methods.checks.cumulative.row_keys import TableRows
-from zkp_nb.methods.checks.cumulative.splits import Split, is_indicator, split_arrays, splits_in
+from zkp_nb.methods.checks.cumulative.splits import Split, split_arrays, splits_in
 
 Amounts: TypeAlias = npt.NDArray[np.float32]
 
@@ -71,7 +70,7 @@ class Footprint:
     Attributes:
         classes: of each row. The rows of one class are in the same figures.
         amounts: arrays with a number for each row, of which several figures can share one.
-        splits: how it tells rows apart, if it is a covered answer.
+        splits: how it tells rows apart, if it is a covered answer. Those of a story are made when they are needed.
     """
 
     sources: Mapping[str, SourceRows]
@@ -87,15 +86,6 @@ class Footprint:
         if shown:
             people = people[np.isin(self.classes, np.concatenate(shown))]
         return len(np.unique(people[people >= 0]))
-
-    def rows_with_amounts(self) -> dict[str, Mask]:
-        """Returns, for each source, the rows of which it has added up a value that is not only 0 or 1."""
-        has_amount = np.zeros(len(self.classes), np.bool_)
-        for amounts in self.amounts:
-            if not is_indicator(amounts):
-                has_amount |= ~np.isnan(amounts)
-        ends = np.cumsum([len(source.rows.people) for source in self.sources.values()])
-        return dict(zip(self.sources, np.split(has_amount, ends[:-1]), strict=True))
 
     def to_bytes(self) -> bytes:
         """Its file, an archive of numpy arrays."""

@@ -9,7 +9,6 @@ import numpy as np
 import numpy.typing as npt
 
 from zkp_nb.circuits.plans.integers import Places
-from zkp_nb.formats.cells.vectors import Mask
 from zkp_nb.formats.documents import Frozen
 from zkp_nb.methods.checks.review.influence import Floats
 
@@ -29,12 +28,10 @@ class Tests(NamedTuple):
     Attributes:
         outcomes: equal for the rows that each test treats alike.
         values: equal for the rows that have the same values. All are equal if only their presence is tested.
-        is_rejected: one of the story's own filters on these columns keeps the row out of every figure.
     """
 
     outcomes: Places
     values: Places
-    is_rejected: Mask
 
 
 class Sum(NamedTuple):
@@ -58,16 +55,15 @@ class Split(NamedTuple):
     tests: Mapping[Columns, Tests]
     sums: Mapping[str, Sum]
 
+    def amounts(self) -> list[Sum]:
+        """Returns the sums that are no counts, since some row adds more than 0 or 1."""
+        return [own for own in self.sums.values() if not np.isin(np.nan_to_num(own.amounts), (0, 1)).all()]
+
 
 class _Index(Frozen):
     """For each split, its source, the columns of its tests, and those of its sums."""
 
     splits: list[tuple[str, list[Columns], dict[str, Columns]]]
-
-
-def is_indicator(amounts: Floats | npt.NDArray[np.float32]) -> bool:
-    """Returns whether each row adds 0, 1 or nothing, so that a sum is a count."""
-    return bool(((amounts == 0) | (amounts == 1) | np.isnan(amounts)).all())
 
 
 def split_arrays(splits: Sequence[Split]) -> dict[str, npt.NDArray[np.generic]]:
@@ -95,8 +91,10 @@ def splits_in(arrays: Mapping[str, npt.NDArray[np.generic]]) -> list[Split]:
     ):
         tests = {}
         for place, columns in enumerate(tested):
-            outcomes, values, rejections = arrays[f"split {number} tests {place}"].astype(np.int64)
-            tests[columns] = Tests(outcomes, values, rejections != 0)
+            outcomes, values = arrays[f"split {number} tests {place}"][:2].astype(
+                np.int64
+            )  # 0.5.0 wrote three.
+            tests[columns] = Tests(outcomes, values)
         sums = {
             name: Sum(columns, arrays[f"split {number} sum {name}"].astype(np.float64))
             for name, columns in summed.items()
