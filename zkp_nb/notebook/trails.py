@@ -188,11 +188,12 @@ def _dataset_of(project: Project, frame: object, name: str, expression: str) -> 
         return own_dataset(project, frame, variable, project.parentage.parents_in_code(variable))
     with as_variable(expression) as unnamed:
         parents = project.parentage.parents_in_code(state.at_this_moment(unnamed)) if unnamed else []
+        is_derived = bool(unnamed and project.parentage.is_derived(state.at_this_moment(unnamed)))
     dataset = own_dataset(project, frame, state.at_this_moment(name), parents)
     if parents or (dataset and _needs_no_code(project, dataset, frame)):
         return dataset
-    if queried(frame) is not None:
-        return None
+    if is_derived or queried(frame) is not None:
+        return None  # Its parents are not committed yet.
     raise StatementError(
         f"The steps that made {fence(name)} are not known.",
         why="No variable of the notebook or script holds it, and other code may have made the same values.",
