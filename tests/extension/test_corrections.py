@@ -163,7 +163,7 @@ def test_all_views_follow_each_change_and_equal_a_fresh_run(page, jupyter, at_wo
     assert remedied == fresh_run("remedied")
 
     change(FILTER, cells[FILTER].replace("45", "25"))
-    outdated = agreed(page, "5 steps, all exact; 2 out of date", *exact[1:])
+    outdated = agreed(page, "5 steps, all exact; 2 out of date", "↻ out of date", "4 exact steps")
     shot("corrections-upstream")
     assert outdated.card[1] == "train is out of date: adults has changed since. Run again from cell."
     marked = [row.partition(",")[0] for row in outdated.rows if "out of date" in row]

@@ -30,6 +30,11 @@ def reviewed(path, allowed=(), moved=()):
     return review_answer(receive(Path(path), read_question(path)), allowed, moved)
 
 
+def other_warnings(answer):
+    """All but the warning that it is not covered."""
+    return [warning for warning in answer.warnings if not warning.startswith("The answer is not covered")]
+
+
 @pytest.fixture(scope="session")
 def finished_story(tmp_path_factory):
     """An article, a question about it, and the answer."""

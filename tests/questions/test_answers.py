@@ -12,7 +12,7 @@ import pytest
 import zkp_nb as zkp
 from tests.methods.marks.authoring import READ, run_notebook
 from tests.parties.conftest import party
-from tests.questions.conftest import CELLS, DAYS, asked, reviewed
+from tests.questions.conftest import CELLS, DAYS, asked, other_warnings, reviewed
 from tests.questions.tables import staff_table
 from tests.register.conftest import TOKEN, running_node
 from zkp_nb import cli
@@ -81,7 +81,8 @@ def test_an_answer_is_checked_with_the_articles_id(story):
         in audit.summary
     )
     assert audit.to_json()["answers"]["question"] == story.question.method.id
-    assert story.review.warnings == []
+    (warning,) = story.review.warnings
+    assert "adds up `pay`, and is no count or share" in warning
     assert [*story.answer.lines()][-1].endswith(story.id)
 
 
@@ -100,7 +101,7 @@ def test_an_answer_is_reviewed_again_when_it_is_published(story, tmp_path, monke
         query = f"SELECT count(*) n FROM staff WHERE pay >= {edge}"
         opened.append(reviewed(asked(story.article, str(tmp_path / f"open{number}.sql"), query).path))
     first, second = opened
-    assert first.warnings == second.warnings == []
+    assert other_warnings(first) == other_warnings(second) == []
     locked = []
     monkeypatch.setattr(
         destinations,
@@ -126,8 +127,9 @@ def test_an_article_is_compared_again_when_it_is_published(tmp_path, monkeypatch
         )
         assert second.warnings == []
         publish(first, out=Path("first"))
-        notes = publish(second, out=Path("second")).notes
-    assert any("new since the review" in note and "one person" in note for note in notes)
+        with pytest.raises(MethodError, match=r"(?s)since the review.*one person"):
+            publish(second, out=Path("second"))
+    assert not Path("second.result").exists()
 
 
 @pytest.mark.slow("methods")
@@ -137,7 +139,7 @@ def test_an_answer_is_compared_with_a_released_table(story, tmp_path, monkeypatc
     question = asked(
         story.article, str(tmp_path / "rich.sql"), f"SELECT count(*) n FROM staff WHERE pay > {edge}"
     )
-    assert reviewed(question.path).warnings == []
+    assert other_warnings(reviewed(question.path)) == []
 
     def release(name, rows):
         rows.to_csv(tmp_path / "staff.csv", index=False)
@@ -147,7 +149,7 @@ def test_an_answer_is_compared_with_a_released_table(story, tmp_path, monkeypatc
         subprocess.run(command, cwd=tmp_path, check=True)
 
     release("counts.csv", STAFF)
-    (warning,) = reviewed(question.path).warnings
+    (warning,) = other_warnings(reviewed(question.path))
     assert "one person when it is combined with the figures of the table `counts`" in warning
     release("later.csv", staff_table(121))
     STAFF.to_csv(tmp_path / "staff.csv", index=False)

@@ -14,7 +14,7 @@ import pytest
 
 from tests.methods.marks.authoring import READ, run_notebook
 from tests.parties.conftest import party
-from tests.questions.conftest import asked, reviewed
+from tests.questions.conftest import asked, other_warnings, reviewed
 from tests.questions.tables import published_desk, staff_table
 from tests.questions.test_limits import number
 from zkp_nb.errors import MethodError
@@ -101,7 +101,7 @@ def outcome_of(article, bounds):
     path.write_bytes(question._with_fields(outputs=outputs).to_bytes())
     try:
         answer = reviewed(path)
-        return answer.warnings or contents_of(publish_answer(answer).result)
+        return other_warnings(answer) or contents_of(publish_answer(answer).result)
     except MethodError as error:
         return str(error)
 
@@ -129,7 +129,7 @@ def test_a_proof_that_the_defaults_do_not_suit_is_a_finding(tmp_path):
     table["pay"] = table.pay * 1e9 / 7
     with published_article(tmp_path / "story", table) as article:
         answer = reviewed(asked(article, "total.sql", "SELECT sum(pay) s FROM staff").path)
-        (warning,) = answer.warnings
+        (warning,) = other_warnings(answer)
         assert re.match(
             "The proof of .* would tell more than its figures: that the largest magnitude", warning
         )

@@ -40,10 +40,10 @@ def tracked(notebook):
 def test_the_first_line_tells_the_whole_trail(tracked):
     first, second, *_ = card_of(tracked, "older")
     sentence = f"older ({tracked.run('len(older)')} rows) comes from staff.csv in 2 exact steps."
-    assert first == f"✓ proven {sentence}"
+    assert first == f"✓ proven, draft {sentence}"
     assert second == "Draft: others cannot rely on it until staff.csv is signed."
     claim, *others = card_of(tracked, "older", "zkp.mean('pay')")
-    assert claim.startswith("✓ proven Mean of pay")
+    assert claim.startswith("✓ proven, draft Mean of pay")
     assert any(line.endswith(sentence) for line in others)
     assert "by 2 steps, all exact" in tracked.run("older.zkp.save_trail('older.html')").audit.claim
 
