@@ -221,11 +221,17 @@ def own_folder() -> Path | None:
     """
     if installed := chosen():
         return setups_folder() / installed
-    folder = cache_folder() / DEVELOPMENT_FOLDER
-    if not (folder / "trapdoor").exists() and (os.environ.get("ZKP_NB_CACHE") or not _kept_secret().exists()):
+    if is_unmade():
         return None
     _development(cache_folder())  # restores what was deleted from the cache
-    return folder
+    return cache_folder() / DEVELOPMENT_FOLDER
+
+
+def is_unmade() -> bool:
+    """Returns whether the setup in use is a development setup that has yet to be generated. It loads none."""
+    if chosen() or (cache_folder() / DEVELOPMENT_FOLDER / "trapdoor").exists():
+        return False
+    return bool(os.environ.get("ZKP_NB_CACHE")) or not _kept_secret().exists()
 
 
 def other_setup(named: str, used: str) -> SetupError:

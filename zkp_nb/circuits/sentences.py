@@ -28,6 +28,12 @@ def sentence_with_notes(
         names: of these, where others are mentioned beside it.
     """
     names = names or names_of(records)
+    sentences = (claim.sentence_for(records, names) for claim in statement.parts)
+    return " ".join([*sentences, *table_notes(statement, records, names)])
+
+
+def table_notes(statement: Statement, records: Records, names: Mapping[str, str]) -> list[str]:
+    """Returns the sentences on a statement's empty outputs, and on its inputs' rounding and nulls."""
     claims = statement.parts
     notes = [
         f"{name_of(names, table)} has no rows." for table in statement.outputs if not records[table].n_rows
@@ -41,7 +47,7 @@ def sentence_with_notes(
             notes.append(f"{name_of(names, dataset)} was committed with {rounding_text(columns)}.")
         if nullable := {column.name for column in records[dataset].columns if column.nullable}:
             notes += _null_notes(about, dataset, nullable)
-    return " ".join([*(claim.sentence_for(records, names) for claim in claims), *dict.fromkeys(notes)])
+    return [*dict.fromkeys(notes)]
 
 
 def _null_notes(claims: Sequence[Statement], dataset: str, nullable: Set[str]) -> Iterator[str]:

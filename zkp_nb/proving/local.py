@@ -20,7 +20,7 @@ from zkp_nb.formats.cells.encoding import Cells
 from zkp_nb.progress import Progress, stage
 from zkp_nb.proving.engine_errors import EngineFault, fault_of
 from zkp_nb.proving.protocol import CommittedTable, Task
-from zkp_nb.srs import MIN_DEPTH, check_mixed_sizes, current_srs, own_folder, table_depth
+from zkp_nb.srs import MIN_DEPTH, check_mixed_sizes, current_srs, is_unmade, table_depth
 from zkp_nb.table import Table
 from zkp_nb.util.interruption import interruptible
 from zkp_nb.util.threads import map_in_threads
@@ -65,7 +65,7 @@ class LocalProver:
 
     def has_no_setup_yet(self) -> bool:
         """Whether its setup is a development setup that has yet to be generated."""
-        return self._srs is None and own_folder() is None
+        return self._srs is None and is_unmade()
 
     def verification_key(self) -> bytes:
         """The encoded verification key of the trusted setup."""

@@ -7,7 +7,7 @@ from __future__ import annotations
 
 from collections.abc import Hashable, Iterator, Mapping, Sequence
 
-from zkp_nb.circuits.sentences import sentence_with_notes
+from zkp_nb.circuits.sentences import sentence_with_notes, table_notes
 from zkp_nb.circuits.statement import Records, Statement
 from zkp_nb.circuits.wording import listed, name_of, names_of
 from zkp_nb.util.shared_work import shared_by
@@ -27,9 +27,8 @@ def _step_and_names(step: Statement, records: Records, names: Mapping[str, str])
 @shared_by(_step_and_names)
 def actions_of(step: Statement, records: Records, names: Mapping[str, str]) -> tuple[str, ...]:
     """What a plan does, one sentence for each action. Any other statement has its sentence as the one item."""
-    whole = sentence_with_notes(step, records, names)
     if not has_query(step):
-        return (whole,)
+        return (sentence_with_notes(step, records, names),)
     # Imported on first use: no verdict rests on it, and building the classes of plans takes time.
     from zkp_nb.circuits.plans.statement import PlanStatement
     from zkp_nb.formats.plan.operators import tables_of
@@ -37,7 +36,7 @@ def actions_of(step: Statement, records: Records, names: Mapping[str, str]) -> t
     from zkp_nb.verification.output_rules import plan_and_rule, proven_rule
 
     assert isinstance(step, PlanStatement)
-    notes = whole.removeprefix(step.sentence_for(records, names)).strip()
+    notes = " ".join(table_notes(step, records, names or names_of(records)))
     if rule := proven_rule(step, records):
         # The checks of a method's rule may read the sources of its other outputs.
         ids, plan = dict(zip(tables_of(step.plan), step.inputs, strict=True)), plan_and_rule(step, records)[0]
