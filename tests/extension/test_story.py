@@ -110,7 +110,7 @@ def test_the_first_link_tells_the_truth_at_each_stage(page, jupyter, server, rea
         assert cli.run([*asking, "--out", str(jupyter.folder / "women.question")]) == 0
     open_file(page, "women.question")
     question = page.locator(".zkp-question")
-    question.get_by_role("button", name="Publish the answer").click(timeout=PATIENCE)
+    question.get_by_role("button", name="Publish despite the warnings").click(timeout=PATIENCE)
     link_in(question)
     assert "How many are women?" in read(reader, link, "answered")
     reader.get_by_role("link", name="How many are women?").click()
