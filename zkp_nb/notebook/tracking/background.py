@@ -179,7 +179,7 @@ class Worker:
             ancestors = with_ancestors(needed)
             refusals = [job.refusal for job in schedule.jobs if job.refusal and job.version in ancestors]
         if looks:
-            print(printable(_looks_warning(looks)), file=sys.stderr)
+            print(printable(_looks_warning(looks)), file=sys.stderr, flush=True)
         if refusals:
             raise refusals[0]
 
