@@ -253,7 +253,7 @@ def test_an_expression_in_a_loop_has_its_own_steps(signed, tracking):
     loop = """for limit in (30, 40):
     if limit == 30:
         zkp.deliver('constant', adults=staff[staff.age >= 30])
-    zkp.deliver(f'from{limit}', adults=staff[staff.age >= limit])"""
+    zkp.deliver(f'from{limit}', adults=staff[staff.age >= 40])"""
     with kernel(tracking, READ, twin, loop):
         pass
     assert "age >= 30" in steps_of("constant", signed)
@@ -261,6 +261,15 @@ def test_an_expression_in_a_loop_has_its_own_steps(signed, tracking):
     for folder in ("constant", "from30", "from40"):
         assert "quokka" not in steps_of(folder, signed)
         assert "29.5" not in steps_of(folder, signed)
+
+
+@pytest.mark.parametrize("head", ["for part in [staff]:", "for limit in [40]:"])
+def test_a_loops_variable_is_not_taken_for_an_earlier_one(signed, head):
+    earlier = "part = staff[staff.age > 29.5]\nlimit = 39.5"
+    with kernel(TRACK, READ, earlier, "%zkp_track wait") as notebook:
+        with pytest.raises(zkp.ZkpError, match="Assign it to a variable"):
+            notebook.run(f"{head}\n    zkp.deliver('out', adults=part[part.age >= limit])")
+        assert not Path("out").exists()
 
 
 @pytest.mark.parametrize("limit", [30, 40], ids=["equal rows", "some of its rows"])

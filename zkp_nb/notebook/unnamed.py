@@ -1,7 +1,7 @@
 """Finds the code of a frame that no variable holds, as in `staff[staff.age >= 50].zkp.prove()`.
 
 The analyses of code follow variables. While such a frame is proven, they therefore read the running statement as
-`_unnamed = staff[staff.age >= 50]`. A wrong guess does no harm, since the data must satisfy what the code says.
+`_unnamed = staff[staff.age >= 50]`.
 """
 
 from __future__ import annotations
@@ -47,12 +47,20 @@ def expression_of_frame(keyword: str = "") -> str:
 def as_variable(expression: str) -> Iterator[str | None]:
     """Lets the running statement assign an expression, and yields the variable; None if that cannot be done."""
     statements = _running_statements()
-    if not (statements and expression):
+    if not (statements and expression) or _is_reassigned(expression, statements[:-1]):
         yield None
         return
     earlier_lines = cells()[-1].split("\n")[: statements[0].lineno - 1]
     with with_last_cell("\n".join([*earlier_lines, f"{UNNAMED} = {expression}"])):
         yield UNNAMED
+
+
+def _is_reassigned(expression: str, blocks: list[ast.stmt]) -> bool:
+    """Whether a block assigns a variable of an expression. The code before the block would then mean another value."""
+    names = (node for block in blocks for node in ast.walk(block) if isinstance(node, ast.Name))
+    assigned = {name.id for name in names if isinstance(name.ctx, ast.Store)}
+    parts = (node for statement in statements_of(expression) for node in ast.walk(statement))
+    return any(isinstance(part, ast.Name) and part.id in assigned for part in parts)
 
 
 def _running_statements() -> list[ast.stmt]:
