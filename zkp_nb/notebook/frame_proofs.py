@@ -21,7 +21,7 @@ from zkp_nb.notebook.shell import (
 )
 from zkp_nb.notebook.sql.running import Queried, queried
 from zkp_nb.notebook.state import at_this_moment, variable_of, written_for
-from zkp_nb.notebook.steps import FrameStep, eldest_parents, prove_step
+from zkp_nb.notebook.steps import FrameStep, eldest_parents, own_dataset, prove_step
 from zkp_nb.notebook.tracking.versions import is_followed
 from zkp_nb.notebook.unnamed import UNNAMED, as_variable, expression_of_frame, note_proof
 from zkp_nb.notebook.untracked_steps import UnsupportedStatements
@@ -32,10 +32,11 @@ from zkp_nb.proving.disclosure.written import Written
 from zkp_nb.proving.project.committed_tables import VariableAt
 from zkp_nb.proving.project.queries import Query
 from zkp_nb.proving.project.row_order import tables_with_unproven_order
+from zkp_nb.proving.vault.recipes import Recipe, save_recipe
 from zkp_nb.proving.vault.step_notes import StepNote
 from zkp_nb.receipt import Dataset, Receipt
 from zkp_nb.verification.openings import AnyOpening
-from zkp_nb.verification.verdict import AnyReceipt
+from zkp_nb.verification.verdict import AnyReceipt, output_ids
 
 if TYPE_CHECKING:
     from zkp_nb.formats.records import DatasetRecord
@@ -98,6 +99,7 @@ def prove(
         if known and not (query and _lacks_a_table(known, query)):
             return known
         made_from: Mapping[VariableAt, str] = {}
+        recipe = Recipe()
         if query is not None:
             sources: dict[str, object] = {}
             datasets = {
@@ -113,6 +115,10 @@ def prove(
             commit_beginnings(at_this_moment(variable), frame, progress)
             _restore_order_plans(at_this_moment(variable), progress)
             _prove_earlier_steps(at_this_moment(variable), frame, quiet=quiet)
+            recipe = untracked_recipe(frame, variable)
+            if recipe.statements:
+                parent_ids = session.project().parentage.parents_in_code(at_this_moment(variable))
+                own_dataset(session.project(), frame, at_this_moment(name or variable), parent_ids, recipe)
         if not wanted and variable is not None:
             made_from = (
                 {} if named else session.project().parentage.parents_by_variable(at_this_moment(variable))
@@ -139,12 +145,23 @@ def prove(
         if eldest and variable is not None and isinstance(asked, FromCode):
             step = replace(step, from_earlier=[partial(_step_from, step, asked, variable, eldest)])
         try:
-            return prove_step(session.project(), step, progress)
+            receipt = prove_step(session.project(), step, progress)
         except ParentMissing:
             if named or variable is None:
                 raise
             commit_beginnings(at_this_moment(variable), frame, progress)
-            return prove_step(session.project(), step, progress)
+            receipt = prove_step(session.project(), step, progress)
+        if made_from and len(outputs := output_ids(receipt.file.entry)) == 1:
+            save_recipe(session.project().workspace.tables.vault, outputs[0], recipe)
+        return receipt
+
+
+def untracked_recipe(frame: object, variable: str) -> Recipe:
+    """Returns the recipe of a variable's frame. It is empty if tracking has found the frame, and has compared it."""
+    tracker = session.tracking
+    if tracker and tracker.on and variable != UNNAMED and not isinstance(tracker.version_of(frame), str):
+        return Recipe()
+    return Recipe(written_for(variable).statements)
 
 
 def _step_from(
@@ -283,7 +300,7 @@ def _can_begin(
 ) -> bool:
     """Whether a derived frame has a dataset from which a step may start."""
     project = session.project()
-    if (dataset := project.dataset(frame)) is None:
+    if (dataset := own_dataset(project, frame, variable, (), untracked_recipe(frame, variable.name))) is None:
         return False
     if not project.workspace.tables.setups.signed.by_id():
         return True

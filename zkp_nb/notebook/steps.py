@@ -10,6 +10,7 @@ from typing import TYPE_CHECKING
 from zkp_nb.notebook.derivations import FromCode, PartlyTranslated
 from zkp_nb.proving.project.read_back import is_result_of_a_step
 from zkp_nb.proving.project.step import Chosen, Step
+from zkp_nb.proving.vault.recipes import Recipe, recipe_of
 from zkp_nb.verification.auditing.versions import split_version
 
 if TYPE_CHECKING:
@@ -62,13 +63,30 @@ def eldest_parents(project: Project, parents: Collection[VariableAt]) -> list[Va
 
 
 def own_dataset(
-    project: Project, frame: object, variable: VariableAt, parents: Collection[str]
+    project: Project, frame: object, variable: VariableAt, parents: Collection[str], recipe: Recipe
 ) -> Dataset | None:
-    """Returns the dataset of a variable's frame. The result of another variable's step is none, even with equal rows.
+    """Returns the dataset of a variable's frame. The result of other code is none, even with equal rows.
+
+    A dataset of the variable's earlier code is set aside, so that the next step commits the frame again.
 
     Args:
         parents: the ids of the datasets that its code has read.
     """
+    tables = project.workspace.tables
+    while dataset := _dataset_of_variable(project, frame, variable, parents):
+        is_given = dataset.id in parents or dataset.id in tables.setups.signed.by_id()
+        is_namesake = split_version(dataset.name)[0] == variable.name
+        if is_given or not is_namesake or dataset.id in tables.replaced:
+            break
+        if not recipe.replaces(recipe_of(tables.vault, dataset.id)):
+            break
+        tables.replaced.add(dataset.id)
+    return dataset
+
+
+def _dataset_of_variable(
+    project: Project, frame: object, variable: VariableAt, parents: Collection[str]
+) -> Dataset | None:
     dataset, workspace = project.dataset(frame), project.workspace
     if dataset is None or not parents or split_version(dataset.name)[0] == variable.name:
         return dataset

@@ -23,6 +23,7 @@ from zkp_nb.notebook.steps import own_dataset
 from zkp_nb.notebook.trail_reading import summarize_frames
 from zkp_nb.notebook.unnamed import as_variable, expression_of_frame, was_proven
 from zkp_nb.proving.project.read_back import is_result_of_a_step
+from zkp_nb.proving.vault.recipes import Recipe
 from zkp_nb.receipt import Dataset
 from zkp_nb.signing.author import default_author, ensure_key
 from zkp_nb.util.commands import shell_command
@@ -185,11 +186,13 @@ def _dataset_of(project: Project, frame: object, name: str, expression: str) -> 
         StatementError: only its values tell where it came from.
     """
     if variable := project.workspace.variable_of(frame):
-        return own_dataset(project, frame, variable, project.parentage.parents_in_code(variable))
+        recipe = frame_proofs.untracked_recipe(frame, variable.name)
+        return own_dataset(project, frame, variable, project.parentage.parents_in_code(variable), recipe)
     with as_variable(expression) as unnamed:
         parents = project.parentage.parents_in_code(state.at_this_moment(unnamed)) if unnamed else []
         is_derived = bool(unnamed and project.parentage.is_derived(state.at_this_moment(unnamed)))
-    dataset = own_dataset(project, frame, state.at_this_moment(name), parents)
+        recipe = frame_proofs.untracked_recipe(frame, unnamed) if unnamed else Recipe()
+    dataset = own_dataset(project, frame, state.at_this_moment(name), parents, recipe)
     if parents or (dataset and _needs_no_code(project, dataset, frame)):
         return dataset
     if is_derived or queried(frame) is not None:

@@ -13,6 +13,7 @@ from typing import Final
 from weakref import WeakValueDictionary
 
 from zkp_nb.frontends.python.files import called_name, statements_of
+from zkp_nb.frontends.python.slicing import analyze, loaded_by
 from zkp_nb.notebook.shell import cell_frame, cells, running_line, with_last_cell
 
 UNNAMED: Final = "_unnamed"
@@ -37,7 +38,7 @@ def expression_of_frame(keyword: str = "") -> str:
     Args:
         keyword: the frame's name in a call of `deliver`.
     """
-    nodes = [node for statement in _running_statements()[-1:] for node in ast.walk(statement)]
+    nodes = [node for statement in _running_statements()[-1:] for node in _in_cell_scope(statement)]
     values = [value for node in nodes for value in _frames_given(node, keyword)]
     expressions = {ast.unparse(value) for value in values if not isinstance(value, ast.Name)}
     return expressions.pop() if len(expressions) == 1 else ""
@@ -56,11 +57,23 @@ def as_variable(expression: str) -> Iterator[str | None]:
 
 
 def _is_reassigned(expression: str, blocks: list[ast.stmt]) -> bool:
-    """Whether a block assigns a variable of an expression. The code before the block would then mean another value."""
-    names = (node for block in blocks for node in ast.walk(block) if isinstance(node, ast.Name))
-    assigned = {name.id for name in names if isinstance(name.ctx, ast.Store)}
-    parts = (node for statement in statements_of(expression) for node in ast.walk(statement))
-    return any(isinstance(part, ast.Name) and part.id in assigned for part in parts)
+    """Whether a variable of an expression may have another value than the code before the outermost block gives it."""
+    assigned = {name for block in blocks for name in analyze(block).writes}
+    assigned = assigned.union(*map(_declared_global, cells()))
+    return any(assigned & loaded_by(statement) for statement in statements_of(expression))
+
+
+def _declared_global(cell: str) -> set[str]:
+    nodes = (node for statement in statements_of(cell) for node in ast.walk(statement))
+    return {name for node in nodes if isinstance(node, ast.Global) for name in node.names}
+
+
+def _in_cell_scope(node: ast.AST) -> Iterator[ast.AST]:
+    """A node and its descendants, without the lambdas and comprehensions, whose variables are their own."""
+    if not isinstance(node, ast.Lambda | ast.ListComp | ast.SetComp | ast.DictComp | ast.GeneratorExp):
+        yield node
+        for child in ast.iter_child_nodes(node):
+            yield from _in_cell_scope(child)
 
 
 def _running_statements() -> list[ast.stmt]:

@@ -73,8 +73,10 @@ def analyze(node: ast.stmt) -> Statement:
 
 def written_by(node: ast.AST) -> set[str]:
     """The variables that some code assigns, deletes or edits. Definitions and imports are left out."""
-    names = (part for part in outside_functions(node) if isinstance(part, ast.Name))
-    return {name.id for name in names if not isinstance(name.ctx, ast.Load)} | edited_by(node)
+    parts = [*outside_functions(node)]
+    names = {part.id for part in parts if isinstance(part, ast.Name) and not isinstance(part.ctx, ast.Load)}
+    captured = {part.name for part in parts if isinstance(part, ast.MatchAs | ast.MatchStar) and part.name}
+    return names | captured | edited_by(node)
 
 
 def edited_by(node: ast.AST) -> set[str]:
@@ -247,6 +249,8 @@ def _writes(statement: ast.stmt) -> Iterator[str]:
     for node in outside_functions(statement):
         match node:
             case ast.FunctionDef(name=name) | ast.ClassDef(name=name):
+                yield name
+            case ast.MatchAs(name=str(name)) | ast.MatchStar(name=str(name)):
                 yield name
             case ast.alias(name=name, asname=alias):
                 yield alias or name.partition(".")[0]

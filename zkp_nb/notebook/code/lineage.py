@@ -190,6 +190,11 @@ class _Walk:
                 self._block([*body, *body, *orelse])
             case ast.If(body=body, orelse=orelse):
                 self._branches(body, orelse)
+            case ast.Match(subject=subject, cases=cases):
+                for case in cases:
+                    for name in written_by(case.pattern):
+                        self._write(name, self._read(subject), statement)
+                    self._branches(case.body, [])
             case ast.With(items=items, body=body):
                 for item in items:
                     if item.optional_vars is not None:

@@ -8,6 +8,7 @@ from __future__ import annotations
 
 import ast
 import builtins
+import hashlib
 import operator
 import re
 from collections.abc import Callable, Collection, Iterable, Iterator, Mapping, Sequence
@@ -101,6 +102,7 @@ class _Statement:
     writes: frozenset[str]
     replaces: frozenset[str]
     reads: frozenset[str]
+    digest: str
     run_time: tuple[object, ...] = ()
 
 
@@ -128,11 +130,13 @@ def read_written(
     if not statements:
         return Written()
     written = _Reader(statements, outside, variables).written(variable, typed)
+    digests = {statement.digest for statement in statements}
     for function in functions_called([statement.node for statement in statements], variables):
         definition = _statement(function.node, "")
+        digests.add(definition.digest)
         in_module = _Reader([definition], definition.reads, function.globals).written(None, ())
         written = written.with_code_of(in_module)
-    return written
+    return replace(written, statements=frozenset(digests))
 
 
 def all_literals(cells: Sequence[str]) -> Written:
@@ -242,7 +246,8 @@ def _statement(node: ast.stmt, line: str) -> _Statement:
         reads.update(re.findall(r"@(\w+)", text))
         if _QUERY.search(text):
             reads.update(re.findall(r"\b(?:from|join|pivot)\s+(\w+)", text, re.IGNORECASE))
-    return _Statement(node, frozenset(writes), frozenset(replaces), frozenset(reads), run_time)
+    digest = hashlib.sha256(ast.unparse(node).encode(errors="surrogatepass")).hexdigest()[:12]
+    return _Statement(node, frozenset(writes), frozenset(replaces), frozenset(reads), digest, run_time)
 
 
 def _bound(node: ast.AST) -> set[str]:

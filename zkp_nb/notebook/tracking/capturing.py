@@ -5,7 +5,8 @@ from __future__ import annotations
 import weakref
 from collections.abc import Collection, Sequence
 from dataclasses import replace
-from functools import cached_property
+from functools import cached_property, reduce
+from operator import or_
 from typing import Any, NamedTuple
 
 from zkp_nb.notebook import session
@@ -15,9 +16,11 @@ from zkp_nb.notebook.tracking.digests import Digests
 from zkp_nb.notebook.tracking.jobs import CapturedStep, FileRead, Job
 from zkp_nb.notebook.tracking.reads import Read
 from zkp_nb.notebook.tracking.snapshots import Copier, SharedCopies
-from zkp_nb.notebook.tracking.versions import Version, Versions
+from zkp_nb.notebook.tracking.versions import Version, Versions, with_ancestors
+from zkp_nb.proving.disclosure.written import Written
 from zkp_nb.proving.project.committed_tables import VariableAt
 from zkp_nb.proving.project.signatures import signatures_revision
+from zkp_nb.proving.vault.recipes import Recipe
 from zkp_nb.table.exports import is_of
 from zkp_nb.util.reasons import Reason
 
@@ -88,13 +91,26 @@ class JobMaker:
             self._jobs[-1].size = self._copier.spent
         return self._jobs
 
+    def corrects(self, making: Making, version: Version) -> bool:
+        """Whether a variable has got the rows of its earlier version from corrected code, or from other sources."""
+        names = {version.name, *(variable.name for variable in version.variables)}
+        if making.variable.name not in names or not (making.parents and version.parents):
+            return False
+        recipe = _recipe(version.digest, self._written(making), making.parents)
+        return recipe.replaces(version.recipe) and version not in with_ancestors(making.parents)
+
+    def _written(self, making: Making) -> Written:
+        at = making.variable
+        held = (variable for parent in making.parents for variable in parent.variables)
+        earlier = [variable for variable in held if variable.name != at.name or variable < at]
+        return self._state.written_for(None if making.is_displayed else at.name, earlier)
+
     def _capture(self, version: Version, frame: Any, making: Making) -> CapturedStep:
         at, read, variables = making.variable, making.read, self._state.variables
         order = self._versions.all()
         parents = tuple(sorted(making.parents, key=order.index, reverse=True))
         held = {variable: parent for parent in parents for variable in parent.variables}
-        earlier = [variable for variable in held if variable.name != at.name or variable < at]
-        written = self._state.written_for(None if making.is_displayed else at.name, earlier)
+        written = self._written(making)
         read_frames = {id(frame) for frame in written.frames}
         note = describe_step(
             at,
@@ -121,6 +137,7 @@ class JobMaker:
             read_frames=[name for name, value in variables.items() if id(value) in read_frames]
             if read_frames
             else (),
+            recipe=_recipe(version.digest, written, parents),
             note=note,
             folder=session.kept_folder(),
             file=read.file if read and note.is_as_read else None,
@@ -139,6 +156,11 @@ class JobMaker:
             if job.step.rows == source.rows
             and 2 * len(job.step.columns & source.columns) > len(job.step.columns)
         ]
+
+
+def _recipe(digest: bytes, written: Written, parents: Collection[Version]) -> Recipe:
+    own = Recipe(written.statements, frozenset(() if parents else [digest.hex()]))
+    return reduce(or_, (parent.recipe for parent in parents), own)
 
 
 def _column_names(frame: Any) -> frozenset[str]:

@@ -34,6 +34,7 @@ from zkp_nb.proving.project.committed_tables import VariableAt
 from zkp_nb.proving.project.row_order import tables_with_unproven_order
 from zkp_nb.proving.project.session_code import SessionCode, Tracked
 from zkp_nb.proving.project.weakness import note_weakness
+from zkp_nb.proving.vault.recipes import save_recipe
 from zkp_nb.table.exports import is_of
 from zkp_nb.table.frames import as_frame
 from zkp_nb.util.graphs import reachable
@@ -135,7 +136,9 @@ class JobProof:
     def _find_dataset(self) -> Dataset | None:
         is_named = self._version.name == self._captured.variable.name and not self._version.optional
         parents = [parent.id for parent in self._parents if is_named and not self._captured.doubt]
-        return own_dataset(self._project, self._frame, self._captured.variable, parents)
+        return own_dataset(
+            self._project, self._frame, self._captured.variable, parents, self._captured.recipe
+        )
 
     def allow_naming(self, is_allowed: bool) -> None:
         """Says whether the step may name a few people."""
@@ -300,6 +303,8 @@ class JobProof:
             note = version.note = note.as_committed()
         if version.dataset is not None:
             save_note(project, version.dataset.id, note)
+            if version.parents:
+                save_recipe(project.workspace.tables.vault, version.dataset.id, self._captured.recipe)
         version.receipt, version.state = receipt, receipt.status
         for part in [] if version.optional else self._earlier_parts():
             _tell_of_split(part, receipt)

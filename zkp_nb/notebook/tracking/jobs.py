@@ -15,6 +15,7 @@ if TYPE_CHECKING:
     from zkp_nb.proving.disclosure.written import Written
     from zkp_nb.proving.planner.sources import Layout
     from zkp_nb.proving.project.committed_tables import VariableAt
+    from zkp_nb.proving.vault.recipes import Recipe
     from zkp_nb.proving.vault.step_notes import StepNote
     from zkp_nb.table import Table
     from zkp_nb.util.reasons import Reason
@@ -40,6 +41,7 @@ class CapturedStep:
         held: the same, by the variables that held them.
         written: the literals of its code, without `frames`.
         read_frames: the variables of `Written.frames`.
+        recipe: all that went into it.
         folder: that of the project.
         file: the file of which it is the unchanged content, if tracking saw the call that read it.
         doubt: why its parents are suspected or unknown. The step is then asserted, unless its code proves it exactly.
@@ -59,6 +61,7 @@ class CapturedStep:
     files: Sequence[FileRead] = field(repr=False)
     written: Written
     read_frames: Sequence[str]
+    recipe: Recipe = field(repr=False)
     note: StepNote = field(repr=False)
     folder: Path
     file: Path | None
@@ -114,7 +117,7 @@ class Job:
         """Lets the version stand for this job's step."""
         version, step = self.version, self.step
         version.parents, version.code, version.note = step.parents, step.code, step.note
-        version.constants = step.written.values
+        version.constants, version.recipe = step.written.values, step.recipe
         version.state, version.trouble, version.is_reported = "pending", "", False
         version.flaw, version.is_flawless = None, False
         version.explained.clear()

@@ -5,7 +5,7 @@ object's identity. The cell's code then says which versions went into each new o
 
 Provenance belongs to content, not to a variable: rerunning a cell that produces the same rows adds nothing, and a
 statement about older content is never applied to newer content. The exceptions are a frame without rows, whose content
-says nothing of the question that it answers, and a variable that other code gives the same rows by chance.
+says nothing of the question that it answers, and rows that other code has made, by chance or after a correction.
 """
 
 from __future__ import annotations
@@ -16,6 +16,8 @@ from dataclasses import dataclass, field, replace
 from types import ModuleType
 from typing import Any, Final
 
+from zkp_nb.frontends.python.files import statements_of
+from zkp_nb.frontends.python.slicing import loaded_by
 from zkp_nb.notebook.code.lineage import Made
 from zkp_nb.notebook.code.stored_tables import STORED
 from zkp_nb.notebook.derivations import remember_layout
@@ -141,9 +143,13 @@ class Scan:
             self._before[name] = frozenset(self._files[-1:])
         # Variables that already held their frame come first: after an in-place edit, only they know its old version.
         kept = [name for name in frames if name not in made and self._memory.holds(name, frames[name])]
-        for name in dict.fromkeys([*kept, *made, *frames]):
+        # A function has assigned these as globals. Their old frames must not enter the trails of the cell's results.
+        rebound = sorted((frames.keys() & self._memory.seen.keys()).difference(made, kept))
+        for name in dict.fromkeys([*kept, *rebound, *made, *frames]):
             try:
                 self._now[name] = self._take_variable(name, made.get(name))
+                if name in rebound:
+                    self._before[name] = self._now[name]
             except Exception as error:  # noqa: BLE001 - one odd frame must not hide the others
                 self._hashes.troubles[name] = f"not tracked ({type(error).__name__})."
         self._update_containers()
@@ -230,15 +236,21 @@ class Scan:
         """Records a frame, and returns what its children take as parents: its version, or else its own sources."""
         if (earlier := self._versions.get(digest)) and earlier.optional and earlier.dataset is None:
             self._versions.pop(digest, None)  # other frames may depend on this content now, so it cannot wait
+        is_new_object = not self._memory.holds(name, frame)
+        namesakes = {source for source in self._before.get(name, _NONE) if source.digest == digest}
+        if made and is_new_object and _NONE < namesakes < sources and not _reads(made.code, name):
+            sources -= namesakes  # A branch has assigned it, so its earlier frame did not stay.
         copied = (source for source in sources if source.digest == digest and not isinstance(source, _File))
         version = next(copied, None) or self._versions.of_variable(digest, name)
-        is_new_object = not self._memory.holds(name, frame)
         if version is None or made is not None or is_new_object:
             making = self._making(name, digest, sources, made)
             sources = making.parents
-            is_twin = version is not None and _is_equal_by_chance(version, frame, making)
-            if version is None or is_twin:
-                version = Version(_public(name), digest, is_twin=is_twin)
+            if (
+                version is None
+                or _is_equal_by_chance(version, frame, making)
+                or self._jobs.corrects(making, version)
+            ):
+                version = Version(_public(name), digest, twin=len(self._versions.with_content(digest)))
                 version = self._versions.setdefault(version.key, version)
             if self._lacks_job(version, sources) or (
                 made is not None and _may_be_signed_now(sources, version)
@@ -303,7 +315,8 @@ class Scan:
         """How a frame was made, with versions in place of files. A frame that equals a file as read has no parents."""
         making = Making(self._at(name), name, made.code if made else "", sources)
         files = sorted((file for file in sources if isinstance(file, _File)), key=_order_of_reads)
-        if files and digest in self._versions and self._versions[digest].state != "failed":
+        known = self._versions.of_variable(digest, name)
+        if files and known and known.state != "failed" and not _is_made_from_a_file(known, name):
             for file in files:
                 self._hash(file, loads=False)
             return making._replace(parents=_NONE)
@@ -351,7 +364,10 @@ class Scan:
     def _offer(self, name: str, frame: object, making: Making) -> None:
         """Queues a result that nothing else depends on. It is logged only if it is proven exactly."""
         digest = self._hashes.of_frame(frame)[0] if making.parents else None
-        if digest is not None and digest not in self._versions:
+        if digest is None:
+            return
+        known = self._versions.get(digest)
+        if known is None or (known.optional and self._jobs.corrects(making, known)):
             version = self._versions[digest] = Version(name, digest, optional=True)
             taken = tuple(filter(None, (file.taken for file in self._files)))
             self._jobs.add(version, frame, making._replace(files=taken))
@@ -378,6 +394,15 @@ def _logged(sources: frozenset[Version]) -> frozenset[Version]:
 def _holds_tables(value: object, sources: Collection[Version]) -> bool:
     has_files = any(isinstance(source, _File) for source in sources)
     return has_files and (is_lazy(value) or any(True for _ in frames_in(value)))
+
+
+def _reads(code: str, name: str) -> bool:
+    return any(name in loaded_by(statement) for statement in statements_of(code))
+
+
+def _is_made_from_a_file(version: Version, name: str) -> bool:
+    """Whether a cell has read a file and changed it into this variable. That cell may have been corrected."""
+    return version.name == name and not all(parent.variables for parent in version.parents)
 
 
 def _is_equal_by_chance(version: Version, frame: object, making: Making) -> bool:

@@ -209,8 +209,14 @@ class Tracker:
     def scan_for(self, frames: Collection[object]) -> None:
         """Queues the frames of the running cell, if one of these is a new one that a variable holds."""
         held = (frame for frame in frames if is_followed(frame) and variable_of(frame))
-        if self._worker.has_budget and any(isinstance(self.version_of(frame), str) for frame in held):
+        if self._worker.has_budget and not all(map(self._has_seen, held)):
             self.scan_running_cell()
+
+    def _has_seen(self, frame: object) -> bool:
+        """Whether a scan has found this very frame with its present content. New code may give known rows."""
+        is_held = self._memory.holds(variable_of(frame) or "", frame)
+        version = self.version_of(frame)
+        return isinstance(version, Version) and (is_held or id(frame) in version.explained)
 
     def continue_from(self, frame: object, dataset: Dataset) -> None:
         """Lets the later steps from a frame start at a dataset that the user has adopted for it."""

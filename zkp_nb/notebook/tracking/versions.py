@@ -4,10 +4,12 @@ from __future__ import annotations
 
 from collections.abc import Collection, Iterable
 from dataclasses import dataclass, field
+from itertools import count, takewhile
 from typing import TYPE_CHECKING, Any, Literal, NamedTuple
 from weakref import WeakValueDictionary
 
 from zkp_nb.proving.project.session_code import Tracked
+from zkp_nb.proving.vault.recipes import Recipe
 from zkp_nb.table.exports import is_of
 from zkp_nb.table.frames import is_pandas
 from zkp_nb.util.graphs import reachable
@@ -50,7 +52,8 @@ class Version:
         explained: by their `id`, the frames that its receipt is about. Other code can give equal rows by chance.
         note: its cell, its calls and its file, which the vault gets once it is logged.
         flaw, is_flawless, draw: what a reader finds of its step. None is set until the queue has run empty.
-        is_twin: an earlier version has the same rows by chance, from other code and under another name.
+        twin: tells it from the earlier versions that other code has given the same rows; 0 if there are none.
+        recipe: all that went into it.
         is_reported: a wait has ended in an error because it failed, or the user has cancelled it.
         signatures: the `signatures_revision` of the project when its step was queued.
     """
@@ -72,7 +75,8 @@ class Version:
     flaw: TrailLink | None = field(default=None, repr=False)
     is_flawless: bool = False
     draw: Draw | None = field(default=None, repr=False)
-    is_twin: bool = False
+    twin: int = 0
+    recipe: Recipe = field(default=Recipe(), repr=False)
     is_reported: bool = False
     signatures: object = field(default=None, repr=False)
 
@@ -95,7 +99,7 @@ class Version:
     @property
     def key(self) -> bytes:
         """Its place in `Versions`."""
-        return _twin_key(self.digest, self.name) if self.is_twin else self.digest
+        return _twin_key(self.digest, self.twin)
 
 
 class Versions(dict[bytes, Version]):
@@ -110,14 +114,21 @@ class Versions(dict[bytes, Version]):
         """A list of them, which the other thread does not change."""
         return list(self.values())
 
+    def with_content(self, digest: bytes) -> list[Version]:
+        """The versions that have some content, oldest first."""
+        found = (self.get(_twin_key(digest, twin)) for twin in count())
+        return [*filter(None, takewhile(bool, found))]
+
     def of_variable(self, digest: bytes, name: str) -> Version | None:
-        """The version of some content in a variable."""
-        return self.get(_twin_key(digest, name)) or self.get(digest)
+        """The version of some content in a variable: the newest of that name, or else the first."""
+        namesakes = (version for version in reversed(self.with_content(digest)) if version.name == name)
+        return next(namesakes, self.get(digest))
 
     def of_frame(self, digest: bytes, frame: object) -> Version | None:
         """The version of a frame with some content."""
-        twins = (version for version in self.all() if version.is_twin and version.digest == digest)
-        return next((twin for twin in twins if id(frame) in twin.explained), self.get(digest))
+        versions = self.with_content(digest)
+        own = (version for version in reversed(versions) if id(frame) in version.explained)
+        return next(own, self.of_variable(digest, versions[0].name) if versions else None)
 
     def seen(self, dataset_id: str) -> Tracked:
         """The variables that held a dataset, and its parents."""
@@ -136,8 +147,8 @@ class Versions(dict[bytes, Version]):
         return is_of_dataset and self.get(version.key) is version
 
 
-def _twin_key(digest: bytes, name: str) -> bytes:
-    return digest + name.encode(errors="surrogatepass")
+def _twin_key(digest: bytes, twin: int) -> bytes:
+    return digest + b"+" * twin
 
 
 def committed(parents: Collection[Version]) -> list[Dataset]:

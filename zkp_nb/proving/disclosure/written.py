@@ -43,6 +43,7 @@ class Written:
         spreads: it turns values into column names.
         header: the column names are the header of a file, or were typed in.
         frames: those that it reads, by variable; they need not be committed.
+        statements: the digest of each statement.
     """
 
     values: frozenset[object] = field(default=frozenset(), repr=False)
@@ -59,6 +60,7 @@ class Written:
     header: bool = False
     foreign: bool = False
     indexes_cells: bool = False
+    statements: frozenset[str] = field(default=frozenset(), repr=False, compare=False)
 
     @classmethod
     def of(cls, literals: Iterable[object]) -> Written:

@@ -132,6 +132,7 @@ class CommittedTables:
             partitioned datasets and Dask DataFrames, whose strings are hashed.
         pinned: returns the ids of the tables that postponed steps will read, which are not evicted.
         copy_of: see `Copies.copy_of`.
+        replaced: the ids of datasets whose code this session has corrected. Their content no longer leads to them.
     """
 
     def __init__(
@@ -151,6 +152,7 @@ class CommittedTables:
         self.packs_sources = self._read_on_workers is None
         self.pinned: Callable[[], Collection[str]] = tuple
         self.copy_of: Callable[[str, str], str] = lambda dataset_id, srs_id: dataset_id
+        self.replaced: set[str] = set()
         self._held: OrderedDict[str, CommittedTable] = OrderedDict()
         self._named: dict[str, bytes] = {}
         self._variables: dict[str, set[VariableAt]] = {}
@@ -646,8 +648,9 @@ class CommittedTables:
             return self.setups.rank(known.record), -1 if is_held else rank, not named, not is_loaded
 
         datasets = self._datasets_by_digest(digest, made_for_a_proof=False, in_any_setup=in_any_setup)
+        current = (known for known in datasets if known.record.id not in self.replaced)
         return sorted(
-            (replace(known, is_adopted=known.record.id in adopted) for known in datasets), key=sort_key
+            (replace(known, is_adopted=known.record.id in adopted) for known in current), key=sort_key
         )
 
     def _datasets_by_digest(

@@ -1,0 +1,139 @@
+"""A trail shows the code that makes a frame now, even if earlier code gave the same rows."""
+
+from pathlib import Path
+
+import pytest
+
+import zkp_nb as zkp
+from tests.trails.conftest import READ, check, kernel, staff
+from tests.trails.test_deliveries import TRACK, steps_of
+from zkp_nb.notebook import session
+
+OLD = "part = staff[staff.age > 29.5]"
+NEW = "part = staff[staff.age >= 30]"
+CHILD = "older = part[part.age >= 40]"
+SEND = "zkp.deliver('out', adults={})"
+RESET = "def reset():\n    global part\n    part = staff"
+
+MODES = pytest.mark.parametrize("tracking", [TRACK, "pass"], ids=["tracked", "untracked"])
+
+
+def assert_is_corrected(signed, condition="age >= 30"):
+    steps = steps_of("out", signed)
+    assert condition in steps
+    assert "29.5" not in steps
+    assert check("out", signed.editor).status == "confirmed"
+
+
+@MODES
+@pytest.mark.parametrize("restarts", [False, True], ids=["rerun", "restart"])
+@pytest.mark.parametrize("frame", ["part", "older", "pay"])
+def test_a_corrected_cell_replaces_the_steps_behind_a_frame(signed, tracking, restarts, frame):
+    later = [CHILD, "pay = older.pay", SEND.format(frame)]
+    between = [] if restarts else [NEW, *later]
+    with kernel(tracking, READ, OLD, "part.zkp.prove()", *later) as notebook:
+        assert "29.5" in steps_of("out", signed)
+        for cell in between:
+            notebook.run(cell)
+    if restarts:
+        with kernel(tracking, READ, NEW, *later):
+            pass
+    assert_is_corrected(signed)
+
+
+@pytest.mark.parametrize(
+    "cell",
+    [
+        f"{NEW}\n{SEND.format('part')}",
+        f"for part in [staff[staff.age >= 30]]:\n    {SEND.format('part')}",
+        f"for limit in [30]:\n    part = staff[staff.age >= limit]\n    {SEND.format('part')}",
+        f"if len(staff):\n    {NEW}\n{SEND.format('part')}",
+        f"{RESET}\nreset()\nolder = part[part.age >= 30]\n{SEND.format('older')}",
+    ],
+    ids=["plain", "loop variable", "loop", "branch", "global"],
+)
+def test_the_running_cell_replaces_them_too(signed, cell):
+    with kernel(TRACK, READ, OLD, "%zkp_track wait", cell):
+        pass
+    assert_is_corrected(signed)
+
+
+@MODES
+def test_a_setting_in_another_cell_is_a_part_of_the_code(signed, tracking):
+    cells = ["part = staff[staff.age >= limit]", SEND.format("part")]
+    with kernel(tracking, READ, "limit = 29.5", *cells, "limit = 30", *cells):
+        pass
+    assert_is_corrected(signed)
+
+
+def test_a_cell_that_reads_and_filters_is_corrected(signed):
+    cell = "part = pd.read_csv('staff.csv').query('{}')"
+    with kernel(
+        TRACK, cell.format("age > 29.5"), "%zkp_track wait", cell.format("age >= 30"), SEND.format("part")
+    ):
+        pass
+    assert_is_corrected(signed)
+
+
+@MODES
+def test_a_corrected_expression_replaces_them(signed, tracking):
+    cells = [SEND.format("staff[staff.age > 29.5]"), SEND.format("staff[staff.age >= 30]")]
+    with kernel(tracking, READ, *cells):
+        pass
+    assert_is_corrected(signed)
+
+
+def test_a_correction_that_is_undone_leaves_no_trace(signed):
+    with kernel(TRACK, READ, NEW, "%zkp_track wait", OLD, "%zkp_track wait", NEW, SEND.format("part")):
+        pass
+    assert_is_corrected(signed)
+
+
+def test_a_step_that_names_a_person_can_be_rewritten_without_the_name(signed):
+    people = staff().assign(surname=[f"Quokka{row}" for row in range(48)], is_director=[True] + [False] * 47)
+    people.to_csv("people.csv", index=False)
+    named, unnamed = "rest = people[people.surname != 'Quokka0']", "rest = people[~people.is_director]"
+    with kernel(TRACK, "people = pd.read_csv('people.csv')", named, "%zkp_track wait", unnamed) as notebook:
+        shown = repr(notebook.run(SEND.format("rest")))
+    assert "is_director" in shown
+    assert "Quokka" not in shown
+
+
+def test_the_same_rows_from_a_new_source_lead_to_that_source(signed):
+    cells = [TRACK, READ, "teams = staff[['team']].drop_duplicates()", SEND.format("teams")]
+    with kernel(*cells):
+        pass
+    staff().head(30).to_csv("staff.csv", index=False)
+    with kernel(*cells):
+        pass
+    assert "came from `staff` (30 rows)" in steps_of("out", signed)
+
+
+@MODES
+def test_unchanged_code_logs_nothing_again(signed, tracking):
+    cells = [READ, "for limit in [30]:\n    part = staff[staff.age >= limit]", CHILD, SEND.format("older")]
+    with kernel(tracking, *cells) as notebook:
+        size = session.project().ledger.size
+        for cell in cells:
+            notebook.run(cell)
+        assert session.project().ledger.size == size
+    with kernel(tracking, *cells):
+        assert session.project().ledger.size == size
+
+
+@pytest.mark.parametrize(
+    "cell",
+    [
+        "if True:\n    from math import pi as limit\n    {}",
+        f"{RESET}\nreset()\n{{}}",
+        "match staff:\n    case part:\n        {}",
+        "[{} for part in [staff]]",
+        "(lambda part: {})(staff)",
+    ],
+    ids=["import", "global", "match", "comprehension", "lambda"],
+)
+def test_an_expression_is_refused_if_its_variable_was_bound_anew(signed, cell):
+    with kernel(TRACK, READ, OLD, "limit = 39.5", "%zkp_track wait") as notebook:
+        with pytest.raises(zkp.ZkpError, match="Assign it to a variable"):
+            notebook.run(cell.format(SEND.format("part[part.age >= limit]")))
+        assert not Path("out").exists()
