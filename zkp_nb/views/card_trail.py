@@ -17,7 +17,7 @@ from zkp_nb.util.text import printable
 from zkp_nb.verification.trust import TRUSTED
 from zkp_nb.verification.verdict import output_ids
 from zkp_nb.views.graph_nodes import outdated_sentence
-from zkp_nb.views.words import SHAPES, grade_of
+from zkp_nb.views.words import OWN_SETUP, SHAPES, badge_words, grade_of
 
 if TYPE_CHECKING:
     from zkp_nb.errors import ZkpError
@@ -111,7 +111,7 @@ def trail_badge(grade: str, *, is_draft: bool, is_outdated: bool) -> tuple[str, 
     if grade in ("committed", "proven") and is_outdated:
         return _OUTDATED
     if grade == "proven" and is_draft:
-        return SHAPES[grade], "proven, draft", "draft"
+        return SHAPES[grade], *badge_words(grade, OWN_SETUP)
     return SHAPES[grade], TRAIL_LABELS[grade], grade
 
 

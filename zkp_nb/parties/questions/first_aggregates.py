@@ -54,6 +54,14 @@ def implied_table(aggregate: op.Aggregate) -> op.Project:
     return _table(aggregate, measures or aggregate.measures)
 
 
+def causes_beyond_counts(aggregate: op.Aggregate) -> Iterator[str]:
+    """Yields each reason why a first aggregate tells more than counts, as the predicate of a sentence."""
+    if measure := uncovered_measure(aggregate):
+        yield f"has {measure}, which does not follow from counts"
+    if reads_other_rows(aggregate):
+        yield "takes values from the rows of other cells, through a window"
+
+
 def uncovered_measure(aggregate: op.Aggregate) -> str:
     """Names a measure that does not follow from counts and sums, or returns ""."""
     for measure in aggregate.measures:

@@ -29,12 +29,11 @@ from zkp_nb.methods.evaluation.outputs import Evaluation
 from zkp_nb.parties.questions.allowed import needed_consents
 from zkp_nb.parties.questions.coverage import Gap, risk_findings
 from zkp_nb.parties.questions.first_aggregates import (
+    causes_beyond_counts,
     first_aggregates,
     implied_table,
     orders_by_appearance,
-    reads_other_rows,
     shown_table,
-    uncovered_measure,
 )
 from zkp_nb.parties.questions.limits import MAX_GROUPS, check_limit, check_size
 from zkp_nb.parties.questions.splitting import Splitter, evaluated_splitters
@@ -124,10 +123,7 @@ def review_question(
     if needed_consents(question, article, {name: bound.record for name, bound in tables.items()}):
         causes.append("it has steps that needed your consent")
     for aggregate, result in results.items():
-        if measure := uncovered_measure(aggregate):
-            causes.append(f"{fence(result)} has {measure}, which does not follow from counts")
-        if reads_other_rows(aggregate):
-            causes.append(f"{fence(result)} takes values from the rows of other cells, through a window")
+        causes += (f"{fence(result)} {cause}" for cause in causes_beyond_counts(aggregate))
         if cause := splitting.add(aggregate, result):
             causes.append(cause)
     for result, plan in plans:

@@ -12,7 +12,7 @@ from zkp_nb.formats.plan import operators as op
 from zkp_nb.formats.plan.conditions import without_checks
 from zkp_nb.methods.checks.cumulative.footprint import Footprint
 from zkp_nb.methods.checks.cumulative.splits import Split
-from zkp_nb.parties.questions.first_aggregates import first_aggregates, reads_other_rows, uncovered_measure
+from zkp_nb.parties.questions.first_aggregates import causes_beyond_counts, first_aggregates
 from zkp_nb.parties.questions.released import source_with_values
 from zkp_nb.parties.questions.splitting import evaluated_splitters
 from zkp_nb.parties.questions.terms import Terms, Vocabulary
@@ -75,7 +75,7 @@ def _splits_of(story: Method, names: Mapping[str, str], tables: Tables) -> list[
         for aggregate in first_aggregates(plan, terms):
             splitters = evaluated_splitters(aggregate, terms, vocabulary, tables)
             combines_columns = any(splitter.combined_columns() for splitter in splitters)
-            if combines_columns or uncovered_measure(aggregate) or reads_other_rows(aggregate):
+            if combines_columns or any(causes_beyond_counts(aggregate)):
                 return []
             for splitter in splitters:
                 splits += [splitter.split(source, tables[source].table.n_rows) for source in splitter.sources]

@@ -86,14 +86,12 @@ def splits_in(arrays: Mapping[str, npt.NDArray[np.generic]]) -> list[Split]:
     if "splits" not in arrays:
         return []
     splits = []
-    for number, (source, tested, summed) in enumerate(
-        _Index.model_validate_json(arrays["splits"].tobytes()).splits
-    ):
+    index = _Index.model_validate_json(arrays["splits"].tobytes())
+    for number, (source, tested, summed) in enumerate(index.splits):
         tests = {}
         for place, columns in enumerate(tested):
-            outcomes, values = arrays[f"split {number} tests {place}"][:2].astype(
-                np.int64
-            )  # 0.5.0 wrote three.
+            stored = arrays[f"split {number} tests {place}"].astype(np.int64)
+            outcomes, values = stored[:2]  # A footprint of 0.5.0 has a third row.
             tests[columns] = Tests(outcomes, values)
         sums = {
             name: Sum(columns, arrays[f"split {number} sum {name}"].astype(np.float64))
