@@ -125,6 +125,7 @@ assert json.loads(inside.proofs())["graph"]
 """
 
 
+@pytest.mark.slow("workflows")
 def test_the_page_holds_every_module_that_it_imports():
     files = files_imported_by(PAGE, *(file for folder in FOLDERS for file in sorted(folder.glob("*.zkp"))))
     assert {f"page/zkp_nb/{inside_package(file)}" for file in files} <= own_files().keys()

@@ -3,6 +3,8 @@
 import runpy
 from pathlib import Path
 
+import pytest
+
 commands_for = runpy.run_path(str(Path(__file__).parents[1] / "scripts/changed_checks.py"))["commands_for"]
 
 
@@ -10,6 +12,7 @@ def words_for(*changed):
     return {word for command in commands_for(changed) for word in command}
 
 
+@pytest.mark.slow("workflows")
 def test_a_module_reaches_the_tests_that_import_it_and_no_others():
     words = words_for("zkp_nb/util/swapping.py")
     assert {"python", "tests/sites/test_interruptions.py", "tests/parties/test_publication.py"} <= words

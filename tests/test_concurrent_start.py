@@ -63,6 +63,7 @@ def pin_servers(folder, number):
         remote._pin(folder / "data" / "servers.json", f"https://{number}.example:{port}", "key")
 
 
+@pytest.mark.slow("workflows")
 def test_every_server_stays_pinned(at_once, tmp_path):
     at_once(pin_servers, tmp_path)
     assert len(json.loads((tmp_path / "data" / "servers.json").read_text())) == 100

@@ -49,6 +49,7 @@ class Fetched(HTMLParser):
             self.found.append(address)
 
 
+@pytest.mark.slow("workflows")
 def test_the_site_builds_and_fetches_nothing(tmp_path: Path) -> None:
     command = [
         sys.executable,

@@ -35,6 +35,7 @@ def vague_names(node, exempt=False):
             yield from vague_names(child, exempt)
 
 
+@pytest.mark.slow("workflows")
 @pytest.mark.parametrize("package", PACKAGES)
 def test_variables_name_what_they_hold(package):
     paths = sorted((SOURCE / package).rglob("*.py"))

@@ -42,6 +42,7 @@ def standard_names(source):
             yield node.value.id, node.attr
 
 
+@pytest.mark.slow("workflows")
 def test_windows_has_every_standard_name_in_use(tmp_path):
     # mypy knows each platform's names. It takes seconds on this list, and minutes on the package.
     imports = {

@@ -11,6 +11,7 @@ from zkp_nb.notebook.tracking.isolation import become_background, isolate_backgr
 from zkp_nb.util.syntax import parse_python
 
 
+@pytest.mark.slow("workflows")
 def test_a_parse_survives_another_that_starts_in_the_middle_of_it():
     others = []
 
@@ -30,6 +31,7 @@ def test_a_parse_survives_another_that_starts_in_the_middle_of_it():
     assert len(tree.body) == 5_000
 
 
+@pytest.mark.slow("workflows")
 def test_a_background_thread_does_not_disturb_the_users_parse():
     isolate_background()
     parses = []

@@ -17,6 +17,7 @@ def drawn(*line):
     return view and to_html(view.children).strip()
 
 
+@pytest.mark.slow("methods")
 def test_a_sentence_has_its_figure_then_its_mark_and_an_anchor(tmp_path):
     cells = [
         f"{READ}\nfrom IPython.display import Markdown",

@@ -76,6 +76,7 @@ def test_one_retired_claim_of_a_conjunction_is_named(tmp_path):
     assert step.startswith("`part` has the rows of `table`")
 
 
+@pytest.mark.slow("workflows")
 def test_new_receipts_need_no_legacy_code(tmp_path):
     with closing(zkp.Project(tmp_path / "project")) as project:
         table = project.commit(TABLE, "table")

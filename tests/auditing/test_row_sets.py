@@ -95,6 +95,7 @@ def test_which_filters_exclude_each_other(one, other, is_shown):
     assert are_disjoint(ALL.where(one), ALL.where(other)) is is_shown
 
 
+@pytest.mark.slow("workflows")
 def test_rows_that_are_split_and_stacked_again_and_again_are_followed_in_bounded_work():
     rows, value = ALL, A
     for _ in range(700):

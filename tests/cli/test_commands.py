@@ -75,6 +75,7 @@ def test_a_receipt_is_never_overwritten_by_default(here: Path) -> None:
     assert len(list(here.glob("loans-*.zkp"))) == 1
 
 
+@pytest.mark.slow("workflows")
 def test_a_receipt_is_saved_before_it_is_printed(here: Path) -> None:
     """As in `zkp prove ... | head -1`, whose reader is soon gone."""
     reader, writer = os.pipe()
@@ -326,6 +327,7 @@ def test_output_fits_into_every_code_page(here: Path, encoding: str) -> None:
     assert said.startswith("✓ Δοκιμή.zkp: " if encoding == "utf-8" else "+ <U+0394><U+03BF>"), said
 
 
+@pytest.mark.slow("workflows")
 @pytest.mark.parametrize("command", ["verify", "trace"])
 def test_receipts_need_no_compiled_module_and_no_frames_libraries(here: Path, command: str) -> None:
     assert run(["prove", "loans.csv", "--claim", 'sum("income")']) == 0

@@ -36,6 +36,7 @@ def test_the_method_agrees_with_pandas(job, code):
     job.assert_same(code)
 
 
+@pytest.mark.slow("methods")
 def test_a_letter_without_a_replacement_fails_a_condition(job):
     job.assert_condition("out = df.team" + FOLD, DUMMY.assign(team="ﬁ"))
 
@@ -53,6 +54,7 @@ def test_other_conversions_are_refused(job, steps):
         job.template("out = df.team" + steps)
 
 
+@pytest.mark.slow("methods")
 def test_a_compilation_ends_though_its_paths_double_with_each_test(job, monkeypatch):
     monkeypatch.setattr(guards, "MAX_NODES", 200)
     code = "kept = [n for n in range(40) if df.pay.max() > n]\nout = df.hours.max() in kept"

@@ -63,6 +63,7 @@ def test_a_script_that_sees_the_header_requires_it(job, code):
         hand_over(method, DUMMY.iloc[:, ::-1])
 
 
+@pytest.mark.slow("methods", one_in=4)
 @pytest.mark.parametrize(
     "code",
     [
@@ -154,6 +155,7 @@ def test_times_in_nanoseconds_can_be_subtracted(job):
     assert hand_over(method, DUMMY.assign(pay=17 * 10**17 + 9, hours=17 * 10**17))
 
 
+@pytest.mark.slow("methods")
 @pytest.mark.parametrize(
     ("code", "fitting", "overflowing"),
     [

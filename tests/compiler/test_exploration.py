@@ -90,6 +90,7 @@ def test_a_function_that_needs_a_string_makes_that_a_condition(job, use):
     job.assert_condition(f"import re\nout = df.team.apply(lambda team: {use})", incomplete)
 
 
+@pytest.mark.slow("methods")
 def test_a_range_of_labels_selects_estimates_beside_an_absorbed_factor(job):
     pytest.importorskip("statsmodels")
     job.assert_same("""
@@ -99,6 +100,7 @@ def test_a_range_of_labels_selects_estimates_beside_an_absorbed_factor(job):
     """)
 
 
+@pytest.mark.slow("methods")
 @pytest.mark.parametrize(
     "pivot", ["df.groupby('sex').team.value_counts().unstack()", "pd.crosstab(df.sex, df.team, margins=True)"]
 )

@@ -150,6 +150,7 @@ def test_every_model_takes_the_float32_columns_of_stata(job, result):
     assert not compare_table(template, tables, job.run(DUMMY))
 
 
+@pytest.mark.slow("methods")
 def test_a_contrast_is_built_by_position_among_hundreds_of_levels(job):
     result = """
 weights = np.zeros(len(fit.params))

@@ -41,6 +41,7 @@ def test_a_template_leaves_its_table_as_it_is(job):
     job.assert_same("import jinja2\njinja2.Template('{{ t | length }}').render(t=df)\nout = df.pay.sum()")
 
 
+@pytest.mark.slow("methods")
 @pytest.mark.parametrize("name", ["more.csv.gz", "more.dat"])
 def test_a_table_that_is_read_through_gzip_is_a_source(job, name):
     Path(name).write_bytes(gzip.compress(DUMMY.to_csv().encode()))

@@ -99,6 +99,7 @@ def test_an_unsuitable_file_is_refused(job, content, cause):
         job.make("out = len(df)")
 
 
+@pytest.mark.slow("methods")
 @pytest.mark.parametrize(
     "code",
     [

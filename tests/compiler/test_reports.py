@@ -3,6 +3,7 @@
 import pytest
 
 
+@pytest.mark.slow("methods", one_in=4)
 @pytest.mark.parametrize(
     "code",
     [

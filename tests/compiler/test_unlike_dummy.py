@@ -73,6 +73,7 @@ def test_shown_results_require_the_header_only_if_they_show_it(job, code, sees_h
     assert bool(method_of(job, "job.py", script).sources["staff"].header) == sees_header
 
 
+@pytest.mark.slow("methods")
 @pytest.mark.parametrize(
     "code",
     [
@@ -109,6 +110,7 @@ def test_a_stored_index_must_number_the_rows(job):
     hand_over(method, DUMMY[DUMMY.pay > 30].reset_index(drop=True), "staff.parquet")
 
 
+@pytest.mark.slow("methods")
 @pytest.mark.parametrize(("agreed", "real"), [("ab", "abc"), ("ab", "ba"), ("bca", "ba")])
 def test_stored_categories_must_be_those_that_the_plan_assumes(job, agreed, real):
     dummy = DUMMY.astype({"team": pd.CategoricalDtype([*agreed])})
@@ -134,6 +136,7 @@ def test_what_the_first_value_would_decide_is_refused(job, code, cell, advice):
         job.make(f"out = ({code}).nunique()", DUMMY.assign(day=cell))
 
 
+@pytest.mark.slow("methods")
 @pytest.mark.parametrize(
     "code",
     [

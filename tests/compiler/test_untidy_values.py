@@ -34,6 +34,7 @@ def outcome(job, template, table):
         return "refused"
 
 
+@pytest.mark.slow("methods")
 @pytest.mark.parametrize(
     "code",
     [
@@ -77,6 +78,7 @@ def test_nanoseconds_inside_a_format_are_noted(job):
     assert outcome(job, made.method.outputs["out"], dummy) == "same"
 
 
+@pytest.mark.slow("methods")
 def test_a_query_reads_dates_as_duckdb_does(job):
     query = "SELECT sum(year(try_strptime(day, '%Y-%m-%d'))) AS n FROM staff"
     dummy = days("2024-3-5", "unknown")
@@ -88,6 +90,7 @@ def test_a_query_reads_dates_as_duckdb_does(job):
         evaluate(with_cast.outputs["job"], {"staff": days("1-3-5", "2024-03-05").assign(id=3)})
 
 
+@pytest.mark.slow("methods")
 @pytest.mark.filterwarnings("ignore:Detected the pattern")
 @pytest.mark.parametrize("unit", ["ms", "us", "ns"])
 def test_polars_counts_a_fraction_as_nanoseconds(job, unit):
@@ -123,6 +126,7 @@ def test_a_date_is_null_where_the_library_has_none(job, code, usual, odd):
     assert outcome(job, template, days(odd, usual)) == "same"
 
 
+@pytest.mark.slow("methods")
 @pytest.mark.parametrize(
     "result",
     [
@@ -145,6 +149,7 @@ def test_late_and_repeated_local_times_are_those_of_pandas(job, result):
         assert outcome(job, template, days(text, first)) == "same", text
 
 
+@pytest.mark.slow("methods")
 @pytest.mark.parametrize(
     "code",
     [
@@ -172,6 +177,7 @@ def test_an_empty_frame_takes_the_rows_of_an_attribute(job):
     job.assert_same("new = pd.DataFrame(columns=['pay']); new.pay = df.pay; out = len(new)")
 
 
+@pytest.mark.slow("methods", one_in=6)
 @pytest.mark.parametrize(
     ("code", "expected"),
     [
@@ -210,6 +216,7 @@ def test_a_table_without_dummy_rows_only_notes_that_it_may_gain_some(job):
     assert {*evaluate(made.method.outputs["out"], {"staff": real}).iloc[0]} == {"pay", 1}
 
 
+@pytest.mark.slow("methods")
 def test_many_text_columns_are_tried_together(job):
     dummy = DUMMY.assign(**{f"note{number}": "x" for number in range(26)})
     method = job.make(STRIPPED + "out = df.dropna(how='all').groupby('sex').pay.sum()", dummy).method
@@ -227,6 +234,7 @@ def test_unknown_code_that_no_figure_needs_stops_no_written_table(job, code):
     job.assert_same(code)
 
 
+@pytest.mark.slow("methods")
 def test_labelled_codes_may_be_read_as_floats(job):
     labels = "df.hours.replace({1: 'few', 2: 'many'})"
     dummy = DUMMY.assign(hours=[1, 2] * 6)
@@ -248,6 +256,7 @@ def test_a_code_without_a_label_is_spelled_as_by_pandas(job, hours):
     assert {*evaluate(template, {"staff": real})["hours"]} == {*pd.read_csv("out.csv").hours}
 
 
+@pytest.mark.slow("methods")
 @pytest.mark.parametrize(
     "summary", ["describe()", "mean(numeric_only=True)", "groupby('sex').sum(numeric_only=True)"]
 )
@@ -285,6 +294,7 @@ def test_groups_see_a_column_that_is_assigned_later(job):
     """)
 
 
+@pytest.mark.slow("methods")
 @pytest.mark.parametrize(
     ("groups", "result"),
     [

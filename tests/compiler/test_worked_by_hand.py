@@ -74,12 +74,14 @@ def shown_statuses(job, code):
     return [result.status for result in made.method.notebook.results()], "\n".join(made.report)
 
 
+@pytest.mark.slow("methods")
 @pytest.mark.parametrize(("value", "cause"), DOUBTFUL_SHAPES.items())
 def test_a_written_table_notes_a_shape_that_the_data_decide(job, value, cause):
     assert any(cause in line for line in job.make(f"out = {value}").report)
     job.assert_same(f"out = {value}")
 
 
+@pytest.mark.slow("methods")
 @pytest.mark.parametrize(("value", "cause"), DOUBTFUL_SHAPES.items())
 def test_a_shown_result_of_doubtful_shape_is_left_out_unless_it_is_the_only_one(job, value, cause):
     statuses, report = shown_statuses(job, f"print({value})\nprint(df.pay.sum())")
@@ -120,6 +122,7 @@ UNKNOWN_DICT = "s = df.pay * 1; box = df.sample(2).to_dict(); box['a'] = s"
 SHARES_ARRAYS = pd.__version__.startswith("2.")
 
 
+@pytest.mark.slow("methods", one_in=5)
 @pytest.mark.parametrize(
     ("change", "value", "is_in_doubt"),
     [
@@ -149,6 +152,7 @@ def test_only_an_uncertain_change_costs_a_result(job, change, value, is_in_doubt
     assert any("job.py:" in line and ". The method " in line for line in report) == is_in_doubt
 
 
+@pytest.mark.slow("methods")
 @pytest.mark.parametrize(
     ("use", "is_noted"),
     [

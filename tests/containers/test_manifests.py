@@ -296,6 +296,7 @@ def test_the_shipped_settings_apply_until_the_operator_gives_others(tmp_path):
     assert container.settings("server")["drain_delay_seconds"] == 7
 
 
+@pytest.mark.slow("workflows")
 @pytest.mark.parametrize("folder", ["k8s", "deploy/small"])
 def test_the_manual_states_each_size(folder):
     def amount(text):

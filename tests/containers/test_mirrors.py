@@ -34,6 +34,7 @@ def pinned(path):
     return Part("part", f"http://127.0.0.1:1/part/{path.name}", hashlib.sha256(path.read_bytes()).hexdigest())
 
 
+@pytest.mark.slow("workflows")
 def test_a_wheel_for_the_browser_comes_from_pips_index(mirror):
     path = mirror / "part-1.0-cp314-cp314-pyemscripten_2026_0_wasm32.whl"
     with ZipFile(path, "w") as wheel:

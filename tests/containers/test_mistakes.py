@@ -40,6 +40,7 @@ def images(server):
     return {container.image for container in server.engine.containers.values()} - {"pulled"}
 
 
+@pytest.mark.slow("workflows")
 def test_a_misspelt_setting_reaches_no_container(server, settings):
     assert server.deploy() == 0, server.output
     assert [call.split()[0] for call in server.called("^(pull|build)")] == ["pull", "pull", "build"]
@@ -54,6 +55,7 @@ def test_a_misspelt_setting_reaches_no_container(server, settings):
     assert restarted.settings_file.read_text() == good
 
 
+@pytest.mark.slow("workflows", one_in=5)
 @pytest.mark.parametrize(
     ("text", "message"),
     [
@@ -105,6 +107,7 @@ def test_a_script_rotates_a_secret_and_no_other_command_does(server):
     assert (deployed(server, "JWT_SECRET"), server.engine.replaced) == ({"k" * 32}, [])
 
 
+@pytest.mark.slow("workflows")
 def test_repeated_failing_updates_cost_one_node_and_are_undone(server, settings):
     assert server.deploy() == 0
     good = settings.read_text()
@@ -123,6 +126,7 @@ def test_repeated_failing_updates_cost_one_node_and_are_undone(server, settings)
     assert rejected.read_text().endswith("# changed\n")
 
 
+@pytest.mark.slow("workflows")
 def test_a_run_that_changes_nothing_keeps_the_way_back(server):
     assert [server.deploy(SOURCE="good#1"), server.deploy(SOURCE="good#2")] == [0, 0], server.output
     assert server.engine.replaced == []
@@ -133,6 +137,7 @@ def test_a_run_that_changes_nothing_keeps_the_way_back(server):
     assert "no earlier deployment" in server.output
 
 
+@pytest.mark.slow("workflows")
 def test_a_rollback_changes_nothing_unless_the_earlier_image_reads_the_data(server):
     def state():
         files = {path: path.read_bytes() for path in server.checkout.rglob("*") if path.is_file()}
@@ -165,6 +170,7 @@ def test_the_order_respects_a_new_password_and_a_late_failure():
     assert rollout.read_health('[{"Service": "nginx", "State": "paused", "Health": ""}]') == {"nginx": "down"}
 
 
+@pytest.mark.slow("workflows")
 def test_a_fenced_log_is_not_called_running(server):
     assert server.recover("--restore-from=old backups", LOG_STATE="fenced") == 0, server.output
     assert "The ledger runs" not in server.output
@@ -181,6 +187,7 @@ def test_an_emergency_needs_no_secrets_and_no_particular_node(server):
     assert server.output == "ran on zkp-ledger-secondary-2\n"
 
 
+@pytest.mark.slow("workflows")
 def test_the_ledger_starts_without_grafana_and_jaeger(server):
     server.engine.containers.clear()
     assert server.deploy(FAILS="(pull|up) .*(grafana|jaeger|600$)") == 0, server.output
@@ -201,6 +208,7 @@ def test_exported_secrets_are_private(server, platform, tmp_path):
     assert path.stat().st_mode & 0o777 == 0o600
 
 
+@pytest.mark.slow("workflows")
 @pytest.mark.parametrize(
     ("name", "expiry", "warning"),
     [
@@ -219,6 +227,7 @@ def test_a_certificate_that_clients_refuse_gets_a_warning(server, name, expiry, 
     assert ("Warning" in server.output) == bool(warning)
 
 
+@pytest.mark.slow("workflows")
 def test_there_is_a_way_back_from_an_imported_certificate(server):
     container = Container({}, server.engine.root)
     store = provisioning.Volumes(container.path(layout.SECRETS))

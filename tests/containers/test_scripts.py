@@ -129,6 +129,7 @@ def test_deploy_sh_keeps_every_variable_that_the_manifests_read(server):
     }
 
 
+@pytest.mark.slow("workflows")
 def test_settings_stay_until_they_are_unset(server):
     given = S3 | {"SLACK_WEBHOOK_URL": AWKWARD, "PAGERDUTY_ROUTING_KEY": "key"}
     assert server.deploy(**given) == 0
@@ -165,6 +166,7 @@ def test_a_refused_setting_changes_nothing(server, arguments, variables, message
     assert (server.saved(), server.called("^(up|run) ")) == (saved, [])
 
 
+@pytest.mark.slow("workflows")
 @pytest.mark.parametrize("command", ["up", "down"])
 def test_settings_that_only_the_containers_have_are_taken_over(server, command):
     server.engine.start_by_hand(S3 | SECRETS)
@@ -177,6 +179,7 @@ def test_an_imported_passphrase_is_kept(server):
     assert server.saved() == {"BACKUP_PASSPHRASE": "p" * 16}
 
 
+@pytest.mark.slow("workflows")
 def test_backups_are_carried_over_before_and_after_the_servers_are_replaced(server):
     assert server.deploy() == 0
     steps = server.called("backup-folder$|^up .*postgres")
@@ -185,6 +188,7 @@ def test_backups_are_carried_over_before_and_after_the_servers_are_replaced(serv
     assert [step for step in steps if "--no-deps" not in step] == steps[-1:]
 
 
+@pytest.mark.slow("workflows")
 def test_no_new_database_starts_beside_backups(server):
     assert server.deploy(EMPTY="postgres-") == 1
     assert "has backups, but the stack has no database" in server.output
@@ -219,6 +223,7 @@ def be_impatient(server):
     script.write_text(script.read_text().replace("database_patience=35", "database_patience=1"))
 
 
+@pytest.mark.slow("workflows")
 @pytest.mark.parametrize(
     ("states", "advice"),
     [
@@ -237,6 +242,7 @@ def test_lost_volumes_get_advice_on_kubernetes(server, states, advice):
     assert advice in server.output
 
 
+@pytest.mark.slow("workflows")
 def test_a_host_folder_is_mounted_and_checked_before_anything_stops(server):
     time = "2027-01-31T14:05:00Z"
     assert server.recover("--restore-from=old backups", "--to-time", time, "--backup=LABEL") == 0
@@ -253,6 +259,7 @@ def test_a_host_folder_is_mounted_and_checked_before_anything_stops(server):
     ]
 
 
+@pytest.mark.slow("workflows")
 def test_a_folder_of_wal_is_mounted_for_the_trial_and_the_restore(server):
     assert server.deploy("restore", "--wal-from", "absent") == 1
     assert "There is no folder absent" in server.output
@@ -271,6 +278,7 @@ def test_a_folder_of_wal_is_mounted_for_the_trial_and_the_restore(server):
     assert len(server.called(f"^patch .*{inside}")) == 2
 
 
+@pytest.mark.slow("workflows")
 @pytest.mark.parametrize(
     ("location", "fails", "message"),
     [
@@ -288,6 +296,7 @@ def test_a_bad_location_stops_nothing(server, location, fails, message):
     assert not (server.checkout / ".deploy").exists()
 
 
+@pytest.mark.slow("workflows")
 @pytest.mark.parametrize(
     ("local", "in_s3", "chosen"),
     [((9, 3), (10, 2), "s3://b"), ((9, 2), (9, 3), "s3://b"), ((9, 2), None, "/opt/zkp-ledger/backups")],
@@ -298,6 +307,7 @@ def test_a_restore_takes_the_longest_history(server, local, in_s3, chosen):
     assert [call.split("=")[-1] for call in server.called("primary restore")] == [chosen]
 
 
+@pytest.mark.slow("workflows")
 def test_a_restore_gets_the_checkpoints_of_the_servers(server):
     assert server.deploy("restore", SURVIVORS="- 7 -", FAILS="standby-2 read-server") == 0, server.output
     assert "postgres-standby-2 cannot be read" in server.output
@@ -306,6 +316,7 @@ def test_a_restore_gets_the_checkpoints_of_the_servers(server):
     assert len(server.called(f"primary (check-backup|restore) {notes}")) == 2
 
 
+@pytest.mark.slow("workflows")
 def test_a_promotion_is_offered_only_if_no_backup_passes(server):
     server.engine.trials = {"/opt/zkp-ledger/backups": None}
     assert server.deploy("restore") == 1
@@ -324,6 +335,7 @@ def test_a_promotion_is_offered_only_if_no_backup_passes(server):
     assert server.called("primary restore") == []
 
 
+@pytest.mark.slow("workflows")
 @pytest.mark.parametrize(
     ("survivors", "promoted"), [("10 10 10", "postgres-standby"), ("9 9 10", "postgres-standby-2")]
 )
@@ -333,6 +345,7 @@ def test_of_equal_servers_the_holder_of_the_lock_is_promoted(server, survivors, 
     assert f"compose exec {promoted} pg_ctl promote" in server.output
 
 
+@pytest.mark.slow("workflows")
 def test_a_stopped_pod_is_read_from_its_volume(server):
     servers = {"PUBLISHED": "Published: 9 YQ==", "STOPPED": "postgres-2", "ON_VOLUME": "Published: 10 Yg=="}
     assert server.recover("--kubernetes", FAILS="check-backup", **servers) == 1
@@ -439,6 +452,7 @@ def test_an_old_bash_is_refused(version, code):
     assert (done.returncode, "needs bash 4.4" in done.stderr) == (code, bool(code))
 
 
+@pytest.mark.slow("workflows")
 @pytest.mark.parametrize(
     ("fails", "code", "starts"),
     [

@@ -108,6 +108,7 @@ def test_adoption_refuses_other_keys_and_edits(project, staff, impostor, tmp_pat
     assert project.log() == []
 
 
+@pytest.mark.slow("methods")
 def test_another_setup(staff, tmp_path, monkeypatch):
     monkeypatch.setenv("ZKP_NB_CACHE", str(tmp_path / "cache"))
     with (
@@ -127,6 +128,7 @@ def output_of(notebook, file, reading, code):
 PARSED = "pd.read_csv({}, parse_dates=['hired'])", "staff[staff.hired >= '2019-01-01'][['id', 'hired']]"
 
 
+@pytest.mark.slow("methods")
 @pytest.mark.parametrize(
     "job",
     [

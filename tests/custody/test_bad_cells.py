@@ -74,6 +74,7 @@ def test_unreadable_cells_findings_and_conditions_come_together(tmp_path, monkey
     assert "1 more row" in refusal.report(max_rows=1)
 
 
+@pytest.mark.slow("methods")
 @pytest.mark.parametrize(
     ("code", "row", "column"),
     [

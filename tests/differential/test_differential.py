@@ -40,6 +40,7 @@ def test_former_disagreements(query):
     assert comparison.verdict is Verdict.AGREES, str(comparison)
 
 
+@pytest.mark.slow("workflows")
 def test_the_search_finds_that_windows_changed_results_in_version_2(monkeypatch):
     assert not search([VERSION_2_FAULT], version=2).faults, "such a receipt must be weak"
     monkeypatch.setattr(statement, "meaning_freedoms", lambda *_, **__: ())

@@ -42,6 +42,7 @@ POLARS = {
 }
 
 
+@pytest.mark.slow("workflows")
 @pytest.mark.parametrize("name", PANDAS)
 def test_pandas(name):
     assert Followed(IMPORTS + PANDAS[name], {"t": generated()}).fit(partial=True).unproven == {}

@@ -47,6 +47,7 @@ t.text.replace("none", 1)
 """.strip().splitlines()
 
 
+@pytest.mark.slow("workflows", one_in=6)
 @pytest.mark.parametrize("column", COLUMNS)
 def test_a_column_with_markers_is_exact(column, monkeypatch):
     monkeypatch.setattr("zkp_nb.frontends.pandas.cols.MAX_TABULATED", 0)

@@ -84,6 +84,7 @@ def followed(body, use="t.apply(f, axis=1)", names=NAMES):
     return Followed(f"NAMES = {names}\ndef f(row): {body}\n{use}", {"t": generated()})
 
 
+@pytest.mark.slow("workflows", one_in=5)
 @pytest.mark.parametrize("name", FUNCTIONS)
 def test_a_function_with_many_combinations_is_exact(name):
     assert followed(FUNCTIONS[name]).fit(partial=True).unproven == {}
@@ -137,6 +138,7 @@ def test_a_value_that_must_be_constant_keeps_its_paths():
     assert followed(body).fit().unproven == {}
 
 
+@pytest.mark.slow("workflows")
 def test_the_limit_names_the_branches():
     body = """
         seen = set()

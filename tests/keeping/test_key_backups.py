@@ -37,6 +37,7 @@ def add_dataset(project, dataset_id="new"):
         vault.put_opening(dataset_id, bytes(32), b"digest", "table")
 
 
+@pytest.mark.slow("methods")
 def test_an_author_goes_on_under_another_home_and_path(story, tmp_path, monkeypatch):
     monkeypatch.setenv("ZKP_NB_PASSPHRASE", PASSPHRASE)
     said = CliRunner().invoke(cli, ["key", "backup", "../desk.age"]).output
@@ -150,6 +151,7 @@ def test_the_advice_for_a_second_signing_key_works(backup, story, monkeypatch):
         assert not zkp.restore_backup(backup).written
 
 
+@pytest.mark.slow("methods")
 def test_a_ledger_that_has_grown_since_the_backup_is_named(story):
     table = pd.DataFrame({"age": [17, 40, 65]})
     with closing(zkp.Project("author project")):
@@ -163,6 +165,7 @@ def test_a_ledger_that_has_grown_since_the_backup_is_named(story):
     zkp.Project("author project").close()
 
 
+@pytest.mark.slow("methods")
 def test_the_development_setup_comes_back_or_is_named(story, monkeypatch):
     monkeypatch.setenv("ZKP_NB_CACHE", "first")
     srs_id = srs.srs_id_of(srs.current_srs().verification_key)
@@ -287,6 +290,7 @@ def test_a_damaged_or_foreign_file_restores_nothing(backup):
     assert not files_below("new", "new project")
 
 
+@pytest.mark.slow("methods")
 def test_a_wrong_passphrase_is_named_and_not_quoted(story):
     Path("desk.age").write_bytes(pyrage.passphrase.encrypt(archive_with({}), PASSPHRASE))
     with pytest.raises(zkp.ZkpError, match="needs its passphrase"):

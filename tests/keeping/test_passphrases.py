@@ -42,6 +42,7 @@ def test_another_implementation_opens_the_file(size):
     )
 
 
+@pytest.mark.slow("methods")
 def test_a_file_of_another_implementation_opens():
     content = os.urandom(2**17)
     assert decrypted(pyrage.passphrase.encrypt(content, PASSPHRASE)) == content

@@ -43,6 +43,7 @@ def asserted(record: DatasetRecord, **changes: Any) -> AssertedEntry:
     )
 
 
+@pytest.mark.slow("workflows")
 @given(documents)
 def test_canonical_json_is_read_back_as_it_was(document: Any) -> None:
     try:

@@ -81,6 +81,7 @@ def test_a_changed_constant_is_the_authors(story, cell):
         assert grade_after(story, cell, constant, constant.model_copy(update={"value": "7"})) == "typed"
 
 
+@pytest.mark.slow("methods")
 @pytest.mark.parametrize("cell", [SKEW, RANKS, BOXES])
 def test_a_formula_over_other_groups_or_rows_is_not_recognised(story, cell):
     """With groups of three rows, the weights of a quartile would be a factor of 0.75."""

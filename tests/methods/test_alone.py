@@ -100,6 +100,7 @@ def test_a_workbook_has_a_receipt_for_each_sheet():
     assert "b.xlsx was rewritten" in publish(method, "job.py")
 
 
+@pytest.mark.slow("methods")
 def test_a_query_without_an_order_is_sorted_by_its_values():
     Path("job.sql").write_text("COPY (SELECT count(*) AS n, team FROM staff GROUP BY team) TO 'out/t.csv'")
     method = make_method(Script("job.sql", Path.cwd(), ("staff.csv",)), check=False).method
@@ -140,6 +141,7 @@ def test_an_unrounded_quotient_is_its_nearest_float(has_method):
     assert OUT.read_text() == "sex,pay\nF,0.1\nM,0.3333333333333333\n"
 
 
+@pytest.mark.slow("methods")
 def test_the_method_and_the_audit_name_the_bounds():
     Path("staff.csv").write_text("sex,pay\nF,1\nF,2\nM,1\nM,1\n")
     method = agree("t = staff.groupby('sex').pay.agg(['sum', 'std'])")
@@ -189,6 +191,7 @@ def test_constraints_are_counted_without_the_check(monkeypatch):
         agree(TOTALS)
 
 
+@pytest.mark.slow("methods")
 def test_a_run_fails_if_its_audit_would(monkeypatch):
     method = agree(TOTALS)
     monkeypatch.setattr(

@@ -31,6 +31,7 @@ def test_the_same_code_passes_without_the_file(analyst, tracking):
     assert not failures("sent", method)
 
 
+@pytest.mark.slow("methods")
 def test_a_file_that_one_cell_reads_and_filters_is_the_source(analyst):
     method = analyst.method(AGREED)
     staff_table(70).to_csv("staff.csv", index=False)
@@ -127,6 +128,7 @@ def test_a_further_claim_fails_unless_the_policy_requires_it(analyst):
     assert not failures(receipts, method, LENIENT | {"claims": [{"kind": "sum", "tables": ["staff"]}]})
 
 
+@pytest.mark.slow("methods")
 def test_a_drafted_policy_demands_the_method(analyst):
     analyst.method(AGREED).save("agreed.method")
     analyst.publish(AGREED.replace("100", "3000"))

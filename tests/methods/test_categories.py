@@ -30,6 +30,7 @@ def test_a_rule_holds_for_other_categories(analyst, code):
     assert zkp.audit(receipt, LENIENT, method=method).ok
 
 
+@pytest.mark.slow("methods")
 def test_numbers_in_tuples_of_labels(analyst):
     code = "out = staff.pivot_table(['pay'], 'team', 'grade', 'sum')"
     method = analyst.method(code)
@@ -37,6 +38,7 @@ def test_numbers_in_tuples_of_labels(analyst):
     assert zkp.audit(receipt, LENIENT, method=method).ok
 
 
+@pytest.mark.slow("methods")
 def test_labels_that_the_code_picks_need_no_rule(analyst):
     code = "wide = staff.pivot_table('pay', 'team', 'sex')\nout = (wide['M'] - wide['F']).to_frame('gap')"
     method = analyst.method(code)
@@ -44,6 +46,7 @@ def test_labels_that_the_code_picks_need_no_rule(analyst):
     assert b"Rare" not in analyst.publish(code, method, staff_table(61, [*"FM" * 30, "Rare"])).to_bytes()
 
 
+@pytest.mark.slow("methods")
 def test_code_that_treats_categories_one_by_one_requires_them(analyst):
     code = "out = pd.crosstab(staff.team, staff.sex).iloc[:, :2]\nout.columns = ['women', 'men']"
     method = analyst.method(code)

@@ -46,6 +46,7 @@ def age(path):
         pass
 
 
+@pytest.mark.slow("methods")
 def test_only_the_cells_from_the_edit_on_run_again(printed):
     first = printed(TOKEN, "numbers = [1]", "numbers.append(2)\nprint(numbers)")
     second = printed(TOKEN, "numbers = [1]", "numbers.append(3)\nprint(numbers)")
@@ -62,6 +63,7 @@ def test_the_cell_that_is_being_edited_gets_a_checkpoint(printed):
     assert run(3) == [token, "3"]
 
 
+@pytest.mark.slow("methods")
 def test_files_and_random_numbers_are_as_they_were_above_the_edit(printed, tmp_path):
     (tmp_path / "lines.txt").write_text("abc")
     (tmp_path / "old.txt").write_text("")
@@ -86,6 +88,7 @@ pathlib.Path("out/new.txt").touch()
     assert not (tmp_path / "out").exists()
 
 
+@pytest.mark.slow("methods")
 @pytest.mark.parametrize("reading", ["open('da' + 'ta.txt').read()", "len(os.listdir())", "'data.txt'"])
 def test_a_changed_file_ends_the_checkpoints_below_its_use(printed, tmp_path, reading):
     (tmp_path / "data.txt").write_text("old")
@@ -96,6 +99,7 @@ def test_a_changed_file_ends_the_checkpoints_below_its_use(printed, tmp_path, re
     assert printed(*cells) != first
 
 
+@pytest.mark.slow("methods")
 def test_arrow_and_polars_work_in_a_fork(printed, tmp_path):
     pd.DataFrame({"x": [2, 1]}).to_parquet(tmp_path / "rows.parquet")
     age(tmp_path / "rows.parquet")
@@ -105,6 +109,7 @@ def test_arrow_and_polars_work_in_a_fork(printed, tmp_path):
     assert printed(above, below) == [token, "2 1"]
 
 
+@pytest.mark.slow("methods")
 def test_two_series_share_no_random_numbers(printed):
     cells = "import numpy as np", "print(np.random.rand())"
     for series in ("one", "two"):
@@ -112,6 +117,7 @@ def test_two_series_share_no_random_numbers(printed):
     assert printed(*cells, series="one") != printed(*cells, series="two")
 
 
+@pytest.mark.slow("methods")
 def test_a_fork_that_dies_is_no_answer(printed):
     above = "import os\nworker = os.getpid()"
     printed(above, "print(1)")
@@ -123,6 +129,7 @@ def test_there_is_no_checkpoint_beside_a_file_that_is_being_written(printed):
     assert printed(*cells) != printed(*cells)
 
 
+@pytest.mark.slow("methods")
 def test_checkpoints_are_bounded_and_end_with_their_worker(printed, worker):
     for number in range(MAX_CHECKPOINTS + 4):
         printed(f"x = {number}", "print(x)")
@@ -133,6 +140,7 @@ def test_checkpoints_are_bounded_and_end_with_their_worker(printed, worker):
     assert all(process.status() == psutil.STATUS_ZOMBIE for process in alive)
 
 
+@pytest.mark.slow("methods")
 def test_there_is_no_checkpoint_beside_a_thread(printed, worker):
     cells = (
         f"{TOKEN}\nimport polars as pl\nrows = pl.DataFrame({{'x': [2, 1]}}).lazy().sort('x').collect()",

@@ -35,6 +35,7 @@ def test_edits_and_damage_are_refused(analyst):
     assert zkp.Method.read(path).id == method.id
 
 
+@pytest.mark.slow("methods")
 def test_a_policy_requires_signatures_and_a_date(analyst, authority, monkeypatch):  # noqa: F811
     method, receipt = analyst.method(CODE), analyst.publish(CODE)
     path = str(method.save("agreed"))

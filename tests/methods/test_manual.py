@@ -84,6 +84,7 @@ def pay_gap(tmp_path_factory):
     return folder
 
 
+@pytest.mark.slow("methods")
 def test_the_first_cell_of_the_readme_gives_a_proof(notebook):
     shutil.copy(ROOT / "notebooks/staff.csv", ".")
     receipt = notebook.run(next(code for language, code in code_blocks("README.md") if language == "python"))

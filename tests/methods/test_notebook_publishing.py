@@ -17,6 +17,7 @@ for team, group in staff.groupby('team'):
 out = pd.DataFrame(rows)"""
 
 
+@pytest.mark.slow("methods")
 def test_a_loop_over_groups_is_published(analyst, capsys):
     staff = staff_table()
     receipt = analyst.publish(LOOP.format(3000), staff=staff)

@@ -192,6 +192,7 @@ def test_a_folder_has_every_file_and_receipts_have_every_value(sent):
     assert "No receipt holds the values of `totals`" in failures("job.method", receipts)
 
 
+@pytest.mark.slow("methods")
 def test_files_are_checked_without_data_libraries(sent):
     pd.read_parquet("sent/top.parquet").to_parquet("sent/top.pq")
     code = f"""import sys

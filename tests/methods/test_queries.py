@@ -41,6 +41,7 @@ def script(folder, text, frame=DUMMY):
     return Script("job.sql", folder, ("stays.parquet",))
 
 
+@pytest.mark.slow("methods")
 def test_each_result_is_duckdbs_on_other_data(tmp_path):
     compiled = compile_queries(job := script(tmp_path, JOB))
     results = run_queries(job, {"stays": REAL})

@@ -105,6 +105,7 @@ def test_a_failure_comes_before_the_values(analyst):
     assert "Method" in open_risks(report)
 
 
+@pytest.mark.slow("methods")
 @pytest.mark.parametrize("about", ["out", ""])
 def test_a_report_of_the_session_has_its_published_values(analyst, about):
     analyst.publish(AGREED)
@@ -121,6 +122,7 @@ def test_a_report_checks_the_files_beside_the_receipts(analyst):
     assert [finding.rule for finding in zkp.report("sent", policy=LENIENT).audit.failures] == ["file"]
 
 
+@pytest.mark.slow("methods")
 def test_only_a_missing_confirmation_is_valid(analyst):
     def verdict(receipt, policy, method):
         audit = zkp.audit(receipt, policy, method=method)

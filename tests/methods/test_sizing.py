@@ -74,6 +74,7 @@ def test_the_estimate_suffices_and_is_not_far_too_large(script, job):
         assert needed <= size.setup_rows(rows) <= 2 * needed
 
 
+@pytest.mark.slow("methods")
 def test_the_costly_step_is_named(script):
     made = make_method(
         script(f"{CLEANING}\nstaff.groupby('team').pay.sum().to_csv('cheap.csv')"), check=False
@@ -121,6 +122,7 @@ def test_the_steps_of_a_condition_count_towards_the_setup(script):
     assert setup_size(made.method, made.dummies, 20_000).rows >= 60_000
 
 
+@pytest.mark.slow("methods")
 def test_a_long_method_is_printed_only_with_details(script):
     code = "for n in range(25):\n    out = staff[staff.pay > n].groupby('team').pay.sum()\n    out.to_csv(f'{n}.csv')"
     method = make_method(script(code), check=False).method

@@ -64,6 +64,7 @@ def test_another_order_of_the_ties_has_no_proof_that_passes(teams, prove_plan):
     assert any("first step that differs" in finding.detail for finding in audit.failures)
 
 
+@pytest.mark.slow("methods")
 @pytest.mark.parametrize("job", ["groups", "no limit"])
 def test_a_script_published_by_itself_passes_methods_of_both_versions(job):
     method = agree(JOBS[job][0], WRITE)

@@ -127,6 +127,7 @@ frame.zkp.commit
 """
 
 
+@pytest.mark.slow("workflows")
 @pytest.mark.parametrize("library", ["pandas", "polars"])
 def test_a_library_that_another_thread_is_importing_is_left_alone(library: str) -> None:
     subprocess.run([sys.executable, "-c", WHILE_IMPORTING, library], check=True, timeout=120)
@@ -162,6 +163,7 @@ def test_frames_in_lists_and_dictionaries_are_called_by_their_place(
     assert names == ["folds[0]", "folds[1]", "parts['young']", "data", "data 2", "data 3", "data 4", "data 5"]
 
 
+@pytest.mark.slow("workflows")
 def test_a_script_has_variables_too(tmp_path: Path) -> None:
     code = (
         "import pandas as pd, zkp_nb; loans = pd.DataFrame({'age': range(40)}); first = loans.head(9); "

@@ -144,6 +144,7 @@ def test_a_step_that_needs_the_labels_is_proven_from_the_source(notebook):
     assert "FROM staff" in notebook.run("out.zkp.prove()").sentence
 
 
+@pytest.mark.slow("workflows")
 def test_a_split_is_exact_after_a_restart(notebook):
     start(notebook, "paid = staff.dropna()")
     restart(notebook)
@@ -151,6 +152,7 @@ def test_a_split_is_exact_after_a_restart(notebook):
     assert origin(notebook, "train").exact
 
 
+@pytest.mark.slow("workflows")
 def test_a_restart_without_tracking_need_not_repeat_earlier_proofs(notebook):
     cells = "paid = staff.dropna()", "rich = paid.assign(bonus=paid.pay // 10)"
     start(notebook, cells[0], "paid.zkp.prove()", cells[1], "rich.zkp.prove()", tracks=False)
@@ -159,6 +161,7 @@ def test_a_restart_without_tracking_need_not_repeat_earlier_proofs(notebook):
     assert origin(notebook, "train").exact
 
 
+@pytest.mark.slow("workflows")
 def test_running_all_cells_mends_a_split_of_a_saved_frame(notebook):
     split = "train, test = train_test_split(paid, random_state=0)"
     start(notebook, "paid = staff.dropna()")
@@ -186,6 +189,7 @@ def test_a_weak_split_is_not_proven_again_if_its_parts_come_in_another_order(not
     assert session.log_size() == entries
 
 
+@pytest.mark.slow("workflows")
 def test_the_remedy_for_a_stratified_split_works(notebook):
     split = "train, test = train_test_split(staff, random_state=0, stratify=staff.team)"
     start(notebook, split)
@@ -248,6 +252,7 @@ def test_the_status_names_an_array_that_is_not_logged(notebook):
     assert "X: not logged." in str(notebook.run(WAIT))
 
 
+@pytest.mark.slow("workflows")
 def test_without_tracking_an_unsupported_statement_costs_only_its_step(notebook):
     cells = (
         "paid = staff.dropna()",

@@ -47,6 +47,7 @@ def test_by_hand(notebook, program, layout):
     assert {constant.value for constant in shown.constants} == {"2", "3"}
 
 
+@pytest.mark.slow("workflows")
 @pytest.mark.parametrize("layout", LAYOUTS)
 def test_tracked(notebook, layout):
     cells = [

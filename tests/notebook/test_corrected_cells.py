@@ -106,6 +106,7 @@ def test_a_followed_remedy_takes_the_weak_step_away(page):
     assert "random_state" not in repr(session.tracking.status())
 
 
+@pytest.mark.slow("workflows")
 @pytest.mark.parametrize(
     ("stratify", "shape", "count"),
     [("None", "✓", "2 steps, all exact"), ("y", "◐", "2 steps, of which 1 is weak")],
@@ -158,6 +159,7 @@ def test_a_frame_hangs_off_a_variable_of_its_own_cell(page):
     assert train.parents == (kept.id,)
 
 
+@pytest.mark.slow("workflows")
 def test_notebooks_that_began_under_one_name_keep_their_own_steps(page):
     page.run(filter="kept = df[df.age >= 30]\nkept.to_parquet('kept.parquet', index=False)")
     hear_of_notebook("clean.ipynb", ["start", "read", "filter"])

@@ -140,6 +140,7 @@ def test_a_graph_reads_only_what_is_new_and_the_next_kernel_reads_nothing(tracke
     assert len(read) > 2
 
 
+@pytest.mark.slow("workflows")
 @pytest.mark.parametrize("names", [("first.ipynb", "second.ipynb"), ("", "")])
 def test_another_notebook_replaces_no_frames(notebook, loans, monkeypatch, names):
     loans.to_csv("loans.csv", index=False)

@@ -15,6 +15,7 @@ named = {"train": train, "test": test}
 """
 
 
+@pytest.mark.slow("workflows")
 @pytest.mark.parametrize("loop", ["frame in both", "frame in (train, test)", "name, frame in named.items()"])
 def test_each_frame_is_proven_from_its_previous_version(notebook, loop):
     notebook.run("%zkp_track on")
@@ -60,6 +61,7 @@ def test_an_earlier_loop_is_followed_only_for_its_values(code, places):
     assert needed([statement for _, statement in history], ["b"], {}) == places
 
 
+@pytest.mark.slow("workflows")
 @pytest.mark.parametrize(
     "edit",
     [

@@ -22,6 +22,7 @@ def saved(tmp_path):
     return path
 
 
+@pytest.mark.slow("workflows")
 def test_the_magic_gives_a_table_for_the_frame_as_it_was_committed(saved, notebook):
     with pytest.raises(ZkpError, match="--notebook"):
         notebook.run("%zkp_marks table")

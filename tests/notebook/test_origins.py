@@ -85,6 +85,7 @@ FOLLOWED = {
 }
 
 
+@pytest.mark.slow("workflows", one_in=4)
 @pytest.mark.parametrize("way", FOLLOWED)
 def test_a_way_of_working_is_followed(tracked, way):
     out = tracked(*FOLLOWED[way])["out"]

@@ -66,6 +66,7 @@ def test_a_dictionary_is_a_container_of_its_keys(notebook):
     assert "max(y" not in receipt.sentence
 
 
+@pytest.mark.slow("workflows", one_in=4)
 @pytest.mark.parametrize(
     "cell",
     [

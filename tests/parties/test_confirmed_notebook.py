@@ -173,6 +173,7 @@ def test_nothing_is_marked_as_confirmed_unless_the_check_confirms(audit, status,
     assert not Path("out.ipynb").exists()
 
 
+@pytest.mark.slow("methods")
 def test_a_verifier_writes_it_without_data_libraries(audit):
     code = "import zkp_nb\nzkp_nb.write_confirmed_notebook(zkp_nb.check_result(*sys.argv[1:]))"
     files = files_imported_by(code, "pay.result", audit.method.agreement_id)

@@ -88,6 +88,7 @@ def files_below(folder):
     return {path: path.read_bytes() for path in folder.rglob("*") if path.is_file()}
 
 
+@pytest.mark.slow("methods")
 def test_drafts_keep_the_setup_and_the_id(publication):
     assert sentence(publication) == "`staff` gets a new dataset id."
     assert not project_folder().exists()

@@ -130,6 +130,7 @@ def test_a_custodian_cannot_leave_out_a_result_from_another_table(job, result):
         left_out_by(job.method, {"fines": statement})
 
 
+@pytest.mark.slow("methods")
 def test_another_list_is_a_correction(job):
     assert zkp.make_handover(TABLES, "job.agreement").statements == job.handover.statements
     choices = {"accept": "single-people:cell_2", "leave_out": "cell_5"}

@@ -3,6 +3,8 @@
 import sys
 from contextlib import contextmanager
 
+import pytest
+
 import zkp_nb as zkp
 from tests.methods.marks.authoring import READ, run_notebook
 from tests.parties.conftest import party
@@ -37,6 +39,7 @@ def tracing():
         sys.settrace(before)
 
 
+@pytest.mark.slow("methods")
 def test_marks_a_publication_and_an_agreement_pass_through_one_function(tmp_path, monkeypatch):
     monkeypatch.chdir(tmp_path)
     notebook = run_notebook(tmp_path, [READ, "staff.groupby('sex').pay.sum()"])
@@ -69,6 +72,7 @@ def test_marks_a_publication_and_an_agreement_pass_through_one_function(tmp_path
     assert agreement == ["agreement", "check_rehearsal", "drop_failed_files"]
 
 
+@pytest.mark.slow("methods")
 def test_a_publication_lowers_its_circuit_once_with_the_witness_and_once_without(tmp_path, monkeypatch):
     """The second is the verifier's circuit, from the statement alone. The proof and the audit share it."""
     monkeypatch.chdir(tmp_path)

@@ -100,6 +100,7 @@ def test_a_handover(job):
     assert proof.calls == {"adopt_file"}
 
 
+@pytest.mark.slow("methods")
 def test_a_run(job):
     method = zkp.make_method("total.py", check=False)
     PAYROLL[["sex", "pay"]].to_csv("payroll.csv", index=False)

@@ -108,6 +108,7 @@ def test_the_json_keeps_the_counts_apart(checked):
     assert fields["flow"]["rests_on"] == {"cell_2": [4]}
 
 
+@pytest.mark.slow("methods")
 def test_a_reader_is_told_that_the_counts_are_off(notebook):
     publication = prepare(notebook, row_counts=False)
     assert list(publication.method.outputs) == ["cell_2"]

@@ -195,6 +195,7 @@ def test_the_card_of_a_shared_receipt_has_every_table(result):
     assert summary.count("Published values of") == len(result.tables)
 
 
+@pytest.mark.slow("methods")
 def test_a_few_shown_results_have_a_receipt_each(result, finished_job):
     Path("few.py").write_text(
         'import pandas as pd\npayroll = pd.read_csv("payroll.csv")\n'

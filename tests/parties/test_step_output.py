@@ -98,6 +98,7 @@ def test_a_report_is_titled_and_has_no_needless_warning(job):
     assert {"Setup", "Method", "Sender"} <= {risk.topic for risk in risks(unconfirmed) if risk.is_open}
 
 
+@pytest.mark.slow("methods")
 def test_agree_warns_of_missing_terms_and_keeps_conventions_for_details(agree):
     short = agree("total.agreement")
     assert re.search("Warning: .* no organisation, .* --organisation TEXT --force", short)

@@ -109,6 +109,7 @@ def test_no_partition_needs_to_have_the_values_of_a_fact(project, tmp_path):
     assert (results["variance", "a"], results["variance", "b"]) == (2, 8)
 
 
+@pytest.mark.slow("circuits")
 def test_an_append_commits_and_type_checks_only_new_rows(project, folder):
     before = project.commit(in_partitions(folder))
     first = project.prove(before, [zkp.sum("shop")])
@@ -189,6 +190,7 @@ def test_interrupted_work_resumes_in_a_new_process(tmp_path, folder):
     assert (attempt(provers[3]).index, provers[3].done) == (receipt.index, [])
 
 
+@pytest.mark.slow("circuits")
 def test_an_output_in_memory_is_logged_only_with_its_proof(tmp_path, folder):
     def attempt(prover, total):
         result = pa.table({"total": [total]})
@@ -211,6 +213,7 @@ def test_an_output_in_memory_is_logged_only_with_its_proof(tmp_path, folder):
     assert resumed.done.count("rows-checksum") == 1  # of three partitions
 
 
+@pytest.mark.slow("circuits")
 @pytest.mark.parametrize(
     "query", [lambda it: pl.scan_parquet(it / "*.parquet"), lambda it: duckdb.read_parquet(f"{it}/*")]
 )
@@ -246,6 +249,7 @@ def test_a_small_file_is_one_table(project, folder):
     assert project.commit(sales_table()).id == dataset.id == project.dataset(folder).id
 
 
+@pytest.mark.slow("circuits")
 def test_the_command_line_and_the_readers_of_receipts(tmp_path, folder, monkeypatch):
     monkeypatch.chdir(tmp_path)
     pq.write_table(pa.table({"city": ["Oslo", "Rome", "Oslo"]}), "late.parquet")

@@ -44,6 +44,7 @@ def names_in(tree):
                 yield from (part.value for part in ast.walk(pattern) if isinstance(part, ast.Constant))
 
 
+@pytest.mark.slow("circuits")
 def test_the_source_names_only_declared_functions():
     sources = (path.read_text() for path in Path(zkp_nb.__file__).parent.rglob("*.py"))
     trees = (ast.parse(text) for text in sources if "formats.plan" in text or "computed(" in text)

@@ -144,6 +144,7 @@ def test_colab_gives_the_notebook_and_downloads_the_result(tmp_path):
     assert zkp.check_result(folder / "pay.result", agreement_id).verdict == "draft"
 
 
+@pytest.mark.slow("workflows")
 def test_a_page_that_closes_the_comm_gets_widgets_or_the_way_without_them(tmp_path):
     (tmp_path / "pay.ipynb").write_text('{"cells": []}')
     with kernel_in(tmp_path, JPY_SESSION_NAME="pay.ipynb") as client:

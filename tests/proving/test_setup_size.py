@@ -43,6 +43,7 @@ def test_a_large_grid_grows_with_the_tables(install, tmp_path):
             assert len([*folder.glob("grid-1024-*")]) == files
 
 
+@pytest.mark.slow("circuits")
 def test_points_are_computed_from_the_powers_or_reported_missing(install):
     folder = install(16, [16, 64])
     grid, setup = folder / "grid-16-0.bin", _core.Srs.installed(folder)

@@ -33,6 +33,7 @@ def test_filters_groups_and_aggregates_need_no_consent(desk, query):
     assert desk.consents(desk.question(query)) == []
 
 
+@pytest.mark.slow("methods", one_in=4)
 @pytest.mark.parametrize(
     ("query", "item"),
     [

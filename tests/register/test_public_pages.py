@@ -37,11 +37,13 @@ def file_result_of(job, server, cells, real):
     return agreement
 
 
+@pytest.mark.slow("methods")
 def test_a_few_results_on_many_rows_are_proven_for_the_servers_log(job, server):
     agreement = file_result_of(job, server, ["df.pay.sum()", "df.age.sum()"], staff(1001))
     assert server.anyone.get(f"{agreement.method.page}/2.result").is_success
 
 
+@pytest.mark.slow("methods")
 def test_a_custodian_unpublishes_the_current_result(job, server):
     agreement = file_result_of(job, server, ["df.age.sum()"], staff(42, seed=5))
     page = agreement.method.page

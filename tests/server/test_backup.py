@@ -61,6 +61,7 @@ async def upload(client: httpx.AsyncClient, secret: bytes) -> None:
     assert answer.status_code == 204, answer.text
 
 
+@pytest.mark.slow("server")
 async def test_a_single_node_is_copied_while_it_runs(
     settings: Callable[..., Settings], tmp_path: Path, monkeypatch: pytest.MonkeyPatch
 ) -> None:
@@ -261,6 +262,7 @@ def two_snapshots(data):
     return sorted((data / "backups").iterdir())
 
 
+@pytest.mark.slow("server")
 @pytest.mark.parametrize("shortened", [".", "namespaces/team"])
 def test_a_node_restored_to_an_earlier_time_hides_and_expires_no_entry(data, capsys, shortened):
     plan, labels = SinglePlan(BackupSection(), data), ["20200101T000000Z", "20200102T000000Z"]
@@ -377,6 +379,7 @@ def test_unencrypted_snapshots_are_used_only_without_a_passphrase(data, monkeypa
     assert run(check) == 0
 
 
+@pytest.mark.slow("server")
 def test_a_failed_download_is_no_reason_to_use_an_older_snapshot(data, tmp_path, monkeypatch, capsys):
     services.program("rclone")
     two_snapshots(data)

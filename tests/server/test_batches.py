@@ -119,6 +119,7 @@ def test_a_lineage_has_ancestors_descendants_and_facts_but_no_siblings(
         assert ([each.entry for each in found.entries], found.complete) == (related[:3], False)
 
 
+@pytest.mark.slow("server")
 def test_a_notebook_on_a_busy_server(
     settings: Callable[..., Settings], tmp_path: Path, requests: list[str], monkeypatch: pytest.MonkeyPatch
 ) -> None:

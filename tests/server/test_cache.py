@@ -92,6 +92,7 @@ def test_those_asked_for_longest_ago_make_room() -> None:
     assert [name for name in ("a", "b", "c", "d", "too large") if cache.get(name)] == ["a", "c", "d"]
 
 
+@pytest.mark.slow("server")
 @pytest.mark.anyio
 @pytest.mark.parametrize(("parallel", "patience"), [(True, 30.0), (False, 0.3)])
 async def test_entries_that_come_at_the_same_time(

@@ -30,6 +30,7 @@ from zkp_nb.server.watch import Watch
 pytestmark = pytest.mark.anyio
 
 
+@pytest.mark.slow("server")
 async def test_every_node_takes_entries_and_shows_those_of_the_others(join: Join) -> None:
     async with AsyncExitStack() as open_:
         clients = [await open_.enter_async_context(client_of(join(f"node-{n}"))) for n in range(3)]
@@ -103,6 +104,7 @@ async def test_a_database_put_back_from_a_backup_signs_nothing(
     assert any("has 1 entries, but 2 were signed" in str(vars(record)) for record in caplog.records)
 
 
+@pytest.mark.slow("server")
 async def test_without_etcd_reading_goes_on_and_nothing_is_signed(join: Join) -> None:
     with services.etcd() as endpoint:
         apps = [join(f"node-{n}", cluster={"etcd_endpoints": (endpoint,)}) for n in range(2)]
@@ -121,6 +123,7 @@ async def test_without_etcd_reading_goes_on_and_nothing_is_signed(join: Join) ->
         problem(await other.get("/health/write"), "unavailable", 503)
 
 
+@pytest.mark.slow("server")
 async def test_a_node_that_reaches_neither_etcd_nor_the_database_refuses_at_once(
     join: Join, postgres: services.Postgres, monkeypatch: pytest.MonkeyPatch
 ) -> None:
@@ -193,6 +196,7 @@ async def test_a_connection_of_before_a_takeover_is_given_to_nobody(
             assert after.execute("SELECT 1").fetchone() == (1,)
 
 
+@pytest.mark.slow("server")
 async def test_a_quota_counts_the_requests_to_all_nodes(join: Join) -> None:
     with services.valkey() as (address, process):
         security = {"rate_limit_storage": address, "rate_limit_requests_per_minute": 20}

@@ -107,6 +107,7 @@ def test_a_released_cluster_keeps_its_data_and_the_setups_of_its_nodes(member, s
     assert node(store).prover(second.srs_id.hex()).verification_key() == second.verification_key
 
 
+@pytest.mark.slow("server")
 def test_a_configured_ceremony_replaces_only_a_setup_that_nobody_chose(store, machine, ceremonies, caplog):
     development = node(store).current().srs_id
     first = ceremony.use(ceremonies[0])
@@ -141,6 +142,7 @@ def test_a_node_whose_own_setup_is_lost_says_so_and_takes_the_clusters(store, ce
     assert node(store).current().srs_id == srs_id
 
 
+@pytest.mark.slow("server")
 def test_a_damaged_cache_or_database_is_noticed_and_repaired(store, machine, ceremonies, query):
     srs_id = replace_setup(store, str(ceremonies[0]), None)
     expected = commitments(LocalProver(_core.Srs.installed(srs.setups_folder() / srs_id)))
@@ -168,6 +170,7 @@ def test_a_running_node_gives_its_setup_to_a_database_that_was_restored_without_
     assert running.current().srs_id == srs_id
 
 
+@pytest.mark.slow("server")
 def test_the_command(member, store, ceremonies, monkeypatch, capsys, tmp_path):
     def run(*arguments, stdin=b""):
         monkeypatch.setattr(sys, "stdin", io.TextIOWrapper(io.BytesIO(stdin)))
@@ -214,6 +217,7 @@ def test_a_client_that_connected_before_a_replacement_opens_but_does_not_commit(
         assert [job.task for job in remote.jobs()] == ["open", "commit"]
 
 
+@pytest.mark.slow("server")
 def test_a_replacement_during_the_upload_fails_the_commit(join, store, ceremonies):
     replace_setup(store, str(ceremonies[0]), None)
     second = store.add(srs.setups_folder() / ceremony.install(ceremonies[1]))

@@ -46,6 +46,7 @@ def test_the_whole_way(
     assert len(told) == (1 if prover == "remote" else 0)
 
 
+@pytest.mark.slow("server")
 def test_the_environment_connects(
     settings: Callable[..., Settings], tmp_path: Path, monkeypatch: pytest.MonkeyPatch,
     capsys: pytest.CaptureFixture[str],
@@ -69,6 +70,7 @@ def test_the_environment_connects(
         Project.open(tmp_path / "project")
 
 
+@pytest.mark.slow("server")
 def test_a_client_goes_on_with_the_next_address(
     settings: Callable[..., Settings], tmp_path: Path, monkeypatch: pytest.MonkeyPatch
 ) -> None:

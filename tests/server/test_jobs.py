@@ -122,6 +122,7 @@ async def test_what_is_uploaded_must_be_the_table(app: FastAPI, gate: Gate) -> N
         app = create_app(app.state.node.settings, prover=gate.prover)
 
 
+@pytest.mark.slow("server")
 @pytest.mark.anyio
 async def test_requests_that_no_prover_takes(app: FastAPI) -> None:
     good, _ = commit_request(loans())

@@ -98,6 +98,7 @@ def migrate_tables(store):
         writer.connection.execute("UPDATE kinds SET version = 999")
 
 
+@pytest.mark.slow("server")
 @pytest.mark.parametrize(
     ("write", "message"),
     [
@@ -145,6 +146,7 @@ async def test_a_rollback_does_not_publish_an_unpublished_result(join, capsys, m
     assert "would serve them again" in capsys.readouterr().err
 
 
+@pytest.mark.slow("server")
 def test_the_check_accepts_a_result_of_its_own_release(tmp_path, monkeypatch):
     monkeypatch.chdir(tmp_path)
     monkeypatch.setenv("ZKP_NB_DATA", str(tmp_path))

@@ -31,6 +31,7 @@ def write(database):
         return connection.execute("UPDATE published SET size = size + 1").rowcount
 
 
+@pytest.mark.slow("server")
 def test_a_write_outlasts_a_long_failover(postgres, settings):
     name = settings.database.name
     with open_pool(settings) as pool, ThreadPoolExecutor(1) as threads:

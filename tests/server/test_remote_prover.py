@@ -166,6 +166,7 @@ def test_a_network_that_cuts_large_pieces(
     assert left_behind(app.state.node.settings.server.data_folder) == []
 
 
+@pytest.mark.slow("server")
 def test_an_upload_goes_on_after_lost_answers(url: str, gate: Gate, monkeypatch: pytest.MonkeyPatch) -> None:
     gate.opened.set()
     monkeypatch.setattr("zkp_nb.proving.upload.PIECE", 200)
@@ -235,6 +236,7 @@ def test_a_false_statement_comes_back_as_that(prover: RemoteProver, gate: Gate) 
     assert not any(str(cell) in str(caught.value) for cell in range(200, 250))
 
 
+@pytest.mark.slow("server")
 def test_the_queue_is_shown_and_a_method_cancels(app: FastAPI, url: str, prover: RemoteProver) -> None:
     stages: list[list[str]] = [[], []]
     ended: list[BaseException] = []

@@ -17,6 +17,7 @@ from zkp_nb.server.cluster.coordination import Coordination
 from zkp_nb.server.cluster.postgres import open_pool
 
 
+@pytest.mark.slow("server")
 def test_a_node_waits_for_a_long_election() -> None:
     class Electing(BaseHTTPRequestHandler):
         """An etcd that answers later than a node waits by default."""

@@ -138,6 +138,7 @@ async def test_a_request_and_what_it_asked_of_the_log(
     ]
 
 
+@pytest.mark.slow("server")
 def test_a_job_belongs_to_the_trace_of_its_client(join: Join, gate: Gate, collector: Collector) -> None:
     """The client asks one node, and another one has the job."""
     gate.opened.set()

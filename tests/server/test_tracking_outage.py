@@ -23,6 +23,7 @@ from zkp_nb.views.cards import receipt_bundle
 AGES = "import pandas as pd\nages = pd.DataFrame({'age': range(40)})"
 
 
+@pytest.mark.slow("server")
 def test_steps_wait_and_are_logged_in_order_when_the_server_is_back(notebook, settings, monkeypatch):
     app, failures = create_app(settings()), []
 

@@ -144,6 +144,7 @@ def test_a_later_story_carries_the_signature_and_prepared_data_do_not(story):
     assert audit.to_json()["signed"]["signed_results"] == ["cell_2"]
 
 
+@pytest.mark.slow("methods")
 def test_the_preview_says_why_a_signature_is_lost(story):
     def sentences(publication, setup=None):
         return " ".join(publication.signature_sentences(setup))
@@ -182,6 +183,7 @@ def test_under_the_public_setup_a_dataset_keeps_its_id_and_takes_two_signers(sto
     assert "No signer whom you gave" in failures_of(check(unsigned, auditor))
 
 
+@pytest.mark.slow("methods")
 def test_a_signer_withdraws_by_the_link_of_a_story(story):
     with hosting(Path("host").absolute()) as address:
         published = publish(
@@ -192,6 +194,7 @@ def test_a_signer_withdraws_by_the_link_of_a_story(story):
     assert story.statement.dataset in listing.read_text()
 
 
+@pytest.mark.slow("methods")
 def test_a_first_signature_offers_to_make_the_key(story):
     primary, secondary = os.openpty()
     command = [sys.executable, "-m", "zkp_nb", "sign", "pay.request", "--statement", STATEMENT]

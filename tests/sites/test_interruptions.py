@@ -68,6 +68,7 @@ print(json.dumps(outcomes))
 """
 
 
+@pytest.mark.slow("methods")
 @pytest.mark.parametrize("how", ["exchange", "two renames", "no renames"])
 def test_a_kill_at_any_step_leaves_all_old_files_or_all_new_ones(tmp_path, how):
     printed = subprocess.run(

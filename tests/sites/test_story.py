@@ -71,6 +71,7 @@ def test_the_first_link_leads_to_the_correction(story, capsys):
     assert len(list(story.second.lines())) <= 6 + len(story.second.notes)
 
 
+@pytest.mark.slow("methods")
 def test_an_answer_stands_while_the_newest_edition_has_its_data(story, capsys):
     assert check(story.answer.link, capsys)[0] == 0
     with party("author"), without_page():

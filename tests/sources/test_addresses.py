@@ -68,6 +68,7 @@ def test_an_address_is_shown_without_credentials(address, shown, name):
     assert (redacted(address), base_name(address)) == (shown, name)
 
 
+@pytest.mark.slow("workflows")
 def test_files_folders_and_tables(bucket, objects):
     sources = [f"{objects}/{name}" for name in ("sales.csv.gz", "parts/", "delta")]
     for source in (*sources, DeltaTable(sources[-1], storage_options={"max_retries": "1"})):
@@ -82,6 +83,7 @@ def test_a_table_is_never_taken_for_one_with_the_same_url(bucket, objects):
         read_file(f"{objects}/delt%61")
 
 
+@pytest.mark.slow("workflows")
 def test_commit_markers_and_copies(bucket, server, objects, catalog):
     folder = server[1]
     write_stream(folder / "stream")
@@ -109,6 +111,7 @@ def test_an_option_for_one_address_ignores_its_login_and_last_slash():
     assert (options.file(address).version, options.file(Path("a.csv"), [address]).version) == ("4", None)
 
 
+@pytest.mark.slow("workflows")
 def test_an_iceberg_table(bucket, objects, catalog):
     catalog.properties["py-io-impl"] = "pyiceberg.io.fsspec.FsspecFileIO"
     table = catalog.create_table("shop.sales", rows(0, 1).schema, location=f"{objects}/iceberg")
@@ -193,6 +196,7 @@ def test_an_unreachable_store(bucket, objects):
             read_file(DataFile(f"{objects}/parts", storage_options=options))
 
 
+@pytest.mark.slow("workflows")
 def test_the_command_line_takes_addresses(bucket, objects, tmp_path, monkeypatch):
     monkeypatch.setenv("AWS_SECRET_ACCESS_KEY", "wrong")
     words = [

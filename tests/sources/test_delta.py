@@ -85,6 +85,7 @@ def test_deletion_vectors(sales):
     assert read_file(sales).to_pylist() == in_slices(sales, 1) == in_slices(sales, 4) == expected
 
 
+@pytest.mark.slow("workflows")
 def test_only_changed_partitions_are_read_and_committed(project, sales, rows_read):
     def committed():
         rows_read.clear()

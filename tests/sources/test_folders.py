@@ -212,6 +212,7 @@ def in_zones(folder, first, second):
     return write_files(folder, {name: pa.array([1, 2], type_) for name, type_ in types.items()})
 
 
+@pytest.mark.slow("workflows", one_in=4)
 @pytest.mark.parametrize("partition_rows", [None, 2, 3])
 @pytest.mark.parametrize(
     "zones", [("+00:00", "UTC"), ("UTC", "GMT"), ("+01:00", "+0100"), ("America/New_York", "US/Eastern")]

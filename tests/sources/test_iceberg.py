@@ -84,6 +84,7 @@ def numbers(table):
     return sorted(read_file(table)["n"].to_pylist())
 
 
+@pytest.mark.slow("workflows")
 def test_equality_deletes_remove_only_older_rows(project, sales, rows_read, monkeypatch):
     monkeypatch.setattr(iceberg_rows, "_BATCH_ROWS", 4)
     before = sales.current_snapshot().snapshot_id
@@ -100,6 +101,7 @@ def test_equality_deletes_remove_only_older_rows(project, sales, rows_read, monk
     assert read_file(DataFile(sales, version=np.int64(before))) == rows(0, 30)
 
 
+@pytest.mark.slow("workflows")
 def test_equality_deletes_follow_field_ids_and_match_nulls(sales):
     sales.update_schema().add_column("city", StringType()).commit()
     sales.append(rows(30, 34).append_column("city", [["a", "a", "b", None]]))
@@ -113,6 +115,7 @@ def test_equality_deletes_follow_field_ids_and_match_nulls(sales):
     assert read_file(sales).num_rows == 0
 
 
+@pytest.mark.slow("workflows")
 def test_equality_deletes_stay_in_their_partition_unless_they_have_none(sales):
     sales.update_spec().add_identity("shop").commit()
     sales.append(pa.table({"n": [0, 0, 0, 1], "shop": pa.array([0, 1, None, 2], pa.int32())}))

@@ -368,6 +368,7 @@ def test_what_a_frame_is(obj: object, expected: bool) -> None:
     assert is_frame(obj) is expected
 
 
+@pytest.mark.slow("circuits")
 @pytest.mark.parametrize(
     ("used", "unused"),
     [

@@ -75,6 +75,7 @@ def test_the_remedy_for_a_weak_step_works(tracked):
     assert card_of(tracked, "some")[0].endswith("in 2 exact steps.")
 
 
+@pytest.mark.slow("workflows")
 def test_an_asserted_column_harms_only_the_frames_that_use_it(tracked):
     tracked.run("odd = paid.assign(code=paid.team.map(hash))")
     tracked.run("clean = odd.drop(columns='code')[odd.age > 25]")
@@ -94,6 +95,7 @@ def words_in_view(notebook, call):
     return " ".join(lines).split()
 
 
+@pytest.mark.slow("workflows")
 def test_a_card_is_short_in_every_state(tracked):
     teams = [f"pd.DataFrame({{'team': ['north', 'south', 'west'], 'x{n}': [1, 2, {n}]}})" for n in range(3)]
     tracked.run(f"a, b, c = {', '.join(teams)}\njoined = paid.merge(a).merge(b).merge(c)")
@@ -135,6 +137,7 @@ def test_another_projects_receipt_has_no_trail(tracked, tmp_path):
     assert NOTES_TYPE not in receipt_bundle(receipt)
 
 
+@pytest.mark.slow("workflows")
 def test_the_buttons_of_a_signed_trail(signed, tmp_path):
     with kernel("%zkp_track on", READ, *STEPS) as notebook:
         assert "staff.csv, signed by editor@example.org, in 2 exact steps." in card_of(notebook, "older")[0]

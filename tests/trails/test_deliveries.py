@@ -175,6 +175,7 @@ def test_a_trail_under_another_suffix_is_checked(signed):
     assert check("older.trail", signed.editor).status == "confirmed"
 
 
+@pytest.mark.slow("workflows")
 @pytest.mark.parametrize("library", ["pandas", "polars"])
 def test_every_kind_of_column_loads_as_it_was(library, tmp_path, monkeypatch):
     monkeypatch.chdir(tmp_path)

@@ -24,6 +24,7 @@ def sign_for(*periods, statement=STATEMENT):
         zkp.adopt_signatures(reply)
 
 
+@pytest.mark.slow("workflows")
 @pytest.mark.parametrize("has_setup", [True, False])
 def test_an_unchanged_table_keeps_its_earlier_periods(signed, has_setup):
     if not has_setup:
@@ -47,6 +48,7 @@ def test_a_statement_in_a_file_of_an_earlier_release_is_replaced(signed):
     assert [kept.statement.period for kept in read_signatures(Path("author project"))] == ["January"]
 
 
+@pytest.mark.slow("workflows")
 def test_a_refused_signature_makes_no_key(signed):
     request = zkp.request_signature(staff(), tables="staff")
     with party("auditor"):

@@ -59,6 +59,7 @@ def test_any_frame_with_the_signed_values_is_that_dataset(signed):
     assert check("source.html", signed.editor).verdict == "confirmed"
 
 
+@pytest.mark.slow("workflows")
 @pytest.mark.parametrize("restarts", [False, True])
 def test_earlier_steps_get_the_signature_when_their_cells_run_again(signed, restarts):
     shutil.rmtree("author project")
@@ -76,6 +77,7 @@ def test_earlier_steps_get_the_signature_when_their_cells_run_again(signed, rest
     )
 
 
+@pytest.mark.slow("workflows")
 @pytest.mark.parametrize("tracks", [False, True])
 def test_a_cell_that_runs_again_and_asks_for_its_own_proofs_gets_the_signature(signed, tracks):
     shutil.rmtree("author project")
@@ -107,6 +109,7 @@ def test_other_tables_keep_their_setup_and_a_join_keeps_both_trails(signed, team
     assert check("train.html", signed.editor).verdict == "confirmed"
 
 
+@pytest.mark.slow("workflows")
 def test_a_join_of_two_signers_tables_says_why_the_signatures_are_lost(signed, teams):
     with party("auditor"):
         zkp.create_key("auditor@example.org")

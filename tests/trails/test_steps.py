@@ -96,6 +96,7 @@ def steps_id(path, signer):
     return check(path, signer).to_json()["trail"]["steps_id"]
 
 
+@pytest.mark.slow("workflows")
 def test_the_same_code_on_new_data_has_the_same_steps(months, capsys):
     january = steps_id("january", months.editor)
     assert check("february", months.editor, steps="january").first_line.startswith("Confirmed.")
@@ -162,6 +163,7 @@ def test_last_months_delivery_is_refused_for_this_period(months):
         assert run(["check", "january", "--signer", months.editor, "--period", ""]) == 2
 
 
+@pytest.mark.slow("workflows")
 def test_a_drafted_policy_confirms_its_delivery_and_next_months(months, tmp_path):
     policy = tmp_path / "policy.toml"
     with party("reader"):

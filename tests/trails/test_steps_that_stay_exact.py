@@ -55,6 +55,7 @@ def test_a_step_that_reads_rounded_values_calculates_them_again(folder, case):
     assert (trail.grade, len(trail.sources)) == ("proven", 1), trail.first_link
 
 
+@pytest.mark.slow("workflows")
 def test_the_reader_confirms_a_scaled_ratio_without_tracking(signed):
     with kernel(READ, "staff.zkp.commit()", RATE, "rated.zkp.prove()") as notebook:
         notebook.run("out = rated[['rate']] / rated.rate.std()")

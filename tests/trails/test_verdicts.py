@@ -97,6 +97,7 @@ def test_the_first_line_names_the_authors_numbers_and_a_reader_can_refuse_them(s
     assert run_check("older.html", *required, "--require", "public-setup").return_value == 1
 
 
+@pytest.mark.slow("workflows")
 def test_an_unproven_column_matters_only_while_the_frame_depends_on_it(signed):
     steps = [
         "import hashlib\nnoted = staff.assign(note=[hashlib.md5(bytes([age])).hexdigest() for age in staff.age])",

@@ -1,6 +1,7 @@
 """A trail's verdict names what the author could change, and nothing else."""
 
 import pandas as pd
+import pytest
 
 from tests.trails.conftest import READ, check, kernel, staff, words_of
 
@@ -32,6 +33,7 @@ def test_a_typed_list_is_found_behind_a_flag_of_another_frame(signed):
     assert audit.course.typed_columns == ["f"]
 
 
+@pytest.mark.slow("workflows")
 def test_a_sort_with_ties_leaves_the_order_open(signed):
     cells = ["flagged = staff.assign(old=staff.age >= 30)", "frame = flagged[flagged.old == True]"]
     saved(signed, *cells, 'frame.zkp.prove(zkp.sorted_by("old"))', 'frame.zkp.save_opening("frame")')
@@ -50,6 +52,7 @@ def test_a_converted_time_zone_is_not_typed(signed):
     assert (audit.course.gap, audit.course.typed_columns, audit.course.changed_columns) == ("", [], ["hour"])
 
 
+@pytest.mark.slow("workflows")
 def test_a_policy_is_about_the_frame_and_not_an_earlier_version(signed):
     policy = {"tables": {"frame": {"from": ["staff"], "unchanged_columns": ["pay"]}}}
     assert saved(signed, "frame = staff[staff.age > 21]", policy=policy).status == "confirmed"

@@ -45,6 +45,7 @@ def test_every_verifier(good: Good, real_world: RealWorld, verifier: str) -> Non
         ask(real_world, verifier, arguments(claim, attempt, proof=attempt.proof[:-32]))
 
 
+@pytest.mark.slow("circuits")
 @pytest.mark.parametrize(
     "verifier",
     ["reference", pytest.param("native", marks=needs_native), pytest.param("both", marks=needs_native)],

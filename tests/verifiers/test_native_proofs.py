@@ -79,12 +79,14 @@ def lookup() -> dict[str, Any]:
     return b.build()
 
 
+@pytest.mark.slow("circuits")
 def test_sum(srs: Any) -> None:
     table = Table(srs, 64, VALUES)
     program = column_sum(64, 8, sum(VALUES))
     check(srs, program, prove(srs, program, table), table)
 
 
+@pytest.mark.slow("circuits")
 def test_small_table_on_a_larger_grid(srs: Any) -> None:
     left, right = Table(srs, 64, VALUES), Table(srs, 1024, sorted(VALUES))
     program = shuffle(1024, (8, 8), tables=(64, 1024))

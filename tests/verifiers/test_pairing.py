@@ -42,6 +42,7 @@ def test_sums_are_those_of_py_ecc(terms: list[tuple[int, int]]) -> None:
     assert eq(found, expected)
 
 
+@pytest.mark.slow("circuits")
 @settings(max_examples=20, deadline=None)
 @given(st.lists(st.tuples(SCALARS, SCALARS), min_size=1, max_size=3), st.sampled_from([0, 0, 1]))
 def test_a_product_is_one_where_its_exponent_is_zero(factors: list[tuple[int, int]], more: int) -> None:
@@ -60,6 +61,7 @@ def test_products_are_those_of_py_ecc(a: int, b: int) -> None:
     assert GROUP.product_is_one([(left, Z2)])
 
 
+@pytest.mark.slow("circuits")
 @settings(max_examples=5, deadline=None)
 @given(st.lists(st.integers(1, field_modulus - 1), min_size=12, max_size=12))
 def test_the_final_exponentiation_is_the_plain_power(coefficients: list[int]) -> None:

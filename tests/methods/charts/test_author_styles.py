@@ -112,6 +112,7 @@ def wrong_marks(folder, styles, changes):
     return "\n".join(wrong)
 
 
+@pytest.mark.slow("methods")
 def test_a_style_keeps_its_chart_and_a_change_loses_it(tmp_path):
     wrong = wrong_marks(tmp_path, STYLES[:4], CHANGES[:4])
     assert not wrong, wrong

@@ -82,6 +82,7 @@ def test_the_job_goes_on(tmp_path, monkeypatch, cells):
     assert "cell_2" not in result.tables
 
 
+@pytest.mark.slow("methods")
 def test_a_calculated_value_on_an_edge_is_found(tmp_path):
     table = pd.DataFrame({"pay": [0, 0.57, 1], "age": [0, 2, 3]})
     assert np.histogram(table.pay * 100, [0, 57, 100])[0].tolist() == [2, 1]

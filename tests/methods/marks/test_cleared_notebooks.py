@@ -7,6 +7,7 @@ from tests.methods.marks.authoring import READ, cleared_notebook, staff_table
 from zkp_nb.methods.marks.marking import Editing, mark_notebook
 
 
+@pytest.mark.slow("methods")
 def test_a_figure_that_rounding_errors_move_is_left_out(tmp_path, worker):
     # 0.29 * 100 is a little less than 29 in floats.
     prices = {"price": [0.29, 0.57, 1.13, 2.5] * 31, "shop": ["a", "a", "a", "b"] * 31}
@@ -26,6 +27,7 @@ def test_a_figure_that_rounding_errors_move_is_left_out(tmp_path, worker):
     assert marked.review.results["cell_6"].rows == [(13919,)]
 
 
+@pytest.mark.slow("methods")
 def test_a_chart_has_its_labels_or_is_left_out(tmp_path, worker):
     pie = "figure, axes = plt.subplots()\naxes.pie({})\n"
     lines = "figure, axes = plt.subplots()\nfor sex in 'FM':\n"

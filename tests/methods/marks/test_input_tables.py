@@ -63,6 +63,7 @@ def test_only_the_used_columns_of_a_shown_chart_are_published(path, worker):
     assert "cell_5" in {finding.result for finding in marked.review.findings}
 
 
+@pytest.mark.slow("methods")
 def test_a_program_still_reads_a_charts_input(path, worker):
     with patch.object(checks, "is_in_story", wraps=checks.is_in_story) as judged:
         mark_notebook(path, editing=Editing(worker))
@@ -80,6 +81,7 @@ def test_without_the_author_a_table_needs_known_columns_and_no_finding(path, wor
     assert [states(marked)[cell] for cell in (3, 4, 5)] == ["confirmable", "withheld", "withheld"]
 
 
+@pytest.mark.slow("methods")
 @pytest.mark.parametrize(
     "drawing",
     [
@@ -167,6 +169,7 @@ def published(marked):
     return {name for name, cell in CELLS.items() if cell in cells}
 
 
+@pytest.mark.slow("methods")
 def test_the_proof_ends_at_the_last_provable_aggregate(story, worker):
     marked = mark_notebook(story, editing=Editing(worker))
     lost = {"by hand", "rows", "noise", "one figure", "cleared", "kept", "styled", "styled text"}

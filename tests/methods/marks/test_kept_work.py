@@ -97,6 +97,7 @@ def test_marks_after_random_changes_equal_those_of_a_fresh_start(tmp_path, worke
         assert summary(marked) == summary(mark_notebook(path, editing=Editing(fresh, edited))), history
 
 
+@pytest.mark.slow("methods")
 def test_a_switch_and_an_edit_keep_the_work_on_the_other_results(tmp_path, workers):
     kept = KeptWork()
 

@@ -80,6 +80,7 @@ def test_a_display_setting_may_round_a_figure(tmp_path, setting):
     assert states(path) == {3: "confirmable", 4: "confirmable", 5: "different"}
 
 
+@pytest.mark.slow("methods")
 def test_what_rich_prints_is_confirmed(tmp_path):
     cells = [
         READ + "\nimport rich\nfrom rich.console import Console\nconsole = Console(force_jupyter=True)",

@@ -32,6 +32,7 @@ def states(marked):
     return {mark.cell: mark.state for mark in marked.marks if mark.name}
 
 
+@pytest.mark.slow("methods")
 def test_a_step_that_fails_on_the_data_is_prepared(mark):
     marked = mark(PARSED, MEANS, "staff.pay.sum()")
     assert states(marked) == {3: "prepared", 4: "confirmable"}
@@ -77,6 +78,7 @@ def test_replacing_a_marker_in_a_whole_workbook_needs_no_prepared_data(mark, tmp
     assert states(marked) == {3: "confirmable", 4: "confirmable", 5: "confirmable"}
 
 
+@pytest.mark.slow("methods")
 @pytest.mark.parametrize(
     "step",
     [

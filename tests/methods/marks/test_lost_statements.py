@@ -90,11 +90,13 @@ def test_a_result_has_only_the_conditions_of_the_statements_behind_it(mark):
     assert [any(conditions_of(plan)) for plan in plans] == [False, True]
 
 
+@pytest.mark.slow("methods")
 def test_a_skipped_call_spoils_no_table_of_another_file(mark):
     marked = mark(["eval('len(staff)'.strip(), {'staff': staff})", "other.age.sum()", "staff.age.sum()"])
     assert [mark.state for mark in marked.marks] == ["unconfirmed", "confirmable", "confirmable"]
 
 
+@pytest.mark.slow("methods")
 def test_a_pivot_by_two_keys_has_the_columns_of_pandas(tmp_path, worker):
     long = "long = staff[staff.age > 24].groupby(['hired', 'desk', 'sex']).pay.sum().reset_index()"
     pivot = "long.pivot(index='hired', columns=['desk', 'sex'], values='pay').fillna(0)"
@@ -115,6 +117,7 @@ def test_a_long_label_does_not_take_the_line_of_another_row(tmp_path, worker):
     assert [mark.state for mark in mark_notebook(path, editing=Editing(worker)).marks] == ["confirmable"]
 
 
+@pytest.mark.slow("methods")
 def test_a_trace_in_a_loop_is_compared_with_the_title_of_its_figure(mark):
     loop = """import plotly.graph_objects as go
 for sex, rows in staff.groupby('sex'):

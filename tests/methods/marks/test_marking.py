@@ -58,6 +58,7 @@ def states(marked):
     return {mark.cell: mark.state for mark in marked.marks}
 
 
+@pytest.mark.slow("methods")
 def test_each_result_gets_its_mark(tmp_path, editing):
     (tmp_path / "local_limit.py").write_text("AGE = 40")
     cells = [
@@ -81,6 +82,7 @@ def test_each_result_gets_its_mark(tmp_path, editing):
     assert marked.sources == {"staff": tmp_path / "staff.csv"}
 
 
+@pytest.mark.slow("methods")
 def test_a_result_that_differs_from_its_cell_is_left_out(tmp_path, editing):
     swapped = "staff.groupby(staff.sex.map({'F': 'M', 'M': 'F'})).pay.sum()"
     path = run_notebook(tmp_path, [READ, "print('Total', staff.pay.sum() + 1)", swapped, "len(staff)"])
@@ -93,6 +95,7 @@ def test_a_result_that_differs_from_its_cell_is_left_out(tmp_path, editing):
     assert states(mark_notebook(path, editing=editing._replace(edited=[2, 3])))[2] == "pending"
 
 
+@pytest.mark.slow("methods")
 def test_a_cell_with_other_headings_or_a_further_row_is_different(tmp_path, editing):
     edits = {
         "sums.rename(columns={'pay': 'bonus'})": "sums",
@@ -131,6 +134,7 @@ def test_a_withheld_result_says_who_was_taken_for_a_person(tmp_path, editing):
     assert "Assumed: each `name` in `staff` is a person. If" in mark.detail
 
 
+@pytest.mark.slow("methods")
 def test_month_names_and_an_index_with_a_trailing_comma_are_confirmed(tmp_path, editing):
     cells = [
         f"import calendar\n{READ}",
@@ -172,6 +176,7 @@ def test_a_matching_output_is_not_enough_if_the_plain_run_ends_early(tmp_path, e
     assert "cannot be compared" in marked.marks[0].detail
 
 
+@pytest.mark.slow("methods")
 @pytest.mark.parametrize(("counts", "has_note"), [((1, 2), False), ((3, 2), True)])
 def test_a_chart_has_a_note_if_cells_ran_out_of_order(tmp_path, editing, counts, has_note):
     notebook = nbformat.read(path := run_notebook(tmp_path, [READ, ""]), 4)
@@ -192,6 +197,7 @@ def test_a_last_digit_at_an_exact_tie_is_explained_and_published(tmp_path, editi
     assert "exact tie: Python's floats round to 2.67, and 2.68 is published" in marked.marks[0].detail
 
 
+@pytest.mark.slow("methods")
 def test_a_committed_frame_is_a_source_and_zkp_calls_are_ignored(tmp_path, editing):
     path = run_notebook(tmp_path, [READ, "pass", "staff.groupby('sex').pay.mean()"])
     staff_table().to_parquet(tmp_path / "staff.parquet")

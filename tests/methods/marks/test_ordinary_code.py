@@ -62,6 +62,7 @@ def test_one_odd_cell_does_not_cost_a_distinct_count(tmp_path, worker):
     assert mark.state == "confirmable", mark.detail
 
 
+@pytest.mark.slow("methods")
 def test_a_chart_that_was_not_compared_is_not_called_different(tmp_path, worker):
     chart = "alt.Chart(staff[['age']]).mark_bar().encode(alt.X('age', bin=alt.Bin(maxbins=20)), y='count()')"
     path = run_notebook(tmp_path, [READ, f"import altair as alt\n{chart}"])
@@ -87,6 +88,7 @@ def test_a_list_of_labels_among_many_strings_is_no_mask(tmp_path, worker):
     assert mark.state == "confirmable", mark.detail
 
 
+@pytest.mark.slow("methods")
 def test_a_loop_over_a_file_of_column_names_is_told_to_make_it_public(tmp_path, worker):
     names = [f"skill_{letter}" for letter in "abcdefghijkl"]
     skills = {name: [row % (place + 2) for row in range(80)] for place, name in enumerate(names)}

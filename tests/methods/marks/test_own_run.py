@@ -46,6 +46,7 @@ def change_notebook(path, change):
     nbformat.write(notebook, path)
 
 
+@pytest.mark.slow("methods")
 def test_a_written_table_must_equal_the_file_that_the_run_left(mark, tmp_path):
     path = run_notebook(
         tmp_path, [READ, "print(len(staff))\nstaff = staff[staff.age > 30]", TOTALS, "print('done')"]

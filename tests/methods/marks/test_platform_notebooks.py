@@ -26,6 +26,7 @@ assert sorted(os.listdir(here)) == ["job.py", "out.csv", "staff.csv"]
 """
 
 
+@pytest.mark.slow("methods")
 def test_a_deep_folder_has_a_short_mirror(tmp_path, tmp_path_factory):
     folder = tmp_path / ("c" * 60) / ("d" * 90)
     folder.mkdir(parents=True)

@@ -41,6 +41,7 @@ def sources(marked, cell):
     return set(marked.method.outputs[f"cell_{cell}"].sources)
 
 
+@pytest.mark.slow("methods")
 def test_only_the_column_that_a_step_makes_is_prepared(mark):
     marked = mark(
         "staff['arm'] = staff.pay.map(checksum) % 2",
@@ -67,6 +68,7 @@ def test_a_notebook_without_such_steps_keeps_its_version(mark):
     assert mark("staff.groupby('sex').pay.mean()").method.version < 5
 
 
+@pytest.mark.slow("methods")
 def test_splits_predictions_and_their_figures(mark):
     marked = mark(
         "from sklearn.ensemble import RandomForestRegressor\n"
@@ -98,6 +100,7 @@ def test_a_table_of_figures_is_not_its_own_source(mark):
     assert "only aggregates" in detail(marked, 4)
 
 
+@pytest.mark.slow("methods")
 def test_json_databases_loops_and_polars(mark, tmp_path):
     records = [
         {"place": {"ward": "ab"[row % 2]}, "minutes": row, "tests": [1] * (row % 3)} for row in range(60)
@@ -165,12 +168,14 @@ def test_a_prepared_lookup_gives_labels_but_no_figures(mark):
 UNSEEDED = "import numpy as np\nsample = staff.sample(40, random_state=np.random.default_rng())"
 
 
+@pytest.mark.slow("methods")
 def test_a_step_that_a_second_run_cannot_repeat_is_left_out(mark):
     marked = mark(UNSEEDED, "sample.pay.sum()", "len(staff)")
     assert states(marked) == {3: "unconfirmed", 4: "confirmable"}
     assert "seed" in detail(marked, 3)
 
 
+@pytest.mark.slow("methods")
 def test_the_kernel_supplies_what_a_second_run_cannot_repeat(mark, tmp_path):
     sample = staff_table().sample(40, random_state=np.random.default_rng(7))
     (tmp_path / "sample.pickle").write_bytes(pickle.dumps(sample))
@@ -203,6 +208,7 @@ def test_a_value_that_the_plain_run_lacks_is_not_replaced_by_an_older_one(tmp_pa
     assert "open notebook" in detail(marked, 3)
 
 
+@pytest.mark.slow("methods")
 def test_zkp_commit_cuts_only_where_the_compiler_cannot_follow(mark):
     typed = "typed = pd.DataFrame({'pay': range(1, 41)})"
     marked = mark(
@@ -280,6 +286,7 @@ def test_prepared_rows_without_a_trace_of_their_people_get_a_finding(mark, tmp_p
     assert marked.person == []
 
 
+@pytest.mark.slow("methods", one_in=4)
 @pytest.mark.parametrize(
     "line",
     [
@@ -308,6 +315,7 @@ def test_run_and_cd_are_followed(mark, tmp_path):
     assert [(mark.cell, mark.line, mark.state) for mark in marked.marks] == [(2, 4, "confirmable")]
 
 
+@pytest.mark.slow("methods")
 def test_a_statement_that_takes_long_to_compile_is_prepared(mark, monkeypatch):
     monkeypatch.setattr("zkp_nb.compiler.allowance.MAX_WORK", 50_000)
     loop = "for turn in range(300):\n    staff['turn'] = staff.age + abs(turn)"

@@ -89,6 +89,7 @@ def test_a_lone_upload_costs_no_prepared_data(author, worker):  # noqa: F811
     assert mark_unsaved(author, worker, CONNECT + ";")[1].state == "prepared"
 
 
+@pytest.mark.slow("methods")
 def test_the_saved_output_and_the_kernel_decide(author, worker):  # noqa: F811
     def mark(own_rate, **options):
         look_up = "import json, socket\nrates = {}\n" + HANDLED.replace("ROUTE", CONNECT)

@@ -20,6 +20,7 @@ def published(marked, result, column=0):
     return [float(row[column]) for row in marked.review.results[result].rows]
 
 
+@pytest.mark.slow("methods")
 @pytest.mark.parametrize("write", [run_notebook, cleared_notebook])
 def test_a_column_with_a_small_value_keeps_three_digits_of_it(tmp_path, worker, write):
     cells = [
@@ -55,6 +56,7 @@ def test_other_tables_keep_the_digits_that_they_show(tmp_path, worker):
     assert published(marked, "cell_3") == published(marked, "cell_4") == [0, 0]
 
 
+@pytest.mark.slow("methods")
 def test_the_default_precision_is_raised_too_but_not_for_a_rounding_error(tmp_path, worker):
     cells = [
         READ,

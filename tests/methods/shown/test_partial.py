@@ -18,6 +18,7 @@ def work(table):
 done = work(df)"""
 
 
+@pytest.mark.slow("methods")
 @pytest.mark.usefixtures("short_check")
 def test_a_text_keeps_its_other_lines(tmp_path):
     code = "print(f'Rows: {len(df)}\\nWave: {np.sin(df.pay).max():.1f}\\nAges: {df.age.sum()}')"
@@ -26,6 +27,7 @@ def test_a_text_keeps_its_other_lines(tmp_path):
     assert any("A line of cell_3" in line and "`sin`" in line for line in made.report)
 
 
+@pytest.mark.slow("methods")
 @pytest.mark.parametrize(
     ("effect", "confirmed"),
     [
@@ -43,6 +45,7 @@ def test_results_after_a_skipped_statement_do_not_use_what_it_may_change(tmp_pat
     assert statuses(method)["cell_3"] == "unconfirmed"
 
 
+@pytest.mark.slow("methods")
 @pytest.mark.usefixtures("short_check")
 def test_dummy_tables_need_not_join(tmp_path):
     floors = pd.DataFrame({"desk": ["city", "arts"], "floor": [1, 2]})
@@ -60,6 +63,7 @@ def confirmed_cells(method):
     return [int(name.split("_")[1]) for name, status in statuses(method).items() if status == "confirmed"]
 
 
+@pytest.mark.slow("methods", one_in=4)
 @pytest.mark.parametrize(
     ("cell", "confirmed"),
     [
@@ -124,6 +128,7 @@ def test_an_unknown_column_may_add_rows_to_a_new_frame(tmp_path):
     assert confirmed_cells(make(tmp_path, columns, *cells).method) == [4]
 
 
+@pytest.mark.slow("methods")
 def test_a_summary_fails_its_condition_if_an_empty_text_column_would_be_in_it(tmp_path):
     changed = [
         "df.describe()",
@@ -149,6 +154,7 @@ def test_a_summary_fails_its_condition_if_an_empty_text_column_would_be_in_it(tm
     assert refused == changed
 
 
+@pytest.mark.slow("methods", one_in=4)
 @pytest.mark.parametrize(
     ("code", "is_confirmed"),
     [
@@ -193,6 +199,7 @@ def test_groups_that_may_have_kept_old_values_are_left_out(tmp_path):
     assert confirmed_cells(make(tmp_path, *cells).method) == [2, 4]
 
 
+@pytest.mark.slow("methods")
 @pytest.mark.parametrize("groups", ["resample('D')", "groupby(pd.Grouper(freq='D'))"])
 def test_intervals_of_a_changed_table_are_left_out(tmp_path, groups):
     start = f"df.index = pd.Timestamp('2024-01-01') + pd.to_timedelta(df.age, unit='D')\ndays = df.{groups}"

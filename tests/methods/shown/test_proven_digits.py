@@ -17,6 +17,7 @@ def texts_of(method, results=None):
     return [showing.text for showing in showings]
 
 
+@pytest.mark.slow("methods")
 def test_the_p_values_of_a_summary_have_its_three_decimals(tmp_path):
     method = make(
         tmp_path, "import statsmodels.formula.api as smf\nsmf.ols('pay ~ age', df).fit().summary()"
@@ -31,6 +32,7 @@ def test_the_p_values_of_a_summary_have_its_three_decimals(tmp_path):
         assert [line.split()[4] for line in text.splitlines()[1:]] == expected
 
 
+@pytest.mark.slow("methods")
 def test_a_zero_shows_how_far_its_column_was_rounded(tmp_path):
     rounded, unrounded, pivot = texts_of(
         make(

@@ -230,6 +230,7 @@ def test_an_option_that_names_no_result_is_refused(tmp_path):
         make(tmp_path, "len(df)", with_rows=("cell_9",))
 
 
+@pytest.mark.slow("methods")
 @pytest.mark.usefixtures("short_check")
 def test_the_self_check_finds_another_figure_text_or_table(tmp_path):
     agreed = [
@@ -251,6 +252,7 @@ def test_the_self_check_finds_another_figure_text_or_table(tmp_path):
     assert [difference.output for difference in report.differences] == ["cell_2", "cell_3", "cell_4"]
 
 
+@pytest.mark.slow("methods")
 @pytest.mark.usefixtures("short_check")
 def test_a_module_shows_results_through_a_local_import(tmp_path):
     staff().to_csv(tmp_path / "staff.csv", index=False)

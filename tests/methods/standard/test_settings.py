@@ -89,6 +89,7 @@ def test_the_decimal_mark_can_be_agreed_for_text_in_a_workbook(tmp_path):
     assert "the visible sheet with these columns; decimal `,`" in "".join(recognise(method).lines())
 
 
+@pytest.mark.slow("methods")
 def test_names_and_labels_stay_text():
     """Some are the script's own, in other roles."""
     code = "'\"]); raise SystemExit # {0} \\"

@@ -164,6 +164,7 @@ def test_a_doubtful_csv_file_is_refused(read, content, rules, cause):
         read(content, **rules)
 
 
+@pytest.mark.slow("methods")
 def test_the_handover_lists_bad_amounts_and_repeated_ids_by_their_rows_in_the_file(tmp_path):
     staff = people(16).assign(Number=[*range(15), 14]).astype(object)
     staff.loc[:3, "Bonus"] = ["inf", "1e999", "#N/A", "£1,500"]
@@ -230,6 +231,7 @@ def test_the_custodian_is_warned_of_a_small_headcount(tmp_path, on_leave, marked
     )
 
 
+@pytest.mark.slow("methods")
 def test_subheadings_footnotes_and_dashes_get_advice(tmp_path):
     rows = [["Al", "M", False, 12, "-"], ["Warehouse"], *staff_rows(0), ["* excludes contractors"]]
     with pytest.raises(DataRefused) as refusal:

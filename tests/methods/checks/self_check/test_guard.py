@@ -190,6 +190,7 @@ def test_native_code_changes_nothing_and_the_script_goes_on(author, confined, ro
     assert "out.csv" in written(author.run(confined, f"{route}\nsmall.to_csv('out.csv')"))
 
 
+@pytest.mark.slow("methods")
 def test_a_child_process_inherits_the_guard(author, confined):
     code = """
         async def main():

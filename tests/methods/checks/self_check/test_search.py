@@ -68,6 +68,7 @@ def test_it_finds_what_the_dummy_data_hide(check, count):
     assert "row 1, column n" in difference.cause
 
 
+@pytest.mark.slow("methods")
 @pytest.mark.parametrize("read", ["pd.read_csv('staff.csv')", "pl.scan_csv('staff.csv').collect()"])
 def test_the_example_is_the_row_at_the_threshold(check, read):
     (difference,) = check("n = (df['pay'] <= 11.5).sum()", f"{COUNT} WHERE pay < 11.5", read=read).differences
@@ -94,12 +95,14 @@ def test_a_script_that_stops_differs_unless_its_line_may_fail(check, code):
     assert "job.py:3" in report.notes[-1]
 
 
+@pytest.mark.slow("methods")
 def test_an_accident_in_a_library_is_a_note(check):
     report = check("pd.qcut(df.pay, 4)")
     assert not report.differences
     assert "ValueError" in report.notes[-1]
 
 
+@pytest.mark.slow("methods")
 def test_tables_that_fail_a_condition_do_not_count_and_cost_no_run(check, shared_worker):
     with patch.object(shared_worker, "run", wraps=shared_worker.run) as runs:
         report = check("assert (df.pay == 0).sum() <= 1", AT_MOST_ONE_ZERO)
@@ -108,12 +111,14 @@ def test_tables_that_fail_a_condition_do_not_count_and_cost_no_run(check, shared
     assert runs.call_count == 1 + 24
 
 
+@pytest.mark.slow("methods")
 def test_a_refused_change_does_not_hide_the_others_in_its_table(check, monkeypatch):
     monkeypatch.setattr(search, "TABLES_BY_SIZE", ((0, 3),))
     (difference,) = check("n -= (df.sex.str.len() == 6).sum()", AT_MOST_ONE_ZERO).differences
     assert difference.table == "a table with new categories"
 
 
+@pytest.mark.slow("methods")
 def test_it_says_so_if_too_few_tables_meet_the_conditions(check, monkeypatch):
     monkeypatch.setattr(search, "TABLES_BY_SIZE", ((0, 4),))
     monkeypatch.setattr(search, "_CASES_PER_TABLE", 1)
@@ -126,11 +131,13 @@ def test_it_says_so_if_too_few_tables_meet_the_conditions(check, monkeypatch):
     assert f"only {compared} of the 4 tables" in report.notes[0]
 
 
+@pytest.mark.slow("methods")
 def test_a_slow_machine_compares_as_many_tables(check, monkeypatch):
     monkeypatch.setattr(time, "process_time", itertools.count(step=1000).__next__)
     assert check("").outcomes == {"out": {Outcome.SAME: 24}}
 
 
+@pytest.mark.slow("methods")
 def test_floats_that_lose_digits_beside_the_largest_integer_are_no_difference(check):
     report = check("n += ((df.pay + 1.0) == df.pay * 1.0).sum()")
     assert report.outcomes["out"][Outcome.TIE]
@@ -150,12 +157,14 @@ def test_a_failure_on_the_dummy_data_has_its_own_cause(check, arguments, cause):
     assert cause in difference.cause
 
 
+@pytest.mark.slow("methods")
 def test_a_print_that_raises_is_a_note(check):
     report = check("print(\n  df.sex.value_counts()['F'])")
     assert not report.differences
     assert "KeyError" in report.notes[0]
 
 
+@pytest.mark.slow("methods")
 def test_a_notebook_is_checked_unless_a_magic_may_matter(check):
     report = check("%matplotlib inline\ndisplay(df)\nassert df.pay.min() > 0", script="job.ipynb")
     assert "cell 2, line 3" in report.differences[0].cause
@@ -172,5 +181,6 @@ def test_a_query_keeps_its_types_but_gets_nulls(check):
     assert "nulls" in check("SELECT count(pay) AS n FROM staff", script="out.sql").differences[0].table
 
 
+@pytest.mark.slow("methods")
 def test_a_draft_that_an_accident_leaves_behind_is_not_compared(check):
     assert not check("df.to_csv('out.csv'); pd.qcut(df.pay, 4)").differences

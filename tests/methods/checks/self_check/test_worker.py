@@ -79,6 +79,7 @@ def test_a_change_that_cannot_be_redirected_is_refused(run, code):
     assert "Permission" in run(code).failure.text
 
 
+@pytest.mark.slow("methods")
 def test_it_recovers_from_a_script_that_never_ends(run):
     assert "does not end" in run("while True: pass", time_limit=0.2).failure.text
     assert [path.name for path in run("df.to_csv('out.csv')").frames.written] == ["out.csv"]
@@ -89,12 +90,14 @@ def test_options_are_restored_without_matplotlib(run):
     assert run("assert pd.options.display.max_rows > 3 and not sys.modules.get('matplotlib')").failure is None
 
 
+@pytest.mark.slow("methods")
 def test_a_worker_that_dies_reports_its_traceback(run):
     text = run("import pickle; pickle.dumps = lambda _: 1 / 0").failure.text
     assert "in _answer" in text
     assert "ZeroDivisionError" in text
 
 
+@pytest.mark.slow("methods")
 def test_a_package_that_pip_put_beside_the_script_is_a_library(run, tmp_path):
     (tmp_path / "charts-1.dist-info").mkdir()
     (tmp_path / "charts-1.dist-info/RECORD").write_text("charts.py,,")
