@@ -26,6 +26,7 @@ from zkp_nb.notebook import session
 from zkp_nb.proving import LocalProver, ceremony
 from zkp_nb.proving.project.strategies import RecalculatedPlan
 from zkp_nb.proving.remote import RemoteProver
+from zkp_nb.proving.vault.recipes import Recipe
 from zkp_nb.server import create_app
 from zkp_nb.signing.messages import CONTRIBUTOR
 from zkp_nb.verification.openings import Opening, cast_to_record, opened_table
@@ -146,7 +147,8 @@ def test_values_typed_in_an_exact_step(signed, cells, column):
     assert audit.requiring(["all-signed"]).status == "failed"
 
 
-def test_a_second_derivation_that_types_what_the_first_leaves_unproven(signed):
+def test_a_second_derivation_that_types_what_the_first_leaves_unproven(signed, monkeypatch):
+    monkeypatch.setattr(Recipe, "replaces", lambda *_: False)  # A dishonest author logs both for one dataset.
     unproven = (
         "import zlib\nout = staff.assign(pay=[99_000 + zlib.crc32(bytes([age])) * 0 for age in staff.age])"
     )
