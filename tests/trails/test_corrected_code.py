@@ -5,7 +5,7 @@ from pathlib import Path
 import pytest
 
 import zkp_nb as zkp
-from tests.trails.conftest import READ, check, kernel, staff
+from tests.trails.conftest import PARTS, READ, SPLIT, check, kernel, staff
 from tests.trails.test_deliveries import TRACK, steps_of
 from zkp_nb.notebook import session
 
@@ -85,6 +85,26 @@ def test_a_corrected_expression_replaces_them(signed, tracking):
 
 def test_a_correction_that_is_undone_leaves_no_trace(signed):
     with kernel(TRACK, READ, NEW, "%zkp_track wait", OLD, "%zkp_track wait", NEW, SEND.format("part")):
+        pass
+    assert_is_corrected(signed)
+
+
+def test_a_saved_copy_continues_from_the_last_correction(signed):
+    for cell in (NEW, OLD, NEW):
+        with kernel(TRACK, READ, cell, "%zkp_track wait", "part.to_csv('part.csv', index=False)"):
+            pass
+    with kernel(TRACK, "part = pd.read_csv('part.csv')", SEND.format("part")):
+        pass
+    assert_is_corrected(signed)
+
+
+def test_the_parts_of_a_split_follow_a_correction(signed):
+    later = [
+        "paid = part.dropna()",
+        *SPLIT,
+        f"zkp.deliver('out', {', '.join(f'{name}={name}' for name in PARTS)})",
+    ]
+    with kernel(TRACK, READ, OLD, *later, NEW, *later):
         pass
     assert_is_corrected(signed)
 

@@ -73,12 +73,15 @@ def own_dataset(
         parents: the ids of the datasets that its code has read.
     """
     tables = project.workspace.tables
+    is_corrected = False
     while dataset := _dataset_of_variable(project, frame, variable, parents):
         is_given = dataset.id in parents or dataset.id in tables.setups.signed.by_id()
         is_namesake = split_version(dataset.name)[0] == variable.name
         if is_given or not is_namesake or dataset.id in tables.replaced:
             break
-        if not recipe.replaces(recipe_of(tables.vault, dataset.id)):
+        # Older ones go too, even if the correction is undone: a later session takes the newest for a saved copy.
+        is_corrected = is_corrected or recipe.replaces(recipe_of(tables.vault, dataset.id))
+        if not is_corrected:
             break
         tables.replaced.add(dataset.id)
     return dataset
