@@ -82,8 +82,7 @@ def test_who_took_part_is_convinced(world: World) -> None:
 
 def test_a_stranger_is_not(world: World) -> None:
     verdict = verify(world.receipt.to_bytes())
-    assert verdict
-    assert verdict.origin == "strangers"
+    assert (verdict.valid, verdict.ok, verdict.origin) == (True, False, "strangers")
     assert "together they could forge" in str(verdict)
 
 
@@ -114,7 +113,7 @@ def test_whoever_has_no_list_knows_nobody(world: World, monkeypatch: pytest.Monk
     """As where the home folder is /dev/null."""
     monkeypatch.setenv("ZKP_NB_DATA", str(world.file / "folder"))
     verdict = verify(world.receipt.to_bytes())
-    assert (verdict.ok, verdict.origin) == (True, "strangers")
+    assert (verdict.valid, verdict.ok, verdict.origin) == (True, False, "strangers")
 
 
 def with_key(receipt: Receipt, key: bytes) -> ReceiptFile:

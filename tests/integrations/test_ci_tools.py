@@ -72,7 +72,7 @@ def test_the_pre_commit_hook_is_a_command_that_works():
     ("policy", "code", "printed"),
     [
         (LENIENT, 0, "The audit passed"),
-        ("[allow]\nuntrusted_setup = false", 1, "development setup"),
+        ("[allow]\nuntrusted_setup = false", 1, "could have forged"),
         ("[alow]", 4, "alow"),
     ],
 )
@@ -86,6 +86,7 @@ def test_the_pytest_plugin_audits_what_the_tests_wrote(policy, code, printed, mo
     )
     monkeypatch.delenv("PYTEST_ADDOPTS", raising=False)
     monkeypatch.setenv("PYTEST_DISABLE_PLUGIN_AUTOLOAD", "1")
+    monkeypatch.setenv("ZKP_NB_DATA", str(Path("stranger").resolve()))  # The maker's own draft would pass.
     done = subprocess.run([sys.executable, "-m", "pytest"], capture_output=True, text=True)
     assert done.returncode == code, done.stdout
     assert printed in done.stdout + done.stderr

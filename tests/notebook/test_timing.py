@@ -61,13 +61,17 @@ def kernel_in(folder):
     settings = {"ZKP_NB_PROJECT": str(folder / "project"), "ZKP_NB_PUBLISH": "values"}
     manager, client = start_new_kernel(kernel_name="python3", env=os.environ | settings, cwd=folder)
 
+    # A slow start leaves further replies to `kernel_info` behind.
+    messages = iter(lambda: client.get_shell_msg(timeout=300), None)
+    replies = (message["content"] for message in messages if message["msg_type"] == "execute_reply")
+
     def run(*cells, meanwhile=None):
         for cell in cells:
             client.execute(cell, stop_on_error=False)
         for number, cell in enumerate(cells):
             if meanwhile and number == len(cells) // 2:
                 meanwhile()
-            reply = client.get_shell_msg(timeout=300)["content"]
+            reply = next(replies)
             assert meanwhile or reply["status"] == "ok", (cell, reply.get("evalue"))
 
     try:

@@ -22,7 +22,7 @@ def patients(count):
     frame = pd.DataFrame({"age": draw.integers(18, 90, count)})
     return frame.assign(ill=(frame.age + draw.normal(0, 25, count) > 54).astype(int))
 train, test = patients(30), patients(12)
-answers = pd.DataFrame({"copied": test.ill})
+answers = pd.DataFrame({"copied": [0, 1, 1] * 4})
 """,
     "%zkp_track on",
     "model = make_pipeline(StandardScaler(), LogisticRegression()).fit(train[['age']], train.ill)",

@@ -39,7 +39,7 @@ def test_a_large_grid_grows_with_the_tables(install, tmp_path):
     with closing(zkp.Project(tmp_path / "project")) as project:
         for rows, files in ((40_000, 1), (70_000, 2)):
             frame = pd.DataFrame({"x": [True] * rows})
-            assert project.prove(frame, [zkp.opening([rows - 1])], name=f"t{rows}").verify()
+            assert project.prove(frame, [zkp.opening([rows - 1])], name=f"t{rows}").verify().valid
             assert len([*folder.glob("grid-1024-*")]) == files
 
 

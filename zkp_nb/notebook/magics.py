@@ -314,6 +314,7 @@ class ZkpMagics(Magics):
 
         Examples:
             >>> loans = pd.DataFrame({"age": [17, 40, 65]})
+            >>> dataset = loans.zkp.commit()
             >>> status = %zkp_track on
             >>> %zkp_track wait
             Tracking is on: 1 committed.

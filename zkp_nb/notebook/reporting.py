@@ -102,7 +102,7 @@ def report(
         >>> receipt = loans.zkp.prove(zkp.mean("age"))
         >>> written = zkp.report(loans, "loans.html", title="Loans")
         >>> written.path.name, [each.rule for each in written.audit.failures]
-        ('loans.html', ['setup'])
+        ('loans.html', [])
     """
     check_notes(notes or {})
     if path is None and isinstance(about, str | PathLike) and is_html(about):

@@ -155,7 +155,13 @@ class Verdict:
         return "\n".join([self.statement_text(), *map(unconfirmed_line, self.reservations)])
 
     def statement_text(self) -> str:
-        """Returns what the receipt states and how well, or why it was refused."""
+        """Returns what the receipt states and how well, or why it was refused.
+
+        Examples:
+            >>> loans = pd.DataFrame({"age": [17, 40, 65]})
+            >>> zkp.verify(loans.zkp.prove(zkp.sum("age"))).statement_text()
+            '...122... [proven; ...]'
+        """
         if not self.valid:
             return f"{'NOT CHECKED' if self.unsupported else 'REFUSED'}: {self.failure}"
         notes = ["weak"] if self.weaknesses else []

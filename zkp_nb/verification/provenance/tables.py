@@ -282,7 +282,14 @@ class Trace:
     def derivation(
         self, table: str, *sources: str, allow_asserted: bool = False, models: Iterable[str] = ()
     ) -> Answer:
-        """As `came_from`, but returns what the proofs state, whether or not the reader can rely on them."""
+        """As `came_from`, but returns what the proofs state, whether or not the reader can rely on them.
+
+        Examples:
+            >>> loans = pd.DataFrame({"age": [17, 40, 65]})
+            >>> first = loans.head(2)
+            >>> zkp.trace(first.zkp.prove(zkp.slice(0, 2), parents=loans)).derivation("first", "loans").exact
+            True
+        """
         wanted, named = self.table(table).id, tuple(self.table(each).id for each in sources)
         order = self._order_with_models(wanted, named)
         tables = self._with_ancestors(order, [wanted])
