@@ -86,7 +86,7 @@ def test_the_pytest_plugin_audits_what_the_tests_wrote(policy, code, printed, mo
     )
     monkeypatch.delenv("PYTEST_ADDOPTS", raising=False)
     monkeypatch.setenv("PYTEST_DISABLE_PLUGIN_AUTOLOAD", "1")
-    monkeypatch.setenv("ZKP_NB_DATA", str(Path("stranger").resolve()))  # The maker's own draft would pass.
+    monkeypatch.setenv("ZKP_NB_CACHE", str(Path("stranger").resolve()))  # The maker's own draft would pass.
     done = subprocess.run([sys.executable, "-m", "pytest"], capture_output=True, text=True)
     assert done.returncode == code, done.stdout
     assert printed in done.stdout + done.stderr

@@ -41,7 +41,7 @@ gc.callbacks.append(lambda *_: time.sleep(0))"""
 REPORT = """from zkp_nb.notebook import session
 steps = [
     [version.name, version.grade, [parent.name for parent in version.parents], version.receipt.sentence]
-    for version in session.tracking.versions()
+    for version in session.tracking.present().versions
 ]
 pathlib.Path("steps.json").write_text(json.dumps(steps))"""
 

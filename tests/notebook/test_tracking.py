@@ -150,7 +150,7 @@ def test_what_was_only_asserted_is_looked_at_again_when_other_code_makes_it(
             notebook.run(f"more = {code}")
             tracker.wait()
     assert _edges(tracker)[1:] == [("more", ("base",), "asserted"), ("more", ("base",), "proven")]
-    assert tracker.version_of(notebook.shell.user_ns["more"]).state == "proven"
+    assert tracker.counts() == {"committed": 1, "proven": 1}
     assert [line.status for line in session.project().log()].count("asserted") == 1
 
 

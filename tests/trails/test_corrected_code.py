@@ -83,6 +83,14 @@ def test_a_corrected_expression_replaces_them(signed, tracking):
     assert_is_corrected(signed)
 
 
+def test_a_function_that_edits_in_place_is_corrected(signed):
+    clean = "def clean(table):\n    table['is_grown'] = table.{}"
+    cells = ["part = staff.copy()", "clean(part)", SEND.format("part")]
+    with kernel(TRACK, READ, clean.format("age > 29.5"), *cells, clean.format("age >= 30"), *cells):
+        pass
+    assert_is_corrected(signed)
+
+
 def test_a_correction_that_is_undone_leaves_no_trace(signed):
     with kernel(TRACK, READ, NEW, "%zkp_track wait", OLD, "%zkp_track wait", NEW, SEND.format("part")):
         pass

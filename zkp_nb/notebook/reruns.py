@@ -1,13 +1,14 @@
 """Finds the tracked frames that a corrected cell has replaced, and those that still come from them.
 
-Only a front end that sends the ids of its cells tells a correction from a new cell. Elsewhere nothing is replaced.
+Only a front end that sends the ids of its cells tells a correction from a new cell. Elsewhere a frame is replaced only
+if its variable has got the same rows from other code.
 """
 
 from __future__ import annotations
 
 from collections import defaultdict
 from collections.abc import Collection, Iterator, Mapping, Sequence
-from dataclasses import dataclass, field
+from dataclasses import dataclass, field, replace
 from functools import lru_cache
 from typing import TYPE_CHECKING, NamedTuple
 
@@ -52,9 +53,14 @@ class _Making(NamedTuple):
 def present_of(versions: Sequence[Version]) -> Present:
     """Returns what is left of a tracker's versions after the corrections of this session's cells."""
     ids = [run.cell_id for run in cell_runs().values() if run.cell_id]
-    if len({*ids}) == len(ids) and deleted_cells().isdisjoint(ids):
-        return Present(versions)
-    return _Reruns(versions).present()
+    has_reruns = len({*ids}) != len(ids) or not deleted_cells().isdisjoint(ids)
+    present = _Reruns(versions).present() if has_reruns else Present(versions)
+    corrected = {version for version in present.versions if version.is_corrected}
+    if not corrected:
+        return present
+    in_use = with_ancestors({*present.versions} - corrected)
+    shown = [version for version in present.versions if version in in_use]
+    return replace(present, versions=shown, replaced=corrected.union(present.replaced))
 
 
 class _Reruns:

@@ -4,14 +4,16 @@ from __future__ import annotations
 
 import ast
 from collections.abc import Collection, Mapping, Sequence
-from typing import Any
+from typing import TYPE_CHECKING, Any
 
 from zkp_nb.frontends.python.aliases import history_of
 from zkp_nb.frontends.python.own_modules import functions_called
 from zkp_nb.frontends.python.slicing import Moment, edited_by, loaded_by, outside_functions
-from zkp_nb.notebook.code.step_code import CellStatement
 from zkp_nb.proving.project.committed_tables import VariableAt
 from zkp_nb.util.graphs import reachable
+
+if TYPE_CHECKING:
+    from zkp_nb.notebook.code.step_code import CellStatement
 
 
 def may_be_edited(
@@ -25,7 +27,7 @@ def may_be_edited(
         if isinstance(node, ast.FunctionDef | ast.ClassDef):
             definitions[node.name] = node
         elif start < moment <= end:
-            if names & (statement.aliased | edited_by(node)) or _calls_an_editor(
+            if names & (statement.aliased | edited_by(node)) or calls_an_editor(
                 node, names, definitions, variables
             ):
                 return True
@@ -44,7 +46,7 @@ def _members(value: ast.expr) -> set[str]:
     return set()
 
 
-def _calls_an_editor(
+def calls_an_editor(
     node: ast.AST, names: Collection[str], definitions: Mapping[str, ast.AST], variables: Mapping[str, Any]
 ) -> bool:
     """Whether a statement reaches a function of the user's that edits one of the names, or a parameter it is given."""

@@ -25,6 +25,7 @@ from zkp_nb.frontends.python.aliases import history_of
 from zkp_nb.frontends.python.files import called_name, statements_of
 from zkp_nb.frontends.python.own_modules import OwnFunction, functions_called
 from zkp_nb.frontends.python.slicing import Moment, draws_rows, loaded_by, written_by
+from zkp_nb.notebook.code.hidden_edits import calls_an_editor
 from zkp_nb.notebook.code.module_constants import imported_literals
 from zkp_nb.notebook.code.stored_tables import with_stored_tables
 from zkp_nb.notebook.code.written_values import date_of, duration_of, plain
@@ -126,7 +127,7 @@ def read_written(
     for place, (number, statement) in enumerate(placed):
         if names := edits.get(Moment(number, statement.node.lineno)):
             placed[place] = number, replace(statement, writes=statement.writes | names)
-    statements, outside = _slice(variable, placed, len(cells), parents)
+    statements, outside = _slice(variable, placed, len(cells), parents, variables)
     if not statements:
         return Written()
     written = _Reader(statements, outside, variables).written(variable, typed)
@@ -167,10 +168,15 @@ def query_literals(query: str, caller: FrameType | None) -> Written:
 
 
 def _slice(
-    variable: str | None, placed: Sequence[tuple[int, _Statement]], last: int, parents: Collection[VariableAt]
+    variable: str | None,
+    placed: Sequence[tuple[int, _Statement]],
+    last: int,
+    parents: Collection[VariableAt],
+    variables: Mapping[str, Any],
 ) -> tuple[list[_Statement], set[str]]:
     """The statements that lead to a variable, oldest first, and the names that they read from elsewhere."""
     functions = {each.node.name: each for _, each in placed if isinstance(each.node, _DEFINITIONS)}
+    definitions = {name: definition.node for name, definition in functions.items()}
     data = {name for _, each in placed for name in _data_variables(each.node)}
     needed = set() if variable is None else {variable.partition("[")[0]}
     found: list[_Statement] = []
@@ -190,6 +196,13 @@ def _slice(
         if isinstance(each.node, _DEFINITIONS):
             continue
         wanted = each.writes & needed - made
+        given = each.reads & needed - made
+        if (
+            given
+            and isinstance(each.node, ast.Expr)
+            and calls_an_editor(each.node, given, definitions, variables)
+        ):
+            wanted |= given
         if found and isinstance(each.node, ast.Assign) and wanted <= data and _is_container(each.node.value):
             outside |= wanted
         elif wanted or (variable is None and number == last) or (has_query and _defines_view(each.node)):

@@ -242,14 +242,14 @@ class Scan:
             sources -= namesakes  # A branch has assigned it, so its earlier frame did not stay.
         copied = (source for source in sources if source.digest == digest and not isinstance(source, _File))
         version = next(copied, None) or self._versions.of_variable(digest, name)
-        if version is None or made is not None or is_new_object:
+        is_edited = not namesakes and bool(len(frame)) and is_followed(frame)
+        if version is None or made is not None or is_new_object or is_edited:
             making = self._making(name, digest, sources, made)
             sources = making.parents
-            if (
-                version is None
-                or _is_equal_by_chance(version, frame, making)
-                or self._jobs.corrects(making, version)
-            ):
+            is_correction = version is not None and self._is_correction(version, frame, making)
+            if version and is_correction and version.name == name:
+                version.is_corrected = True
+            if version is None or is_correction or _is_equal_by_chance(version, frame, making):
                 version = Version(_public(name), digest, twin=len(self._versions.with_content(digest)))
                 version = self._versions.setdefault(version.key, version)
             if self._lacks_job(version, sources) or (
@@ -270,6 +270,11 @@ class Scan:
             version.assignments += (Assignment(self._at(name), _logged(sources), made.code if made else ""),)
             remember_layout(self._at(name), frame)
         return content
+
+    def _is_correction(self, version: Version, frame: object, making: Making) -> bool:
+        """See `JobMaker.corrects`. Of two variables with one frame, that with the version's name decides."""
+        is_alias = version.name != making.variable.name and self.frames.get(version.name) is frame
+        return not is_alias and self._jobs.corrects(making, version)
 
     def _lacks_job(self, version: Version, sources: Collection[Version]) -> bool:
         """Whether a version is new, or has failed, was cancelled or has lost its job to an interruption."""

@@ -54,6 +54,7 @@ class Version:
         flaw, is_flawless, draw: what a reader finds of its step. None is set until the queue has run empty.
         twin: tells it from the earlier versions that other code has given the same rows; 0 if there are none.
         recipe: all that went into it.
+        is_corrected: its variable has got the same rows from another recipe since.
         is_reported: a wait has ended in an error because it failed, or the user has cancelled it.
         signatures: the `signatures_revision` of the project when its step was queued.
     """
@@ -77,6 +78,7 @@ class Version:
     draw: Draw | None = field(default=None, repr=False)
     twin: int = 0
     recipe: Recipe = field(default=Recipe(), repr=False)
+    is_corrected: bool = False
     is_reported: bool = False
     signatures: object = field(default=None, repr=False)
 
@@ -119,16 +121,16 @@ class Versions(dict[bytes, Version]):
         found = (self.get(_twin_key(digest, twin)) for twin in count())
         return [*filter(None, takewhile(bool, found))]
 
-    def of_variable(self, digest: bytes, name: str) -> Version | None:
-        """The version of some content in a variable: the newest of that name, or else the first."""
-        namesakes = (version for version in reversed(self.with_content(digest)) if version.name == name)
-        return next(namesakes, self.get(digest))
+    def of_variable(self, digest: bytes, name: str = "") -> Version | None:
+        """The version of some content in a variable: the newest of that name, or else the first that stands."""
+        versions = [version for version in self.with_content(digest) if not version.is_corrected]
+        namesakes = (version for version in reversed(versions) if version.name == name)
+        return next(namesakes, next(iter(versions), None))
 
     def of_frame(self, digest: bytes, frame: object) -> Version | None:
         """The version of a frame with some content."""
-        versions = self.with_content(digest)
-        own = (version for version in reversed(versions) if id(frame) in version.explained)
-        return next(own, self.of_variable(digest, versions[0].name) if versions else None)
+        own = (version for version in reversed(self.with_content(digest)) if id(frame) in version.explained)
+        return next(own, self.of_variable(digest))
 
     def seen(self, dataset_id: str) -> Tracked:
         """The variables that held a dataset, and its parents."""
