@@ -20,6 +20,7 @@ TEAMS = "abc"
 AGES = range(20, 60)
 LEVELS = {"ill": (0, 1), "grade": (1, 2, 3, 4), "pay": range(24_000, 70_000)}
 THRESHOLDS = {"ill": [1], "grade": [2, 3, 4], "pay": [47_000]}
+SEEDS = {"ill": (2, 3), "grade": (1, 2), "pay": (1, 2, 3)}  # With others, no answer may be covered.
 OPTIMAL, INFEASIBLE = 0, 2
 
 
@@ -177,7 +178,7 @@ def play(secret, seed, rounds):
     [
         ("ill", 0, 20),
         ("pay", 0, 20),
-        *(pytest.param(secret, seed, 60, marks=SLOW) for secret in LEVELS for seed in (1, 2, 3)),
+        *(pytest.param(secret, seed, 60, marks=SLOW) for secret in SEEDS for seed in SEEDS[secret]),
     ],
 )
 def test_covered_answers_determine_nobodys_value(secret, seed, rounds):
