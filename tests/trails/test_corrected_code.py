@@ -66,6 +66,16 @@ def test_a_setting_in_another_cell_is_a_part_of_the_code(signed, tracking):
     assert_is_corrected(signed)
 
 
+@MODES
+def test_a_polars_frame_follows_a_correction(signed, tracking):
+    read = "import polars as pl\nstaff = pl.read_csv('staff.csv')"
+    old, new = (f"part = staff.filter(pl.col('age') {test})" for test in ("> 29.5", ">= 30"))
+    with kernel(tracking, read, old, SEND.format("part"), new) as notebook:
+        shown = repr(notebook.run(SEND.format("part")))
+    assert "age >= 30" in shown
+    assert "29.5" not in shown
+
+
 def test_a_cell_that_reads_and_filters_is_corrected(signed):
     cell = "part = pd.read_csv('staff.csv').query('{}')"
     with kernel(
@@ -106,15 +116,17 @@ def test_a_saved_copy_continues_from_the_last_correction(signed):
     assert_is_corrected(signed)
 
 
-def test_the_parts_of_a_split_follow_a_correction(signed):
+@MODES
+def test_the_parts_of_a_split_follow_a_correction(signed, tracking):
     later = [
         "paid = part.dropna()",
         *SPLIT,
         f"zkp.deliver('out', {', '.join(f'{name}={name}' for name in PARTS)})",
     ]
-    with kernel(TRACK, READ, OLD, *later, NEW, *later):
+    with kernel(tracking, READ, OLD, *later, NEW, *later):
         pass
     assert_is_corrected(signed)
+    assert "older" not in steps_of("out", signed), "another notebook's frame has the rows of `paid`"
 
 
 def test_a_step_that_names_a_person_can_be_rewritten_without_the_name(signed):

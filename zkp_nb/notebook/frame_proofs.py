@@ -116,7 +116,7 @@ def prove(
             _restore_order_plans(at_this_moment(variable), progress)
             _prove_earlier_steps(at_this_moment(variable), frame, quiet=quiet)
             recipe = untracked_recipe(frame, variable)
-            if recipe.statements:
+            if recipe.statements:  # The lookup sets aside the dataset of the variable's earlier code.
                 parent_ids = session.project().parentage.parents_in_code(at_this_moment(variable))
                 own_dataset(session.project(), frame, at_this_moment(name or variable), parent_ids, recipe)
         if not wanted and variable is not None:
@@ -300,7 +300,8 @@ def _can_begin(
 ) -> bool:
     """Whether a derived frame has a dataset from which a step may start."""
     project = session.project()
-    if (dataset := own_dataset(project, frame, variable, (), untracked_recipe(frame, variable.name))) is None:
+    recipe = untracked_recipe(frame, variable.name)
+    if (dataset := own_dataset(project, frame, variable, (), recipe, is_derived=True)) is None:
         return False
     if not project.workspace.tables.setups.signed.by_id():
         return True

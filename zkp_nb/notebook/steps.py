@@ -63,7 +63,13 @@ def eldest_parents(project: Project, parents: Collection[VariableAt]) -> list[Va
 
 
 def own_dataset(
-    project: Project, frame: object, variable: VariableAt, parents: Collection[str], recipe: Recipe
+    project: Project,
+    frame: object,
+    variable: VariableAt,
+    parents: Collection[str],
+    recipe: Recipe,
+    *,
+    is_derived: bool = False,
 ) -> Dataset | None:
     """Returns the dataset of a variable's frame. The result of other code is none, even with equal rows.
 
@@ -71,10 +77,13 @@ def own_dataset(
 
     Args:
         parents: the ids of the datasets that its code has read.
+        is_derived: its code has read frames, even if none of them is committed.
     """
     tables = project.workspace.tables
     is_corrected = False
-    while dataset := _dataset_of_variable(project, frame, variable, parents):
+    while dataset := _dataset_of_variable(
+        project, frame, variable, parents, is_derived=is_derived or bool(parents)
+    ):
         is_given = dataset.id in parents or dataset.id in tables.setups.signed.by_id()
         is_namesake = split_version(dataset.name)[0] == variable.name
         if is_given or not is_namesake or dataset.id in tables.replaced:
@@ -88,10 +97,10 @@ def own_dataset(
 
 
 def _dataset_of_variable(
-    project: Project, frame: object, variable: VariableAt, parents: Collection[str]
+    project: Project, frame: object, variable: VariableAt, parents: Collection[str], *, is_derived: bool
 ) -> Dataset | None:
     dataset, workspace = project.dataset(frame), project.workspace
-    if dataset is None or not parents or split_version(dataset.name)[0] == variable.name:
+    if dataset is None or not is_derived or split_version(dataset.name)[0] == variable.name:
         return dataset
     record = workspace.tables.find(frame, variable) or dataset.record
     names = {split_version(record.name)[0], *(at.name for at in workspace.parentage.variables(record.id))}
