@@ -32,7 +32,7 @@ from zkp_nb.proving.disclosure.written import Written
 from zkp_nb.proving.project.committed_tables import VariableAt
 from zkp_nb.proving.project.queries import Query
 from zkp_nb.proving.project.row_order import tables_with_unproven_order
-from zkp_nb.proving.vault.recipes import Recipe, save_recipe
+from zkp_nb.proving.vault.recipes import Recipe, has_recipes, save_recipe
 from zkp_nb.proving.vault.step_notes import StepNote
 from zkp_nb.receipt import Dataset, Receipt
 from zkp_nb.verification.openings import AnyOpening
@@ -116,7 +116,8 @@ def prove(
             _restore_order_plans(at_this_moment(variable), progress)
             _prove_earlier_steps(at_this_moment(variable), frame, quiet=quiet)
             recipe = untracked_recipe(frame, variable)
-            if recipe.statements:  # The lookup sets aside the dataset of the variable's earlier code.
+            # The lookup sets aside the dataset of the variable's earlier code. It reads all cells of the frame.
+            if recipe.statements and has_recipes(session.project().workspace.tables.vault, name or variable):
                 parent_ids = session.project().parentage.parents_in_code(at_this_moment(variable))
                 own_dataset(session.project(), frame, at_this_moment(name or variable), parent_ids, recipe)
         if not wanted and variable is not None:
@@ -152,7 +153,8 @@ def prove(
             commit_beginnings(at_this_moment(variable), frame, progress)
             receipt = prove_step(session.project(), step, progress)
         if made_from and len(outputs := output_ids(receipt.file.entry)) == 1:
-            save_recipe(session.project().workspace.tables.vault, outputs[0], recipe)
+            record = receipt.file.records()[outputs[0]]
+            save_recipe(session.project().workspace.tables.vault, record.id, record.name, recipe)
         return receipt
 
 

@@ -89,7 +89,7 @@ def own_dataset(
         if is_given or not is_namesake or dataset.id in tables.replaced:
             break
         # Older ones go too, even if the correction is undone: a later session takes the newest for a saved copy.
-        is_corrected = is_corrected or recipe.replaces(recipe_of(tables.vault, dataset.id))
+        is_corrected = is_corrected or recipe.replaces(recipe_of(tables.vault, dataset.id, dataset.name))
         if not is_corrected:
             break
         tables.replaced.add(dataset.id)
