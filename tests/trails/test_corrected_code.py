@@ -1,5 +1,7 @@
 """A trail shows the code that makes a frame now, even if earlier code gave the same rows."""
 
+import sqlite3
+from contextlib import closing
 from pathlib import Path
 
 import pytest
@@ -8,6 +10,8 @@ import zkp_nb as zkp
 from tests.trails.conftest import PARTS, READ, SPLIT, check, kernel, staff
 from tests.trails.test_deliveries import TRACK, steps_of
 from zkp_nb.notebook import session
+from zkp_nb.proving.project import project_folder
+from zkp_nb.proving.vault.vault import FILE_NAME
 
 OLD = "part = staff[staff.age > 29.5]"
 NEW = "part = staff[staff.age >= 30]"
@@ -38,6 +42,94 @@ def test_a_corrected_cell_replaces_the_steps_behind_a_frame(signed, tracking, re
     if restarts:
         with kernel(tracking, READ, NEW, *later):
             pass
+    assert_is_corrected(signed)
+
+
+def forget_recipes():
+    """Leaves the vault as an earlier release wrote it."""
+    with closing(sqlite3.connect(project_folder() / FILE_NAME)) as vault, vault:
+        assert vault.execute("DELETE FROM notes WHERE key GLOB 'recipe *'").rowcount
+
+
+@MODES
+@pytest.mark.parametrize("frame", ["part", "older"])
+def test_a_dataset_of_an_earlier_release_is_proven_again_once(signed, tracking, frame):
+    later = ["part.zkp.prove()", CHILD, SEND.format(frame)]
+    with kernel(tracking, READ, OLD, *later):
+        pass
+    forget_recipes()
+    with kernel(tracking, READ, NEW, *later):
+        size = session.project().ledger.size
+    assert_is_corrected(signed)
+    with kernel(tracking, READ, NEW, *later):
+        assert session.project().ledger.size == size
+
+
+@MODES
+def test_a_saved_copy_continues_from_a_dataset_of_an_earlier_release(signed, tracking):
+    with kernel(tracking, READ, NEW, "part.zkp.prove()", "part.to_csv('part.csv', index=False)"):
+        pass
+    forget_recipes()
+    with kernel(tracking, "import pandas as pd", "part = pd.read_csv('part.csv')", SEND.format("part")):
+        pass
+    assert_is_corrected(signed)
+
+
+QUERY = "zkp.sql('SELECT * FROM staff WHERE age {}')"
+
+
+@MODES
+@pytest.mark.parametrize(
+    "cell", [f"part = {QUERY}\n{SEND.format('part')}", SEND.format(QUERY)], ids=["variable", "expression"]
+)
+def test_a_corrected_query_replaces_them(signed, tracking, cell):
+    with kernel(tracking, READ, cell.format("> 29.5"), cell.format(">= 30")):
+        pass
+    assert_is_corrected(signed)
+
+
+@MODES
+def test_a_query_does_not_continue_the_earlier_code_of_its_table(signed, tracking):
+    later = ["pay = zkp.sql('SELECT pay FROM part')", SEND.format("pay")]
+    with kernel(tracking, READ, OLD, "part.zkp.prove()", *later, NEW, later[0]) as notebook:
+        assert "29.5" not in repr(notebook.run(later[1]))
+
+
+@MODES
+def test_a_split_that_is_proven_as_a_whole_follows_a_correction(signed, tracking):
+    later = [
+        "young = part[part.age < 40]",
+        "rest = part[part.age >= 40]",
+        "%zkp_prove young rest",
+        SEND.format("rest"),
+    ]
+    with kernel(tracking, READ, OLD, "part.zkp.prove()", *later, NEW, "part.zkp.prove()", *later):
+        pass
+    steps = steps_of("out", signed)
+    assert "age >= 30" in steps
+    assert "29.5" not in steps
+
+
+@MODES
+def test_facts_do_not_change_the_dataset_of_a_frame(signed, tracking):
+    facts = ["part.zkp.prove(zkp.mean('age'))", "part.describe()", "part.zkp.prove(zkp.max('age'))"]
+    with kernel(tracking, READ, NEW, "first = part.zkp.prove()", *facts, SEND.format("part")) as notebook:
+        assert session.project().dataset(notebook.run("part")).id in notebook.run("first").file.records()
+
+
+@MODES
+def test_a_corrected_claim_replaces_them(signed, tracking):
+    claim = "part.zkp.prove(zkp.filter('age {}'), parents=staff)"
+    cells = [
+        OLD,
+        claim.format("> 29.5"),
+        SEND.format("part"),
+        NEW,
+        claim.format(">= 30"),
+        SEND.format("part"),
+    ]
+    with kernel(tracking, READ, *cells):
+        pass
     assert_is_corrected(signed)
 
 

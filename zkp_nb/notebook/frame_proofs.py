@@ -32,9 +32,10 @@ from zkp_nb.proving.disclosure.written import Written
 from zkp_nb.proving.project.committed_tables import VariableAt
 from zkp_nb.proving.project.queries import Query
 from zkp_nb.proving.project.row_order import tables_with_unproven_order
-from zkp_nb.proving.vault.recipes import Recipe, has_recipes, save_recipe
+from zkp_nb.proving.vault.recipes import Recipe, save_recipe
 from zkp_nb.proving.vault.step_notes import StepNote
 from zkp_nb.receipt import Dataset, Receipt
+from zkp_nb.verification.auditing.versions import split_version
 from zkp_nb.verification.openings import AnyOpening
 from zkp_nb.verification.verdict import AnyReceipt, output_ids
 
@@ -99,7 +100,6 @@ def prove(
         if known and not (query and _lacks_a_table(known, query)):
             return known
         made_from: Mapping[VariableAt, str] = {}
-        recipe = Recipe()
         if query is not None:
             sources: dict[str, object] = {}
             datasets = {
@@ -115,11 +115,9 @@ def prove(
             commit_beginnings(at_this_moment(variable), frame, progress)
             _restore_order_plans(at_this_moment(variable), progress)
             _prove_earlier_steps(at_this_moment(variable), frame, quiet=quiet)
-            recipe = untracked_recipe(frame, variable)
-            # The lookup sets aside the dataset of the variable's earlier code. It reads all cells of the frame.
-            if recipe.statements and has_recipes(session.project().workspace.tables.vault, name or variable):
-                parent_ids = session.project().parentage.parents_in_code(at_this_moment(variable))
-                own_dataset(session.project(), frame, at_this_moment(name or variable), parent_ids, recipe)
+        recipe = _recipe_of(frame, variable, expression if query else "")
+        if variable and (not wanted or session.project().parentage.is_derived(at_this_moment(variable))):
+            _set_aside_earlier_code(frame, variable, name or variable, recipe)
         if not wanted and variable is not None:
             made_from = (
                 {} if named else session.project().parentage.parents_by_variable(at_this_moment(variable))
@@ -152,9 +150,8 @@ def prove(
                 raise
             commit_beginnings(at_this_moment(variable), frame, progress)
             receipt = prove_step(session.project(), step, progress)
-        if made_from and len(outputs := output_ids(receipt.file.entry)) == 1:
-            record = receipt.file.records()[outputs[0]]
-            save_recipe(session.project().workspace.tables.vault, record.id, record.name, recipe)
+        if (made_from or wanted or query) and len(outputs := output_ids(receipt.file.entry)) == 1:
+            save_recipe(session.project().workspace.tables.vault, outputs[0], recipe)
         return receipt
 
 
@@ -164,6 +161,24 @@ def untracked_recipe(frame: object, variable: str) -> Recipe:
     if tracker and tracker.on and variable != UNNAMED and not isinstance(tracker.version_of(frame), str):
         return Recipe()
     return Recipe(written_for(variable).statements)
+
+
+def _recipe_of(frame: object, variable: str | None, expression: str) -> Recipe:
+    """Returns the recipe of a frame that a variable holds, or else that an expression gives."""
+    if variable is not None:
+        return untracked_recipe(frame, variable)
+    with as_variable(expression) as unnamed:
+        return untracked_recipe(frame, unnamed) if unnamed else Recipe()
+
+
+def _set_aside_earlier_code(frame: object, variable: str, name: str, recipe: Recipe) -> None:
+    """Sets aside the dataset that other code gave a frame's rows under this name, so that it is committed again."""
+    project = session.project()
+    # The lookup reads all cells of the frame, so a new name and a table outside memory skip it.
+    is_known = recipe.statements and project.workspace.tables.vault.has_name(name)
+    if is_known and not project.workspace.streams.is_large(frame):
+        parents = project.parentage.parents_in_code(at_this_moment(variable))
+        own_dataset(project, frame, at_this_moment(name), parents, recipe)
 
 
 def _step_from(
@@ -231,6 +246,8 @@ def _commit_source(
     Args:
         others: the frames of the query so far, by dataset id. This one is added.
     """
+    if variable := variable_of(frame):
+        _set_aside_earlier_code(frame, variable, variable, untracked_recipe(frame, variable))
     dataset = session.project().dataset(frame)
     if dataset is None or others.get(dataset.id, frame) is not frame:
         dataset = session.project().commit(
@@ -322,6 +339,9 @@ def prove_split(
         note_proof(part)
     workspace = session.project().workspace
     with session.lock, workspace.tables.step_scope():
+        recipes = {called: untracked_recipe(part, called) for called, part in parts.items()}
+        for called, part in others:
+            _set_aside_earlier_code(part, called, called, recipes[called])
         with session.watched(quiet) as progress:
             committed = [
                 session.project().commit(part, called, progress=progress)
@@ -331,7 +351,13 @@ def prove_split(
             ]
         # `folds` states the same for more parts than one proof holds.
         claim = (claims.split if len(parts) <= MAX_SPLIT else claims.folds)(*committed)
-        return prove(first, [claim], parents=parents, name=name or variable, variable=variable, quiet=quiet)
+        receipt = prove(
+            first, [claim], parents=parents, name=name or variable, variable=variable, quiet=quiet
+        )
+        for dataset_id in output_ids(receipt.file.entry):
+            called = split_version(receipt.file.records()[dataset_id].name)[0]
+            save_recipe(workspace.tables.vault, dataset_id, recipes.get(called, Recipe()))
+        return receipt
 
 
 def _written_query(query: Queried) -> Written:

@@ -79,21 +79,28 @@ def own_dataset(
         parents: the ids of the datasets that its code has read.
         is_derived: its code has read frames, even if none of them is committed.
     """
+    is_derived = is_derived or bool(parents)
     tables = project.workspace.tables
     is_corrected = False
-    while dataset := _dataset_of_variable(
-        project, frame, variable, parents, is_derived=is_derived or bool(parents)
-    ):
+    while dataset := _dataset_of_variable(project, frame, variable, parents, is_derived=is_derived):
         is_given = dataset.id in parents or dataset.id in tables.setups.signed.by_id()
         is_namesake = split_version(dataset.name)[0] == variable.name
         if is_given or not is_namesake or dataset.id in tables.replaced:
             break
         # Older ones go too, even if the correction is undone: a later session takes the newest for a saved copy.
-        is_corrected = is_corrected or recipe.replaces(recipe_of(tables.vault, dataset.id, dataset.name))
+        is_corrected = is_corrected or _has_other_code(project, dataset, recipe, is_derived=is_derived)
         if not is_corrected:
             break
         tables.replaced.add(dataset.id)
     return dataset
+
+
+def _has_other_code(project: Project, dataset: Dataset, recipe: Recipe, *, is_derived: bool) -> bool:
+    """Whether the logged steps to a dataset may come from other code. An earlier release kept no recipe to compare."""
+    earlier = recipe_of(project.workspace.tables.vault, dataset.id)
+    if earlier is not None:
+        return recipe.replaces(earlier)
+    return is_derived and bool(recipe.statements) and is_result_of_a_step(project.workspace, dataset.id)
 
 
 def _dataset_of_variable(

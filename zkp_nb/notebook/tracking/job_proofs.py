@@ -304,8 +304,7 @@ class JobProof:
         if version.dataset is not None:
             save_note(project, version.dataset.id, note)
             if version.parents:
-                vault = project.workspace.tables.vault
-                save_recipe(vault, version.dataset.id, version.dataset.name, self._captured.recipe)
+                save_recipe(project.workspace.tables.vault, version.dataset.id, self._captured.recipe)
         version.receipt, version.state = receipt, receipt.status
         for part in [] if version.optional else self._earlier_parts():
             _tell_of_split(part, receipt)

@@ -44,6 +44,7 @@ from zkp_nb.proving.project.setups import Setups
 from zkp_nb.proving.project.string_types import with_default_encodings
 from zkp_nb.proving.setup_size import capacity_of
 from zkp_nb.proving.vault import Vault
+from zkp_nb.proving.vault.recipes import Recipe, save_recipe
 from zkp_nb.srs import table_depth
 from zkp_nb.table import ColumnType, Table, from_frame
 from zkp_nb.table.frames import at_hand, is_dask, may_be_mixed
@@ -604,6 +605,8 @@ class CommittedTables:
         record, seed = new.record, new.seed
         check_receipt_size(self._prover.verification_key(), [record])
         self._vault.put_opening(record.id, seed, content.digest, record.name)
+        if not labels:
+            save_recipe(self._vault, record.id, Recipe())
         if content.outline:
             content.outline.save(self._vault, record.id)
         if not (labels or isinstance(self._ledger, Ledger)):

@@ -5,12 +5,13 @@ A corrected cell often gives the rows that it gave before. Their trail must then
 
 from __future__ import annotations
 
-import hashlib
 import json
 from dataclasses import dataclass
+from typing import Final
 
 from zkp_nb.proving.vault.vault import Vault
-from zkp_nb.verification.auditing.versions import split_version
+
+_PREFIX: Final = "recipe "
 
 
 @dataclass(frozen=True)
@@ -38,25 +39,15 @@ class Recipe:
         return bool(is_related) and (self.statements != earlier.statements or has_other_sources)
 
 
-def recipe_of(vault: Vault, dataset_id: str, name: str) -> Recipe:
-    """Returns the recipe of a dataset; an empty one for a source, and for a dataset of an earlier release."""
-    stored = json.loads(vault.note(_prefix_of(name) + dataset_id) or "[]")
-    return Recipe(*map(frozenset, stored))
+def recipe_of(vault: Vault, dataset_id: str) -> Recipe | None:
+    """Returns the recipe of a dataset. It is empty unless code has derived it, and None for an earlier release's."""
+    stored = vault.note(_PREFIX + dataset_id)
+    return None if stored is None else Recipe(*map(frozenset, json.loads(stored)))
 
 
-def has_recipes(vault: Vault, name: str) -> bool:
-    """Returns whether any dataset with a name has a recipe."""
-    return bool(vault.notes(_prefix_of(name)))
-
-
-def save_recipe(vault: Vault, dataset_id: str, name: str, recipe: Recipe) -> None:
-    """Stores the recipe of a derived dataset, unless it has one."""
-    key = _prefix_of(name) + dataset_id
-    if recipe.statements and vault.note(key) is None:
-        vault.put_note(key, dataset_id, json.dumps([sorted(recipe.statements), sorted(recipe.sources)]))
-
-
-def _prefix_of(name: str) -> str:
-    """The start of the keys of all versions of a name."""
-    variable = split_version(name)[0].encode(errors="surrogatepass")
-    return f"recipe {hashlib.sha256(variable).hexdigest()[:16]}"
+def save_recipe(vault: Vault, dataset_id: str, recipe: Recipe) -> None:
+    """Stores the recipe of a dataset, unless it has one with statements."""
+    earlier = recipe_of(vault, dataset_id)
+    if earlier is None or (recipe.statements and not earlier.statements):
+        stored = json.dumps([sorted(recipe.statements), sorted(recipe.sources)])
+        vault.put_note(_PREFIX + dataset_id, dataset_id, stored)

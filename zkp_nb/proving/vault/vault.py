@@ -152,6 +152,12 @@ class Vault:
             ).fetchall()
         return [dataset for (dataset,) in rows]
 
+    def has_name(self, name: str) -> bool:
+        """Whether any dataset has that name."""
+        with self._database.reading() as connection:
+            row = connection.execute("SELECT 1 FROM openings WHERE name = ?", (name,)).fetchone()
+        return row is not None
+
     def _digest_of(self, dataset_id: str) -> bytes | None:
         """The content digest of a dataset; None if it is not in this vault."""
         with self._database.reading() as connection:
