@@ -45,6 +45,15 @@ def test_a_corrected_cell_replaces_the_steps_behind_a_frame(signed, tracking, re
     assert_is_corrected(signed)
 
 
+@MODES
+def test_code_that_is_rewritten_whole_replaces_them(signed, tracking):
+    with kernel(tracking, READ, OLD, SEND.format("part")):
+        pass
+    with kernel(tracking, "staff = pd.read_csv('./staff.csv')", NEW, SEND.format("part")):
+        pass
+    assert_is_corrected(signed)
+
+
 def forget_recipes():
     """Leaves the vault as an earlier release wrote it."""
     with closing(sqlite3.connect(project_folder() / FILE_NAME)) as vault, vault:
@@ -63,6 +72,27 @@ def test_a_dataset_of_an_earlier_release_is_proven_again_once(signed, tracking, 
     assert_is_corrected(signed)
     with kernel(tracking, READ, NEW, *later):
         assert session.project().ledger.size == size
+
+
+@MODES
+def test_a_dataset_of_an_earlier_release_stays_if_its_code_does(signed, tracking):
+    cells = [READ, NEW, "part.zkp.prove()", CHILD, SEND.format("older")]
+    with kernel(tracking, *cells):
+        size = session.project().ledger.size
+    forget_recipes()
+    with kernel(tracking, *cells):
+        assert session.project().ledger.size == size
+
+
+@MODES
+def test_a_setting_replaces_a_dataset_of_an_earlier_release(signed, tracking):
+    cells = ["part = staff[staff.age >= limit]", SEND.format("part")]
+    with kernel(tracking, READ, "limit = 29.5", *cells):
+        pass
+    forget_recipes()
+    with kernel(tracking, READ, "limit = 30", *cells):
+        pass
+    assert_is_corrected(signed)
 
 
 @MODES

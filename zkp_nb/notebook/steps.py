@@ -7,10 +7,12 @@ from contextlib import suppress
 from dataclasses import dataclass, field, replace
 from typing import TYPE_CHECKING
 
+from zkp_nb.frontends.python.files import statements_of
 from zkp_nb.notebook.derivations import FromCode, PartlyTranslated
+from zkp_nb.proving.project.chains import ancestor_steps
 from zkp_nb.proving.project.read_back import is_result_of_a_step
 from zkp_nb.proving.project.step import Chosen, Step
-from zkp_nb.proving.vault.recipes import Recipe, recipe_of
+from zkp_nb.proving.vault.recipes import Recipe, recipe_of, statement_digest
 from zkp_nb.verification.auditing.versions import split_version
 
 if TYPE_CHECKING:
@@ -96,11 +98,21 @@ def own_dataset(
 
 
 def _has_other_code(project: Project, dataset: Dataset, recipe: Recipe, *, is_derived: bool) -> bool:
-    """Whether the logged steps to a dataset may come from other code. An earlier release kept no recipe to compare."""
+    """Whether the logged steps to a dataset may come from other code than a recipe's."""
     earlier = recipe_of(project.workspace.tables.vault, dataset.id)
     if earlier is not None:
-        return recipe.replaces(earlier)
-    return is_derived and bool(recipe.statements) and is_result_of_a_step(project.workspace, dataset.id)
+        return recipe.replaces(earlier, is_derived=is_derived)
+    if not (is_derived and recipe.statements and is_result_of_a_step(project.workspace, dataset.id)):
+        return False
+    return _noted_statements(project, dataset) != recipe.statements
+
+
+def _noted_statements(project: Project, dataset: Dataset) -> set[str]:
+    """The digests of the code that an earlier release noted for a dataset and its ancestors. It noted no setting."""
+    steps = ancestor_steps(project.ledger, dataset.id)
+    inputs = (table for step in steps if step.statement for table in step.statement.inputs)
+    notes = filter(None, map(project._step_notes.get, {dataset.id, *inputs}))
+    return {statement_digest(statement) for note in notes for statement in statements_of(note.code)}
 
 
 def _dataset_of_variable(

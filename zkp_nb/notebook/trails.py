@@ -187,12 +187,14 @@ def _dataset_of(project: Project, frame: object, name: str, expression: str) -> 
     """
     if variable := project.workspace.variable_of(frame):
         recipe = frame_proofs.untracked_recipe(frame, variable.name)
-        return own_dataset(project, frame, variable, project.parentage.parents_in_code(variable), recipe)
+        parents = project.parentage.parents_in_code(variable)
+        is_derived = project.parentage.is_derived(variable)
+        return own_dataset(project, frame, variable, parents, recipe, is_derived=is_derived)
     with as_variable(expression) as unnamed:
         parents = project.parentage.parents_in_code(state.at_this_moment(unnamed)) if unnamed else []
         is_derived = bool(unnamed and project.parentage.is_derived(state.at_this_moment(unnamed)))
         recipe = frame_proofs.untracked_recipe(frame, unnamed) if unnamed else Recipe()
-    dataset = own_dataset(project, frame, state.at_this_moment(name), parents, recipe)
+    dataset = own_dataset(project, frame, state.at_this_moment(name), parents, recipe, is_derived=is_derived)
     if parents or (dataset and _needs_no_code(project, dataset, frame)):
         return dataset
     if is_derived or queried(frame) is not None:

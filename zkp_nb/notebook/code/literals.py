@@ -8,7 +8,6 @@ from __future__ import annotations
 
 import ast
 import builtins
-import hashlib
 import operator
 import re
 from collections.abc import Callable, Collection, Iterable, Iterator, Mapping, Sequence
@@ -31,6 +30,7 @@ from zkp_nb.notebook.code.stored_tables import with_stored_tables
 from zkp_nb.notebook.code.written_values import date_of, duration_of, plain
 from zkp_nb.proving.disclosure.written import Spread, Written
 from zkp_nb.proving.project.committed_tables import VariableAt
+from zkp_nb.proving.vault.recipes import statement_digest
 from zkp_nb.util.syntax import parse_expression
 
 ARGUMENT: Final = "  # argument"
@@ -259,7 +259,7 @@ def _statement(node: ast.stmt, line: str) -> _Statement:
         reads.update(re.findall(r"@(\w+)", text))
         if _QUERY.search(text):
             reads.update(re.findall(r"\b(?:from|join|pivot)\s+(\w+)", text, re.IGNORECASE))
-    digest = hashlib.sha256(ast.unparse(node).encode(errors="surrogatepass")).hexdigest()[:12]
+    digest = statement_digest(node)
     return _Statement(node, frozenset(writes), frozenset(replaces), frozenset(reads), digest, run_time)
 
 

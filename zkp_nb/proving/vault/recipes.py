@@ -5,6 +5,8 @@ A corrected cell often gives the rows that it gave before. Their trail must then
 
 from __future__ import annotations
 
+import ast
+import hashlib
 import json
 from dataclasses import dataclass
 from typing import Final
@@ -29,14 +31,22 @@ class Recipe:
     def __or__(self, other: Recipe) -> Recipe:
         return Recipe(self.statements | other.statements, self.sources | other.sources)
 
-    def replaces(self, earlier: Recipe) -> bool:
+    def replaces(self, earlier: Recipe, *, is_derived: bool = False) -> bool:
         """Returns whether this is a correction of an earlier recipe for the same rows.
 
-        Recipes that share nothing are not: the later one has read a saved copy.
+        Args:
+            is_derived: its code reads frames. Otherwise, if the recipes share nothing, it has read a saved copy.
         """
         is_related = self.statements & earlier.statements or self.sources & earlier.sources
+        are_both_derived = is_derived and self.statements and earlier.statements
         has_other_sources = bool(self.sources and earlier.sources) and self.sources != earlier.sources
-        return bool(is_related) and (self.statements != earlier.statements or has_other_sources)
+        differs = self.statements != earlier.statements or has_other_sources
+        return bool(is_related or are_both_derived) and differs
+
+
+def statement_digest(statement: ast.stmt) -> str:
+    """Returns the digest of a statement, whatever its layout and comments are."""
+    return hashlib.sha256(ast.unparse(statement).encode(errors="surrogatepass")).hexdigest()[:12]
 
 
 def recipe_of(vault: Vault, dataset_id: str) -> Recipe | None:
