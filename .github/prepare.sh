@@ -4,7 +4,7 @@ set -euo pipefail
 programs=${1:-/usr/local}
 
 apt-get update -qq
-DEBIAN_FRONTEND=noninteractive apt-get install -y -qq --no-install-recommends bzip2 python3-dev python3-venv >/dev/null
+DEBIAN_FRONTEND=noninteractive apt-get install -y -qq --no-install-recommends bzip2 >/dev/null
 rustup component add clippy rustfmt
 
 archive=$(mktemp)
@@ -13,8 +13,10 @@ curl -fsSL -o "$archive" https://conda.anaconda.org/conda-forge/linux-64/microma
 echo "5512233cdd8564a671626081026dc861537a963baa06706baab08fac6f3bb9d2  $archive" | sha256sum --check --quiet
 tar -xjf "$archive" -C "$programs" bin/micromamba
 
-# Debian's Go is too old for the job `witness`.
-"$programs/bin/micromamba" create -y -q -p "$programs/go" -c conda-forge --override-channels go-nocgo
-ln -s "$programs/go/bin/go" "$programs/bin/go"
+# Debian's Python, Node.js and Go are too old.
+version=$(<"$(dirname "$0")/../.python-version")
+"$programs/bin/micromamba" create -y -q -p "$programs/conda" -c conda-forge --override-channels \
+    "python=$version" nodejs=26 go-nocgo
+ln -s "$programs/conda/bin/"{"python$version",python3,node,go} "$programs/bin"
 
 [ -z "${GITHUB_WORKSPACE:-}" ] || git config --global --add safe.directory "$GITHUB_WORKSPACE"

@@ -1,3 +1,3 @@
 name: zkp-nb
 channels: [conda-forge]
-dependencies: [python=3.12, rust>=1.89, pip]
+dependencies: [python=3.14, rust>=1.100, pip]

@@ -36,7 +36,7 @@ jobs:
       - uses: actions/checkout@de0fac2e4500dabe0009e67214ff5f5447ce83dd # v6.0.2
         with:
           persist-credentials: false
-      - name: Install Python, Go and micromamba
+      - name: Install Python, Node.js, Go and micromamba
         run: .github/prepare.sh
       - name: Run the checks
         run: .ci/run ${ALL_JOBS:+--all}

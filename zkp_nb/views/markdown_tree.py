@@ -310,8 +310,5 @@ class _TreeBuilder(HTMLParser):
 
     handle_pi = handle_decl = unknown_decl = handle_comment  # type: ignore[assignment]
 
-    def parse_marked_section(self, i: int, report: bool = True) -> int:
-        return self.parse_bogus_comment(i)  # As in a browser. Python 3.11 would raise an error.
-
     def _is_inside(self, tag: str) -> bool:
         return any(node.tag == tag for node in self._open)

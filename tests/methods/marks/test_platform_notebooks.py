@@ -1,6 +1,5 @@
 """Notebooks that need a newer Python, or that meet the limits of Windows."""
 
-import sys
 from contextlib import closing
 
 import pytest
@@ -41,9 +40,8 @@ def test_a_deep_folder_has_a_short_mirror(tmp_path, tmp_path_factory):
 
 @pytest.mark.quick
 def test_a_notebook_in_the_style_of_this_python_is_confirmed(tmp_path):
-    alias = "type Columns = list[str]" if sys.version_info >= (3, 12) else "Columns = list"
     cells = [
-        f"{READ}\nfrom pathlib import Path\n{alias}\nwanted: Columns = ['pay']",
+        f"{READ}\nfrom pathlib import Path\ntype Columns = list[str]\nwanted: Columns = ['pay']",
         "pd.concat([pd.read_csv(file) for file in Path().glob('*.csv')]).groupby('sex')[wanted].sum()",
         "len(pd.concat([pd.read_csv(file) for file in Path().iterdir() if file.suffix == '.csv']))",
     ]

@@ -214,7 +214,7 @@ def _frame_to_dict_by_index(frame: Value) -> Value:
 
 
 def _series_get(series: Value, key: Value) -> Value:
-    return series[key] if key in series else None  # noqa: SIM401 - this is `get`
+    return series[key] if key in series else None
 
 
 def _groupby_groups(groups: Value) -> Value:

@@ -179,8 +179,8 @@ class _StatementRewriter(ExpressionRewriter):
                 self._import(node)
             case ast.Global() | ast.Nonlocal() | ast.Pass() | ast.AnnAssign():
                 emit(ast.Pass())
-            case _ if type(node).__name__ == "TypeAlias":  # Python 3.11 lacks this class.
-                vars(node)["value"] = rewrite(vars(node)["value"])
+            case ast.TypeAlias():
+                node.value = rewrite(node.value)
                 emit(node)
             case _:
                 emit(hook("refuse_statement", type(node).__name__))

@@ -15,7 +15,6 @@ from zkp_nb.frontends.pandas.series import Series
 from zkp_nb.frontends.pandas.values import Values, labels_index, method
 from zkp_nb.frontends.signatures.binding import bound_attribute
 from zkp_nb.frontends.symbolic import CONTEXT, Symbolic
-from zkp_nb.util.syntax import parse_python
 
 _TOKENS: Final = re.compile(r"""("(?:\\.|[^"\\])*"|'(?:\\.|[^'\\])*')|`([^`]*)`|@(\w+)|([&|])""")
 _OPERATORS: Final[dict[type, Any]] = {
@@ -41,7 +40,7 @@ class _Reader:
             self._escaped[name := f"_escaped_{len(self._escaped)}"] = match[2], match[3]
             return name
 
-        return parse_python("\n".join(line.strip() for line in _TOKENS.sub(python, text).splitlines())).body
+        return ast.parse("\n".join(line.strip() for line in _TOKENS.sub(python, text).splitlines())).body
 
     def label(self, name: str) -> str:
         return self._escaped.get(name, (name,))[0] or name

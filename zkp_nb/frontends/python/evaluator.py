@@ -34,7 +34,6 @@ from zkp_nb.frontends.python.own_modules import OwnFunction, OwnModule, as_own_c
 from zkp_nb.frontends.python.scopes import Function, Scope
 from zkp_nb.frontends.symbolic import CONTEXT, Source, Symbolic, Unknown
 from zkp_nb.util.reasons import Reason, as_reason
-from zkp_nb.util.syntax import parse_python
 
 MAX_STEPS: Final = 50_000
 """Expressions that one statement of a cell may evaluate, and items of one loop."""
@@ -367,7 +366,7 @@ def rejoined(region: Callable[[], Any], scope: Scope) -> Any:
 @lru_cache(maxsize=256)
 def _masked_code(node: ast.AST, columns: frozenset[str]) -> str:
     """The end of the code, with `...` for part literal that is not a column name. Loops ask for it in every turn."""
-    node = parse_python(ast.unparse(node))
+    node = ast.parse(ast.unparse(node))
     for part in ast.walk(node):
         if isinstance(part, ast.Constant) and type(part.value) not in (bool, type(None)):
             is_text = isinstance(part.value, str)

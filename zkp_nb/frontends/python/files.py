@@ -7,15 +7,13 @@ import re
 from functools import lru_cache
 from typing import Final
 
-from zkp_nb.util.syntax import parse_python
-
 _READING: Final = re.compile(r"(read|scan)_\w+|load_dataset")
 
 
 def statements_of(code: str) -> list[ast.stmt]:
     """The statements of a cell; none if it cannot be parsed."""
     try:
-        return parse_python(code).body
+        return ast.parse(code).body
     except (SyntaxError, ValueError, RecursionError):
         return []
 

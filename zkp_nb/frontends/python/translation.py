@@ -21,7 +21,6 @@ from zkp_nb.frontends.python.libraries import stand_in
 from zkp_nb.frontends.python.scopes import Scope
 from zkp_nb.frontends.python.slicing import Moment, Statement, analyzed_statements, last_shared_draw, needed
 from zkp_nb.frontends.symbolic import CONTEXT, ClassCounter, Context, Result, Source, Symbolic, Unknown
-from zkp_nb.util.syntax import parse_expression
 
 _GUESSES: Final = ((), (False,), (True, False), (False, False))
 """Outcomes to try for the first two conditions that depend on the data."""
@@ -255,7 +254,7 @@ class _Run:
             real = self._code.variables.get(name)
             values[name] = [None] * len(real) if isinstance(real, (list, tuple)) else {}
         with suppress(IndexError, TypeError):
-            values[name][ast.literal_eval(parse_expression(item[:-1]))] = made
+            values[name][ast.literal_eval(ast.parse(item[:-1], mode="eval").body)] = made
 
     def _real_of(self, value: Symbolic) -> Any:
         names = (name for name, each in self.interpreter.globals.values.items() if each is value)

@@ -20,7 +20,6 @@ from zkp_nb.frontends.pandas.table import Table
 from zkp_nb.frontends.regression.design import Design
 from zkp_nb.frontends.regression.levels import contrast_column, estimate_size, find_nesting, list_levels
 from zkp_nb.frontends.symbolic import CONTEXT, refusal
-from zkp_nb.util.syntax import parse_expression
 
 Levels: TypeAlias = Mapping[str, Sequence[object]]
 """Those of each categorical factor, by its code."""
@@ -201,7 +200,7 @@ def evaluate_factor(
     code: str, data: Table, functions: Mapping[str, object], numeric: Sequence[str]
 ) -> Factor:
     """Interprets a factor like any other code, with the columns as variables. Kinds not in `numeric` are categories."""
-    tree = parse_expression(code)
+    tree = ast.parse(code, mode="eval").body
     names = {node.id for node in ast.walk(tree) if isinstance(node, ast.Name)}
     variables = {"I": lambda value: value, "Q": lambda name: data[name], **functions}
     value = CONTEXT.get().evaluate(

@@ -31,7 +31,6 @@ from zkp_nb.notebook.code.written_values import date_of, duration_of, plain
 from zkp_nb.proving.disclosure.written import Spread, Written
 from zkp_nb.proving.project.committed_tables import VariableAt
 from zkp_nb.proving.vault.recipes import statement_digest
-from zkp_nb.util.syntax import parse_expression
 
 ARGUMENT: Final = "  # argument"
 """Ends a line with `RUN_TIME` whose code gives the value itself, as the argument of a function does."""
@@ -240,7 +239,7 @@ def _statement(node: ast.stmt, line: str) -> _Statement:
     if isinstance(node, ast.Assign) and rest.startswith(RUN_TIME):
         run_time = (node.value.value,) if isinstance(node.value, ast.Constant) else ()
         try:
-            source = parse_expression(rest.removeprefix(RUN_TIME))
+            source = ast.parse(rest.removeprefix(RUN_TIME), mode="eval").body
         except SyntaxError:
             source = ast.Call(ast.Name("unknown", ast.Load()), [], [])
         node = ast.Assign(node.targets, source, lineno=node.lineno)

@@ -4,7 +4,6 @@ Two kinds of process-wide state change under any code that calls libraries. An i
 `sys.modules`, where libraries such as scikit-learn look for it, so the kernel's thread imports all that is needed
 (preloading.py). And pandas replaces the warning filters in many functions, with `warnings.catch_warnings`, which is not
 thread-safe, so the class of the `warnings` module is replaced with a subclass that ignores a background thread.
-Before Python 3.11.8, `ast.parse` is replaced too, since one thread's parse could make another's fail.
 numpy's error state and the decimal context belong to a thread already.
 
 Between cells, the garbage collector runs less often and threads switch sooner; a cell runs with the user's settings.
@@ -13,17 +12,13 @@ Random number generators, library options, the working directory and signal hand
 
 from __future__ import annotations
 
-import ast
-import gc
 import math
 import sys
 import threading
-import time
 import warnings
 from collections.abc import Callable, Iterator
-from concurrent.futures import Future
 from contextlib import contextmanager
-from functools import cache, partial, wraps
+from functools import cache
 from types import ModuleType
 from typing import Any, Final
 
@@ -118,48 +113,6 @@ class _Warnings(ModuleType):
 def isolate_background() -> None:
     """Prepares the process for background threads. Call it in the user's thread, before one starts."""
     _isolate_warnings()
-    if sys.version_info < (3, 11, 8):
-        _isolate_parsing()
-
-
-def _isolate_parsing() -> None:
-    """Keeps a background thread from parsing in the middle of another thread's parse.
-
-    That would raise `SystemError` in the other thread: https://github.com/python/cpython/issues/106905. A parse can be
-    paused only by a garbage collection that runs Python code, and only one collection runs at a time. So a background
-    thread parses inside a collection of its own.
-    """
-    parse = ast.parse
-
-    @wraps(parse)
-    def isolated_parse(*args: Any, **keywords: Any) -> Any:
-        if _is_background() and gc.isenabled():
-            return _inside_a_collection(partial(parse, *args, **keywords))
-        return parse(*args, **keywords)
-
-    ast.parse = isolated_parse
-
-
-def _inside_a_collection(work: Callable[[], object]) -> object:
-    """Returns the result of some work, which this thread does while it collects the youngest garbage."""
-    thread, outcome = threading.get_ident(), Future[object]()
-
-    def on_collection(phase: str, _: object) -> None:
-        if threading.get_ident() == thread and not outcome.done():
-            try:
-                outcome.set_result(work())
-            except BaseException as error:  # noqa: BLE001 - the collector would drop it
-                outcome.set_exception(error)
-
-    gc.callbacks.append(on_collection)
-    try:
-        gc.collect(0)
-        while not outcome.done():  # Another thread is collecting.
-            time.sleep(_SWITCH_INTERVAL)
-            gc.collect(0)
-    finally:
-        gc.callbacks.remove(on_collection)
-    return outcome.result()
 
 
 def _isolate_warnings() -> None:
@@ -169,7 +122,6 @@ def _isolate_warnings() -> None:
         return lambda *args, **keywords: None if _is_background() else function(*args, **keywords)
 
     # Every function that edits the filters goes through these, whichever way it was imported.
-    for name in ("_add_filter", "_filters_mutated"):
-        if hasattr(warnings, name):
-            setattr(warnings, name, unless_background(getattr(warnings, name)))
+    for name in ("_add_filter", "_filters_mutated_lock_held"):
+        setattr(warnings, name, unless_background(getattr(warnings, name)))
     warnings.__class__ = _Warnings

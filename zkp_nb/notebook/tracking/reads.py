@@ -21,7 +21,6 @@ from zkp_nb.frontends.python.slicing import outside_functions
 from zkp_nb.notebook.shell import cell_frame, cells, run_files, running_line
 from zkp_nb.notebook.tracking.versions import copy_of, is_followed
 from zkp_nb.table.exports import is_of
-from zkp_nb.util.syntax import parse_expression
 
 MAX_READS: Final = 64
 """Of one cell. Each is held in memory until the cell ends."""
@@ -154,7 +153,7 @@ class Watcher(ast.NodeTransformer):
 
 
 def _call(function: str, argument: ast.expr) -> ast.Call:
-    call = ast.Call(parse_expression(function), [], [])
+    call = ast.Call(ast.parse(function, mode="eval").body, [], [])
     for node in ast.walk(call):
         ast.copy_location(node, argument)
     call.args = [argument]

@@ -17,7 +17,6 @@ from zkp_nb.errors import LedgerError, ReceiptError
 from zkp_nb.formats.records import AssertedEntry, Document, first_error_text
 from zkp_nb.proving.disclosure.written import EMBEDDED
 from zkp_nb.util.files import beginning, save
-from zkp_nb.util.syntax import parse_python
 
 if TYPE_CHECKING:
     from zkp_nb.verification.verdict import AnyReceipt
@@ -134,7 +133,7 @@ def shape(code: str, is_public: Callable[[str], bool], is_private: Callable[[str
         is_private: whether an identifier is a private value, as in `wide.Alice`.
     """
     try:
-        masked = ast.unparse(_Masker(is_public, is_private).visit(parse_python(code)))
+        masked = ast.unparse(_Masker(is_public, is_private).visit(ast.parse(code)))
     except (SyntaxError, ValueError, RecursionError):
         masked = _masked_words(code, lambda word: keyword.iskeyword(word) or is_public(word))
     return masked if len(masked) <= MAX_SHAPE else masked[:MAX_SHAPE] + " ..."

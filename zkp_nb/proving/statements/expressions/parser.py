@@ -37,7 +37,6 @@ from zkp_nb.circuits.expressions.formula import (
 )
 from zkp_nb.circuits.wording import quoted
 from zkp_nb.errors import StatementError
-from zkp_nb.util.syntax import parse_expression
 
 MAX_TEXT: Final = 10_000
 
@@ -92,7 +91,7 @@ class _Reader:
             )
         try:
             plain = replace_unquoted(_NAME, self._stand_in, text)
-            self._root = parse_expression(f"({plain})")
+            self._root = ast.parse(f"({plain})", mode="eval").body
         except (MemoryError, RecursionError):  # Python's parser raises either when its stack is full
             raise depth_error() from None
         except (SyntaxError, ValueError) as error:
