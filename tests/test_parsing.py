@@ -67,8 +67,8 @@ def test_every_model_stops_at_the_first_bad_item_and_unknown_key(models):
 
 
 class Tree(Frozen):
-    left: "Tree | None" = None
-    right: "Tree | None" = None
+    left: Tree | None = None
+    right: Tree | None = None
     rows: tuple[list[int], ...] = ()
     names: Mapping[str, tuple[int, ...]] | None = None
     either: tuple[int, ...] | dict[str, int] = ()

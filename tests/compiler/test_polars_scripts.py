@@ -160,7 +160,7 @@ def test_the_method_gives_what_polars_gives(name, tmp_path, monkeypatch):
         table.write_csv("staff.csv")
         try:
             runpy.run_path("job.py")
-        except (TypeError, ValueError):  # The script computes with None.
+        except TypeError, ValueError:  # The script computes with None.
             assert table is not OTHERS[0]
             with pytest.raises(ConditionFailed):
                 evaluate(output.template, {"staff": table})

@@ -280,7 +280,7 @@ def test_whatever_is_signed_is_adopted(route):
         file.write_text("\n".join(["id,sex,pay", *rows]), "utf-8")
         try:
             signed = route.sign(DataFile(file, **options), method)
-        except (TableError, MethodError):
+        except TableError, MethodError:
             reject()
         with route.project("analyst") as project:
             assert adopt_file(project, file, route.key)[0][0].id == signed.dataset.id

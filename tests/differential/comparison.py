@@ -115,7 +115,7 @@ def duckdb_result(case, *, optimizes=True):
     relation = database.sql(_with_null_for_undefined(case.query) if may_be_undefined else case.query)
     try:
         return pa.table(relation), True
-    except (duckdb.Error, OSError):
+    except duckdb.Error, OSError:
         return pa.table(relation.limit(0)), False
 
 
@@ -183,7 +183,7 @@ def compare(case, runs=None, *, version=LATEST, checks_witness=True):
     schemas = {name: table.column_names for name, table in case.tables.items()}
     try:
         expected, is_answered = duckdb_result(case)
-    except (duckdb.Error, OSError):
+    except duckdb.Error, OSError:
         return Comparison(Verdict.INVALID)
     try:
         plan = plan_of(case.query, schemas, kinds)

@@ -71,7 +71,7 @@ def random_chain(seed):
         )
         try:
             found = eval(step, {"pd": pd, "np": np, "t": t, "u": frames["u"]})  # noqa: S307
-        except (ValueError, TypeError, KeyError):
+        except ValueError, TypeError, KeyError:
             continue
         if 2 <= len(found) <= 40 and len(found.select_dtypes("number").dropna(axis=1, how="all").columns):
             lines, t = [*lines, f"t = {step}"], found

@@ -54,7 +54,7 @@ def mutate_json(data, most, seed):
         document = json.loads(data)
         found = list(places(document))
         (container, key), (other, other_key) = rng.choice(found), rng.choice(found)
-    except (ValueError, IndexError, RecursionError):
+    except ValueError, IndexError, RecursionError:
         return atheris.Mutate(data, most)
     value = container[key]
     match rng.randrange(8):

@@ -96,7 +96,7 @@ def call(function):
     def apply(*args):
         try:
             return None if any(arg is None for arg in args) else plain(function(*args))
-        except (ZeroDivisionError, ValueError):
+        except ZeroDivisionError, ValueError:
             return None
 
     return with_missing(apply)

@@ -116,7 +116,7 @@ def as_label(value):
     """A number may be shown as an integer, as a float or as text."""
     try:
         return f"{float(value):.7g}"
-    except (TypeError, ValueError):
+    except TypeError, ValueError:
         return {"True": "1", "False": "0", "nan": "None"}.get(str(value), str(value))
 
 
@@ -156,7 +156,7 @@ def is_same(shown, figure, margin):
         return as_label(shown) in map(as_label, figure)
     try:
         return math.isclose(float(shown), figure, abs_tol=margin, rel_tol=1e-9)
-    except (TypeError, ValueError):
+    except TypeError, ValueError:
         return as_label(shown) == as_label(figure)
 
 

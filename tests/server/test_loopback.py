@@ -118,7 +118,7 @@ def raw(node: RunningNode, tls: Tls, *pieces: bytes) -> httpx.Response:
         while True:
             try:
                 data = connection.recv(65_536)
-            except (ssl.SSLError, ConnectionError):
+            except ssl.SSLError, ConnectionError:
                 break
             if not data:
                 break

@@ -73,7 +73,7 @@ def plan(draw):
 def figures(expression, table):
     try:
         found = eval(expression, {"t": table})  # noqa: S307
-    except (AttributeError, TypeError):  # A column is text.
+    except AttributeError, TypeError:  # A column is text.
         return None
     return {group: None if pd.isna(figure) else figure for group, figure in found.items()}
 

@@ -61,7 +61,7 @@ def outcomes(case):
     for attempt in attempts:
         try:
             yield "covered" if Liar(plan, data, **attempt).covers(truth) else "forged"
-        except (Violated, StatementError, IndexError):  # The last is a lookup of a key that no row has.
+        except Violated, StatementError, IndexError:  # The last is a lookup of a key that no row has.
             yield "refused"
 
 

@@ -105,7 +105,7 @@ def open_(file: Source, out: Path | None, reading: FileOptions, folder: Path, qu
                     f"The table in {base_name(file)!r} is not committed in this project.",
                     todo="Commit it with zkp commit, or add the reading options that it was committed with.",
                 )
-        except (StatementError, TableError):
+        except StatementError, TableError:
             earlier = None if reading or isinstance(file, str) else read_as_first_release(file)
             if earlier is None or not _is_committed(project, earlier):
                 raise

@@ -59,7 +59,7 @@ class LogExport(NamedTuple):
                     entries = [*map(parse, _lines(file))]
                     if _are_signed((entry.leaf() for entry in entries), heads):
                         return cls(notes, entries)
-        except (OSError, ValueError):
+        except OSError, ValueError:
             raise LedgerError(f"{path} cannot be read as a log.", todo=todo) from None
         raise LedgerError(f"The entries in {path} are not those of its checkpoint.", todo=todo)
 

@@ -97,7 +97,7 @@ class VerifierKey:
         """Whether `signature` (64 bytes) is this key's over `message`."""
         try:
             Ed25519PublicKey.from_public_bytes(self.public).verify(signature, message)
-        except (InvalidSignature, ValueError):
+        except InvalidSignature, ValueError:
             return False
         return True
 
@@ -226,7 +226,7 @@ def decode_base64(text: str, what: str) -> bytes:
     """
     try:
         data = base64.b64decode(text, validate=True)
-    except (binascii.Error, ValueError):
+    except binascii.Error, ValueError:
         data = None
     if data is None or base64.b64encode(data).decode() != text:
         raise NoteError(f"The base64 text of {what} is damaged.")

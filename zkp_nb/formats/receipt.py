@@ -236,7 +236,7 @@ class ReceiptFile(Document):
             raise ReceiptError(
                 "The receipt is malformed.", why=first_error_text(error), todo=_SAY_AGAIN
             ) from None
-        except (ValueError, RecursionError):
+        except ValueError, RecursionError:
             raise ReceiptError(
                 "The file is damaged, or it is no receipt.", why="It is not JSON.", todo=_SAY_AGAIN
             ) from None

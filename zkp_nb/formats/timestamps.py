@@ -60,7 +60,7 @@ def read_timestamp(response: bytes, message: bytes, roots: Sequence[Certificate]
             trusted = bool(roots) and VerifierBuilder(roots=[*roots]).build().verify_message(decoded, message)
         except VerificationError:
             trusted = False
-    except (ValueError, TypeError, LookupError, OverflowError, x509.InvalidVersion, x509.DuplicateExtension):
+    except ValueError, TypeError, LookupError, OverflowError, x509.InvalidVersion, x509.DuplicateExtension:
         raise LedgerError("The timestamp is not a valid RFC 3161 response.") from None
     return Timestamp(min(names, default="an unnamed authority"), time, trusted)
 

@@ -40,7 +40,7 @@ def write_dataset_card(*sources: object, path: AnyPath = "README.md", allow: All
     evidence, card = Evidence.of(sources, allow=allow), Path(path)
     try:
         text = card.read_bytes().decode() if os.path.lexists(card) else ""
-    except (OSError, UnicodeDecodeError):
+    except OSError, UnicodeDecodeError:
         raise ReceiptError(f"{card} cannot be read as UTF-8 text.", todo="Name a Markdown file.") from None
     if not len(_SECTION.findall(text)) == len(re.findall(rf"^{_START}\r?$", text, re.M)) <= 1:
         raise ReceiptError(f"The markers of the section in {card} are damaged.", todo="Remove the section.")

@@ -113,7 +113,7 @@ def read_attestation(path: AnyPath, *, signers: Sequence[str]) -> list[bytes]:
             ]
     except VerificationError:
         raise ReceiptError(f"None of the given keys signed {path}.") from None
-    except (ValueError, LookupError, TypeError, AttributeError, RecursionError):
+    except ValueError, LookupError, TypeError, AttributeError, RecursionError:
         pass
     raise ReceiptError(f"{path} is not a signed attestation with receipts.")
 

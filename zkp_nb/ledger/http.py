@@ -132,7 +132,7 @@ class Http:
             with httpx_sse.connect_sse(client, "GET", path, headers=headers) as source:
                 if source.response.is_success:
                     yield from source.iter_sse()
-        except (httpx.TransportError, httpx.DecodingError, httpx_sse.SSEError, SOCKSError):
+        except httpx.TransportError, httpx.DecodingError, httpx_sse.SSEError, SOCKSError:
             return
 
     def answer(

@@ -71,7 +71,7 @@ def _read_key(path: Path, todo: str) -> Ed25519PrivateKey:
     except OSError as error:
         why = f"The system says: {error.strerror}."
         raise LedgerError(f"The signing key {path} cannot be read.", why=why, todo=todo) from None
-    except (ValueError, TypeError):
+    except ValueError, TypeError:
         raise LedgerError(f"The signing key {path} is damaged.", todo=todo) from None
     if not isinstance(private, Ed25519PrivateKey):
         raise LedgerError(f"The signing key {path} is not an Ed25519 key.", todo=todo)

@@ -92,7 +92,7 @@ def read_signer(path: Path) -> Signer:
         raise LedgerError(
             f"The signing key {path} cannot be read.", why=f"{error.strerror}.", todo=todo
         ) from None
-    except (ValueError, NoteError):
+    except ValueError, NoteError:
         pass
     raise LedgerError(f"The file {path} is damaged, or is no signing key.", todo=todo)
 

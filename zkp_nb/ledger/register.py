@@ -42,7 +42,7 @@ def describe_ledger(url: str) -> MethodLedger:
     try:
         address = f"{server_of(url)}/namespaces/{described['namespace']}"
         return MethodLedger(address=address, key=described["key"])
-    except (KeyError, ValidationError):
+    except KeyError, ValidationError:
         raise nonsense() from None
 
 
@@ -174,7 +174,7 @@ class RegisterClient:
             return History.parse(self._kept_path.read_bytes())
         except FileNotFoundError:
             return None
-        except (OSError, LedgerError):
+        except OSError, LedgerError:
             what = f"The ledger's last answer, {self._kept_path}, cannot be read."
             raise LedgerError(what, todo="Restore the file, or delete it.") from None
 

@@ -410,7 +410,7 @@ def _pin(file: Path, url: str, vkey: str) -> None:
                 pins = _read_pins(file)  # another process may have added a server
                 pins.setdefault(url, vkey)
                 write_atomically(file, json.dumps(pins, indent=1))
-    except (OSError, ValueError):
+    except OSError, ValueError:
         raise LedgerError(
             f"The list of servers {file} cannot be read or written.", todo="Repair it, or move it away."
         ) from None

@@ -283,7 +283,7 @@ def _checked(part: Path, lanes: int, depths: Sequence[int]) -> Ceremony:
     try:
         powers = _core.Ceremony.read_ptau(part, lanes, depths)
         powers.check()
-    except (_core.CoreError, _core.Rejected):
+    except _core.CoreError, _core.Rejected:
         part.unlink(missing_ok=True)
         raise SetupError(
             "The powers of tau are damaged or forged.",

@@ -52,9 +52,7 @@ class Job(Generic[T]):
 class RunsJobs(Protocol):
     """A prover that has other processes."""
 
-    def run(
-        self, stage: str, jobs: Sequence[Job[T]], progress: Progress | None
-    ) -> Generator[tuple[int, T], None, None]:
+    def run(self, stage: str, jobs: Sequence[Job[T]], progress: Progress | None) -> Generator[tuple[int, T]]:
         """See `Runner.as_finished`. Closing the generator stops the jobs."""
 
 

@@ -68,7 +68,7 @@ def read_table(
         labels += [(number, label) for label in (*kind.parts, *(("null",) if each["nullable"] else ()))]
     try:
         cells = _read_cells(file, n_rows, [f"{number}.{label}" for number, label in labels], length)
-    except (pa.ArrowException, ValueError, OSError, EOFError):
+    except pa.ArrowException, ValueError, OSError, EOFError:
         cells = None
     if cells is None:
         raise TableError("The uploaded table is damaged, or not the one that the request describes.")

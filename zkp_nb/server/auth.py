@@ -124,7 +124,7 @@ class Authenticator:
         except JoseError as error:
             # The class of the error, not its text: the text may quote the token.
             raise _refused(f"The token is refused: {error.error}.") from None
-        except (ValueError, TypeError, KeyError):
+        except ValueError, TypeError, KeyError:
             raise _refused("The token is refused: malformed.") from None
         granted = token.claims.get("roles")
         subject = hashlib.sha256(str(token.claims["sub"]).encode()).hexdigest()[:16]
@@ -144,7 +144,7 @@ class Authenticator:
             stamp = status.st_mtime_ns, status.st_size
             if self._file is None or self._file[0] != stamp:
                 self._file = stamp, _read_keys(path)
-        except (OSError, ValueError, KeyError, TypeError, JoseError):
+        except OSError, ValueError, KeyError, TypeError, JoseError:
             if self._file is None:
                 raise SettingsError(
                     "The setting [security] jwt_keys_file cannot be used.",

@@ -122,7 +122,7 @@ def _config(app: FastAPI, settings: Settings, host: str, port: int) -> uvicorn.C
             ssl_context_factory=_tls if certificate else None,
         )
         config.load()
-    except (OSError, ssl.SSLError):
+    except OSError, ssl.SSLError:
         raise SettingsError(
             "The TLS certificate, its key or the clients' authority cannot be used.",
             why="They are damaged, or do not belong together.",

@@ -144,9 +144,9 @@ def _find_request(reply: Reply, path: Path, given: Path | None) -> tuple[Path, P
         file = request_folder(project, reply.request) / PENDING_FILE
         try:
             return project, PendingRequest.model_validate_json(file.read_bytes())
-        except (FileNotFoundError, NotADirectoryError):
+        except FileNotFoundError, NotADirectoryError:
             continue
-        except (OSError, ValidationError, ZkpError):
+        except OSError, ValidationError, ZkpError:
             raise VaultError(
                 f"The record of the request, {file}, cannot be read.",
                 todo="Restore it from a backup, or write a new request.",

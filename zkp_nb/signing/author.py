@@ -24,7 +24,7 @@ def default_author() -> str:
         return _remembered_name(str(signer.key)) or signer.name
     try:
         return getpass.getuser()
-    except (KeyError, OSError):  # A container may run under an id without a name.
+    except KeyError, OSError:  # A container may run under an id without a name.
         return "author"
 
 

@@ -157,7 +157,7 @@ def read_identities(path: Path) -> list[x25519.Identity]:
         raise BundleError(
             f"The encryption key {path} cannot be read.", why=f"{error.strerror}.", todo=todo
         ) from None
-    except (ValueError, pyrage.IdentityError):
+    except ValueError, pyrage.IdentityError:
         keys = []
         identities = []
     if keys and not identities:

@@ -96,7 +96,7 @@ def _receive(project: Project, file: Path, table: Table) -> None:
         try:
             shutil.copyfile(file.parent / TRAIL_FILE, trail_copy)
             chain = read_chain(trail_copy)
-        except (OSError, ZkpError):
+        except OSError, ZkpError:
             raise _Broken(*_DAMAGED) from None
         datasets = {delivered.name: delivered.dataset for delivered in chain.last.files} if chain else {}
         if chain is None or file.stem not in datasets:
@@ -161,7 +161,7 @@ def _checked_seed(file: Path, table: Table, record: DatasetRecord, trail: TrailA
         raise _Broken(*_NO_OPENING)
     try:
         opening.check(table, record, trail.verification_key)
-    except (ProofRejected, TableError):
+    except ProofRejected, TableError:
         raise _Broken(*_OTHER_VALUES) from None
     return bytes.fromhex(opening.seed)
 
@@ -178,7 +178,7 @@ def _installed_setup(file: Path, scratch: Path, record: DatasetRecord, chain: Ch
         if not holds_bases(copy) or srs.srs_id_of(key_of_bases(copy)) != record.srs_id:
             raise _Broken(*_WRONG_SETUP)
         ceremony.install(copy)
-    except (OSError, SetupError):
+    except OSError, SetupError:
         raise _Broken(*_WRONG_SETUP) from None
     return copy
 

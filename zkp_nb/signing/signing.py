@@ -208,7 +208,7 @@ def _offered_datasets(
     try:
         key = base64.b64decode(request.verification_key, validate=True)
         trust = setup_trust(key)
-    except (binascii.Error, ValueError, ZkpError):
+    except binascii.Error, ValueError, ZkpError:
         raise damaged(str(inspected.path), "Its trusted setup is invalid.") from None
     is_own = len(trust.contributions) == 1 and trust.known == (YOU,)
     if not (trust.origin == "ptau" or is_own):

@@ -75,7 +75,7 @@ def _intervals(name: str, bounds: pa.ChunkedArray[Any], parameters: bytes) -> pa
         left, right = ([row[side] for row in compress(rows, known)] for side in ("left", "right"))
         texts = map(str, pd.IntervalIndex.from_arrays(left, right, closed))
         return pa.chunked_array([[next(texts) if each else None for each in known]], pa.large_string())
-    except (ValueError, KeyError, TypeError):
+    except ValueError, KeyError, TypeError:
         raise _unreadable(name, "intervals") from None
 
 
@@ -87,7 +87,7 @@ def _periods(name: str, ordinals: pa.ChunkedArray[Any], parameters: bytes) -> pa
         frequency = json.loads(parameters)["freq"]
         periods = [pd.Period(ordinal=each, freq=frequency) for each in coded.dictionary.to_pylist()]
         texts = pa.array([None if each is pd.NaT else str(each) for each in periods], pa.large_string())
-    except (ValueError, KeyError, TypeError, OverflowError):
+    except ValueError, KeyError, TypeError, OverflowError:
         raise _unreadable(name, "periods") from None
     return pa.chunked_array([texts.take(coded.indices)])
 

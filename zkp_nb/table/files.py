@@ -212,7 +212,7 @@ def reading_errors(file: DataFile, read_as: str | None = None) -> Iterator[None]
     is_plain = is_local and not read_as and not os.path.isdir(file)
     try:
         yield
-    except (ZkpError, MemoryError):
+    except ZkpError, MemoryError:
         raise
     except Exception as error:
         if is_local and isinstance(error, PermissionError):

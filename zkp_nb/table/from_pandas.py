@@ -92,7 +92,7 @@ def _written(series: Any) -> Any:
 def _exported(name: Any, series: Any) -> pa.ChunkedArray[Any]:
     try:
         data = _without_nulls(series) or pa.array(series, from_pandas=True)
-    except (pa.ArrowException, TypeError, ValueError, OverflowError):
+    except pa.ArrowException, TypeError, ValueError, OverflowError:
         raise unsupported(name, str(series.dtype)) from None
     return data if isinstance(data, pa.ChunkedArray) else pa.chunked_array([data])
 
@@ -122,5 +122,5 @@ def _text(series: Any) -> pa.ChunkedArray[Any] | None:
         return None
     try:
         return pa.chunked_array([pa.array(series.to_numpy(), pa.large_string(), from_pandas=True)])
-    except (pa.ArrowException, UnicodeEncodeError, TypeError):
+    except pa.ArrowException, UnicodeEncodeError, TypeError:
         return None

@@ -30,9 +30,9 @@ def _column(series: Any) -> pa.ChunkedArray[Any]:
     if kind in ("Int128", "UInt128"):  # not in Arrow's format
         try:
             return pa.chunked_array([pa.array(series.to_list(), pa.decimal128(38, 0))])
-        except (pa.ArrowException, OverflowError):
+        except pa.ArrowException, OverflowError:
             raise too_long(series.name) from None
     try:
         return pa.chunked_array(series)
-    except (pa.ArrowException, TypeError, ValueError):
+    except pa.ArrowException, TypeError, ValueError:
         raise unsupported(series.name, kind) from None

@@ -151,7 +151,7 @@ def with_index_of_rows(table: pa.Table, rows: range, size: int) -> pa.Table:
 def _metadata(table: pa.Table) -> dict[str, Any]:
     try:
         found = json.loads((table.schema.metadata or {}).get(b"pandas", b"{}"))
-    except (ValueError, RecursionError):
+    except ValueError, RecursionError:
         return {}
     return found if isinstance(found, dict) else {}
 
@@ -168,6 +168,6 @@ def _range(level: dict[str, Any], rows: int) -> Any:
         numbers = range(level["start"], level["stop"], level["step"])
         if len(numbers) == rows:
             return numbers.start + numbers.step * np.arange(rows, dtype=np.int64)
-    except (KeyError, TypeError, ValueError, OverflowError):
+    except KeyError, TypeError, ValueError, OverflowError:
         pass
     return None

@@ -128,7 +128,7 @@ def _of_one_kind(name: Any, values: list[Any], kinds: set[str]) -> pa.ChunkedArr
             f"Column {name!r} holds text with half of a surrogate pair, which is not UTF-8.",
             todo="Decode its source with the right encoding.",
         ) from None
-    except (pa.ArrowException, TypeError, ValueError, OverflowError):
+    except pa.ArrowException, TypeError, ValueError, OverflowError:
         raise unsupported(name, kind) from None
 
 
@@ -161,7 +161,7 @@ def _times(name: Any, values: list[Any]) -> pa.ChunkedArray[Any] | None:
 
         inferred = pd.Series(values, dtype=object).infer_objects()
         return pa.chunked_array([pa.array(inferred)]) if inferred.dtype.kind in "mM" else None
-    except (pa.ArrowException, TypeError, ValueError, OverflowError):
+    except pa.ArrowException, TypeError, ValueError, OverflowError:
         raise unsupported(name, "time") from None
 
 
@@ -179,7 +179,7 @@ def _nested(name: Any, values: list[Any]) -> pa.ChunkedArray[Any]:
     values = [each.tolist() if isinstance(each, np.ndarray) and each.ndim > 1 else each for each in values]
     try:
         data = pa.array(values, from_pandas=True)
-    except (pa.ArrowException, TypeError, ValueError, OverflowError):
+    except pa.ArrowException, TypeError, ValueError, OverflowError:
         data = None
     if data is None or not _is_kept(values, pa.list_(data.type)):
         raise TableError(
@@ -243,7 +243,7 @@ def _integers(name: Any, values: list[Any]) -> pa.ChunkedArray[Any]:
     for type_ in (pa.int64(), pa.uint64(), pa.decimal128(38, 0)):
         try:
             return pa.chunked_array([pa.array(values, type_)])
-        except (pa.ArrowException, OverflowError):
+        except pa.ArrowException, OverflowError:
             continue
     raise too_long(name)
 
@@ -255,7 +255,7 @@ def _decimals(name: Any, values: list[Any]) -> pa.ChunkedArray[Any]:
         )
     try:
         data = pa.array(values)
-    except (pa.ArrowException, OverflowError):
+    except pa.ArrowException, OverflowError:
         raise too_long(name) from None
     return pa.chunked_array([data])
 

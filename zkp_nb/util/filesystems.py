@@ -22,7 +22,7 @@ def is_local(path: Path) -> bool:
     real = path.resolve()
     try:
         mounts = [each for each in psutil.disk_partitions(all=True) if real.is_relative_to(each.mountpoint)]
-    except (OSError, psutil.Error):
+    except OSError, psutil.Error:
         return False
     if not mounts:  # a UNC path
         return False

@@ -78,6 +78,6 @@ def _ask_git(folder: Path, *arguments: str) -> bytes:
             timeout=_PATIENCE_SECONDS,
             check=False,
         )
-    except (OSError, subprocess.TimeoutExpired):
+    except OSError, subprocess.TimeoutExpired:
         return b""
     return done.stdout

@@ -31,7 +31,7 @@ def client_for(url: str, tls: ssl.SSLContext | None = None, **options: Any) -> h
         tls = ssl.SSLContext(ssl.PROTOCOL_TLS_CLIENT) if url.startswith("http://") else trusted_certificates()
     try:
         return httpx.Client(verify=tls, trust_env=uses_proxy(url), **options)
-    except (ValueError, httpx.InvalidURL):
+    except ValueError, httpx.InvalidURL:
         pass  # The error quotes the address, which may hold a password.
     raise LedgerError(
         "The settings of the proxy cannot be used.",

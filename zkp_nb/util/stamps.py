@@ -25,7 +25,7 @@ def stamp_of(path: str | os.PathLike[str], since: int | None = None) -> Hashable
     """
     try:
         status = os.stat(path)
-    except (OSError, ValueError):
+    except OSError, ValueError:
         return None
     if not stat.S_ISREG(status.st_mode):
         return stat.S_IFMT(status.st_mode)
@@ -76,7 +76,7 @@ def _stamp_of_folder(folder: str, is_recursive: bool) -> Hashable:
 def _entries_of(folder: str, is_recursive: bool) -> Iterator[str]:
     try:
         names = os.listdir(folder)
-    except (OSError, ValueError):
+    except OSError, ValueError:
         return
     for name in names:
         if not (name.startswith(".") or name.endswith(".ipynb")):

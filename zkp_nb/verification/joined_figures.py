@@ -40,7 +40,7 @@ def joins_figures(pieces: Iterable[str | None], *, is_markdown: bool = False) ->
     if is_markdown:
         try:
             text = _FORMULA_MARKUP.sub("", "".join(_rendered(text)))
-        except (RecursionError, ValueError):
+        except RecursionError, ValueError:
             return True
     return bool(_JOINED.search("".join(map(_seen_as, _MARKUP.sub("", text)))))
 
@@ -49,7 +49,7 @@ def words_before_figure(markdown: str) -> str:
     """Returns a piece of Markdown that a figure follows, without its markup."""
     try:
         text = "".join(_rendered(markdown.replace(_FIGURE, "") + _FIGURE))
-    except (RecursionError, ValueError):
+    except RecursionError, ValueError:
         return ""
     return _MARKUP.sub("", text.partition(_FIGURE)[0]).replace("|", " ").replace("[", "")
 

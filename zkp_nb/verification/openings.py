@@ -279,7 +279,7 @@ class Opening(Document):
         file, stored = data_file(path), StoredReading.parse(self.reading)
         try:
             return self._check_by_default(file, record, verification_key, verifier)
-        except (ProofRejected, TableError):
+        except ProofRejected, TableError:
             if stored and stored.applies_to(file):
                 frame, notes = stored.read(file, is_stored=True)
                 self._check_frame(frame, record, verification_key, verifier)

@@ -154,7 +154,7 @@ def _encode_column(values: list[Any], stored: StoredType, recorded: ColumnRecord
     distinct = {*values}
     try:
         encoded = {value: (*cells_of(value, stored, type_), 0) for value in distinct - {None}}
-    except (ValueError, OverflowError):
+    except ValueError, OverflowError:
         raise ProofRejected(
             f"Column {quoted(recorded.name)} has a value that its type does not hold."
         ) from None

@@ -73,7 +73,7 @@ def read_rows(file: Path, record: DatasetRecord) -> tuple[Rows, str]:
         for column, type_, text in zip(record.columns, types, fields, strict=True):
             try:
                 row.append(_canonical_text(text, type_, column.nullable))
-            except (ValueError, OverflowError):
+            except ValueError, OverflowError:
                 raise TableError(f"Row {number:,} has another value of {quoted(column.name)}.") from None
         rows.append(tuple(row))
     uncovered = [f"the heading {quoted(name)}" for name in layout.level_names if name]

@@ -89,7 +89,7 @@ def markdown_view(source: str, *, as_source: bool = False, pictures: PictureView
         return _author_block(element("pre", safe_text(source)))
     try:
         cell = parse_markdown(source)
-    except (RecursionError, ValueError):
+    except RecursionError, ValueError:
         return markdown_view(source, as_source=True)
     return _author_block(_view_of(cell.children, (), pictures or PictureViews()))
 

@@ -19,7 +19,7 @@ def condition_in(code: str) -> str:
     """Returns the conditions by which some code keeps rows, such as "age >= 45"; empty if it shows none."""
     try:
         tree = ast.parse(code)
-    except (SyntaxError, ValueError, RecursionError):
+    except SyntaxError, ValueError, RecursionError:
         return ""
     masks = {
         ast.unparse(statement.targets[0]): statement.value

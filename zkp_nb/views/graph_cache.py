@@ -85,7 +85,7 @@ def load_graph(project: Project, size: int) -> KeptGraph | None:
     try:
         checksum, _, content = (project.folder / _FILE).read_bytes().partition(b"\n")
         kept = KeptGraph(content)
-    except (OSError, ValueError):
+    except OSError, ValueError:
         return None
     is_valid = 0 < kept.size <= size and checksum == _checksum(project, kept.size, content)
     return kept if is_valid else None

@@ -122,7 +122,7 @@ def notebook_path(path: str | os.PathLike[str]) -> Path:
 def _is_confirmed_notebook(path: Path) -> bool:
     try:
         return path.is_file() and "method" in json.loads(path.read_bytes())["metadata"]["zkp"]
-    except (OSError, ValueError, LookupError, TypeError, RecursionError):
+    except OSError, ValueError, LookupError, TypeError, RecursionError:
         return False
 
 

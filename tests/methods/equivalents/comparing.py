@@ -96,7 +96,7 @@ def assert_method_agrees(case, folder):
             continue
         try:
             expected = None if name in excluded else run_case(case, table)
-        except (ValueError, TypeError, ZeroDivisionError):
+        except ValueError, TypeError, ZeroDivisionError:
             assert name != "ties"
             expected = None
         if expected is None:

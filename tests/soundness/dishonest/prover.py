@@ -133,7 +133,7 @@ def attempt(plan, table, result, strategy):
             break
         except TooNarrow:
             continue
-        except (Violated, StatementError):
+        except Violated, StatementError:
             return circuit, None
     else:
         return circuit, None

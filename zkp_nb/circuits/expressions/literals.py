@@ -73,7 +73,7 @@ def value_of(document: object, type_: ColumnType) -> object:
         written = literal(value, type_)
         if written == document and type(written) is type(document):
             return value
-    except (ValueError, InvalidOperation, TypeError, OverflowError):
+    except ValueError, InvalidOperation, TypeError, OverflowError:
         pass
     except TableError as error:
         raise StatementError(error.what, why=error.why, todo=error.todo) from None

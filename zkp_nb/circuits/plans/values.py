@@ -205,7 +205,7 @@ def of_literal(literal: Literal) -> Value:
         ):
             try:
                 return of_time(datetime.fromisoformat(text))
-            except (ValueError, OverflowError):
+            except ValueError, OverflowError:
                 pass
     raise Unsupported(f"A {literal.type} literal of the plan cannot be read.")
 

@@ -35,7 +35,7 @@ def _offset_transitions(zone: str, days: int) -> list[tuple[int, int]]:
     """When each offset began, in seconds since 1970, and the offset."""
     try:
         rules = ZoneInfo(zone if _NAME.fullmatch(zone) else "?")
-    except (OSError, KeyError, ValueError):
+    except OSError, KeyError, ValueError:
         raise Unsupported(
             "A time zone of the plan is not known here.", todo="Install the package tzdata."
         ) from None

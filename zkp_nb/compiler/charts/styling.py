@@ -125,7 +125,7 @@ def _follows(value: object, drawn: Sequence[object]) -> bool:
     try:
         colours = as_table(value)
         tables = list(map(as_table, drawn))
-    except (Exception, LibraryError):  # noqa: BLE001 - stand-ins raise whatever Python does for an unknown value.
+    except Exception, LibraryError:  # noqa: BLE001 - stand-ins raise whatever Python does for an unknown value.
         return False
     if colours is None or any(table is None or table.rows != colours.rows for table in tables):
         return False

@@ -106,7 +106,7 @@ def _call_isolated(function: object, *args: int) -> object:
 def _unit_of(label_of: Callable[[int], object]) -> Unit | None:
     try:
         first, second = (_unit_in(str(label_of(tick)), tick) for tick in _SAMPLES)
-    except (ArithmeticError, AttributeError, LookupError, NameError, RecursionError, TypeError, ValueError):
+    except ArithmeticError, AttributeError, LookupError, NameError, RecursionError, TypeError, ValueError:
         return None
     return first if first == second else None
 

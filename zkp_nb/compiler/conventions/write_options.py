@@ -46,7 +46,7 @@ def recorded_options(arguments: Mapping[str, object]) -> tuple[WriteOptions, lis
             options = WriteOptions.model_validate(
                 options.model_dump() | _CHOICES.get((name, str(value)), own)
             )
-        except (ValueError, LookupError):
+        except ValueError, LookupError:
             ignored.append(name)
     return options, ignored
 

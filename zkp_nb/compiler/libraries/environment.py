@@ -73,7 +73,7 @@ def ask(prompt: Value = "") -> Value:
             session.environment.answers.append(
                 input(prompt if isinstance(prompt, str) else f"{session.location()} asks: ")
             )
-        except (EOFError, OSError):
+        except EOFError, OSError:
             return from_environment("input")
     session.environment.questions += 1
     session.notes.assumptions.append(f"{session.location()} asks a question. The method takes your answer.")

@@ -176,6 +176,6 @@ def _is_one_float(cells: Cells) -> bool:
 def _can_commit(cells: Cells) -> bool:
     try:
         from_frame(cells.to_frame("cells"))
-    except (TableError, ArrowException):
+    except TableError, ArrowException:
         return False
     return True

@@ -161,7 +161,7 @@ def _replaced(
         tables, pieces, certainties = zip(
             *(_laid_out(table, is_chart=is_chart) for table in inputs), strict=True
         )
-    except (Exception, LibraryError):  # noqa: BLE001 - stand-ins raise whatever Python does for an unknown value.
+    except Exception, LibraryError:  # noqa: BLE001 - stand-ins raise whatever Python does for an unknown value.
         return None
     frames = [piece.frame for piece in pieces]
     is_repeated = any(map(_differs_by_iteration, frames))

@@ -37,7 +37,7 @@ def attempt(compute: Callable[[], Iterable[Piece]]) -> list[Piece]:
         return [*compute()]
     except ZkpError as error:
         return [session.unknown(error.what, error.todo)]
-    except (Exception, LibraryError):  # noqa: BLE001 - stand-ins raise whatever Python does for an unknown argument.
+    except Exception, LibraryError:  # noqa: BLE001 - stand-ins raise whatever Python does for an unknown argument.
         return [session.unknown("Showing this form is not supported.", "Show a table or a number.")]
 
 

@@ -69,7 +69,7 @@ def named_columns(code: str) -> list[str]:
     finder = _Finder()
     try:
         finder.visit(ast.parse(code))
-    except (SyntaxError, RecursionError):
+    except SyntaxError, RecursionError:
         return []
     return [name for name, is_read in finder.columns.items() if is_read]
 

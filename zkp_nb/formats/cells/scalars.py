@@ -269,7 +269,7 @@ def zone_info(zone: str) -> tzinfo:
         if zone[0] in "+-":
             return datetime.strptime(zone, "%z").tzinfo or UTC
         return ZoneInfo(zone)
-    except (KeyError, ValueError, OSError):
+    except KeyError, ValueError, OSError:
         raise TableError(
             f"The time zone {zone!r} is not known here.", todo="Install the package tzdata."
         ) from None

@@ -49,7 +49,7 @@ def parse_cells(type_: ColumnType, text: str) -> tuple[int, ...] | None:
             cells = type_.encode_scalar(text)
             return cells if isinstance(cells, tuple) else (cells,)
         cell, interval = _parse_cell(type_, text), type_.interval()
-    except (TableError, ValueError, OverflowError):
+    except TableError, ValueError, OverflowError:
         return None
     if cell is None or interval is None or cell.denominator != 1 or not interval[0] <= cell <= interval[1]:
         return None

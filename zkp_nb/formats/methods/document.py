@@ -712,7 +712,7 @@ def _parse_fields(data: bytes, path: str) -> dict[str, object]:
             f"The method {path} has too many values.",
             todo="Get the original file. If it is one of version 1 that you trust, set ZKP_NB_LARGE_METHODS=1.",
         ) from None
-    except (ValueError, RecursionError):
+    except ValueError, RecursionError:
         fields = None
     if not isinstance(fields, dict) or fields.get("kind") != "method":
         raise MethodError(

@@ -76,7 +76,7 @@ def read_bitmap(content: bytes) -> Bitmap:
             bitmap = _read_jpeg(content)
         else:
             raise MethodError("It is no PNG or JPEG file.", todo="Convert it to one.")
-    except (struct.error, IndexError, ValueError):
+    except struct.error, IndexError, ValueError:
         raise MethodError("The picture is damaged.", todo="Save it again.") from None
     if len(bitmap.content) > MAX_PICTURE_BYTES or not 0 < bitmap.width * bitmap.height <= MAX_PIXELS:
         raise MethodError(

@@ -63,7 +63,7 @@ def cached_on_node(function: Callable[[AnyNode], Derived]) -> Callable[[AnyNode]
     def cached(node: AnyNode) -> Derived:
         try:
             known: Derived = _get_derived(node)[function]
-        except (AttributeError, KeyError):
+        except AttributeError, KeyError:
             pass
         else:
             return known

@@ -258,7 +258,7 @@ def guarded(function: Callable[..., Col], *args: Any, **options: Any) -> Col:
         return function(*args, **options)
     except Unsupported as error:
         return opaque(as_reason(error.what).with_rewrite(error.todo) if is_general() else error.what)
-    except (TypeError, ValueError, KeyError, AttributeError, IndexError):
+    except TypeError, ValueError, KeyError, AttributeError, IndexError:
         name = getattr(function, "__name__", "<").strip("_")
         return opaque(unsupported_call("An operation" if "<" in name else f"`{name}`"))
 

@@ -115,7 +115,7 @@ def read_document(path: Path, content: bytes | None = None) -> Document:
         raise ZkpError(
             f"{path.name} cannot be read.", why=f"{error.strerror}.", todo="Check the path."
         ) from None
-    except (ValueError, RecursionError):
+    except ValueError, RecursionError:
         raise ZkpError(
             f"{path.name} is not a notebook of format 4.",
             todo="Check that it is whole, and save it with Jupyter.",

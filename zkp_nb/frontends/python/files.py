@@ -14,7 +14,7 @@ def statements_of(code: str) -> list[ast.stmt]:
     """The statements of a cell; none if it cannot be parsed."""
     try:
         return ast.parse(code).body
-    except (SyntaxError, ValueError, RecursionError):
+    except SyntaxError, ValueError, RecursionError:
         return []
 
 

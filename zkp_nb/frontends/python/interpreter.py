@@ -48,7 +48,7 @@ class Interpreter:
         self._evaluator.steps = 0
         try:
             self._block([statement], self.globals)
-        except (TooLong, _Jump, RecursionError):
+        except TooLong, _Jump, RecursionError:
             self._give_up(statement, self.globals, Unsupported("It takes too many steps to follow."))
 
     def _block(self, body: Sequence[ast.stmt], scope: Scope) -> None:

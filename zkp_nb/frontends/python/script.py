@@ -216,7 +216,7 @@ def _read_python(path: Path, name: str) -> str:
         return decode_source(path.read_bytes())
     except OSError as error:
         raise ZkpError(f"{name} cannot be read.", why=f"{error.strerror}.", todo="Check the path.") from None
-    except (ValueError, LookupError, SyntaxError):
+    except ValueError, LookupError, SyntaxError:
         raise ZkpError(
             f"{name} is not Python text.", todo="Check that it is whole, and saved as UTF-8."
         ) from None

@@ -134,7 +134,7 @@ def _has_more_rows(select: exp.Select, tables: Mapping[str, pl.DataFrame], most:
     try:
         rows = pl.SQLContext(tables).execute((ctes and f"WITH {ctes} ") + joined.sql("duckdb"), eager=False)
         return bool(rows.head(most + 1).select(pl.len()).collect(engine="streaming").item() > most)
-    except (pl.exceptions.PolarsError, pl.exceptions.PanicException):
+    except pl.exceptions.PolarsError, pl.exceptions.PanicException:
         return False  # running the query itself reports what is wrong with it
 
 

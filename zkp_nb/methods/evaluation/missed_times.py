@@ -114,7 +114,7 @@ def _is_shown_right(plan: op.Project, missed: Mapping[_Parsing, Times], tables: 
     try:
         results = evaluate_plans({"method": plan, "script": _with_times(plan, missed)}, tables)
         return Counter(unwrap(results["method"]).rows) == Counter(unwrap(results["script"]).rows)
-    except (OverflowError, ZkpError):
+    except OverflowError, ZkpError:
         return False
 
 

@@ -168,7 +168,7 @@ def _picture_in(data: DisplayData) -> str:
 def _decoded(text: str) -> bytes:
     try:
         return base64.b64decode(text)
-    except (binascii.Error, ValueError):
+    except binascii.Error, ValueError:
         raise MethodError("The picture is damaged.", todo="Insert it again.") from None
 
 
@@ -188,5 +188,5 @@ def _read_picture(address: str, cell: Cell, folder: Path) -> bytes:
     try:
         with path.open("rb") as file:
             return file.read(_MAX_FILE_BYTES)
-    except (OSError, ValueError):
+    except OSError, ValueError:
         raise MethodError("Its file cannot be read.", todo="Check the path.") from None

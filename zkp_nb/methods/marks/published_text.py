@@ -64,7 +64,7 @@ def visible_markdown(source: str) -> tuple[str, list[str]]:
     changes = [] if shown == source else ["Readers do not get the part that is hidden for Quarto."]
     try:
         cell = parse_markdown(shown)
-    except (RecursionError, ValueError):  # What it hides is unknown.
+    except RecursionError, ValueError:  # What it hides is unknown.
         return "", [_TOO_DEEP]
     if cell.unused_definitions:
         changes.append("Readers do not get the definitions that no link uses.")

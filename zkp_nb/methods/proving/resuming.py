@@ -43,7 +43,7 @@ class FinishedReceipts:
         for path in sorted(self._folder.glob(f"*{_SUFFIX}")):
             try:
                 file = ReceiptFile.parse(path.read_bytes())
-            except (OSError, ZkpError):
+            except OSError, ZkpError:
                 continue
             if not (isinstance(file.entry, ProofEntry) and file.values_by_table() and verify(file).valid):
                 continue

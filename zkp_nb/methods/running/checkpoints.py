@@ -198,7 +198,7 @@ class Checkpoints:
         try:
             connection.send(task)
             answer = connection.recv_bytes()
-        except (EOFError, OSError):
+        except EOFError, OSError:
             connection.close()
             return None
         self._known[key] = connection

@@ -31,7 +31,7 @@ def prefix_keys(request: Request) -> dict[int, bytes]:
     text = read_source(script.folder / script.path, script.folder)
     try:
         starts = [text.location(statement.lineno) for statement in ast.parse(text.code).body]
-    except (SyntaxError, ValueError):  # The run reports it.
+    except SyntaxError, ValueError:  # The run reports it.
         return {}
     last_lines = {start.cell: start.line for start in starts}
     settings = (script.path, script.folder, script.answers, report_files(request.files), request.series)

@@ -147,7 +147,7 @@ class Worker:
                 return Run(
                     failure=Failure(f"does not end within {time_limit:.0f} s", "process"), seconds=time_limit
                 )
-            except (EOFError, OSError, pickle.UnpicklingError):
+            except EOFError, OSError, pickle.UnpicklingError:
                 return Run(failure=Failure(self._cause_of_death(process), "process"))
             finally:
                 if not answer.done() or answer.exception():

@@ -139,7 +139,7 @@ def _answer(request: Request, overlay: Overlay, checkpoints: Checkpoints) -> byt
     )  # fmt: skip
     try:
         return pickle.dumps(run)
-    except (pickle.PicklingError, AttributeError, TypeError):
+    except pickle.PicklingError, AttributeError, TypeError:
         return pickle.dumps(
             Run(failure=Failure("writes a table that holds objects of its own classes", "process"))
         )

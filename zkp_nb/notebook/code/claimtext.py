@@ -30,7 +30,7 @@ def constant(node: ast.expr) -> Any:
     """
     try:
         return ast.literal_eval(node)
-    except (ValueError, TypeError, SyntaxError, MemoryError, RecursionError):
+    except ValueError, TypeError, SyntaxError, MemoryError, RecursionError:
         raise StatementError(
             f"`{ast.unparse(node)}` is not a constant.",
             todo='Write numbers as 18, texts as "UA", lists as [1, 2].',
@@ -45,7 +45,7 @@ def read_claim(text: str, evaluate: Evaluate = constant) -> Claim:
     """
     try:
         node = ast.parse(text.strip(), mode="eval").body
-    except (SyntaxError, ValueError):
+    except SyntaxError, ValueError:
         raise StatementError(
             f"The claim {text.strip()} cannot be read.",
             why="Brackets or quotes do not match.",

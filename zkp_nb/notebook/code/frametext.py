@@ -59,5 +59,5 @@ def variables_in(text: str) -> list[str]:
 def _parsed(text: str) -> ast.expr | None:
     try:
         return ast.parse(text, mode="eval").body
-    except (SyntaxError, ValueError):
+    except SyntaxError, ValueError:
         return None

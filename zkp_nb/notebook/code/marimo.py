@@ -17,7 +17,7 @@ def cells_of(code: str) -> list[str]:
             for key, cell in cells.items()
         }
         return [_written(cells[key]) for key in TopologicalSorter(read).static_order()]
-    except (SyntaxError, ValueError, CycleError):
+    except SyntaxError, ValueError, CycleError:
         return []
 
 

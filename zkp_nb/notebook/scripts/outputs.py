@@ -89,7 +89,7 @@ def published_receipt(file: Path) -> Receipt | None:
             return None
         key = base64.b64decode(receipt.file.verification_key or "")
         check_file(file, receipt.file.records()[receipt.published.id], receipt.file.published, key, "auto")
-    except (ZkpError, OSError):
+    except ZkpError, OSError:
         return None
     return receipt
 

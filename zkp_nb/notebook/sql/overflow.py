@@ -114,7 +114,7 @@ def _on_numbers(
     def fits(chosen: list[_Operation]) -> bool:
         try:
             found = _run(_widened(query, chosen), empty).dtypes
-        except (pl.exceptions.PolarsError, pl.exceptions.PanicException):
+        except pl.exceptions.PolarsError, pl.exceptions.PanicException:
             return False
         return len(found) == len(schema) and all(map(_same_but_for_width, found, schema.dtypes()))
 

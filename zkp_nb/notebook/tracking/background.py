@@ -284,7 +284,7 @@ class Worker:
             else:
                 job.version.state, job.version.trouble = "failed", f"{error.what} {error.why}"
                 self.unwritten.append(job)
-        except (Cancelled, ProvingInterrupted):
+        except Cancelled, ProvingInterrupted:
             self._cancel(job, _SWITCHED_OFF)
         except ZkpError as error:
             self._fail(job, error.what)

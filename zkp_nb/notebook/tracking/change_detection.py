@@ -149,7 +149,7 @@ def _memory(frame: Any) -> Any:
                 table.column_names,
                 [[_buffers(chunk) for chunk in each.chunks] for each in table.columns],
             ]
-    except (AttributeError, ValueError, TypeError):
+    except AttributeError, ValueError, TypeError:
         return None
     return None
 

@@ -54,7 +54,7 @@ def is_look(
         try:
             people = _People(planning.readings[0].result, rows, tables, aggregates)
             return people.are_listed_or_few() if is_displayed else people.are_few()
-        except (StatementError, TableError, RecursionError):
+        except StatementError, TableError, RecursionError:
             if is_displayed:
                 return True
     # Without a plan, only the size tells. A displayed result is then left out for lack of a proof.

@@ -115,7 +115,7 @@ def read_archive(path: Path, passphrase: str, identity: Path, scratch: Path) -> 
         raise BackupError(f"{path} is no backup.", todo="Name the file that `zkp key backup` wrote.")
     try:
         return _unpack(plain, scratch / "members")
-    except (BadZipFile, KeyError, ValueError, EOFError, NotImplementedError, RuntimeError, zlib.error):
+    except BadZipFile, KeyError, ValueError, EOFError, NotImplementedError, RuntimeError, zlib.error:
         raise BackupError(
             f"{path} is no backup, or is one of a later release. Nothing was restored.",
             todo="Name the file that `zkp key backup` wrote, or upgrade zkp-nb.",

@@ -188,7 +188,7 @@ class StatementSigner:
             return _Signed.model_validate_json(path.read_bytes())
         except FileNotFoundError:
             return None
-        except (OSError, ValidationError, LedgerError):
+        except OSError, ValidationError, LedgerError:
             raise LedgerError(
                 f"The record of an earlier handover, {path}, cannot be read.",
                 todo="Restore it. Or delete it, and add --correction REASON if the table has changed.",

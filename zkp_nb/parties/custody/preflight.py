@@ -198,7 +198,7 @@ def _check_evaluated_size(method: Method, evaluated: Evaluated, tables: Tables) 
     assert plan
     try:
         _check_sizes(plan, proof_sizes(method, evaluated, tables), tables)
-    except (SetupError, StatementError):
+    except SetupError, StatementError:
         # Its tables may be too large only together with those of other outputs.
         _check_plan(method, plan, tables)
 

@@ -161,7 +161,7 @@ def _column_table(frame: object, name: str) -> pa.Table:
     cells = frame[name] if isinstance(frame, pa.Table) else column_of(frame, name)
     try:
         return pa.table([cells], names=[name])
-    except (pa.ArrowException, OverflowError):
+    except pa.ArrowException, OverflowError:
         return pa.table({name: [None if cell is None else str(cell) for cell in cells]})
 
 

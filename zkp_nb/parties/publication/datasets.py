@@ -133,7 +133,7 @@ def plan_datasets(
     signed = SignedDatasets(project)
     try:
         found = {name: find_datasets(project, own.digest) for name, own in values.items()}
-    except (VaultError, LedgerError, OSError):
+    except VaultError, LedgerError, OSError:
         return DatasetPlan(default, {}, dict.fromkeys(values, f"the project {project} cannot be read"))
     if choice == "draft" and any(found.values()):
         setups += own_setups(rows, is_remote=is_remote)

@@ -174,7 +174,7 @@ def _read_choices(project: Path) -> _Choices:
         return _Choices()
     try:
         return _Choices.model_validate_json((project / _FILE).read_bytes())
-    except (OSError, ValidationError):
+    except OSError, ValidationError:
         raise MethodError(
             f"{project / _FILE} cannot be read, so the site of each notebook is unknown.",
             todo="Restore that file. Or delete it, and name the site again with --site FOLDER.",

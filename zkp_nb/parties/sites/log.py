@@ -127,7 +127,7 @@ def _read_file(folder: Path) -> _LogFile | None:
         raise LedgerError(
             f"{path} cannot be read.", why=f"{error.strerror}.", todo="Name a folder that you can read."
         ) from None
-    except (ValidationError, LedgerError):
+    except ValidationError, LedgerError:
         raise LedgerError(
             f"{path} is damaged, or is of a later release.", todo=f"{GET_IT_AGAIN} Or upgrade zkp-nb."
         ) from None

@@ -140,7 +140,7 @@ class SiteRegister(Filings):
         for path in self._head_files():
             try:
                 known = Checkpoint.parse(path.read_text("ascii"))
-            except (OSError, ValueError, NoteError):
+            except OSError, ValueError, NoteError:
                 continue
             if known.size > len(self.log.entries):
                 fault = "is an older copy of" if self.log.entries else "does not hold"

@@ -41,7 +41,7 @@ def small_cell_warnings(statement: Statement, bound: Callable[[str], BoundTable]
     output = bound(statement.outputs[0])
     try:
         return warnings_about(output.name, count_small_cells(statement.plan, tables, output))
-    except (StatementError, RecursionError):
+    except StatementError, RecursionError:
         return warnings_about(output.name, None)
 
 

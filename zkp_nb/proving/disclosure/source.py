@@ -134,7 +134,7 @@ def shape(code: str, is_public: Callable[[str], bool], is_private: Callable[[str
     """
     try:
         masked = ast.unparse(_Masker(is_public, is_private).visit(ast.parse(code)))
-    except (SyntaxError, ValueError, RecursionError):
+    except SyntaxError, ValueError, RecursionError:
         masked = _masked_words(code, lambda word: keyword.iskeyword(word) or is_public(word))
     return masked if len(masked) <= MAX_SHAPE else masked[:MAX_SHAPE] + " ..."
 

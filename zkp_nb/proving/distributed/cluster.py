@@ -114,7 +114,7 @@ class Cluster:
             while not self._finished(futures):
                 self._some_threads()
             return [each.result(WAIT_FOR_WORKERS_S) for each in futures]
-        except (CancelledError, TimeoutError, distributed.KilledWorker):
+        except CancelledError, TimeoutError, distributed.KilledWorker:
             raise WorkersError(
                 "The Dask cluster has lost partitions of the frame.",
                 why="Its workers were restarted, or ran out of memory.",

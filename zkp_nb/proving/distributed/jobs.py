@@ -80,7 +80,7 @@ class Batch(Generic[T]):
         self._shares_done = [0.0] * len(jobs)
         self._heard = time.monotonic()
 
-    def results(self) -> Generator[tuple[int, T], None, None]:
+    def results(self) -> Generator[tuple[int, T]]:
         """The index and result of each job as it finishes. Closing the generator stops the others.
 
         Raises:

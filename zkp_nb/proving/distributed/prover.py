@@ -101,9 +101,7 @@ class Distributed:
             for part, aux in enumerate(witnesses)
         )
 
-    def run(
-        self, stage: str, jobs: Sequence[Job[T]], progress: Progress | None
-    ) -> Generator[tuple[int, T], None, None]:
+    def run(self, stage: str, jobs: Sequence[Job[T]], progress: Progress | None) -> Generator[tuple[int, T]]:
         """See `RunsJobs.run`."""
         with translated():
             yield from Batch(self._cluster, self._local.srs(), stage, jobs, Site(self, progress)).results()

@@ -105,7 +105,7 @@ def _why_none(subject: BoundTable, hints: Sequence[Claim]) -> str:
     if len(hints) == 1 and hints[0].changes:
         try:
             hints[0].state(subject)
-        except (StatementFalse, ColumnMissing):
+        except StatementFalse, ColumnMissing:
             pass  # The message would count the wrong rows, or be about another table.
         except (StatementError, TableError) as error:
             return f"{error.what} {error.todo}".strip()

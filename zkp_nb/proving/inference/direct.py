@@ -119,6 +119,6 @@ def tried(state: Callable[[], Statement]) -> Statement | None:
     """The statement, None where it does not hold, cannot be made or is vetoed."""
     try:
         statement = state()
-    except (StatementError, TableError):
+    except StatementError, TableError:
         return None
     return None if _veto.get()(statement) else statement

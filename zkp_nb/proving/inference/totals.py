@@ -57,7 +57,7 @@ def _is_key(parent: BoundTable, child: BoundTable, by: Sequence[str]) -> bool:
         theirs, ours = ([table.source.column(name) for name in by] for table in (parent, child))
         before, after = hash_rows([theirs, ours])
         return equals_distinct(after, drop_nulls(before, theirs))
-    except (StatementError, TableError):
+    except StatementError, TableError:
         return False
 
 
@@ -170,7 +170,7 @@ def _named_by(parent: BoundTable, child: BoundTable, by: Sequence[str], across: 
     try:
         values = [column_literal(value, column) for value, _ in read_names(column, source_of(child), "", by)]
         members = [member_of(value, column) for value in values]
-    except (StatementError, TableError):
+    except StatementError, TableError:
         return False
     heads = [each[0] if isinstance(each, tuple) else each for each in members]
     cells = cells_of(column)[not_null_mask(column)]

@@ -92,7 +92,7 @@ def filter_of(reading: Result | Plan, is_written: Callable[[str], bool]) -> Clai
                 terms = (sorted_lists(step.predicate, is_written) for step in filters)
                 try:
                     return claims.filter(reduce(operator.and_, map(_predicate, terms)))
-                except (StatementError, TypeError):
+                except StatementError, TypeError:
                     break
             case _:
                 break

@@ -102,7 +102,7 @@ def general_template(
         is_same = expanded == listing.plan or (
             op.names_of(expanded, schemas) == columns and forms.of(expanded) == forms.of(listing.plan)
         )
-    except (StatementError, MethodError):
+    except StatementError, MethodError:
         return None
     if not is_same or _marks_in_plan(template):
         return None

@@ -88,6 +88,6 @@ class Copies:
             )
             workspace.gate.clear_claims([statement])  # Its constants are in the log already.
             workspace.recorder.prove(statement, None)
-        except (StatementError, TableError):  # A signed dataset may have other column types.
+        except StatementError, TableError:  # A signed dataset may have other column types.
             return False
         return True

@@ -321,7 +321,7 @@ class OutputStep:
         try:
             with strict_plans():
                 self._refuse_leaking_choices(self._fit_plan(plan))
-        except (StatementError, MethodError):
+        except StatementError, MethodError:
             (self._frame, self._contents), self._strict_plan = before, None
         else:
             self._is_strict = True

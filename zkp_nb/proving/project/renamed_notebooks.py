@@ -40,7 +40,7 @@ def _has_most_of(cells: Sequence[str], earlier: Sequence[str]) -> bool:
 def _cells_in(notebook: Path) -> list[str]:
     try:
         return ["".join(cell["source"]) for cell in json.loads(notebook.read_bytes())["cells"]]
-    except (OSError, ValueError, LookupError, TypeError):  # Whoever needs the notebook reports that.
+    except OSError, ValueError, LookupError, TypeError:  # Whoever needs the notebook reports that.
         return []
 
 
@@ -50,6 +50,6 @@ def _published_cells(record: PublicationRecord, project: Path) -> list[str]:
         notebook = Method.read(record.method_path(project)).notebook
         path = record.choices_path(project)
         code = json.loads(path.read_bytes())["cells"] if path.exists() else []
-    except (ZkpError, OSError, ValueError, LookupError):
+    except ZkpError, OSError, ValueError, LookupError:
         return []
     return list(dict.fromkeys([*code, *(cell.source for cell in (notebook.cells if notebook else ()))]))

@@ -107,7 +107,7 @@ class RecalculatedPlan:
             return ""
         try:
             planned = recalculation.recalculate(fit.planned).fitted(step.subject.table)
-        except (StatementError, RecursionError):
+        except StatementError, RecursionError:
             return ""
         proposal = step.state_fit(code, replace(fit, planned=planned))
         is_exact = isinstance(proposal, Proposal) and proposal.statement and step.is_exact(proposal.statement)

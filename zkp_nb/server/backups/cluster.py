@@ -340,7 +340,7 @@ class _RepositoryPlan:
 def _read_record(file: Path) -> dict[str, str]:
     try:
         return dict(json.loads(file.read_text()))
-    except (OSError, ValueError):  # then a full backup is due
+    except OSError, ValueError:  # then a full backup is due
         return {}
 
 

@@ -164,7 +164,7 @@ def _cut(connection: psycopg.Connection[tuple[Any, ...]]) -> None:
         with socket.socket(fileno=os.dup(connection.fileno())) as shared:
             if shared.getpeername()[:2] == (connection.info.hostaddr, connection.info.port):
                 shared.shutdown(socket.SHUT_RDWR)
-    except (OSError, psycopg.Error):  # it is closed already
+    except OSError, psycopg.Error:  # it is closed already
         return
 
 

@@ -73,7 +73,7 @@ class Topology:
         ports: Mapping[Port, int] = PORTS,
         weights: Mapping[str, int] | None = None,
         regions: Mapping[str, str] | None = None,
-    ) -> "Topology":
+    ) -> Topology:
         """Returns a cluster of equal machines, given their addresses by name. A machine may be in both groups."""
         numbers, monitoring = {**PORTS, **ports}, monitoring or {}
         members = []

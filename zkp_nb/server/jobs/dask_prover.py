@@ -152,7 +152,7 @@ def _identity(client: Any) -> dict[str, Any]:
     scheduler = client.scheduler
     try:
         return dict(client.sync(scheduler.identity)) if scheduler and client.status == "running" else {}
-    except (OSError, RuntimeError):
+    except OSError, RuntimeError:
         return {}
 
 

@@ -243,7 +243,7 @@ class SqlJobs:
         try:
             with self._uploads.open(job_id, REQUEST) as file:
                 request = _REQUEST.validate_json(file.read())
-        except (UploadLost, ValueError):
+        except UploadLost, ValueError:
             self.finish(job_id, worker, _GONE)
             return None
         return Claimed(job_id, request, partial(self.open_upload, job_id), memory, traced)

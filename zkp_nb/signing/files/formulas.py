@@ -99,6 +99,6 @@ def _calculate(workbook: Path, sheet: str, cells: Sequence[tuple[int, int]]) -> 
         process = subprocess.run(
             command, input=request, capture_output=True, timeout=_MAX_SECONDS, check=True
         )
-    except (OSError, subprocess.SubprocessError):
+    except OSError, subprocess.SubprocessError:
         return [None] * len(cells)
     return [*json.loads(process.stdout.splitlines()[-1])]

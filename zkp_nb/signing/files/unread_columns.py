@@ -46,7 +46,7 @@ def _stored_names(file: Path) -> list[str]:
     for read_schema in (pq.read_schema, lambda path: pa.ipc.open_file(path).schema):
         try:
             names: list[str] = read_schema(str(file)).names
-        except (pa.ArrowException, OSError):
+        except pa.ArrowException, OSError:
             continue
         return [name for name in names if not name.startswith("__index_level_")]
     return []

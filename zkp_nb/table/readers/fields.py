@@ -353,5 +353,5 @@ def _durations(values: Any) -> Any:
     try:
         clock = pc.replace_substring_regex(values, r"^(\d+:\d\d)$", r"\1:00")
         return pa.array(pd.to_timedelta(clock.to_pylist()))
-    except (ValueError, OverflowError):
+    except ValueError, OverflowError:
         return None

@@ -46,7 +46,7 @@ def file_with_flags(path: Path, flags: str) -> DataFile:
     try:
         words = shlex.split(flags)
         values = [(names[flag], value) for flag, value in zip(words[::2], words[1::2], strict=True)]
-    except (ValueError, KeyError):
+    except ValueError, KeyError:
         raise TableError(
             "The reading options cannot be understood.",
             todo='Write each as a flag and its value, such as --sheet "June 2026" --decimal comma.',

@@ -378,7 +378,7 @@ def _is_sum(reading: Reading, fields: list[Fields], last: int, delimiter: str) -
         part = Fields(each.name, each.text[: last + 1], each.rows, each.kind)
         try:
             values = np.nan_to_num(_floats(reading, part, delimiter).to_numpy(zero_copy_only=False))
-        except (TableError, pa.ArrowException):
+        except TableError, pa.ArrowException:
             return False
         with np.errstate(all="ignore"):
             if not np.isclose(values[:-1].sum(), values[-1], rtol=1e-9, atol=0):

@@ -43,7 +43,7 @@ def read_as_first_release(path: Path, texts: Collection[str] = ()) -> pa.Table |
                 return _stored(pq.read_table(path))
             case "arrow" | "feather" | "ipc":
                 return _stored(ipc_rows(path))
-    except (pa.ArrowException, OSError, UnicodeError):
+    except pa.ArrowException, OSError, UnicodeError:
         pass
     return None
 
@@ -52,7 +52,7 @@ def _stored(table: pa.Table) -> pa.Table:
     """Without metadata, which gave no meaning to any column, and without an unnamed index of integers."""
     try:
         index = json.loads((table.schema.metadata or {}).get(b"pandas", b"{}")).get("index_columns", [])
-    except (ValueError, AttributeError):
+    except ValueError, AttributeError:
         index = []
     names, columns = [], []
     for name, column in zip(table.column_names, table.columns, strict=True):

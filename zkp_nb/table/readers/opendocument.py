@@ -99,7 +99,7 @@ def _with_positions(elements: Iterator[Element], axis: str, last: int) -> Iterat
 def _reporting_damage(workbook: Path) -> Iterator[None]:
     try:
         yield
-    except (zipfile.BadZipFile, ParseError, KeyError, ValueError):
+    except zipfile.BadZipFile, ParseError, KeyError, ValueError:
         raise TableError(
             f"The workbook {workbook.name!r} is damaged, so its merged cells and errors cannot be found.",
             todo="Open it in a spreadsheet program and save it again.",

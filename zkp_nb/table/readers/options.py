@@ -265,6 +265,6 @@ def _shell_word(text: str) -> str:
 def _is_encoding(name: str) -> bool:
     try:
         "a".encode(codecs.lookup(name).name)  # refuses codecs that are not for text, such as zlib
-    except (LookupError, TypeError, ValueError):
+    except LookupError, TypeError, ValueError:
         return False
     return True

@@ -107,7 +107,7 @@ def _column(reading: Reading, name: str, values: list[Any], rows: list[int]) -> 
 def _nested(reading: Reading, name: str, values: list[Any]) -> Any:
     try:
         return pa.array(_plain(values))
-    except (pa.ArrowException, OverflowError, ValueError):
+    except pa.ArrowException, OverflowError, ValueError:
         raise TableError(
             f"Column {name!r} of {reading.file.name!r} holds lists or objects whose parts are of different kinds.",
             todo=f"Add {reading.file.type_option(name, 'text')} to commit their JSON text.",

@@ -60,7 +60,7 @@ def read_workbook(reading: Reading) -> pa.Table:
                 reading, "sheet", parts, lambda part: _read_sheet(part, sheets[str(part.file.sheet)])
             )
         return _read_sheet(reading, _sheet(reading, book))
-    except (CalamineError, ElementTree.ParseError, LookupError, StopIteration):
+    except CalamineError, ElementTree.ParseError, LookupError, StopIteration:
         raise TableError(
             f"The file {file.name!r} cannot be read as a workbook.",
             why="It is damaged, protected by a password, or of another format than its suffix says.",

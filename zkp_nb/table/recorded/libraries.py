@@ -122,7 +122,7 @@ def _read_file(reading: SourceReading, path: Path) -> Frame:
         # Warnings and errors of the libraries quote cells.
         with warnings.catch_warnings(action="ignore"):
             frame = frame_in(_call_reader(reading, path))
-    except (ZkpError, MemoryError):
+    except ZkpError, MemoryError:
         raise
     except ImportError as error:
         raise TableError(

@@ -109,7 +109,7 @@ class StoredReading(Frozen):
         options: dict[str, Any] = {name: self.options[name] for name in self.options.keys() & _OPTIONS}
         try:
             return replace(file, **options)
-        except (TypeError, AttributeError):
+        except TypeError, AttributeError:
             raise ReceiptError(
                 "The opening is malformed.", why="A reading option has the wrong type."
             ) from None

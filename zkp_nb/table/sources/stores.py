@@ -122,7 +122,7 @@ class Store:
         """The names in a folder of the same file system; none if there is no such folder."""
         try:
             paths = self.filesystem.ls(folder, detail=False) if self.scheme else os.listdir(folder)
-        except (FileNotFoundError, NotADirectoryError):
+        except FileNotFoundError, NotADirectoryError:
             return []
         return [path.rstrip("/").rpartition("/")[2] for path in paths]
 
@@ -190,7 +190,7 @@ def _local_paths(folder: str) -> Iterator[str]:
         yield f"{path}/"
         try:
             yield from _local_paths(path)
-        except (PermissionError, FileNotFoundError):
+        except PermissionError, FileNotFoundError:
             if not name.startswith((".", "_")) or "=" in name:
                 raise
 

@@ -41,7 +41,7 @@ def check_evaluations(rule: EvaluationsRule, policy: AuditPolicy, files: Collect
         evaluations = dict(_find_evaluations(log.entries, policy.tables[rule.table].id or ""))
     except ZkpError as error:
         return Finding("evaluations", False, str(error))
-    except (LookupError, ValueError):
+    except LookupError, ValueError:
         # No proof in the export is verified, so a statement may not fit its tables.
         return Finding("evaluations", False, "The exported log has a statement that does not fit its tables.")
     omitted = sorted(evaluations.keys() - {index for index, _ in sent})

@@ -108,7 +108,7 @@ class OutputFiles:
         record = self._records[table]
         try:
             rows = rows_in_file(path, record)
-        except (ZkpError, ImportError):
+        except ZkpError, ImportError:
             return False
         # An opening does not say how many columns label the rows.
         most_labels = min(len(record.columns), _MAX_LABELS)
@@ -187,7 +187,7 @@ class OutputFiles:
 def _has_plain_layout(path: Path, record: DatasetRecord, rows: Rows, labels: int) -> bool:
     try:
         check_output_file(path, plain_file(path.name, record, labels), {record.name: (record, rows)})
-    except (ZkpError, ImportError):
+    except ZkpError, ImportError:
         return False
     return True
 

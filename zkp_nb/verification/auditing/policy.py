@@ -208,7 +208,7 @@ def _load_certificates(value: object, info: ValidationInfo) -> tuple[x509.Certif
         return (x509.load_der_x509_certificate(data),)
     except OSError as error:
         raise ValueError(f"names {error.filename}, which cannot be read: {error.strerror}.") from None
-    except (ValueError, x509.InvalidVersion):
+    except ValueError, x509.InvalidVersion:
         raise ValueError("is not an X.509 certificate in PEM or DER form.") from None
 
 

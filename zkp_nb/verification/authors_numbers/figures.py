@@ -80,7 +80,7 @@ def _analyse(
     for output, plan, columns in plans:
         try:
             figures[output] = _figures_of(walk.part_of(plan), columns, overwritten.written_in(plan))
-        except (KeyError, ValueError):  # A stranger's template may name its columns only once it is expanded.
+        except KeyError, ValueError:  # A stranger's template may name its columns only once it is expanded.
             figures[output] = TypedFigures(columns, dict.fromkeys(columns, _UNKNOWN))
     return figures
 

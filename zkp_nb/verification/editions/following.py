@@ -86,5 +86,5 @@ def fetch_story(address: str, reference: str, download: Download) -> Story:
     """The register's unsigned index of a publication. A server of an earlier release has none."""
     try:
         return Story.model_validate_json(download(address, f"{reference}/story")[1])
-    except (ValidationError, LedgerError):
+    except ValidationError, LedgerError:
         return Story(newest=reference)

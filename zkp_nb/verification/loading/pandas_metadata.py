@@ -81,7 +81,7 @@ def pandas_view(schema: StoredSchema) -> PandasView:
                 )
         view.converts_names = _converts_names(metadata.get("column_indexes") or [])
         view.has_attrs |= bool(metadata.get("attributes"))
-    except (ValueError, LookupError, TypeError, AttributeError, RecursionError):
+    except ValueError, LookupError, TypeError, AttributeError, RecursionError:
         raise contradiction("Its metadata for pandas is damaged.") from None
     for name, label in labels.items():
         is_unnamed_level = name in view.levels and (label is None or UNNAMED_LEVEL.fullmatch(name))

@@ -83,7 +83,7 @@ def read_layout(source: BinaryIO) -> ParquetLayout:
         )
         if layout.n_rows != footer["num_rows"]:
             raise contradiction("Its footer gives two different numbers of rows.")
-    except (ValueError, LookupError, RecursionError):
+    except ValueError, LookupError, RecursionError:
         raise contradiction("It is no Parquet file, or its metadata is damaged.") from None
     return layout
 

@@ -64,7 +64,7 @@ def read_chunk(data: bytes, chunk: Chunk, decode: Decoder) -> tuple[list[Any], l
                 present = [dictionary[code] for code in map(int, texts) if code >= 0]
             else:
                 present = _parse_values(texts, chunk.column)
-        except (TypeError, ValueError, LookupError):
+        except TypeError, ValueError, LookupError:
             raise NotReadable from None
         if page.kind == DICTIONARY_PAGE:
             dictionary = present
@@ -118,7 +118,7 @@ def _decompress(content: bytes, codec: int, size: int) -> bytes:
     decompressor = zlib.decompressobj(wbits=31) if codec == _GZIP else zstd.ZstdDecompressor()
     try:
         return bytes(decompressor.decompress(content, size + 1))
-    except (zlib.error, zstd.ZstdError):
+    except zlib.error, zstd.ZstdError:
         raise NotReadable from None
 
 

@@ -35,7 +35,7 @@ def check_statistics(chunk: Chunk, actual: Extremes) -> None:
         raise contradiction(f"Column {name} has more digits than its type allows.")
     try:
         is_true = _are_true(chunk.statistics, column, actual)
-    except (ValueError, struct.error):
+    except ValueError, struct.error:
         is_true = False
     if not is_true:
         raise contradiction(f"Its statistics of column {name} are false, so a query may skip rows.")

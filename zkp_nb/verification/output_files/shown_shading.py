@@ -46,7 +46,7 @@ def _painted(shading: Shading, cells: Mapping[Place, Cell]) -> Iterator[tuple[Pl
 def _number_in(cell: Cell) -> float | None:
     try:
         number = math.nan if isinstance(cell, str) else float(cell)  # type: ignore[arg-type]
-    except (TypeError, OverflowError):
+    except TypeError, OverflowError:
         return None
     return number if math.isfinite(number) else None
 

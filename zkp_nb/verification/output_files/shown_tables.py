@@ -108,7 +108,7 @@ def format_value(value: Cell, spec: str = "", *, is_quoted: bool = False, is_bou
         plain = float(plain)
     try:
         return format(plain, spec)
-    except (ValueError, OverflowError):
+    except ValueError, OverflowError:
         return str(plain)
 
 

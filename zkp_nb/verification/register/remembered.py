@@ -29,7 +29,7 @@ def remembered_history(method: Method) -> History | None:
     try:
         history = History.parse(beginning(remembered_path(method), MAX_HISTORY_BYTES, "The history"))
         verified_state(history, method)
-    except (OSError, ZkpError):
+    except OSError, ZkpError:
         return None
     return history
 

@@ -106,7 +106,7 @@ def _register_entry(leaf: bytes) -> RegisterEntry | None:
     try:
         if json.loads(leaf)["kind"] != "register":
             return None
-    except (ValueError, TypeError, KeyError, RecursionError):
+    except ValueError, TypeError, KeyError, RecursionError:
         raise UnreadableEntry from None
     entry = parse_leaf(leaf)
     assert isinstance(entry, RegisterEntry)

@@ -105,5 +105,5 @@ def _program_json(program: object) -> bytes:
         return bytes(program)
     try:
         return json.dumps(program, separators=(",", ":")).encode()
-    except (TypeError, ValueError, RecursionError):
+    except TypeError, ValueError, RecursionError:
         raise ProofRejected("The program is not valid.", why="It cannot be written as JSON.") from None

@@ -45,7 +45,7 @@ def chart_images(chart: ShownChart, headroom: float = 0) -> list[Element]:
     )
     try:
         return [_panel_image(chart, panel, headroom) for panel in range(len(chart.panels))]
-    except (ValueError, ArithmeticError, OSError):
+    except ValueError, ArithmeticError, OSError:
         return []
 
 

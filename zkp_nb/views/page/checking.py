@@ -112,7 +112,7 @@ def check_files(
                     audit = _audit(paths, method, policy, download, own.signer_list)
                 audit = replace(audit, trace=trace_as_trusted(audit))
                 view.append(audit_view(audit, own.medium, can_ask=own.can_ask))
-            except (MethodError, PolicyError):
+            except MethodError, PolicyError:
                 raise
             except ZkpError as error:
                 view.append(failure_banner("The audit", error))

@@ -115,7 +115,7 @@ class Footprint:
         try:
             with path.open("rb") as file, np.load(file, allow_pickle=False) as arrays:
                 return cls._from_arrays(arrays)
-        except (OSError, ValueError, KeyError, TypeError, EOFError, BadZipFile, NotImplementedError):
+        except OSError, ValueError, KeyError, TypeError, EOFError, BadZipFile, NotImplementedError:
             return None
 
     @classmethod

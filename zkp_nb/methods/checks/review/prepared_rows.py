@@ -118,7 +118,7 @@ def repeats_prepared_rows(
         assert evaluated.lowered
         try:
             figures = trace_figures(tracer, evaluated.lowered, evaluated.result)
-        except (StatementError, RecursionError):
+        except StatementError, RecursionError:
             continue  # The review reports that it cannot be traced.
         if _repeats_rows(figures, tracer.sets, tables, is_prepared):
             yield name
@@ -272,6 +272,6 @@ def _join_sides(evaluation: Evaluation, tracer: Tracer) -> Iterator[list[_JoinSi
                     ]
                     sets = tracer.step(lowering, source).rows.take(places).spread(len(places)).sets
                     sides.append(_JoinSide(tables_of(source), places, sets))
-            except (StatementError, RecursionError, KeyError):
+            except StatementError, RecursionError, KeyError:
                 continue
             yield sides

@@ -192,7 +192,7 @@ class Reviewer:
         assert evaluated.lowered
         try:
             return trace_figures(self._tracer, evaluated.lowered, evaluated.result)
-        except (StatementError, RecursionError):
+        except StatementError, RecursionError:
             return None
 
     def _without_empty_cells(

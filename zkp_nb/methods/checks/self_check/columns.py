@@ -125,7 +125,7 @@ class Domain:
         """A cell of the kind `time`, so many days later if there is such a time."""
         try:
             time = self._time(cell) + timedelta(days)
-        except (OverflowError, ValueError):
+        except OverflowError, ValueError:
             return cell
         return time.strftime(self._format) if self._format else time
 

@@ -102,7 +102,7 @@ def _holds(condition: object, row: Mapping[str, object], published: Sequence[str
         return None
     try:
         return _OPERATORS[test[3][:2]](row[test[1] or test[2]], ast.literal_eval(test[4]))
-    except (SyntaxError, TypeError):
+    except SyntaxError, TypeError:
         return None
 
 

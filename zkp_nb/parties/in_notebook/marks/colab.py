@@ -26,7 +26,7 @@ def open_notebook() -> tuple[str, bytes]:
     messages = import_module("google.colab._message")
     try:
         notebook = messages.blocking_request("get_ipynb", timeout_sec=_PATIENCE_SECONDS)["ipynb"]
-    except (messages.MessageError, KeyError, TypeError):  # Without an answer in time, it returns None.
+    except messages.MessageError, KeyError, TypeError:  # Without an answer in time, it returns None.
         raise ZkpError(
             "Colab did not hand over this notebook.",
             todo="Keep its tab open, and try again. Or download it, upload that file, and add --notebook FILE.ipynb.",

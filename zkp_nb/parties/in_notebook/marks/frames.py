@@ -41,7 +41,7 @@ def frame_files() -> dict[str, Path]:
             write(path)
         except OSError as error:
             raise TableError(f"A copy of `{variable}` cannot be written.", why=f"{error.strerror}.") from None
-        except (ValueError, TypeError, NotImplementedError):
+        except ValueError, TypeError, NotImplementedError:
             raise TableError(
                 f"The committed frame `{variable}` cannot be a source, because Parquet cannot hold it.",
                 todo="Give each column one type and a name of its own, and commit it again.",

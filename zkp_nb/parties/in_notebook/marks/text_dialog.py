@@ -94,7 +94,7 @@ def _ask_passphrase() -> str:
             if getpass.getpass("The same passphrase again: ") == passphrase:
                 return passphrase
             _say("The two differ.")
-    except (EOFError, OSError, NotImplementedError):
+    except EOFError, OSError, NotImplementedError:
         pass
     return ""
 
@@ -116,5 +116,5 @@ def _say(line: str) -> None:
 def _confirm(question: str) -> bool:
     try:
         return input(f"{question} [y/N] ").strip().lower() in ("y", "yes")
-    except (EOFError, OSError, NotImplementedError):  # The last is a kernel's, as under nbconvert.
+    except EOFError, OSError, NotImplementedError:  # The last is a kernel's, as under nbconvert.
         raise ZkpError("Nothing was done, because nobody can be asked here.", todo="Add --yes.") from None

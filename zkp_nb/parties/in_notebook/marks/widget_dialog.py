@@ -87,7 +87,7 @@ class WidgetDialog:
     def _review_saved(self) -> None:
         try:
             self._content = self._path.read_text("utf-8")
-        except (OSError, UnicodeDecodeError):
+        except OSError, UnicodeDecodeError:
             self._show_error(f"`{self._path.name}` cannot be read. Save it under that name, and try again.")
             return
         self._review(self._without)

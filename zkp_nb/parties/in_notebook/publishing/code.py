@@ -186,7 +186,7 @@ class WholeCode:
                 reading = self._translate(masked, lambda: Spreads(values_of, None), mask)[number]
                 if listing_template(_plan(reading, step), reading.spreads, step.schemas) == listing:
                     continue
-            except (StatementError, IndexError):
+            except StatementError, IndexError:
                 pass
             raise _PrivateConstant(
                 "It uses a value that is not written in the code: from a file, a function that is not followed, "
@@ -217,7 +217,7 @@ def _mask_cell(cell: str, mask: Mask) -> str:
         if name.isidentifier():
             try:
                 lines[number] = f"{name} = {mask(ast.literal_eval(value))!r}"
-            except (ValueError, SyntaxError):
+            except ValueError, SyntaxError:
                 lines[number] = f"{name} = None"
     return "\n".join(lines)
 

@@ -92,7 +92,7 @@ class _Reader:
         try:
             plain = replace_unquoted(_NAME, self._stand_in, text)
             self._root = ast.parse(f"({plain})", mode="eval").body
-        except (MemoryError, RecursionError):  # Python's parser raises either when its stack is full
+        except MemoryError, RecursionError:  # Python's parser raises either when its stack is full
             raise depth_error() from None
         except (SyntaxError, ValueError) as error:
             if "too many nested" in str(error):

@@ -111,7 +111,7 @@ def values_in(frame: Any, column: SourceColumn) -> list[object] | None:
         )
     try:
         distinct = column_of(frame, column.name).unique()
-    except (TypeError, KeyError, AttributeError):
+    except TypeError, KeyError, AttributeError:
         return None
     return distinct.to_pylist() if hasattr(distinct, "to_pylist") else list(distinct)
 

@@ -90,7 +90,7 @@ def _texts(frame: Any, name: str, rows: Sequence[int]) -> list[Any] | None:
     """Values of a frame of pandas or polars, or of an Arrow table; None where it is none of these."""
     try:
         column = column_of(frame, name)
-    except (TypeError, KeyError, AttributeError):
+    except TypeError, KeyError, AttributeError:
         return None
     if hasattr(column, "iloc"):
         return list(column.iloc[list(rows)])

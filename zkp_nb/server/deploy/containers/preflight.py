@@ -62,7 +62,7 @@ def check_settings(scratch: Container) -> list[str]:
     """Checks all that needs no other program, and returns warnings."""
     try:
         variables = nodes.environment(scratch)
-    except (TypeError, ValueError):  # A value of the wrong type breaks the templates, and this names it.
+    except TypeError, ValueError:  # A value of the wrong type breaks the templates, and this names it.
         Settings.load(scratch.settings_file)
         raise
     with process_environment(variables):

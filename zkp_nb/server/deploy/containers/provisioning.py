@@ -254,7 +254,7 @@ def import_certificate(store: Store, text: str) -> None:
     try:
         chain = x509.load_pem_x509_certificates(text.encode())
         key = serialization.load_pem_private_key(text.encode(), None)
-    except (ValueError, TypeError):
+    except ValueError, TypeError:
         raise ZkpError("The certificate or its key is not valid PEM.", todo=todo) from None
     if chain[0].public_key() != key.public_key():
         raise ZkpError("The key does not belong to the certificate.", todo=todo)

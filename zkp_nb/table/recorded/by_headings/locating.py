@@ -93,7 +93,7 @@ def locate_in_workbook(path: Path, rules: HeadingRules) -> LocatedTable:
     try:
         with path.open("rb") as stream:
             return _locate_in_sheets(CalamineWorkbook.from_filelike(stream), path, rules)
-    except (CalamineError, ElementTree.ParseError, LookupError, StopIteration):
+    except CalamineError, ElementTree.ParseError, LookupError, StopIteration:
         raise damaged from None
 
 
