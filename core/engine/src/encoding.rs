@@ -1,6 +1,7 @@
 //! Serialisation of scalars and points (specification: encodings, "Scalars and points").
 
 use ark_bn254::{Fq2, G2Affine};
+use ark_ec::short_weierstrass::{Affine, SWCurveConfig};
 use ark_ec::AffineRepr;
 use ark_ff::{AdditiveGroup, BigInt, BigInteger, Field, PrimeField};
 use zkp_kernels::{square_roots, Fq, Fr, G1Affine};
@@ -57,7 +58,7 @@ fn y_is_larger(y: &Fq) -> bool {
 
 /// The compressed form of gnark-crypto.
 pub fn g1_to_bytes(p: &G1Affine) -> [u8; 32] {
-    if p.infinity {
+    if p.is_zero() {
         let mut out = [0; 32];
         out[0] = IDENTITY;
         return out;
@@ -131,7 +132,7 @@ pub fn points_from_bytes(encoded: &[[u8; 32]]) -> Vec<Option<G1Affine>> {
 /// # Panics
 /// For the identity, which has no encoding.
 pub fn g2_to_bytes(p: &G2Affine) -> [u8; G2_BYTES] {
-    assert!(!p.infinity, "the identity of G2 has no encoding");
+    assert!(!p.is_zero(), "the identity of G2 has no encoding");
     let mut out = [0; G2_BYTES];
     for (chunk, v) in out
         .chunks_exact_mut(32)
@@ -153,7 +154,13 @@ pub(crate) fn g2_of_any_order(bytes: &[u8; G2_BYTES]) -> Option<G2Affine> {
     let part = |i: usize| from_big_endian::<Fq>(bytes[32 * i..32 * i + 32].try_into().ok()?);
     let (x, y) = (Fq2::new(part(1)?, part(0)?), Fq2::new(part(3)?, part(2)?));
     let p = G2Affine::new_unchecked(x, y);
-    (p.is_on_curve() && !p.is_zero()).then_some(p)
+    solves_curve(&p).then_some(p)
+}
+
+/// Whether the coordinates satisfy the curve's equation. `is_on_curve` also accepts `(0, 0)`, which is the identity in
+/// arkworks.
+pub(crate) fn solves_curve<C: SWCurveConfig>(p: &Affine<C>) -> bool {
+    !p.is_zero() && p.is_on_curve()
 }
 
 #[cfg(test)]

@@ -1,5 +1,6 @@
 //! Files of curve points, written atomically and verified by a checksum when read.
 
+use ark_ec::AffineRepr;
 use ark_ff::BigInt;
 use sha2::{Digest, Sha256};
 use std::io::{self, Read, Write};
@@ -69,7 +70,7 @@ pub fn write_points(path: &Path, part: &Part, points: &[G1Affine]) -> io::Result
     let mut body = vec![0; points.len() * POINT];
     for (out, p) in body.chunks_exact_mut(POINT).zip(points) {
         let limbs = p.x.0 .0.iter().chain(&p.y.0 .0);
-        if !p.infinity {
+        if !p.is_zero() {
             out.chunks_exact_mut(8)
                 .zip(limbs)
                 .for_each(|(o, l)| o.copy_from_slice(&l.to_le_bytes()));
@@ -128,7 +129,6 @@ pub fn read_some_points(
 #[cfg(test)]
 mod tests {
     use super::*;
-    use ark_ec::AffineRepr;
 
     #[test]
     fn points_come_back_and_damage_is_seen() {

@@ -4,7 +4,8 @@ use super::certificate::{equal, key};
 use super::record::Record;
 use crate::domain::powers;
 use crate::encoding::{
-    big_endian, from_big_endian, g2_from_bytes, g2_of_any_order, g2_to_bytes, G2_BYTES,
+    big_endian, from_big_endian, g2_from_bytes, g2_of_any_order, g2_to_bytes, solves_curve,
+    G2_BYTES,
 };
 use crate::error::{argument, rejected, Error, Result};
 use crate::key::{Shapes, VerificationKey};
@@ -247,7 +248,7 @@ impl Powers {
             let (x, y) = bytes.split_first_chunk::<32>()?;
             let point =
                 G1Affine::new_unchecked(from_big_endian(x)?, from_big_endian(y.try_into().ok()?)?);
-            point.is_on_curve().then_some(point)
+            solves_curve(&point).then_some(point)
         };
         let g1 = g1.as_chunks().0.par_iter().map(of_g1);
         let g2 = g2.as_chunks().0.par_iter().map(g2_of_any_order);
@@ -514,6 +515,16 @@ mod tests {
         assert!(are_in_group(&points));
         points[77] = (points[77] + other).into_affine();
         assert!(!are_in_group(&points));
+    }
+
+    #[test]
+    fn a_file_with_the_identity_is_refused() {
+        let path = folder("identity");
+        let mut powers = known(Fr::from(3));
+        powers.g1[5] = G1Affine::identity();
+        powers.write(&path).unwrap();
+        assert!(Powers::read(&path).is_err());
+        std::fs::remove_file(&path).unwrap();
     }
 
     #[test]

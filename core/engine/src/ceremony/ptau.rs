@@ -1,6 +1,7 @@
 //! Reads the `.ptau` files of snarkjs.
 
 use super::powers::{are_in_group, shapes, Powers};
+use crate::encoding::solves_curve;
 use crate::error::{Error, Result};
 use crate::key::Shapes;
 use crate::srs::unusable;
@@ -70,8 +71,8 @@ fn read_sections(file: &mut BufReader<File>, shapes: Shapes) -> io::Result<Optio
         return Ok(None);
     };
     let g2: Vec<G2Affine> = g2.into_iter().step_by(4).collect();
-    let valid = g1.par_iter().all(G1Affine::is_on_curve)
-        && g2.par_iter().chain([&tau]).all(G2Affine::is_on_curve)
+    let valid = g1.par_iter().all(solves_curve)
+        && g2.par_iter().chain([&tau]).all(solves_curve)
         && are_in_group(&[&g2[..], &[tau]].concat());
     let whole = g1.len() == count;
     let powers = || Powers::from_elsewhere(shapes, g1, tau, g2);
@@ -156,6 +157,13 @@ mod tests {
             let mut damaged = bytes.clone();
             damaged[i] ^= 1;
             assert!(refused(&damaged), "byte {i}");
+        }
+        // Zeros are the identity: as a power in G1, as tau in G2, and as a power in G2.
+        let (g1, g2) = (80, 80 + 511 * 64 + 12);
+        for (start, length) in [(g1 + 64, 64), (g2 + 128, 128), (g2 + 4 * 128, 128)] {
+            let mut damaged = bytes.clone();
+            damaged[start..start + length].fill(0);
+            assert!(refused(&damaged), "zeros from byte {start}");
         }
         for length in [0, 3, 11, 50, 1000, 50_000] {
             assert!(refused(&bytes[..length]), "{length} bytes");

@@ -72,10 +72,10 @@ pub fn add<C: SWCurveConfig<BaseField: Coordinate>>(a: &mut [Affine<C>], b: &[Af
     let mut slopes: Vec<C::BaseField> = a.iter().zip(b).map(|(a, b)| b.x - a.x).collect();
     Coordinate::invert_all(&mut slopes);
     for ((a, b), inverse) in a.iter_mut().zip(b).zip(slopes) {
-        if b.infinity {
+        if b.is_zero() {
             continue;
         }
-        if a.infinity {
+        if a.is_zero() {
             *a = *b;
         } else if inverse == C::BaseField::ZERO {
             // Equal x: a doubling or a cancellation.
@@ -92,7 +92,7 @@ pub fn double<C: SWCurveConfig<BaseField: Coordinate>>(a: &mut [Affine<C>]) {
     let mut slopes: Vec<C::BaseField> = a.iter().map(|a| a.y.double()).collect();
     // No point has y = 0, the order being odd, and the identity is left as it is.
     Coordinate::invert_all(&mut slopes);
-    for (a, inverse) in a.iter_mut().zip(slopes).filter(|(a, _)| !a.infinity) {
+    for (a, inverse) in a.iter_mut().zip(slopes).filter(|(a, _)| !a.is_zero()) {
         let square = a.x.square();
         let slope = (square.double() + square) * inverse;
         *a = third(slope, a, a.x);

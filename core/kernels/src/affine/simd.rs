@@ -194,7 +194,7 @@ kernels! {
         }
         for (points, sum) in points.chunks_mut(LANES).zip(&sums) {
             let (x, y) = (s.exported(&s.load(&sum.x)), s.exported(&s.load(&sum.y)));
-            for (l, point) in points.iter_mut().enumerate().filter(|(_, point)| !point.infinity) {
+            for (l, point) in points.iter_mut().enumerate().filter(|(_, point)| !point.is_zero()) {
                 *point = G1Affine::new_unchecked(x[l], y[l]);
             }
         }

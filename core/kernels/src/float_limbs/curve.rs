@@ -11,7 +11,7 @@ use crate::memory::prefetch;
 use crate::modulus::FqMod;
 use crate::msm::{Adder, Plain, Point, Row, ABSENT, NEGATIVE};
 use crate::{Fq, G1Affine, G1Projective};
-use ark_ec::CurveGroup;
+use ark_ec::{AffineRepr, CurveGroup};
 use ark_ff::{AdditiveGroup, Field};
 
 impl Adder for Simd {
@@ -261,7 +261,7 @@ kernels! {
             let (x, y) = (p.map(|p| p.x), p.map(|p| p.y));
             s.store(&mut scratch.sums[i].x, s.import::<FqMod>(&x));
             s.store(&mut scratch.sums[i].y, s.import::<FqMod>(&y));
-            let empty = p.iter().enumerate().map(|(l, p)| u8::from(p.infinity) << l);
+            let empty = p.iter().enumerate().map(|(l, p)| u8::from(p.is_zero()) << l);
             scratch.empty[i] = empty.sum();
         }
     }

@@ -32,7 +32,7 @@ pub(crate) fn sums(s: Simd, lanes: [&[Term]; SUMS]) -> [G1Projective; SUMS] {
     );
     let terms = (0..rounds.max(1)).flat_map(|round| {
         lanes.map(|terms| match terms.get(round) {
-            Some((x, point)) if !point.infinity => (Multiplier::new::<g1::Config>(x), *point),
+            Some((x, point)) if !point.is_zero() => (Multiplier::new::<g1::Config>(x), *point),
             _ => nothing.clone(),
         })
     });

@@ -14,7 +14,7 @@ use rayon::prelude::*;
 #[derive(Clone, Copy)]
 pub(crate) struct Plain;
 
-/// An affine point that fits in one cache line, unlike that of arkworks with its extra flag. All zeros is the
+/// An affine point that is aligned to one cache line, unlike that of arkworks. All zeros is the
 /// identity; no point has y = 0, because the group's order is odd.
 #[derive(Clone, Copy)]
 #[repr(align(64))]

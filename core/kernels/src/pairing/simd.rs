@@ -8,13 +8,14 @@ use crate::{avx2, Backend, Fq, G1Projective};
 use crate::{avx512, ifma};
 use ark_bn254::{Config, Fq12, Fq2, Fq6, G2Affine};
 use ark_ec::bn::{BnConfig, G2Prepared};
+use ark_ec::AffineRepr;
 use ark_ff::{AdditiveGroup, Field};
 use std::sync::OnceLock;
 
 /// `None` if the backend has no SIMD pairing, or a line cannot be normalised to a [`Line`].
 pub(super) fn product(backend: Backend, pairs: &[(G1Projective, &Prepared)]) -> Option<Fq12> {
     let proper =
-        |(p, q): &&(G1Projective, &Prepared)| *p != G1Projective::ZERO && !q.point.infinity;
+        |(p, q): &&(G1Projective, &Prepared)| *p != G1Projective::ZERO && !q.point.is_zero();
     let (points, with): (Vec<G1Projective>, Vec<&Prepared>) =
         pairs.iter().filter(proper).copied().unzip();
     // Of x = X/Z^2 and y = Y/Z^3: x/y and 1/y.
