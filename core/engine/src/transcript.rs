@@ -4,8 +4,7 @@
 use crate::encoding::{g1_to_bytes, scalar_to_bytes};
 use crate::program::Program;
 use ark_ff::{BigInt, Field, PrimeField};
-use sha3::digest::{ExtendableOutput, Update, XofReader};
-use sha3::{Shake256, Shake256Reader};
+use shake::{ExtendableOutput, Shake256, Shake256Reader, Update, XofReader};
 use std::sync::LazyLock;
 use zeroize::Zeroize;
 use zkp_kernels::{Fr, G1Affine};
