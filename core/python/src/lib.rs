@@ -361,7 +361,8 @@ fn kernels() -> &'static str {
     zkp_kernels::detect().name()
 }
 
-#[pymodule]
+// PyO3 would otherwise declare the module safe without the GIL, which no test has checked.
+#[pymodule(gil_used = true)]
 fn _core(m: &Bound<'_, PyModule>) -> PyResult<()> {
     let py = m.py();
     m.add("Rejected", py.get_type::<Rejected>())?;
