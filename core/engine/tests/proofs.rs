@@ -37,10 +37,10 @@ fn decimal(x: Fr) -> String {
 
 fn random_cells(rng: &mut StdRng, rows: usize) -> Cells {
     match rng.gen_range(0..5) {
-        0 => Cells::I64((0..rows).map(|_| rng.gen()).collect()),
-        1 => Cells::U64((0..rows).map(|_| rng.gen()).collect()),
+        0 => Cells::I64((0..rows).map(|_| rng.r#gen()).collect()),
+        1 => Cells::U64((0..rows).map(|_| rng.r#gen()).collect()),
         2 => Cells::Bool((0..rows).map(|_| rng.gen_range(0..2)).collect()),
-        3 => Cells::U16((0..rows).map(|_| rng.gen()).collect()),
+        3 => Cells::U16((0..rows).map(|_| rng.r#gen()).collect()),
         _ => Cells::Field((0..rows).map(|_| Fr::rand(rng)).collect()),
     }
 }
@@ -529,7 +529,8 @@ fn proofs_with_kept_depth_sums_verify() {
         let mut case = powers_case(&mut rng, depth, depth, 3);
         // Small cells, whose depth sums are computed on the way and then kept.
         let rows = case.columns[0].rows();
-        case.columns[0] = Column::new(Cells::U16((0..rows).map(|_| rng.gen()).collect())).unwrap();
+        case.columns[0] =
+            Column::new(Cells::U16((0..rows).map(|_| rng.r#gen()).collect())).unwrap();
         let total = |k: u64| -> Fr {
             (0..rows)
                 .map(|m| value(&case.columns[0].cells, m).pow([k]))
@@ -561,7 +562,7 @@ fn no_bytes_make_parser_or_verifier_panic() {
             let i = rng.gen_range(0..mutated.len());
             match rng.gen_range(0..3) {
                 0 => mutated[i] = rng.gen_range(b'0'..=b'9'),
-                1 => mutated[i] = rng.gen(),
+                1 => mutated[i] = rng.r#gen(),
                 _ => drop(mutated.remove(i)),
             }
         }
@@ -575,7 +576,7 @@ fn no_bytes_make_parser_or_verifier_panic() {
     }
     let program = case.parsed();
     for _ in 0..50 {
-        let noise: Vec<u8> = (0..proof.len()).map(|_| rng.gen()).collect();
+        let noise: Vec<u8> = (0..proof.len()).map(|_| rng.r#gen()).collect();
         let verdict = verify(srs().key(), &program, &INSTANCE, &commitments, &noise);
         assert!(matches!(verdict, Err(Error::Rejected(_))));
     }

@@ -71,8 +71,8 @@ fn field<P: FieldBackend>(name: &str, p: P) {
 fn sums(threads: usize, n: usize, points: &[G1Affine]) {
     let rng = &mut StdRng::seed_from_u64(3);
     let full: Vec<Fr> = (0..n).map(|_| Fr::rand(rng)).collect();
-    let u64s: Vec<u64> = (0..n).map(|_| rng.gen()).collect();
-    let u16s: Vec<u16> = (0..n).map(|_| rng.gen()).collect();
+    let u64s: Vec<u64> = (0..n).map(|_| rng.r#gen()).collect();
+    let u16s: Vec<u16> = (0..n).map(|_| rng.r#gen()).collect();
     let bools: Vec<u8> = (0..n).map(|_| rng.gen_range(0..2)).collect();
     let pool = rayon::ThreadPoolBuilder::new().num_threads(threads).build();
     let pool = pool.expect("a thread pool");

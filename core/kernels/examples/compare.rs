@@ -50,8 +50,8 @@ fn main() {
     let n = 1 << LOG;
     let rng = &mut StdRng::seed_from_u64(3);
     let full: Vec<Fr> = (0..n).map(|_| Fr::rand(rng)).collect();
-    let u64s: Vec<u64> = (0..n).map(|_| rng.gen()).collect();
-    let u16s: Vec<u16> = (0..n).map(|_| rng.gen()).collect();
+    let u64s: Vec<u64> = (0..n).map(|_| rng.r#gen()).collect();
+    let u16s: Vec<u16> = (0..n).map(|_| rng.r#gen()).collect();
     let points = points(n);
     let pool = rayon::ThreadPoolBuilder::new().num_threads(1).build();
     pool.expect("a thread pool").install(|| {

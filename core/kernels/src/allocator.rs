@@ -129,7 +129,8 @@ fn map(length: usize) -> *mut u8 {
 /// The pages are from [`map`], and nothing uses them.
 unsafe fn unmap(span: Span) {
     if span.length > 0 {
-        libc::munmap(with_exposed_provenance_mut(span.start), span.length);
+        // SAFETY: the caller guarantees that nothing uses the pages.
+        unsafe { libc::munmap(with_exposed_provenance_mut(span.start), span.length) };
     }
 }
 
@@ -139,45 +140,54 @@ unsafe impl GlobalAlloc for ReusingAllocator {
     unsafe fn alloc(&self, layout: Layout) -> *mut u8 {
         match span_length(layout.size(), layout.align()) {
             Some(length) => self.take(length).unwrap_or_else(|| map(length)),
-            None => System.alloc(layout),
+            // SAFETY: the caller guarantees that the size is not zero.
+            None => unsafe { System.alloc(layout) },
         }
     }
 
     unsafe fn alloc_zeroed(&self, layout: Layout) -> *mut u8 {
         let Some(length) = span_length(layout.size(), layout.align()) else {
-            return System.alloc_zeroed(layout);
+            // SAFETY: the caller guarantees that the size is not zero.
+            return unsafe { System.alloc_zeroed(layout) };
         };
-        let reused = self
-            .take(length)
-            .inspect(|buffer| buffer.write_bytes(0, layout.size()));
+        let reused = self.take(length).inspect(|buffer| {
+            // SAFETY: the buffer has `length` writable bytes, at least the layout's size, and nothing else uses them.
+            unsafe { buffer.write_bytes(0, layout.size()) }
+        });
         reused.unwrap_or_else(|| map(length))
     }
 
     unsafe fn dealloc(&self, buffer: *mut u8, layout: Layout) {
         let Some(length) = span_length(layout.size(), layout.align()) else {
-            return System.dealloc(buffer, layout);
+            // SAFETY: the caller passes the buffer's own layout, so the system allocator made it.
+            return unsafe { System.dealloc(buffer, layout) };
         };
         let span = Span {
             start: buffer.expose_provenance(),
             length,
         };
         if self.keep(span).is_none() {
-            unmap(span);
+            // SAFETY: a large buffer is from `map`. The caller has given it up, and it is not a spare span.
+            unsafe { unmap(span) };
         }
     }
 
     unsafe fn realloc(&self, buffer: *mut u8, layout: Layout, size: usize) -> *mut u8 {
         match [layout.size(), size].map(|size| span_length(size, layout.align())) {
-            [None, None] => System.realloc(buffer, layout, size),
+            // SAFETY: the system allocator made the buffer with this layout, and the caller guarantees a valid size.
+            [None, None] => unsafe { System.realloc(buffer, layout, size) },
             [old, new] if old == new => buffer,
-            _ => {
+            // SAFETY: the caller guarantees that the size is not zero and fits a layout of this alignment, and that
+            // `layout` is the buffer's own. Both buffers are live, so they do not overlap, and each holds the bytes
+            // that are copied.
+            _ => unsafe {
                 let moved = self.alloc(Layout::from_size_align_unchecked(size, layout.align()));
                 if !moved.is_null() {
                     moved.copy_from_nonoverlapping(buffer, size.min(layout.size()));
                     self.dealloc(buffer, layout);
                 }
                 moved
-            }
+            },
         }
     }
 }

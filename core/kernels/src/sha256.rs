@@ -79,9 +79,7 @@ fn has_sha_instructions() -> bool {
 /// The CPU's family, if AMD made it.
 #[cfg(target_arch = "x86_64")]
 fn amd_family() -> Option<u32> {
-    #[allow(unused_unsafe)] // The oldest supported Rust needs it.
-    // SAFETY: every x86-64 CPU has the instruction.
-    let cpuid = |leaf| unsafe { std::arch::x86_64::__cpuid(leaf) };
+    let cpuid = std::arch::x86_64::__cpuid;
     let vendor = cpuid(0);
     let name = [vendor.ebx, vendor.edx, vendor.ecx].map(u32::to_le_bytes);
     let signature = cpuid(1).eax;

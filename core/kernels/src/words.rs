@@ -364,7 +364,7 @@ mod tests {
         }
         out.extend((0..32u64).map(|top| [0, 0, 0, top << 59]));
         out.extend((0..32u64).map(|top| [!0, !0, !0, (top << 59) + ((1 << 59) - 1)]));
-        out.extend((0..50).map(|_| rng.gen::<Words>()));
+        out.extend((0..50).map(|_| rng.r#gen::<Words>()));
         out
     }
 
@@ -429,7 +429,7 @@ mod tests {
             let lazy = add(*c, twice);
             let square = M::from_raw(canonical::<M>(arithmetic.square::<M>(&lazy)));
             assert_eq!(square, M::from_raw(*c) * M::from_raw(*c));
-            for x in [0, 1, 1 << 63, !0, rng.gen()] {
+            for x in [0, 1, 1 << 63, !0, rng.r#gen()] {
                 let product = IntegerFactor::new(*c).times::<M>(x);
                 assert!(is_below(&product, twice));
                 let shifted = M::from_raw(canonical::<M>(product)) * M::Field::from(1u128 << 64);

@@ -63,7 +63,7 @@ fn samples(rng: &mut StdRng, n: usize) -> Vec<Fr> {
     let edges = edges();
     (0..n)
         .map(|_| {
-            if rng.gen() {
+            if rng.r#gen() {
                 Fr::rand(rng)
             } else {
                 edges[rng.gen_range(0..edges.len())]
@@ -84,7 +84,7 @@ fn integers(rng: &mut StdRng, n: usize) -> Vec<u64> {
         !0,
         !0 << 51,
     ];
-    let mut out: Vec<u64> = (0..n).map(|_| rng.gen()).collect();
+    let mut out: Vec<u64> = (0..n).map(|_| rng.r#gen()).collect();
     out.iter_mut().zip(edges).for_each(|(o, edge)| *o = edge);
     out
 }

@@ -62,7 +62,7 @@ fn field_scalars(rng: &mut StdRng, n: usize) -> Vec<Vec<Fr>> {
         (0..n).map(|i| edges[i % edges.len()]).collect(),
         vec![Fr::rand(rng); n],
         vec![Fr::ZERO; n],
-        (0..n).map(|_| -Fr::from(rng.gen::<u16>())).collect(),
+        (0..n).map(|_| -Fr::from(rng.r#gen::<u16>())).collect(),
         sparse(rng, n),
     ]
 }
@@ -106,9 +106,9 @@ fn narrow_scalars_agree_with_the_group_law() {
     let rng = &mut StdRng::seed_from_u64(2);
     for n in LENGTHS {
         for bases in base_lists(rng, n) {
-            let mut u64s: Vec<u64> = (0..n).map(|_| rng.gen()).collect();
-            let mut i64s: Vec<i64> = (0..n).map(|_| rng.gen()).collect();
-            let mut u16s: Vec<u16> = (0..n).map(|_| rng.gen()).collect();
+            let mut u64s: Vec<u64> = (0..n).map(|_| rng.r#gen()).collect();
+            let mut i64s: Vec<i64> = (0..n).map(|_| rng.r#gen()).collect();
+            let mut u16s: Vec<u16> = (0..n).map(|_| rng.r#gen()).collect();
             let edges = [u64::MAX, 0, 1, 1 << 63, (1 << 52) - 1];
             for (i, x) in edges.into_iter().enumerate().take(n) {
                 u64s[i] = x;
@@ -162,10 +162,10 @@ fn large_sums_agree_on_every_backend() {
         }
         let random: Vec<Fr> = (0..n).map(|_| Fr::rand(rng)).collect();
         let skewed: Vec<u16> = (0..n)
-            .map(|i| if i % 10 == 0 { rng.gen() } else { 7 })
+            .map(|i| if i % 10 == 0 { rng.r#gen() } else { 7 })
             .collect();
         let bools = vec![1; n];
-        let narrow: Vec<i64> = (0..n).map(|_| rng.gen::<i32>().into()).collect();
+        let narrow: Vec<i64> = (0..n).map(|_| rng.r#gen::<i32>().into()).collect();
         let _ = by_every_backend(&bases, Scalars::Field(&random));
         let _ = by_every_backend(&bases, Scalars::U16(&skewed));
         let _ = by_every_backend(&bases, Scalars::I64(&narrow));
@@ -181,7 +181,7 @@ fn rows_agree_with_single_sums() {
     let rng = &mut StdRng::seed_from_u64(6);
     let (rows, terms, start) = (77, 20, 5);
     let bases = points(rng, start + rows * terms + 3);
-    let mut scalars: Vec<i64> = (0..rows * terms).map(|_| rng.gen()).collect();
+    let mut scalars: Vec<i64> = (0..rows * terms).map(|_| rng.r#gen()).collect();
     // The identity in all windows, and in all but the lowest.
     scalars[terms..2 * terms].fill(0);
     scalars[2 * terms..3 * terms].fill(1);
@@ -292,7 +292,7 @@ fn tables_of_multiples_change_nothing() {
     let n = 300;
     for bases in base_lists(rng, n) {
         let lists = field_scalars(rng, n);
-        let narrow: Vec<i64> = (0..n).map(|_| rng.gen()).collect();
+        let narrow: Vec<i64> = (0..n).map(|_| rng.r#gen()).collect();
         let wide: Vec<Fr> = narrow.iter().map(|x| Fr::from(*x)).collect();
         let window = |w: u32| (0..w * C).fold(Fr::ONE, |x, _| x + x);
         // Of the last points there are none.

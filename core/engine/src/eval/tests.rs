@@ -96,7 +96,7 @@ fn check<P: FieldBackend>(backend: P, rng: &mut StdRng, (nodes, roots): (Vec<Nod
     let program = program(nodes);
     let challenges = [Fr::rand(rng), Fr::rand(rng)];
     let scalars = program.scalars(&challenges).unwrap();
-    let zero: Vec<bool> = (0..PUBLICS).map(|_| rng.gen()).collect();
+    let zero: Vec<bool> = (0..PUBLICS).map(|_| rng.r#gen()).collect();
     let mut vector = |zero: bool| -> Vec<Fr> {
         let value = || if zero { Fr::ZERO } else { Fr::rand(rng) };
         std::iter::repeat_with(value).take(LENGTH).collect()
