@@ -51,9 +51,11 @@ pub fn inverses(cells: &[u64], signed: bool, roots: &[i128]) -> Vec<u8> {
 }
 
 fn write(out: &mut [u8], elements: impl IntoIterator<Item = Fr>) {
-    for (out, element) in out.chunks_exact_mut(WIDE).zip(elements) {
-        let words = out.chunks_exact_mut(8).zip(element.into_bigint().0);
-        words.for_each(|(out, word)| out.copy_from_slice(&word.to_le_bytes()));
+    for (out, element) in out.as_chunks_mut::<WIDE>().0.iter_mut().zip(elements) {
+        let words = out.as_chunks_mut().0.iter_mut();
+        for (out, word) in words.zip(element.into_bigint().0) {
+            *out = word.to_le_bytes();
+        }
     }
 }
 
@@ -67,7 +69,7 @@ mod tests {
         for signed in [false, true] {
             let roots = [5, -1, 1 << 70];
             let found = inverses(&cells, signed, &roots);
-            for (cell, inverse) in cells.iter().zip(found.chunks_exact(WIDE)) {
+            for (cell, inverse) in cells.iter().zip(found.as_chunks::<WIDE>().0) {
                 let number = if signed {
                     i128::from(*cell as i64)
                 } else {

@@ -199,14 +199,13 @@ impl Column {
         if matches!(&cells, Cells::Bool(v) if v.iter().any(|x| *x > 1)) {
             return argument("a boolean cell is neither 0 nor 1");
         }
-        if let Cells::Coded { codes, values } = &cells {
-            if codes
+        if let Cells::Coded { codes, values } = &cells
+            && codes
                 .iter()
                 .max()
                 .is_some_and(|code| *code as usize >= values.len())
-            {
-                return argument("a coded cell has no value");
-            }
+        {
+            return argument("a coded cell has no value");
         }
         Ok(Column {
             cells,

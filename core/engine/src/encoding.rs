@@ -16,8 +16,8 @@ pub const G2_BYTES: usize = 128;
 pub(crate) fn big_endian<F: PrimeField<BigInt = BigInt<4>>>(x: &F) -> [u8; 32] {
     let mut out = [0; 32];
     let words = x.into_bigint().0;
-    for (chunk, word) in out.chunks_exact_mut(8).zip(words.iter().rev()) {
-        chunk.copy_from_slice(&word.to_be_bytes());
+    for (chunk, word) in out.as_chunks_mut().0.iter_mut().zip(words.iter().rev()) {
+        *chunk = word.to_be_bytes();
     }
     out
 }
@@ -25,8 +25,8 @@ pub(crate) fn big_endian<F: PrimeField<BigInt = BigInt<4>>>(x: &F) -> [u8; 32] {
 /// `None` unless canonical, that is below the modulus.
 pub(crate) fn from_big_endian<F: PrimeField<BigInt = BigInt<4>>>(bytes: &[u8; 32]) -> Option<F> {
     let mut words = [0; 4];
-    for (word, chunk) in words.iter_mut().rev().zip(bytes.chunks_exact(8)) {
-        *word = u64::from_be_bytes(chunk.try_into().ok()?);
+    for (word, chunk) in words.iter_mut().rev().zip(bytes.as_chunks().0) {
+        *word = u64::from_be_bytes(*chunk);
     }
     F::from_bigint(BigInt(words))
 }
@@ -44,8 +44,8 @@ pub fn scalar_from_bytes(bytes: &[u8; 32]) -> Option<Fr> {
 /// `None` if not canonical. Little-endian, the form of cells in memory.
 pub fn scalar_from_le_bytes(bytes: &[u8; 32]) -> Option<Fr> {
     let mut words = [0; 4];
-    for (word, chunk) in words.iter_mut().zip(bytes.chunks_exact(8)) {
-        *word = u64::from_le_bytes(chunk.try_into().ok()?);
+    for (word, chunk) in words.iter_mut().zip(bytes.as_chunks().0) {
+        *word = u64::from_le_bytes(*chunk);
     }
     Fr::from_bigint(BigInt(words))
 }
@@ -134,11 +134,9 @@ pub fn points_from_bytes(encoded: &[[u8; 32]]) -> Vec<Option<G1Affine>> {
 pub fn g2_to_bytes(p: &G2Affine) -> [u8; G2_BYTES] {
     assert!(!p.is_zero(), "the identity of G2 has no encoding");
     let mut out = [0; G2_BYTES];
-    for (chunk, v) in out
-        .chunks_exact_mut(32)
-        .zip([p.x.c1, p.x.c0, p.y.c1, p.y.c0])
-    {
-        chunk.copy_from_slice(&big_endian(&v));
+    let chunks = out.as_chunks_mut().0.iter_mut();
+    for (chunk, v) in chunks.zip([p.x.c1, p.x.c0, p.y.c1, p.y.c0]) {
+        *chunk = big_endian(&v);
     }
     out
 }
@@ -172,8 +170,8 @@ mod tests {
         let mut words = F::MODULUS.0;
         words[0] += plus;
         let mut out = [0; 32];
-        for (chunk, word) in out.chunks_exact_mut(8).zip(words.iter().rev()) {
-            chunk.copy_from_slice(&word.to_be_bytes());
+        for (chunk, word) in out.as_chunks_mut().0.iter_mut().zip(words.iter().rev()) {
+            *chunk = word.to_be_bytes();
         }
         out
     }

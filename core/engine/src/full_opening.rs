@@ -282,8 +282,9 @@ pub fn open_table(srs: &Srs, table: &OpenedTable, task: &Task) -> Result<[u8; BY
     let z = drawn.transcript.challenge("z");
     let opening = commit(&divide_by_linear(&polynomial, z));
     let mut out = [0; BYTES];
-    for (bytes, point) in out.chunks_exact_mut(32).zip([fold, quotient, opening]) {
-        bytes.copy_from_slice(&g1_to_bytes(&point));
+    let chunks = out.as_chunks_mut().0.iter_mut();
+    for (bytes, point) in chunks.zip([fold, quotient, opening]) {
+        *bytes = g1_to_bytes(&point);
     }
     Ok(out)
 }

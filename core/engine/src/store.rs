@@ -68,12 +68,11 @@ pub fn write_atomically(path: &Path, parts: &[&[u8]], secret: bool) -> io::Resul
 /// Writes points in the field's internal form, least significant limb first.
 pub fn write_points(path: &Path, part: &Part, points: &[G1Affine]) -> io::Result<()> {
     let mut body = vec![0; points.len() * POINT];
-    for (out, p) in body.chunks_exact_mut(POINT).zip(points) {
+    for (out, p) in body.as_chunks_mut::<POINT>().0.iter_mut().zip(points) {
         let limbs = p.x.0 .0.iter().chain(&p.y.0 .0);
         if !p.is_zero() {
-            out.chunks_exact_mut(8)
-                .zip(limbs)
-                .for_each(|(o, l)| o.copy_from_slice(&l.to_le_bytes()));
+            let words = out.as_chunks_mut().0.iter_mut().zip(limbs);
+            words.for_each(|(o, l)| *o = l.to_le_bytes());
         }
     }
     let checksum = Sha256::digest(&body);
@@ -100,8 +99,8 @@ pub fn read_some_points(
     }
     let point = |bytes: &[u8]| {
         let mut limbs = [0; 8];
-        for (l, b) in limbs.iter_mut().zip(bytes.chunks_exact(8)) {
-            *l = u64::from_le_bytes(b.try_into().unwrap_or_default());
+        for (l, b) in limbs.iter_mut().zip(bytes.as_chunks().0) {
+            *l = u64::from_le_bytes(*b);
         }
         let [x0, x1, x2, x3, y0, y1, y2, y3] = limbs;
         if limbs == [0; 8] {
@@ -116,7 +115,7 @@ pub fn read_some_points(
         let chunk = &mut buffer[..CHUNK.min(part.count - start) * POINT];
         file.read_exact(chunk).ok()?;
         checksum.update(&*chunk);
-        let numbered = (start..).zip(chunk.chunks_exact(POINT));
+        let numbered = (start..).zip(chunk.as_chunks::<POINT>().0);
         points.extend(
             numbered
                 .filter(|(i, _)| wanted(*i))

@@ -116,10 +116,10 @@ pub fn verify_all(key: &VerificationKey, claims: &[Claim]) -> Result<()> {
         _ => {}
     }
     let sides = claims.iter().map(|claim| claim.sides(key));
-    if let Ok(sides) = sides.collect::<Result<Vec<_>>>() {
-        if holds(key, &weighted(sides)?).is_ok() {
-            return Ok(());
-        }
+    if let Ok(sides) = sides.collect::<Result<Vec<_>>>()
+        && holds(key, &weighted(sides)?).is_ok()
+    {
+        return Ok(());
     }
     claims.iter().try_for_each(|claim| claim.verify(key))
 }

@@ -39,12 +39,12 @@ pub struct Reuse<'a>(&'a ReusingAllocator);
 
 impl Drop for Reuse<'_> {
     fn drop(&mut self) {
-        if self.0.users.fetch_sub(1, SeqCst) == 1 {
-            if let Ok(mut spare) = self.0.spare.try_lock() {
-                for span in spare.iter_mut() {
-                    // SAFETY: no buffer uses a spare span, and its slot is emptied.
-                    unsafe { unmap(std::mem::replace(span, EMPTY)) }
-                }
+        if self.0.users.fetch_sub(1, SeqCst) == 1
+            && let Ok(mut spare) = self.0.spare.try_lock()
+        {
+            for span in spare.iter_mut() {
+                // SAFETY: no buffer uses a spare span, and its slot is emptied.
+                unsafe { unmap(std::mem::replace(span, EMPTY)) }
             }
         }
     }

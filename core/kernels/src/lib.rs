@@ -109,6 +109,7 @@ pub trait FieldBackend: Copy + Send + Sync + 'static {
         let small = |x: u64| c * Fr::new_unchecked(BigInt([x, 0, 0, 0]));
         let mut elements = vec![Fr::ZERO; Self::WIDTH];
         let mut pack = [Self::Pack::default()];
+        #[expect(clippy::chunks_exact_to_as_chunks)] // `Self::WIDTH` cannot be a const argument
         for (d, words) in dst.iter_mut().zip(src.chunks_exact(Self::WIDTH)) {
             for (e, x) in elements.iter_mut().zip(words) {
                 let x = *x as i64;

@@ -56,10 +56,10 @@ impl Pool {
     fn get(&self) -> Result<Arc<rayon::ThreadPool>> {
         let mut held = self.held.lock().unwrap_or_else(PoisonError::into_inner);
         let process = std::process::id();
-        if let Some((of, made)) = held.as_ref() {
-            if *of == process {
-                return Ok(made.clone());
-            }
+        if let Some((of, made)) = held.as_ref()
+            && *of == process
+        {
+            return Ok(made.clone());
         }
         let made = rayon::ThreadPoolBuilder::new().num_threads(self.threads);
         let made = made.build();

@@ -89,8 +89,8 @@ impl<'a, P: FieldBackend> Shard<'a, P> {
             if column.terms.len() >= MANY_TERMS && !self.program.helpers.is_empty() {
                 column.terms = vec![self.added_up(&column)?];
             }
-            let cells = column.blinding.chunks_exact_mut(BLINDING);
-            for (cells, e) in cells.zip(e.chunks_exact(BLINDING)) {
+            let cells = column.blinding.as_chunks_mut::<BLINDING>().0;
+            for (cells, e) in cells.iter_mut().zip(e.as_chunks::<BLINDING>().0) {
                 for ((cell, b), vanishing) in cells.iter_mut().zip(blinding_points).zip(vanishing) {
                     *cell += vanishing * horner(e, *b);
                 }
@@ -130,7 +130,7 @@ impl<'a, P: FieldBackend> Shard<'a, P> {
             return out;
         }
         let mut values = self.empty_cells(lanes);
-        let blinding = out.blinding.chunks_exact_mut(BLINDING);
+        let blinding = out.blinding.as_chunks_mut::<BLINDING>().0;
         let lanes = values.chunks_exact_mut(data).zip(blinding);
         parallel::for_each(lanes.enumerate(), |(j, (cells, blinding))| {
             let lane = Zeroizing::new(self.combine_lane(witness, &small, own, j));

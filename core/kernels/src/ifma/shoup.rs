@@ -348,7 +348,7 @@ mod tests {
         fn check_products(s: Simd) {
             let span = multiple(FrMod::P, 2 * SPAN);
             let (operands, factors) = (operands(), factors());
-            for w in factors.chunks_exact(8) {
+            for w in factors.as_chunks::<8>().0 {
                 let eight: [Fr; 8] = std::array::from_fn(|l| w[l]);
                 let w_lanes = s.import::<FrMod>(&eight);
                 let (folded, narrow) = (s.fold(&w_lanes), s.narrow(&w_lanes));
