@@ -3,7 +3,7 @@
 use crate::{Cells, PIECE, WIDE};
 use ark_ff::PrimeField;
 use rayon::prelude::*;
-use zkp_kernels::{batch_invert, Fr};
+use zkp_kernels::{Fr, batch_invert};
 
 fn element(cells: Cells<'_>, row: usize) -> Fr {
     match cells {

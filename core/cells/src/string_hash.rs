@@ -1,6 +1,6 @@
 //! Encodes strings and bytes as cells: two slices of their SHA-256 digest (docs/specification/cells.md, "Text and bytes").
 
-use crate::sha256::{digests, Message};
+use crate::sha256::{Message, digests};
 use crate::{PIECE, WIDE};
 use rayon::prelude::*;
 use rustc_hash::FxHashMap;
@@ -144,9 +144,11 @@ mod tests {
             assert!(found.is_none(), "{offsets:?}");
         }
         assert!(hash_values(b"", b"abc", Offsets::Small(&[0, 1]), Some(&[])).is_none());
-        assert!(hash_values(b"", b"", Offsets::Small(&[]), None)
-            .unwrap()
-            .heads
-            .is_empty());
+        assert!(
+            hash_values(b"", b"", Offsets::Small(&[]), None)
+                .unwrap()
+                .heads
+                .is_empty()
+        );
     }
 }

@@ -6,14 +6,14 @@
 
 #![recursion_limit = "512"]
 
-use serde_json::{json, Value};
+use serde_json::{Value, json};
 use std::path::{Path, PathBuf};
 use std::time::{Duration, Instant};
 use zkp_engine::encoding::scalar_from_le_bytes;
 use zkp_engine::srs::DEPTHS;
 use zkp_engine::transcript::Instance;
 use zkp_engine::{
-    commit, prove, verify, Cells, Column, Program, Srs, Task, VerificationKey, Witness,
+    Cells, Column, Program, Srs, Task, VerificationKey, Witness, commit, prove, verify,
 };
 
 const INSTANCE: Instance = Instance {

@@ -1,7 +1,7 @@
 //! Columns, stored in the narrowest type that holds their cells.
 
 use crate::commit::units;
-use crate::error::{argument, Result};
+use crate::error::{Result, argument};
 use crate::parallel;
 use ark_ff::{AdditiveGroup, BigInt, PrimeField};
 use std::convert::identity;

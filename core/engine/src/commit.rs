@@ -1,19 +1,19 @@
 //! Commitments (specification: argument, section 3).
 
 use crate::column::{Cells, Column, DepthSums};
-use crate::dictionary::{groups, Dictionary, Group};
+use crate::dictionary::{Dictionary, Group, groups};
 use crate::domain::{BLINDING, LANES};
 use crate::encoding::{g1_from_bytes, g1_to_bytes};
-use crate::error::{argument, Error, Result};
+use crate::error::{Error, Result, argument};
 use crate::srs::{Grid, Srs};
 use crate::task::Task;
 use crate::transcript::commitment_blinding;
 use ark_ec::CurveGroup;
 use ark_ff::AdditiveGroup;
 use std::ops::Range;
-use std::sync::atomic::{AtomicU64, Ordering::Relaxed};
 use std::sync::Arc;
-use zkp_kernels::{msm_bases, msm_rows, msm_with_progress, Bases, Fr, G1Projective, Rows, Scalars};
+use std::sync::atomic::{AtomicU64, Ordering::Relaxed};
+use zkp_kernels::{Bases, Fr, G1Projective, Rows, Scalars, msm_bases, msm_rows, msm_with_progress};
 
 /// Maximum number of terms per MSM. Longer ones need fewer additions, but are slower because of worse locality.
 pub(crate) const PIECE: usize = 1 << 20;

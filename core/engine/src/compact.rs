@@ -3,7 +3,7 @@
 
 use crate::column::Cells;
 use crate::encoding::scalar_from_le_bytes;
-use crate::error::{argument, Result};
+use crate::error::{Result, argument};
 use rayon::prelude::*;
 use rustc_hash::FxHashMap;
 

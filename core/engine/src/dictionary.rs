@@ -4,7 +4,7 @@
 //! distinct values then need full-size scalars. Several columns share that addition if their rows have few distinct
 //! combinations.
 
-use crate::column::{decoded, Cells};
+use crate::column::{Cells, decoded};
 use crate::parallel;
 use ark_ff::AdditiveGroup;
 use rustc_hash::FxHashMap;
@@ -91,7 +91,7 @@ impl Dictionary {
     pub fn of(cells: &[Fr]) -> Option<Self> {
         Self::repeated(
             cells,
-            |cell| (*cell != Fr::ZERO).then_some(cell.0 .0),
+            |cell| (*cell != Fr::ZERO).then_some(cell.0.0),
             REPEATED,
         )
     }

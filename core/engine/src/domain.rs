@@ -4,8 +4,8 @@
 use ark_ff::{AdditiveGroup, Field};
 use std::sync::{Arc, OnceLock};
 use zkp_kernels::{
-    batch_invert, detect, on_backend, root_of_unity, zero_packs, FieldBackend, Fr, Portable,
-    Twiddles,
+    FieldBackend, Fr, Portable, Twiddles, batch_invert, detect, on_backend, root_of_unity,
+    zero_packs,
 };
 
 /// The maximum number of lanes of a grid, `B`. A program uses a prefix of them.

@@ -1,10 +1,10 @@
 //! Serialisation of scalars and points (specification: encodings, "Scalars and points").
 
 use ark_bn254::{Fq2, G2Affine};
-use ark_ec::short_weierstrass::{Affine, SWCurveConfig};
 use ark_ec::AffineRepr;
+use ark_ec::short_weierstrass::{Affine, SWCurveConfig};
 use ark_ff::{AdditiveGroup, BigInt, BigInteger, Field, PrimeField};
-use zkp_kernels::{square_roots, Fq, Fr, G1Affine};
+use zkp_kernels::{Fq, Fr, G1Affine, square_roots};
 
 const SMALLER: u8 = 0b10 << 6;
 const LARGER: u8 = 0b11 << 6;

@@ -7,8 +7,8 @@ use ark_bn254::G1Affine;
 use ark_ec::{AffineRepr, CurveGroup};
 use ark_ff::{AdditiveGroup, BigInteger, PrimeField};
 use zeroize::Zeroizing;
-use zkp_kernels::affine::{add, BATCH};
 use zkp_kernels::Fr;
+use zkp_kernels::affine::{BATCH, add};
 
 const BITS: usize = 255;
 

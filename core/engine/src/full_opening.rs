@@ -5,24 +5,24 @@
 //! depth axis and opened; the verifier computes the same fold from the cells.
 
 use crate::column::{Cells, Column};
-use crate::commit::{depth_sums, msm_of_cells, units, PIECE};
+use crate::commit::{PIECE, depth_sums, msm_of_cells, units};
 use crate::domain::{
-    divide_by_linear, horner, powers, Domain, BLINDING, LANES, MAX_DEPTH, MIN_DEPTH, MIN_LANES,
+    BLINDING, Domain, LANES, MAX_DEPTH, MIN_DEPTH, MIN_LANES, divide_by_linear, horner, powers,
 };
 use crate::encoding::{g1_to_bytes, points_from_bytes, scalar_to_bytes};
-use crate::error::{argument, rejected, Error, Result};
+use crate::error::{Error, Result, argument, rejected};
 use crate::key::VerificationKey;
 use crate::srs::{Grid, Srs};
 use crate::task::Task;
-use crate::transcript::{commitment_blinding, Transcript};
-use crate::verifier::{holds, PairingTerms};
+use crate::transcript::{Transcript, commitment_blinding};
+use crate::verifier::{PairingTerms, holds};
 use ark_ec::{AffineRepr, CurveGroup};
 use ark_ff::{AdditiveGroup, Field, One};
 use rayon::prelude::*;
 use sha2::{Digest, Sha256};
 use std::sync::Arc;
 use zeroize::Zeroizing;
-use zkp_kernels::{batch_invert, msm, msm_bases, Fr, G1Affine, G1Projective, Scalars};
+use zkp_kernels::{Fr, G1Affine, G1Projective, Scalars, batch_invert, msm, msm_bases};
 
 /// Bytes of an opening.
 pub const BYTES: usize = 96;

@@ -1,8 +1,8 @@
 //! Verification keys (specification: encodings, "Verification key").
 
 use crate::domain::{LANES, MAX_DEPTH, MIN_DEPTH, MIN_LANES};
-use crate::encoding::{g2_from_bytes, g2_to_bytes, G2_BYTES};
-use crate::error::{rejected, Error, Result};
+use crate::encoding::{G2_BYTES, g2_from_bytes, g2_to_bytes};
+use crate::error::{Error, Result, rejected};
 use ark_bn254::G2Affine;
 use ark_ec::AffineRepr;
 use sha2::{Digest, Sha256};

@@ -69,7 +69,7 @@ pub fn write_atomically(path: &Path, parts: &[&[u8]], secret: bool) -> io::Resul
 pub fn write_points(path: &Path, part: &Part, points: &[G1Affine]) -> io::Result<()> {
     let mut body = vec![0; points.len() * POINT];
     for (out, p) in body.as_chunks_mut::<POINT>().0.iter_mut().zip(points) {
-        let limbs = p.x.0 .0.iter().chain(&p.y.0 .0);
+        let limbs = p.x.0.0.iter().chain(&p.y.0.0);
         if !p.is_zero() {
             let words = out.as_chunks_mut().0.iter_mut().zip(limbs);
             words.for_each(|(o, l)| *o = l.to_le_bytes());

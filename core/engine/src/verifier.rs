@@ -2,16 +2,16 @@
 
 use crate::domain::powers;
 use crate::encoding::{points_from_bytes, scalar_from_bytes};
-use crate::error::{argument, rejected, Error, Result};
+use crate::error::{Error, Result, argument, rejected};
 use crate::identity::Identity;
 use crate::key::VerificationKey;
-use crate::openings::{reversed_value, shifts, Domains, OpeningPoints};
+use crate::openings::{Domains, OpeningPoints, reversed_value, shifts};
 use crate::program::Program;
 use crate::public::Axis;
 use crate::transcript::{Instance, Transcript};
 use ark_ec::AffineRepr;
 use ark_ff::{AdditiveGroup, Field, One};
-use zkp_kernels::{pairing_product, small_msms, Fr, G1Affine, Prepared};
+use zkp_kernels::{Fr, G1Affine, Prepared, pairing_product, small_msms};
 
 /// Reads the elements of a proof and absorbs each.
 ///

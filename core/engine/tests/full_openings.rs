@@ -5,7 +5,7 @@ mod srs;
 
 use ark_ff::{AdditiveGroup, UniformRand};
 use srs::srs;
-use zkp_engine::{check_table, commit, open_table, Cells, Column, Error, OpenedTable, Task};
+use zkp_engine::{Cells, Column, Error, OpenedTable, Task, check_table, commit, open_table};
 use zkp_kernels::Fr;
 
 const SEED: [u8; 32] = [7; 32];

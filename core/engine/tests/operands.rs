@@ -2,7 +2,7 @@
 
 mod support;
 
-use serde_json::{json, Value};
+use serde_json::{Value, json};
 use support::Case;
 use zkp_engine::{Cells, Column};
 

@@ -3,12 +3,12 @@
 mod support;
 
 use ark_ff::{BigInteger, Field, PrimeField, UniformRand};
-use ark_std::rand::{rngs::StdRng, Rng, SeedableRng};
-use serde_json::{json, Value};
-use support::{srs, Case, INSTANCE};
+use ark_std::rand::{Rng, SeedableRng, rngs::StdRng};
+use serde_json::{Value, json};
+use support::{Case, INSTANCE, srs};
 use zkp_engine::transcript::Instance;
-use zkp_engine::{commit, prove, verify, verify_all};
 use zkp_engine::{Cells, Claim, Column, Error, Program, Task, Witness};
+use zkp_engine::{commit, prove, verify, verify_all};
 use zkp_kernels::Fr;
 
 /// Lanes of the tables here, at most.

@@ -1,7 +1,7 @@
 //! A proof with everything that its verifier reads: key, context, statement, commitments and program.
 #![no_main]
 
-use zkp_engine::{ceremony, verify, Instance, Program, VerificationKey};
+use zkp_engine::{Instance, Program, VerificationKey, ceremony, verify};
 
 libfuzzer_sys::fuzz_target!(|bytes: &[u8]| {
     let Some([key, context, statement, commitments, program, proof]) = zkp_fuzz::fields(bytes)

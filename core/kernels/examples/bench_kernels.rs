@@ -7,13 +7,13 @@ mod support;
 use ark_bn254::g1::Config;
 use ark_ec::VariableBaseMSM;
 use ark_ff::UniformRand;
-use ark_std::rand::{rngs::StdRng, Rng, SeedableRng};
+use ark_std::rand::{Rng, SeedableRng, rngs::StdRng};
 use support::{best, halo2curves_points, halo2curves_scalars, points};
-use zkp_kernels::affine::{multiply_on, Multiplier, BATCH};
-use zkp_kernels::{
-    msm_bases, msm_rows, on_backend, zero_packs, Bases, FieldBackend, Fr, G1Affine, G1Projective,
-};
+use zkp_kernels::affine::{BATCH, Multiplier, multiply_on};
 use zkp_kernels::{Backend, Rows, Scalars, Sum, Twiddles};
+use zkp_kernels::{
+    Bases, FieldBackend, Fr, G1Affine, G1Projective, msm_bases, msm_rows, on_backend, zero_packs,
+};
 
 fn field<P: FieldBackend>(name: &str, p: P) {
     let rng = &mut StdRng::seed_from_u64(1);
@@ -112,7 +112,8 @@ fn sums(threads: usize, n: usize, points: &[G1Affine]) {
         println!(
             "  {:9} 2^{size:<2} {rows} sums of 1024, 64-bit, {threads} threads {:9.2} ms ({:.2} ms of processors)",
             backend.name(),
-            elapsed, cpu
+            elapsed,
+            cpu
         );
     }
     let (theirs, converted) = (halo2curves_points(&points[..n]), halo2curves_scalars(&full));

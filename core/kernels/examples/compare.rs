@@ -7,14 +7,14 @@ mod support;
 use ark_ec::VariableBaseMSM;
 use ark_ff::UniformRand;
 use ark_poly::{EvaluationDomain, Radix2EvaluationDomain};
-use ark_std::rand::{rngs::StdRng, Rng, SeedableRng};
+use ark_std::rand::{Rng, SeedableRng, rngs::StdRng};
 use halo2curves::bn256;
 use halo2curves::ff::{Field, PrimeField};
 use std::hint::black_box;
 use support::{best, halo2curves_points, halo2curves_scalars, points};
 use zkp_kernels::{
-    msm_bases, on_backend, zero_packs, Backend, Bases, FieldBackend, Fr, G1Affine, G1Projective,
-    Scalars, Twiddles,
+    Backend, Bases, FieldBackend, Fr, G1Affine, G1Projective, Scalars, Twiddles, msm_bases,
+    on_backend, zero_packs,
 };
 
 const LOG: u32 = 20;

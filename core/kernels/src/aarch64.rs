@@ -3,7 +3,7 @@
 //! The compiler adds the two halves of each 64-bit product separately. Here each row of products has one carry chain
 //! for the low halves and one for the high halves, which saves a quarter of the instructions.
 
-use crate::words::{add, add_carry, near, Arithmetic, Constants, Factor, Products, Words};
+use crate::words::{Arithmetic, Constants, Factor, Products, Words, add, add_carry, near};
 use std::arch::asm;
 
 #[derive(Clone, Copy)]

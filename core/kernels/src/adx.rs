@@ -1,7 +1,7 @@
 //! Montgomery multiplication in x86-64 assembly with BMI2 and ADX. These instructions run two independent carry
 //! chains, which the compiler does not emit.
 
-use crate::words::{shift_down_by, Arithmetic, Constants, Factor, Products, Words};
+use crate::words::{Arithmetic, Constants, Factor, Products, Words, shift_down_by};
 use std::arch::asm;
 use std::mem::offset_of;
 

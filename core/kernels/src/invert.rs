@@ -2,7 +2,7 @@
 
 use crate::modulus::{Ark, Prime};
 use crate::words::{
-    add, below_twice, sub_borrowing, with_arithmetic, Arithmetic, Constants, Words,
+    Arithmetic, Constants, Words, add, below_twice, sub_borrowing, with_arithmetic,
 };
 use ark_ff::{Field, Fp, MontBackend, MontConfig, Zero};
 use rayon::prelude::*;
@@ -179,7 +179,7 @@ mod tests {
     use crate::modulus::{FqMod, FrMod};
     use crate::words::canonical;
     use ark_ff::{PrimeField, UniformRand};
-    use ark_std::rand::{rngs::StdRng, SeedableRng};
+    use ark_std::rand::{SeedableRng, rngs::StdRng};
 
     fn check<M: Prime>() {
         let rng = &mut StdRng::seed_from_u64(1);

@@ -48,18 +48,18 @@ pub use allocator::{Reuse, ReusingAllocator};
 pub use avx2::Avx2;
 #[cfg(avx512_backends)]
 pub use avx512::Avx512;
-pub use dispatch::{detect, Backend};
+pub use dispatch::{Backend, detect};
 #[cfg(avx512_backends)]
 pub use ifma::Ifma;
 pub use invert::batch_invert;
 pub use msm::{
-    msm, msm_bases, msm_rows, msm_with_progress, small_msms, small_msms_on, Bases, Progress, Rows,
+    Bases, Progress, Rows, msm, msm_bases, msm_rows, msm_with_progress, small_msms, small_msms_on,
 };
-pub use pairing::{pairing_product, pairing_product_on, Prepared};
+pub use pairing::{Prepared, pairing_product, pairing_product_on};
 pub use portable::Portable;
 pub use sqrt::{square_roots, square_roots_on};
-pub use sum::{Sum, MAX_PRODUCTS, MAX_SMALL};
-pub use twiddles::{root_of_unity, Coset, Twiddles};
+pub use sum::{MAX_PRODUCTS, MAX_SMALL, Sum};
+pub use twiddles::{Coset, Twiddles, root_of_unity};
 
 use ark_ff::{AdditiveGroup, BigInt};
 

@@ -34,7 +34,7 @@ fn advise<T>(_: &mut [T]) {}
 pub(crate) fn prefetch<T>(x: &T) {
     #[cfg(all(target_arch = "x86_64", not(miri)))]
     {
-        use std::arch::x86_64::{_mm_prefetch, _MM_HINT_T0};
+        use std::arch::x86_64::{_MM_HINT_T0, _mm_prefetch};
         let start = std::ptr::from_ref(x).cast::<i8>();
         // SAFETY: a prefetch never faults or changes memory, and SSE is part of baseline x86-64.
         unsafe {

@@ -34,7 +34,7 @@ impl<C: MontConfig<4>> Prime for Ark<C> {
     const WORDS: [u64; 4] = C::MODULUS.0;
 
     fn raw(x: &Self::Field) -> [u64; 4] {
-        x.0 .0
+        x.0.0
     }
 
     fn from_raw(words: [u64; 4]) -> Self::Field {

@@ -4,9 +4,9 @@
 use crate::modulus::{FrMod, Prime};
 use crate::sum::Sum;
 use crate::twiddles::Levels;
-use crate::words::{add, below_twice, canonical, near, sub, with_arithmetic, Arithmetic};
+use crate::words::{Arithmetic, add, below_twice, canonical, near, sub, with_arithmetic};
 use crate::words::{Constants, Factor, IntegerFactor, Products, Words};
-use crate::{invert::batch_invert_serial, Coset, FieldBackend, Fr, Twiddles};
+use crate::{Coset, FieldBackend, Fr, Twiddles, invert::batch_invert_serial};
 
 /// Field vectors of arkworks elements. Runs everywhere and is the reference for the other backends.
 #[derive(Clone, Copy, Debug, Default)]
@@ -101,7 +101,7 @@ impl FieldBackend for Portable {
             let magnitude = (x ^ negative.wrapping_neg()).wrapping_add(negative);
             // Below 3 p.
             *d = element(add(
-                d.0 .0,
+                d.0.0,
                 factors[negative as usize].times::<FrMod>(magnitude),
             ));
         }
@@ -156,18 +156,18 @@ impl FieldBackend for Portable {
 
 #[inline(always)]
 fn plus(a: &Fr, b: &Fr) -> Fr {
-    FrMod::from_raw(below_twice::<FrMod>(add(a.0 .0, b.0 .0)))
+    FrMod::from_raw(below_twice::<FrMod>(add(a.0.0, b.0.0)))
 }
 
 #[inline(always)]
 fn minus(a: &Fr, b: &Fr) -> Fr {
-    let positive = sub(add(a.0 .0, FrMod::WORDS), &b.0 .0);
+    let positive = sub(add(a.0.0, FrMod::WORDS), &b.0.0);
     FrMod::from_raw(below_twice::<FrMod>(positive))
 }
 
 fn product<A: Arithmetic>(s: A, a: &Fr, b: &Fr) -> Fr {
     // Below 1.2 p.
-    let x = s.mul::<FrMod>(&a.0 .0, &b.0 .0);
+    let x = s.mul::<FrMod>(&a.0.0, &b.0.0);
     FrMod::from_raw(below_twice::<FrMod>(x))
 }
 
@@ -177,20 +177,20 @@ fn combine<A: Arithmetic>(s: A, dst: &mut [Fr], sum: &Sum<'_, Fr>, scaled: &[(&[
     for (i, d) in dst.iter_mut().enumerate() {
         let mut wide = Products::default();
         for (a, b) in sum.products {
-            s.add_product(&mut wide, &a[i].0 .0, &b[i].0 .0);
+            s.add_product(&mut wide, &a[i].0.0, &b[i].0.0);
         }
         for (a, b) in sum.minus {
-            s.add_product(&mut wide, &a[i].0 .0, &sub(FrMod::WORDS, &b[i].0 .0));
+            s.add_product(&mut wide, &a[i].0.0, &sub(FrMod::WORDS, &b[i].0.0));
         }
         for (a, c) in scaled {
-            s.add_product(&mut wide, &a[i].0 .0, &c.0 .0);
+            s.add_product(&mut wide, &a[i].0.0, &c.0.0);
         }
         // Each step from below 1.17 p.
         let mut total = add(near::<FrMod>(s.reduce::<FrMod>(&wide)), constant);
         for (w, k) in sum.small {
             total = match k {
-                1 => add(near::<FrMod>(total), w[i].0 .0),
-                -1 => sub(add(near::<FrMod>(total), FrMod::WORDS), &w[i].0 .0),
+                1 => add(near::<FrMod>(total), w[i].0.0),
+                -1 => sub(add(near::<FrMod>(total), FrMod::WORDS), &w[i].0.0),
                 _ => continue,
             };
         }
@@ -202,7 +202,7 @@ fn dot<A: Arithmetic>(s: A, a: &[Fr], b: &[Fr]) -> Fr {
     let some = |(a, b): (&[Fr], &[Fr])| {
         let mut sum = Products::default();
         for (a, b) in a.iter().zip(b) {
-            s.add_product(&mut sum, &a.0 .0, &b.0 .0);
+            s.add_product(&mut sum, &a.0.0, &b.0.0);
         }
         element(s.reduce::<FrMod>(&sum))
     };
@@ -217,11 +217,11 @@ fn forward<A: Arithmetic>(s: A, x: &mut [Fr], levels: &Levels) {
         for (block, c) in x.chunks_exact_mut(2 * half).zip(levels.prepared(level)) {
             let (lo, hi) = block.split_at_mut(half);
             for (lo, hi) in lo.iter_mut().zip(hi) {
-                s.butterfly::<FrMod>(&mut lo.0 .0, &mut hi.0 .0, &c);
+                s.butterfly::<FrMod>(&mut lo.0.0, &mut hi.0.0, &c);
             }
         }
     }
-    x.iter_mut().for_each(|x| *x = element(x.0 .0));
+    x.iter_mut().for_each(|x| *x = element(x.0.0));
 }
 
 /// Without the factor 1/n. Between levels, elements are any values below `p + 2^251`.
@@ -231,15 +231,15 @@ fn inverse<A: Arithmetic>(s: A, x: &mut [Fr], levels: &Levels) {
         // The factor of the first block is 1: a fifth of all in a lane of 1,024.
         let (lo, hi) = x[..2 * half].split_at_mut(half);
         for (lo, hi) in lo.iter_mut().zip(hi) {
-            let (a, b) = (lo.0 .0, hi.0 .0);
-            lo.0 .0 = near::<FrMod>(add(a, b));
-            hi.0 .0 = near::<FrMod>(sub(add(a, FrMod::TWO), &b));
+            let (a, b) = (lo.0.0, hi.0.0);
+            lo.0.0 = near::<FrMod>(add(a, b));
+            hi.0.0 = near::<FrMod>(sub(add(a, FrMod::TWO), &b));
         }
         let blocks = x.chunks_exact_mut(2 * half).zip(levels.prepared(level));
         for (block, c) in blocks.skip(1) {
             let (lo, hi) = block.split_at_mut(half);
             for (lo, hi) in lo.iter_mut().zip(hi) {
-                s.inverse_butterfly::<FrMod>(&mut lo.0 .0, &mut hi.0 .0, &c);
+                s.inverse_butterfly::<FrMod>(&mut lo.0.0, &mut hi.0.0, &c);
             }
         }
     }

@@ -2,9 +2,9 @@
 //!
 //! The crate's own selection also links its scalar kernels, which take over a minute to optimise.
 
+pub use tape_sha256::Message;
 #[cfg(any(target_arch = "x86_64", target_arch = "aarch64"))]
 use tape_sha256::backends;
-pub use tape_sha256::Message;
 
 type Kernel = unsafe fn(&[Message<'_>], &mut [[u8; 32]]);
 

@@ -2,7 +2,7 @@
 
 #[cfg(target_arch = "x86_64")]
 use crate::modulus::{FqMod, Prime};
-use crate::{detect, Backend, Fq};
+use crate::{Backend, Fq, detect};
 use ark_ff::Field;
 
 /// (p + 1)/4, from the highest digit of four bits down.

@@ -353,7 +353,7 @@ mod tests {
     use super::*;
     use crate::modulus::{FqMod, FrMod};
     use ark_ff::PrimeField;
-    use ark_std::rand::{rngs::StdRng, Rng, SeedableRng};
+    use ark_std::rand::{Rng, SeedableRng, rngs::StdRng};
 
     /// Values below 2^256, some at the edges of words and of multiples of p.
     fn values<M: Constants>(rng: &mut StdRng) -> Vec<Words> {

@@ -4,8 +4,8 @@ use ark_bn254::{g1, g2};
 use ark_ec::short_weierstrass::Affine;
 use ark_ec::{AffineRepr, CurveGroup};
 use ark_ff::{AdditiveGroup, UniformRand};
-use ark_std::rand::{rngs::StdRng, SeedableRng};
-use zkp_kernels::affine::{add, double, multiply_on, Group, Multiplier};
+use ark_std::rand::{SeedableRng, rngs::StdRng};
+use zkp_kernels::affine::{Group, Multiplier, add, double, multiply_on};
 use zkp_kernels::{Backend, Fr, Portable};
 
 /// Small scalars, their opposites and others.

@@ -1,6 +1,6 @@
 //! Backend selection. This file has one test, because it changes the process environment.
 
-use zkp_kernels::{detect, Backend};
+use zkp_kernels::{Backend, detect};
 
 fn name_backend(name: Option<&str>) {
     // SAFETY: the only test starts no threads, and the harness only waits for it, so nothing else uses the environment.

@@ -1,10 +1,10 @@
 //! Field vectors and FFTs on every backend, compared with arkworks and direct evaluation.
 
 use ark_ff::{AdditiveGroup, BigInt, Field, PrimeField, UniformRand};
-use ark_std::rand::{rngs::StdRng, Rng, SeedableRng};
+use ark_std::rand::{Rng, SeedableRng, rngs::StdRng};
 use zkp_kernels::{
-    batch_invert, on_backend, root_of_unity, Backend, FieldBackend, Fr, Portable, Sum, Twiddles,
-    MAX_PRODUCTS, MAX_SMALL,
+    Backend, FieldBackend, Fr, MAX_PRODUCTS, MAX_SMALL, Portable, Sum, Twiddles, batch_invert,
+    on_backend, root_of_unity,
 };
 
 /// Runs a test on each backend that this CPU has.

@@ -2,11 +2,11 @@
 
 use ark_ec::{AffineRepr, CurveGroup};
 use ark_ff::{AdditiveGroup, Field, PrimeField, UniformRand};
-use ark_std::rand::{rngs::StdRng, Rng, SeedableRng};
+use ark_std::rand::{Rng, SeedableRng, rngs::StdRng};
 use std::sync::Mutex;
 use zkp_kernels::{
-    msm, msm_bases, msm_rows, msm_with_progress, Backend, Bases, Fr, G1Affine, G1Projective, Rows,
-    Scalars,
+    Backend, Bases, Fr, G1Affine, G1Projective, Rows, Scalars, msm, msm_bases, msm_rows,
+    msm_with_progress,
 };
 
 const LENGTHS: [usize; 8] = [0, 1, 2, 7, 8, 9, 65, 1000];

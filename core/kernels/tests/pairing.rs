@@ -4,7 +4,7 @@ use ark_bn254::{Bn254, Fq12, G2Affine, G2Projective};
 use ark_ec::pairing::Pairing;
 use ark_ec::{AffineRepr, CurveGroup};
 use ark_ff::{AdditiveGroup, Field};
-use zkp_kernels::{pairing_product_on, Backend, Fr, G1Affine, G1Projective, Prepared};
+use zkp_kernels::{Backend, Fr, G1Affine, G1Projective, Prepared, pairing_product_on};
 
 fn g1(k: u64) -> G1Projective {
     // Projective, with a z that is not 1.

@@ -3,8 +3,8 @@
 use ark_ec::{AffineRepr, CurveGroup};
 use ark_ff::{AdditiveGroup, Field};
 use zkp_kernels::{
-    msm_bases, msm_rows, on_backend, Backend, Bases, FieldBackend, Fr, G1Affine, G1Projective,
-    Portable, Rows, Scalars, Twiddles,
+    Backend, Bases, FieldBackend, Fr, G1Affine, G1Projective, Portable, Rows, Scalars, Twiddles,
+    msm_bases, msm_rows, on_backend,
 };
 
 /// Multiples of the generator, by bits.

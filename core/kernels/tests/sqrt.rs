@@ -1,7 +1,7 @@
 //! Square roots on every backend, compared with arkworks.
 
 use ark_ff::{AdditiveGroup, Field};
-use zkp_kernels::{square_roots, square_roots_on, Backend, Fq};
+use zkp_kernels::{Backend, Fq, square_roots, square_roots_on};
 
 #[test]
 fn roots_are_those_of_squares() {

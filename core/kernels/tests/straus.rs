@@ -2,7 +2,7 @@
 
 use ark_ec::{AffineRepr, CurveGroup};
 use ark_ff::{AdditiveGroup, Field};
-use zkp_kernels::{small_msms_on, Backend, Fr, G1Affine, G1Projective};
+use zkp_kernels::{Backend, Fr, G1Affine, G1Projective, small_msms_on};
 
 #[test]
 fn a_few_terms_are_added_up_as_many_are() {

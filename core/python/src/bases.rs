@@ -1,7 +1,7 @@
 //! Python bindings for the file of bases that an agreement carries.
 
 use crate::progress::run_with_progress;
-use crate::{pool, Srs};
+use crate::{Srs, pool};
 use pyo3::prelude::*;
 use pyo3::types::PyBytes;
 use std::path::PathBuf;

@@ -1,14 +1,13 @@
 //! Converts NumPy arrays to cells.
 
-use crate::{pool, to_python, CoreError};
+use crate::{CoreError, pool, to_python};
 use numpy::{Element, PyReadonlyArray1, PyReadonlyArray2};
 use pyo3::prelude::*;
 use std::borrow::Cow;
 use zkp_cells::WIDE;
 use zkp_engine::Cells;
 
-const ACCEPTED: &str =
-    "cells are a numpy array: int64, uint64, uint16 or bool of one dimension, or uint8 of shape (n, 32)";
+const ACCEPTED: &str = "cells are a numpy array: int64, uint64, uint16 or bool of one dimension, or uint8 of shape (n, 32)";
 
 /// Copies an array's cells. Rows of 32 bytes are canonical field elements, little-endian.
 pub fn from_numpy(array: &Bound<'_, PyAny>) -> PyResult<Cells> {

@@ -1,12 +1,12 @@
 //! Python bindings for trusted setup ceremonies.
 
 use crate::progress::run_with_progress;
-use crate::{pool, to_python, Srs};
+use crate::{Srs, pool, to_python};
 use pyo3::prelude::*;
 use pyo3::types::PyBytes;
 use std::path::PathBuf;
 use std::sync::{Mutex, MutexGuard, PoisonError};
-use zkp_engine::ceremony::{members, read_ptau, Powers, Start};
+use zkp_engine::ceremony::{Powers, Start, members, read_ptau};
 use zkp_engine::{self as engine, Error, VerificationKey};
 
 /// A ceremony's powers of tau, or `None` after an interrupted contribution.

@@ -1,7 +1,7 @@
 //! Runs work without the GIL, while the calling thread reports progress and checks for Ctrl-C.
 
 use crate::pool::Pool;
-use crate::{to_python, Interrupted};
+use crate::{Interrupted, to_python};
 use pyo3::prelude::*;
 use std::sync::mpsc;
 use std::time::Duration;

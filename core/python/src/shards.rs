@@ -3,10 +3,10 @@
 //! The engine's coordinator and shard borrow their inputs for the whole proof, so each lives in a thread of its own.
 
 use crate::pool::Pool;
-use crate::{seed_of, to_python, Column, CoreError, Srs};
+use crate::{Column, CoreError, Srs, seed_of, to_python};
 use pyo3::prelude::*;
 use pyo3::types::PyBytes;
-use std::sync::mpsc::{channel, Receiver, Sender};
+use std::sync::mpsc::{Receiver, Sender, channel};
 use std::sync::{Arc, Mutex, PoisonError};
 use zeroize::Zeroizing;
 use zkp_engine::{self as engine, Error, Instance, Program, Reply, Request, Result, Task, Witness};

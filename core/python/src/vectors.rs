@@ -1,6 +1,6 @@
 //! NumPy bindings for `zkp_cells`. Inputs are read without copying, with the GIL released.
 
-use crate::{pool, to_python, CoreError};
+use crate::{CoreError, pool, to_python};
 use numpy::{
     IntoPyArray, PyArray1, PyArray2, PyArrayMethods, PyReadonlyArray1, PyReadonlyArray2,
     PyUntypedArrayMethods,
@@ -12,7 +12,7 @@ use zkp_cells::limbs::limbs as cut;
 use zkp_cells::row_hash::{self, Column};
 use zkp_cells::sha256;
 use zkp_cells::string_hash::{self, Offsets};
-use zkp_cells::{counts, field, multiset, sort, sums, Cells, WIDE};
+use zkp_cells::{Cells, WIDE, counts, field, multiset, sort, sums};
 
 type Keys<'py> = PyReadonlyArray1<'py, u64>;
 type Numbers<'py> = Bound<'py, PyArray1<i64>>;

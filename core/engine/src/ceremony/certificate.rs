@@ -2,18 +2,18 @@
 //! key alone shows who contributed.
 
 use super::record::Record;
-use crate::domain::{divide_by_linear, fold_at, from_roots, powers, Domain};
+use crate::domain::{Domain, divide_by_linear, fold_at, from_roots, powers};
 use crate::encoding::{g1_from_bytes, g1_to_bytes};
-use crate::error::{rejected, Result};
+use crate::error::{Result, rejected};
 use crate::key::{Shapes, VerificationKey};
 use crate::transcript::Transcript;
-use ark_bn254::{Fq12, Fq2, G2Affine, G2Projective};
+use ark_bn254::{Fq2, Fq12, G2Affine, G2Projective};
 use ark_ec::{AffineRepr, CurveGroup, VariableBaseMSM};
 use ark_ff::{AdditiveGroup, Field, MontFp};
 use rayon::prelude::*;
 use zeroize::Zeroizing;
 use zkp_kernels::{
-    msm_bases, pairing_product, Bases, Fr, G1Affine, G1Projective, Prepared, Scalars,
+    Bases, Fr, G1Affine, G1Projective, Prepared, Scalars, msm_bases, pairing_product,
 };
 
 /// `[tau]2` of the Perpetual Powers of Tau as they were closed for Hermez, with 54 contributions and a beacon: the

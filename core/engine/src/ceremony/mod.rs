@@ -12,6 +12,6 @@ mod ptau;
 mod record;
 
 pub use bases::SetupBases;
-pub use certificate::{members, Participants, Start};
+pub use certificate::{Participants, Start, members};
 pub use powers::Powers;
 pub use ptau::read as read_ptau;

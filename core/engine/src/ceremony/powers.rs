@@ -4,13 +4,13 @@ use super::certificate::{equal, key};
 use super::record::Record;
 use crate::domain::powers;
 use crate::encoding::{
-    big_endian, from_big_endian, g2_from_bytes, g2_of_any_order, g2_to_bytes, solves_curve,
-    G2_BYTES,
+    G2_BYTES, big_endian, from_big_endian, g2_from_bytes, g2_of_any_order, g2_to_bytes,
+    solves_curve,
 };
-use crate::error::{argument, rejected, Error, Result};
+use crate::error::{Error, Result, argument, rejected};
 use crate::key::{Shapes, VerificationKey};
 use crate::srs::trapdoor::random_stream;
-use crate::srs::{monomials_needed, unusable, Srs};
+use crate::srs::{Srs, monomials_needed, unusable};
 use crate::store::write_atomically;
 use crate::task::Task;
 use ark_bn254::{G2Affine, G2Projective};
@@ -21,8 +21,8 @@ use rayon::prelude::*;
 use sha2::{Digest, Sha256};
 use std::path::Path;
 use zeroize::Zeroizing;
-use zkp_kernels::affine::{multiply, Group, Multiplier, BATCH};
-use zkp_kernels::{msm, Fr, G1Affine, Prepared, Scalars};
+use zkp_kernels::affine::{BATCH, Group, Multiplier, multiply};
+use zkp_kernels::{Fr, G1Affine, Prepared, Scalars, msm};
 
 const MAGIC: &[u8; 16] = b"zkp-grid-pow/1\0\0";
 const G1_BYTES: usize = 64;
@@ -318,7 +318,7 @@ fn is_enough(shapes: Shapes) -> bool {
 #[cfg(test)]
 mod tests {
     use super::*;
-    use crate::ceremony::{members, Start};
+    use crate::ceremony::{Start, members};
     use crate::fixed_base::multiples;
     use ark_bn254::Fq2;
     use zkp_kernels::root_of_unity;
@@ -496,10 +496,12 @@ mod tests {
         for name in ["grid-64-0.bin", "powers"] {
             std::fs::write(set_up.path().join(name), "damage").unwrap();
         }
-        assert!(Srs::installed(&set_up.path())
-            .unwrap()
-            .grid(64, 16, &task)
-            .is_err());
+        assert!(
+            Srs::installed(&set_up.path())
+                .unwrap()
+                .grid(64, 16, &task)
+                .is_err()
+        );
         assert_eq!(bases().unwrap(), before);
         std::fs::remove_dir_all(&folder).unwrap();
     }

@@ -1,6 +1,6 @@
 //! Reads the `.ptau` files of snarkjs.
 
-use super::powers::{are_in_group, shapes, Powers};
+use super::powers::{Powers, are_in_group, shapes};
 use crate::encoding::solves_curve;
 use crate::error::{Error, Result};
 use crate::key::Shapes;
@@ -119,8 +119,8 @@ fn read_g2(file: &mut impl Read) -> io::Result<G2Affine> {
 #[cfg(test)]
 mod tests {
     use super::*;
-    use crate::ceremony::{members, Participants, Start};
     use crate::Task;
+    use crate::ceremony::{Participants, Start, members};
 
     /// Made with snarkjs 0.7.6: `powersoftau new bn128 8`, `contribute`, `beacon`.
     const FILE: &str = concat!(env!("CARGO_MANIFEST_DIR"), "/tests/data/snarkjs-8.ptau");

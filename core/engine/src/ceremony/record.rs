@@ -5,7 +5,7 @@
 //! ePrint 2022/1592), section 3.
 
 use crate::encoding::{g1_from_bytes, g1_to_bytes, scalar_from_bytes, scalar_to_bytes};
-use crate::error::{argument, rejected, Result};
+use crate::error::{Result, argument, rejected};
 use crate::transcript::Transcript;
 use ark_ec::{AffineRepr, CurveGroup};
 use zeroize::Zeroizing;

@@ -1,9 +1,9 @@
 //! Lowers a program's nodes to the expression graph.
 
+use super::Source;
 use super::constant_folding::FoldedConstants;
 use super::fractions::{self, Helper};
 use super::graph::{Graph, Value};
-use super::Source;
 use crate::program::{Node, Program};
 use ark_ff::{AdditiveGroup, Field};
 use zkp_kernels::Fr;
@@ -57,7 +57,7 @@ pub fn values(
             (_, Node::Mul(a, b)) => graph.mul(values[a], values[b]),
             // Scalars, whose value is known.
             (_, Node::Constant(_) | Node::Challenge(_) | Node::Inv(_) | Node::Fractions(_)) => {
-                continue
+                continue;
             }
         };
     }

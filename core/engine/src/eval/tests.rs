@@ -1,10 +1,10 @@
 //! Compares the tapes of random programs with pointwise evaluation.
 
-use super::{at_point, Output, Registers, Root, Tape};
+use super::{Output, Registers, Root, Tape, at_point};
 use crate::program::{Node, Program};
 use ark_ff::{AdditiveGroup, Field, UniformRand};
-use ark_std::rand::{rngs::StdRng, Rng, SeedableRng};
-use zkp_kernels::{on_backend, Backend, FieldBackend, Fr};
+use ark_std::rand::{Rng, SeedableRng, rngs::StdRng};
+use zkp_kernels::{Backend, FieldBackend, Fr, on_backend};
 
 const COLUMNS: usize = 4;
 const PUBLICS: usize = 3;

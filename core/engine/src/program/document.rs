@@ -4,7 +4,7 @@ use super::fractions::Fractions;
 use super::{Extent, Node, Program, Sum};
 use super::{MAX_CONSTRAINT_DEGREE, MAX_PROOF, MAX_SUM_DEGREE, SHARED_ELEMENTS};
 use crate::domain::{BLINDING, LANES, MAX_DEPTH, MIN_DEPTH};
-use crate::error::{argument, Error, Result};
+use crate::error::{Error, Result, argument};
 use crate::public::{Kind, Public};
 use ark_ff::AdditiveGroup;
 use serde::Deserialize;
@@ -118,7 +118,7 @@ impl Document {
             other => {
                 return argument(format!(
                     "the program has version {other}, known are 1 and 2"
-                ))
+                ));
             }
         };
         // Each column takes at least one element of the proof.

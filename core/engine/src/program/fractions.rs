@@ -1,8 +1,8 @@
 //! A node that sums the fractions of a public list (specification: programs, "fractions").
 
-use super::document::{decimal, MAX_LIST};
+use super::document::{MAX_LIST, decimal};
 use crate::error::{Error, Result};
-use ark_ff::{batch_inversion, AdditiveGroup};
+use ark_ff::{AdditiveGroup, batch_inversion};
 use serde_json::Value;
 use zkp_kernels::Fr;
 

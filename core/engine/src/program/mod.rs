@@ -4,7 +4,7 @@ mod document;
 mod fractions;
 
 use crate::domain::{BLINDING, MIN_LANES};
-use crate::error::{argument, Error, Result};
+use crate::error::{Error, Result, argument};
 use crate::public::Public;
 use ark_ff::{AdditiveGroup, Field};
 use document::Document;
@@ -326,7 +326,7 @@ impl Program {
 mod tests {
     use super::*;
     use crate::domain::LANES;
-    use serde_json::{json, Value};
+    use serde_json::{Value, json};
 
     fn program() -> Value {
         json!({

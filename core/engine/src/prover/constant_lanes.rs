@@ -5,8 +5,8 @@
 //! So are flags of rare rows, and differences of columns that a step leaves unchanged. With value `v` and three
 //! blinding cells `b_i`, a flat lane is the polynomial `v + sum (b_i - v) l_i(Z)`.
 
-use super::evaluation::{load, Lane};
-use crate::domain::{Domain, BLINDING};
+use super::evaluation::{Lane, load};
+use crate::domain::{BLINDING, Domain};
 use ark_ff::{AdditiveGroup, Field};
 use std::array::from_fn;
 use zeroize::ZeroizeOnDrop;

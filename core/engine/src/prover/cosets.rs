@@ -1,18 +1,18 @@
 //! Evaluates constraints and sums on cosets of the depth axis (step 4).
 
 use super::constant_lanes::Basis;
-use super::evaluation::{present, store, zeros, Evaluation, Lane, Publics, Workspace};
+use super::evaluation::{Evaluation, Lane, Publics, Workspace, present, store, zeros};
 use super::grid::{GridColumn, LaneReader};
 use super::messages::{Key, Reply};
 use super::pass::{Class, Pass, Roots};
 use super::shard::Shard;
-use crate::domain::{powers, Cosets, BLINDING};
+use crate::domain::{BLINDING, Cosets, powers};
 use crate::error::Result;
 use crate::eval::Output;
 use crate::parallel::{self, for_lanes};
 use crate::program::Program;
 use std::collections::{BTreeMap, BTreeSet};
-use zkp_kernels::{batch_invert, FieldBackend, Fr};
+use zkp_kernels::{FieldBackend, Fr, batch_invert};
 
 /// The largest degree of a sum, its mask included.
 pub fn sum_degree(program: &Program) -> usize {

@@ -1,19 +1,19 @@
 //! The fold of the depth axis at `beta` (steps 5 and 7).
 
+use super::Witness;
 use super::evaluation::load;
 use super::frequent_values::Combined;
 use super::grid::GridColumn;
 use super::shard::Shard;
-use super::Witness;
 use crate::column::Column;
-use crate::commit::{depth_sums, msm_of_cells, units, PIECE};
+use crate::commit::{PIECE, depth_sums, msm_of_cells, units};
 use crate::domain::BLINDING;
 use crate::error::Result;
 use crate::parallel::{self, for_lanes};
 use crate::program::Node;
 use ark_ff::{AdditiveGroup, Field};
 use zeroize::Zeroizing;
-use zkp_kernels::{batch_invert, msm, FieldBackend, Fr, G1Projective, Scalars};
+use zkp_kernels::{FieldBackend, Fr, G1Projective, Scalars, batch_invert, msm};
 
 impl<P: FieldBackend> Shard<'_, P> {
     /// `f'_k(beta, b_j)` by column and lane, from the Lagrange polynomials at `beta`.

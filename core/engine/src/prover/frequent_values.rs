@@ -3,16 +3,16 @@
 //! A value is *frequent* if, on average, it occurs at the same position in more than one lane. Its bases at that
 //! position are summed first. That costs one addition per cell, and one full-size scalar per value and position.
 
-use super::evaluation::{zeros, Lane};
+use super::evaluation::{Lane, zeros};
 use super::grid::{GridColumn, LaneReader};
 use super::shard::Shard;
-use crate::commit::{units, PIECE};
+use crate::commit::{PIECE, units};
 use crate::error::Result;
 use crate::parallel;
 use ark_ff::AdditiveGroup;
 use rustc_hash::FxHashMap;
 use zeroize::Zeroizing;
-use zkp_kernels::{msm_bases, FieldBackend, Fr, G1Projective, Scalars};
+use zkp_kernels::{FieldBackend, Fr, G1Projective, Scalars, msm_bases};
 
 /// Number of cells that are sampled before the full scan.
 const SAMPLE: usize = 1 << 14;
@@ -90,7 +90,7 @@ impl<P: FieldBackend> Shard<'_, P> {
 
         let mut values = vec![Fr::ZERO; numbers.len()];
         for (value, number) in &numbers {
-            values[*number as usize].0 .0 = *value;
+            values[*number as usize].0.0 = *value;
         }
         let threads = rayon::current_num_threads();
         let parts = threads * codes.len().div_ceil(PIECE * threads);
@@ -120,7 +120,7 @@ impl<P: FieldBackend> Shard<'_, P> {
             combiner.add(combined, j);
             let mut others = Vec::new();
             for (i, (cell, code)) in combiner.store().iter().zip(codes).enumerate() {
-                match numbers.get(&cell.0 .0) {
+                match numbers.get(&cell.0.0) {
                     Some(number) => *code = number + 1,
                     None if *cell == Fr::ZERO => {}
                     None => others.push(((j * data + i) as u32, *cell * inverses[i])),
@@ -197,10 +197,10 @@ impl<P: FieldBackend> Shard<'_, P> {
             // The first lanes hold the range table's side, too.
             combiner.add(combined, (2 * k + 1) * self.lanes / (2 * some));
             for cell in &combiner.store()[..data] {
-                *counts.entry(cell.0 .0).or_default() += 1;
+                *counts.entry(cell.0.0).or_default() += 1;
             }
         }
-        let zeros = counts.remove(&Fr::ZERO.0 .0).unwrap_or(0);
+        let zeros = counts.remove(&Fr::ZERO.0.0).unwrap_or(0);
         let present = some * data - zeros;
         let a_place = (some * data).div_ceil(self.lanes);
         counts.retain(|_, count| *count > a_place);

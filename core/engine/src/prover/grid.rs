@@ -1,9 +1,9 @@
 //! Columns on the grid, converted to field elements one lane at a time when they are read. Converting a lane takes
 //! about as long as fetching it from memory, and storing the whole grid would take 32 bytes per cell.
 
-use super::constant_lanes::{common, ConstantLane};
+use super::constant_lanes::{ConstantLane, common};
 use super::shard::Shard;
-use crate::column::{decoded, Cells};
+use crate::column::{Cells, decoded};
 use crate::domain::BLINDING;
 use crate::program::Extent;
 use ark_ff::{AdditiveGroup, Field};

@@ -1,6 +1,6 @@
 //! The helper columns (step 2).
 
-use super::evaluation::{zeros, Evaluation, Lane, Publics, Workspace};
+use super::evaluation::{Evaluation, Lane, Publics, Workspace, zeros};
 use super::grid::{GridColumn, LaneReader};
 use super::lookups::Lookups;
 use super::shard::Shard;

@@ -5,7 +5,7 @@
 //! lane, the sum of that lane's bases is used, and all such lookups share it.
 
 use super::constant_lanes::common;
-use super::evaluation::{present, zeros, Evaluation, Lane as Packs, Publics, Workspace};
+use super::evaluation::{Evaluation, Lane as Packs, Publics, Workspace, present, zeros};
 use super::grid::{GridColumn, LaneReader};
 use super::shard::Shard;
 use crate::commit::units;
@@ -17,7 +17,7 @@ use ark_ff::{AdditiveGroup, Field};
 use std::ops::Range;
 use std::sync::atomic::{AtomicBool, Ordering::Relaxed};
 use zeroize::Zeroizing;
-use zkp_kernels::{batch_invert, msm_bases, Bases, FieldBackend, Fr, G1Projective, Scalars};
+use zkp_kernels::{Bases, FieldBackend, Fr, G1Projective, Scalars, batch_invert, msm_bases};
 
 /// Cells of a lane that are looked up together, few enough that the table's inverses stay in the L2 cache.
 const TOGETHER: usize = 512;
@@ -146,7 +146,7 @@ impl Inverses {
             if *weight == Fr::ZERO {
                 continue;
             }
-            let found = match number.0 .0 {
+            let found = match number.0.0 {
                 [v, 0, 0, 0] if *weight == Fr::ONE => self.of.get(v as usize).map(|of| (v, of)),
                 _ => None,
             };

@@ -22,7 +22,7 @@ mod sums;
 
 pub use coordinator::coordinate;
 pub use messages::{Reply, Request};
-pub use rounds::{shard, Answer};
+pub use rounds::{Answer, shard};
 
 use crate::column::Column;
 use crate::error::{Error, Result};
@@ -30,7 +30,7 @@ use crate::program::Program;
 use crate::srs::Srs;
 use crate::task::Task;
 use crate::transcript::Instance;
-use zkp_kernels::{detect, Backend, Portable};
+use zkp_kernels::{Backend, Portable, detect};
 
 /// Smaller depths use the portable backend, because a SIMD FFT needs two packs.
 const MIN_FAST_SIZE: usize = 16;

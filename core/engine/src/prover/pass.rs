@@ -1,6 +1,6 @@
 //! One pass of step 4: the evaluation on one coset, or on the blinding cells.
 
-use super::evaluation::{add_weighted, Evaluation, Lane, Workspace};
+use super::evaluation::{Evaluation, Lane, Workspace, add_weighted};
 use super::sums::MaskInterior;
 use crate::eval::Root;
 use serde::{Deserialize, Serialize};

@@ -4,17 +4,17 @@
 //! shard: after a failure the proof starts again with new shards, which draw new blinding.
 
 use super::grid::GridColumn;
-use super::messages::{malformed, Reply, Request, Round};
+use super::messages::{Reply, Request, Round, malformed};
 use super::shard::Shard;
-use super::{backend_for, unlucky, Witness};
+use super::{Witness, backend_for, unlucky};
 use crate::domain::BLINDING;
-use crate::error::{argument, Result};
+use crate::error::{Result, argument};
 use crate::parallel;
 use crate::program::Program;
 use crate::srs::Srs;
 use crate::task::Task;
 use ark_ff::AdditiveGroup;
-use zkp_kernels::{on_backend, FieldBackend, Fr};
+use zkp_kernels::{FieldBackend, Fr, on_backend};
 
 /// Answers the requests of [`super::coordinate`].
 pub trait Answer: Send {

@@ -3,12 +3,12 @@
 //! A shard stores its lanes one after the other, so its columns and bases look like those of a smaller table. A lane's
 //! index is its place in the shard; only public columns and lane weights need its number in the grid.
 
+use super::Witness;
 use super::cosets::coset_passes;
 use super::lookups::Lookups;
 use super::randomness::Randomness;
-use super::Witness;
 use crate::commit::units;
-use crate::error::{argument, Result};
+use crate::error::{Result, argument};
 use crate::openings::Domains;
 use crate::program::{Extent, Program};
 use crate::srs::{Grid, Srs};

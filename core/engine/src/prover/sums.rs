@@ -1,7 +1,7 @@
 //! Sums over the grid (step 3), and diagnostics for a witness that does not satisfy its program.
 
 use super::evaluation::{
-    add_weighted, present, store, zeros, Evaluation, Lane, Publics, Workspace,
+    Evaluation, Lane, Publics, Workspace, add_weighted, present, store, zeros,
 };
 use super::grid::{GridColumn, LaneReader};
 use super::messages::{Key, Reply};

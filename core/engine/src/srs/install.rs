@@ -1,16 +1,16 @@
 //! Installs a setup from its bases, or from its powers. Powers are stored, and grids grow from them on demand.
 
-use super::{lagrange, lock, missing, unusable, Kind, Srs, KEY_FILE, WINDOW, WINDOWS};
+use super::{KEY_FILE, Kind, Srs, WINDOW, WINDOWS, lagrange, lock, missing, unusable};
 use crate::ceremony::SetupBases;
 use crate::domain::BLINDING;
 use crate::error::Result;
 use crate::key::VerificationKey;
 use crate::parallel;
-use crate::store::{read_some_points, write_atomically, Part};
+use crate::store::{Part, read_some_points, write_atomically};
 use crate::task::Task;
 use std::ops::Range;
 use std::path::{Path, PathBuf};
-use zkp_kernels::{affine, G1Affine};
+use zkp_kernels::{G1Affine, affine};
 
 /// Not `.bin`: those files are sent to workers and to the nodes of a cluster.
 const POWERS_FILE: &str = "powers";

@@ -1,7 +1,7 @@
 //! The kinds of points in a trusted setup, and their layout in files.
 
-use super::{monomials_needed, DEPTHS};
-use crate::domain::{powers, Domain, BLINDING, LANES};
+use super::{DEPTHS, monomials_needed};
+use crate::domain::{BLINDING, Domain, LANES, powers};
 use crate::key::Shapes;
 use ark_ff::Field;
 use std::ops::Range;

@@ -1,6 +1,6 @@
 //! Computes the grid's Lagrange basis from the powers of tau, by an inverse FFT over G1 along each axis.
 
-use crate::domain::{powers, Domain};
+use crate::domain::{Domain, powers};
 use crate::error::Result;
 use crate::parallel;
 use crate::task::Task;
@@ -8,8 +8,8 @@ use ark_bn254::g1::Config;
 use ark_ff::Field;
 use rayon::prelude::*;
 use std::ops::Range;
-use zkp_kernels::affine::{add, multiply, Multiplier, BATCH};
-use zkp_kernels::{root_of_unity, Fr, G1Affine};
+use zkp_kernels::affine::{BATCH, Multiplier, add, multiply};
+use zkp_kernels::{Fr, G1Affine, root_of_unity};
 
 /// `G_ij = [l_i(tau^B) L_j(tau)]1` for some lanes `j`, lane by lane, from the `A B` monomials `[tau^k]1`.
 ///

@@ -1,8 +1,8 @@
 //! A setup restricted to some lanes, for one shard of a distributed proof.
 
-use super::{apart, missing, sort_cells, Grid, Kind, Srs};
+use super::{Grid, Kind, Srs, apart, missing, sort_cells};
 use crate::domain::BLINDING;
-use crate::error::{argument, Result};
+use crate::error::{Result, argument};
 use crate::key::VerificationKey;
 use crate::store::read_some_points;
 use crate::task::Task;

@@ -8,11 +8,11 @@ pub(crate) mod trapdoor;
 
 pub(crate) use kind::Kind;
 
-use crate::domain::{powers, BLINDING, LANES, MAX_DEPTH};
-use crate::error::{argument, Error, Result};
+use crate::domain::{BLINDING, LANES, MAX_DEPTH, powers};
+use crate::error::{Error, Result, argument};
 use crate::fixed_base::multiples;
 use crate::key::{Shapes, VerificationKey};
-use crate::store::{read_points, write_atomically, write_points, Part};
+use crate::store::{Part, read_points, write_atomically, write_points};
 use crate::task::Task;
 use ark_ff::PrimeField;
 use std::collections::HashMap;
@@ -21,7 +21,7 @@ use std::ops::Range;
 use std::path::{Path, PathBuf};
 use std::sync::{Arc, Mutex, MutexGuard, PoisonError};
 use zeroize::{Zeroize, Zeroizing};
-use zkp_kernels::{msm_bases, Bases, Fr, G1Affine, G1Projective, Scalars};
+use zkp_kernels::{Bases, Fr, G1Affine, G1Projective, Scalars, msm_bases};
 
 /// Depths of tables, and so of the grids of a setup.
 pub const DEPTHS: [usize; 2] = [64, 1024];

@@ -1,7 +1,7 @@
 //! The trapdoor of a development setup. Anyone who has it can forge proofs.
 
 use super::unusable;
-use crate::domain::{fold_at, LANES, MAX_DEPTH};
+use crate::domain::{LANES, MAX_DEPTH, fold_at};
 use crate::error::{Error, Result};
 use crate::key::{Shapes, VerificationKey};
 use crate::store::write_atomically;

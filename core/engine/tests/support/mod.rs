@@ -6,7 +6,7 @@ mod srs;
 use serde_json::Value;
 pub use srs::srs;
 use zkp_engine::transcript::Instance;
-use zkp_engine::{commit, prove, verify, Column, Error, Program, Task, Witness};
+use zkp_engine::{Column, Error, Program, Task, Witness, commit, prove, verify};
 
 /// A program under construction and the data it is about.
 pub struct Case {

@@ -1,8 +1,8 @@
 //! Proves a case with several shards, whose messages go through their encoding.
 
-use super::{srs, Case, INSTANCE};
+use super::{Case, INSTANCE, srs};
 use zkp_engine::program::Extent;
-use zkp_engine::{coordinate, shard, Cells, Column, Error, Reply, Request, Task, Witness};
+use zkp_engine::{Cells, Column, Error, Reply, Request, Task, Witness, coordinate, shard};
 
 /// The shard of each lane, repeated: runs of several lengths, and a shard that small programs leave out.
 const OWNERS: [usize; 7] = [1, 0, 0, 1, 1, 1, 2];

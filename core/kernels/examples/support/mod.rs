@@ -2,7 +2,7 @@
 
 use ark_ec::CurveGroup;
 use ark_ff::{BigInteger, PrimeField, UniformRand};
-use ark_std::rand::{rngs::StdRng, SeedableRng};
+use ark_std::rand::{SeedableRng, rngs::StdRng};
 use halo2curves::bn256;
 use std::time::Instant;
 use zkp_kernels::{Fq, Fr, G1Affine, G1Projective};

@@ -123,9 +123,5 @@ impl Multiplier {
 
 fn signed(positive: bool, BigInt([low, high, ..]): BigInt<4>) -> i128 {
     let size = (u128::from(high) << 64 | u128::from(low)) as i128;
-    if positive {
-        size
-    } else {
-        -size
-    }
+    if positive { size } else { -size }
 }

@@ -2,17 +2,17 @@
 
 pub(crate) mod glv;
 
+use crate::{Backend, Fq, Fr, batch_invert, detect};
 #[cfg(target_arch = "x86_64")]
-use crate::{avx2, G1Affine};
+use crate::{G1Affine, avx2};
 #[cfg(avx512_backends)]
 use crate::{avx512, ifma};
-use crate::{batch_invert, detect, Backend, Fq, Fr};
-use ark_bn254::{g1, g2, Fq2};
+use ark_bn254::{Fq2, g1, g2};
 use ark_ec::scalar_mul::glv::GLVConfig;
 use ark_ec::short_weierstrass::{Affine, SWCurveConfig};
 use ark_ec::{AffineRepr, CurveGroup};
 use ark_ff::{AdditiveGroup, Field};
-use glv::{Digit, CHAIN, DIGITS, FACTOR, NEGATIVE, TURNS, TWICE};
+use glv::{CHAIN, DIGITS, Digit, FACTOR, NEGATIVE, TURNS, TWICE};
 
 pub use glv::Multiplier;
 

@@ -8,15 +8,15 @@
 //! is at most 1.46 p and its square 1.44 p. The input to `settle` is then a sum of at most five elements, and at most
 //! 4 p. With IFMA, products are settled, and the input to `settle` lies between -3.4 p and 1.2 p.
 
-use super::points::{Lanes, Mask, E, LANES};
-use super::{kernels, Simd};
+use super::points::{E, LANES, Lanes, Mask};
+use super::{Simd, kernels};
 use crate::affine::glv::*;
 use crate::modulus::FqMod;
 use crate::{Fq, G1Affine};
 use ark_bn254::g1::Config;
+use ark_ec::AffineRepr;
 use ark_ec::scalar_mul::glv::GLVConfig;
 use ark_ec::short_weierstrass::SWCurveConfig;
-use ark_ec::AffineRepr;
 use ark_ff::{AdditiveGroup, Field, MontFp};
 use zeroize::Zeroizing;
 

@@ -5,7 +5,7 @@ mod float_limbs;
 mod vector;
 
 pub use float_limbs::Vectors as Avx2;
-pub(crate) use float_limbs::{hard_part, miller, multiply, roots, sums, Table};
+pub(crate) use float_limbs::{Table, hard_part, miller, multiply, roots, sums};
 pub use vector::Lanes;
 
 use crate::{Coset, Twiddles};

@@ -1,8 +1,8 @@
 //! The [`FieldBackend`] implementation for floating-point limbs.
 
 use super::field::{E, TOGETHER};
-use super::vector::{Lanes, LANES};
-use super::{cached_coset_table, cached_tables, combine, fft, kernels, Simd};
+use super::vector::{LANES, Lanes};
+use super::{Simd, cached_coset_table, cached_tables, combine, fft, kernels};
 use crate::invert::batch_invert_serial;
 use crate::modulus::FrMod;
 use crate::simd::{assert_same_len, enter, vector_kernels, vectors};

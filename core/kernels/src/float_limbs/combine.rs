@@ -1,11 +1,11 @@
 //! Evaluates a [`Sum`]. Several products share one reduction, and small multiples need no Montgomery reduction.
 
-use super::field::{each, Columns, E, TOGETHER};
+use super::field::{Columns, E, TOGETHER, each};
 use super::vector::Lanes;
-use super::{kernels, Simd};
-use crate::modulus::FrMod;
-use crate::sum::{Sum, MAX_PRODUCTS};
+use super::{Simd, kernels};
 use crate::Fr;
+use crate::modulus::FrMod;
+use crate::sum::{MAX_PRODUCTS, Sum};
 
 /// A [`Sum`] in digits.
 struct Digits<'a> {

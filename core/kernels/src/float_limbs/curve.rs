@@ -4,12 +4,12 @@
 //! portable ones.
 
 use super::field::E;
-use super::vector::{Lanes, Mask, LANES};
-use super::{kernels, Simd};
+use super::vector::{LANES, Lanes, Mask};
+use super::{Simd, kernels};
 use crate::invert::batch_invert_serial;
 use crate::memory::prefetch;
 use crate::modulus::FqMod;
-use crate::msm::{Adder, Plain, Point, Row, ABSENT, NEGATIVE};
+use crate::msm::{ABSENT, Adder, NEGATIVE, Plain, Point, Row};
 use crate::{Fq, G1Affine, G1Projective};
 use ark_ec::{AffineRepr, CurveGroup};
 use ark_ff::{AdditiveGroup, Field};

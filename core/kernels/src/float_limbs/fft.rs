@@ -19,13 +19,13 @@
 //! register element holds all lower halves and the other all upper halves.
 
 use super::backend::Factors;
-use super::field::{each, E};
+use super::field::{E, each};
 use super::multiples::Prepared;
-use super::vector::{Lanes, LANES};
-use super::{kernels, Simd, Table};
+use super::vector::{LANES, Lanes};
+use super::{Simd, Table, kernels};
+use crate::Fr;
 use crate::modulus::FrMod;
 use crate::simd::quarters;
-use crate::Fr;
 
 /// Splits two packs into the lower and the upper halves of blocks of `2 HALF` lanes. It is its own inverse.
 #[inline(always)]

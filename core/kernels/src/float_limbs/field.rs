@@ -23,9 +23,9 @@
 //! So `h` and `l` are summed as integers, and the bit patterns of the constants are subtracted once per column: see
 //! [`STARTS`].
 
-use super::modulus::{digits, half, Modulus, BASE};
-use super::vector::{Doubles, Lanes, Mask, Words, LANES};
 use super::Simd;
+use super::modulus::{BASE, Modulus, digits, half};
+use super::vector::{Doubles, LANES, Lanes, Mask, Words};
 
 /// One element per lane, in registers.
 pub(crate) type E = [Doubles; 5];

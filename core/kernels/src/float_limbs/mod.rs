@@ -19,7 +19,7 @@ mod points;
 mod sqrt;
 mod straus;
 
-use super::{cached_coset_table, cached_tables, kernels, vector, Simd};
+use super::{Simd, cached_coset_table, cached_tables, kernels, vector};
 pub(crate) use affine::multiply;
 pub(crate) use backend::Table;
 pub use backend::Vectors;

@@ -1,6 +1,6 @@
 //! Constants of BN254's two prime fields, in signed 51-bit limbs.
 
-use super::vector::{Lanes, LANES};
+use super::vector::{LANES, Lanes};
 use crate::modulus::Prime;
 
 /// The radix, 2^51.
@@ -83,11 +83,7 @@ pub(crate) const fn split(w: [u64; 4]) -> [u64; 5] {
 /// The lowest signed limb of `x`, between -2^50 and 2^50.
 const fn last_digit(x: i128) -> i64 {
     let low = x.rem_euclid(BASE as i128) as i64;
-    if low >= BASE / 2 {
-        low - BASE
-    } else {
-        low
-    }
+    if low >= BASE / 2 { low - BASE } else { low }
 }
 
 /// Digits between -2^50 and 2^50.

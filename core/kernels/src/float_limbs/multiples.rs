@@ -4,10 +4,10 @@
 //! A product is such a sum if the multiples of one operand by powers of 2^51 are precomputed. It then takes 30
 //! independent limb products instead of 50.
 
-use super::field::{BIAS, CARRIED, E, LOWER, UPPER};
-use super::modulus::{Modulus, BASE};
-use super::vector::{Doubles, Lanes, Words};
 use super::Simd;
+use super::field::{BIAS, CARRIED, E, LOWER, UPPER};
+use super::modulus::{BASE, Modulus};
+use super::vector::{Doubles, Lanes, Words};
 
 /// A sum by columns, not reduced.
 pub(crate) type Multiples = [Words; 6];

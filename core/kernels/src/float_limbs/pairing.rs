@@ -5,13 +5,13 @@
 //! for the inputs, which are at most p.
 
 use super::affine::products_of;
-use super::field::{each, E};
-use super::vector::{Lanes, LANES};
-use super::{kernels, Simd};
-use crate::modulus::FqMod;
-use crate::pairing::simd::{coefficients, from_coefficients, power_of_p, Line, X};
+use super::field::{E, each};
+use super::vector::{LANES, Lanes};
+use super::{Simd, kernels};
 use crate::Fq;
-use ark_bn254::{Config, Fq12, Fq2};
+use crate::modulus::FqMod;
+use crate::pairing::simd::{Line, X, coefficients, from_coefficients, power_of_p};
+use ark_bn254::{Config, Fq2, Fq12};
 use ark_ec::bn::BnConfig;
 use ark_ff::{AdditiveGroup, CyclotomicMultSubgroup, Field};
 

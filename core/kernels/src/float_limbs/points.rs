@@ -1,13 +1,13 @@
 //! The field operations that [`super::affine`] needs.
 
-use super::field::each;
-use super::modulus::{Modulus, BASE};
 use super::Simd;
-use crate::modulus::{FqMod, Prime};
+use super::field::each;
+use super::modulus::{BASE, Modulus};
 use crate::Fq;
+use crate::modulus::{FqMod, Prime};
 
 pub(super) use super::field::E;
-pub(super) use super::vector::{Lanes, Mask, LANES};
+pub(super) use super::vector::{LANES, Lanes, Mask};
 
 #[allow(clippy::inline_always)] // as for the field
 impl Simd {

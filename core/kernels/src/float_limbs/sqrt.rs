@@ -2,10 +2,10 @@
 
 use super::field::E;
 use super::vector::LANES;
-use super::{kernels, Simd};
+use super::{Simd, kernels};
+use crate::Fq;
 use crate::modulus::FqMod;
 use crate::sqrt::EXPONENT;
-use crate::Fq;
 use ark_ff::{AdditiveGroup, Field};
 
 /// The square root of each element. The result for a non-square is unspecified.

@@ -7,14 +7,14 @@
 //! Bounds, in absolute value: `settle` returns at most 0.501 p, and a product of two such elements is at most 0.73 p.
 //! At most one operand of a product is an unreduced sum of several elements.
 
-use super::affine::{products_of, squares_of, tables_of, third, Bundle, Digits, Table};
+use super::affine::{Bundle, Digits, Table, products_of, squares_of, tables_of, third};
 use super::field::E;
-use super::vector::{Mask, LANES};
-use super::{kernels, Simd};
-use crate::affine::glv::DIGITS;
+use super::vector::{LANES, Mask};
+use super::{Simd, kernels};
 use crate::affine::Multiplier;
+use crate::affine::glv::DIGITS;
 use crate::modulus::FqMod;
-use crate::msm::straus::{jacobian, sum, Term};
+use crate::msm::straus::{Term, jacobian, sum};
 use crate::{Fq, Fr, G1Affine, G1Projective};
 use ark_bn254::g1;
 use ark_ec::AffineRepr;

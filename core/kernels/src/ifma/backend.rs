@@ -1,9 +1,9 @@
 //! The [`FieldBackend`] implementation for IFMA.
 
-use super::field::{Lanes, E};
+use super::field::{E, Lanes};
 use super::modulus::{FrMod, MASK};
 use super::twiddles::{self, Table};
-use super::{combine, fft, ifft, kernels, Simd};
+use super::{Simd, combine, fft, ifft, kernels};
 use crate::invert::batch_invert_serial;
 use crate::simd::{assert_same_len, enter, vector_kernels, vectors};
 use crate::{Coset, FieldBackend, Fr, Portable, Sum, Twiddles};

@@ -1,11 +1,11 @@
 //! Evaluates a [`Sum`]. All products share one reduction, and small multiples need no Montgomery reduction.
 
-use super::field::{Lanes, E};
-use super::modulus::{multiple, FrMod, Modulus, MASK};
-use super::{kernels, Simd};
-use crate::modulus::Prime;
-use crate::sum::{Sum, MAX_PRODUCTS};
+use super::field::{E, Lanes};
+use super::modulus::{FrMod, MASK, Modulus, multiple};
+use super::{Simd, kernels};
 use crate::Fr;
+use crate::modulus::Prime;
+use crate::sum::{MAX_PRODUCTS, Sum};
 use std::arch::x86_64::*;
 
 /// A [`Sum`] in limbs.

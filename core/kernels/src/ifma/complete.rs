@@ -3,9 +3,9 @@
 //! 8).
 
 use super::curve::Packed;
-use super::field::{each, E};
+use super::field::{E, each};
 use super::modulus::FqMod;
-use super::{kernels, Simd};
+use super::{Simd, kernels};
 use crate::msm::Adder;
 use crate::{Fq, G1Projective};
 use ark_ff::Field;

@@ -1,14 +1,14 @@
 //! Batched affine additions for the MSM, eight at a time, with shared inversions (Montgomery's trick).
 
 use super::complete::{double, weigh};
-use super::field::{each, Lanes, E};
+use super::field::{E, Lanes, each};
 use super::modulus::{FqMod, Modulus};
-use super::{kernels, Simd};
+use super::{Simd, kernels};
 use crate::invert::batch_invert_serial;
 use crate::modulus::Prime;
 use crate::msm::straus::jacobian;
-use crate::msm::{Adder, Row, ABSENT, NEGATIVE};
-use crate::{memory, Fq, G1Affine, G1Projective};
+use crate::msm::{ABSENT, Adder, NEGATIVE, Row};
+use crate::{Fq, G1Affine, G1Projective, memory};
 use ark_ec::AffineRepr;
 use ark_ff::{AdditiveGroup, BigInt, BigInteger, Field, MontFp};
 use rayon::prelude::*;

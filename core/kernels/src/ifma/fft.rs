@@ -15,10 +15,10 @@
 //! The last six levels work on blocks of eight packs, which are transposed for the last three.
 
 use super::field::Lanes;
-use super::shoup::{products, Factor, Folded, Narrow, SPAN};
+use super::shoup::{Factor, Folded, Narrow, SPAN, products};
 use super::transpose::transpose;
-use super::twiddles::{Inner, InnerTwiddles, Table, BLOCK};
-use super::{for_each_two, kernels, Simd};
+use super::twiddles::{BLOCK, Inner, InnerTwiddles, Table};
+use super::{Simd, for_each_two, kernels};
 
 /// Values are centred on this multiple of p, the middle of the range of five limbs.
 const CENTRE: u64 = 42;

@@ -8,8 +8,8 @@
 //! - *settled* if it is normal and below 1.1 p. Elements in memory are always settled, and so is the result of
 //!   [`Simd::mul`] if the product of its operands is below 8 p^2.
 
-use super::modulus::{split, Modulus, MASK};
 use super::Simd;
+use super::modulus::{MASK, Modulus, split};
 use ark_ff::AdditiveGroup;
 use std::arch::x86_64::*;
 

@@ -5,11 +5,11 @@
 //! positive before it is multiplied. The largest subtrahend is a sum of two values, which keeps differences below
 //! 74 p. Limbs are sums of at most four products.
 
-use super::field::{Lanes, E};
-use super::shoup::{products, Factor, Folded, Narrow, Uniform, SPAN};
+use super::field::{E, Lanes};
+use super::shoup::{Factor, Folded, Narrow, SPAN, Uniform, products};
 use super::transpose::transpose;
-use super::twiddles::{Inner, InnerTwiddles, Table, BLOCK};
-use super::{for_each_two, kernels, Simd};
+use super::twiddles::{BLOCK, Inner, InnerTwiddles, Table};
+use super::{Simd, for_each_two, kernels};
 use crate::simd::quarters;
 
 /// The factors of the last pass: 1/n, and the root of -1 over n.

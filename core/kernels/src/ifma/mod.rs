@@ -24,7 +24,7 @@ pub(crate) use affine::multiply;
 pub use backend::Ifma;
 pub(crate) use backend::Inverse;
 pub use field::Lanes;
-pub(crate) use pairing::{hard_part, miller, Lines};
+pub(crate) use pairing::{Lines, hard_part, miller};
 pub(crate) use sqrt::roots;
 pub(crate) use straus::sums;
 pub(crate) use twiddles::Table;

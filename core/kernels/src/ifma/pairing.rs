@@ -3,10 +3,10 @@
 use super::backend::Ifma;
 use super::field::Lanes;
 use super::modulus::FqMod;
-use super::tower::{times, Fq12Lanes};
-use super::{kernels, Simd};
-use crate::pairing::simd::{power_of_p, Line, X};
+use super::tower::{Fq12Lanes, times};
+use super::{Simd, kernels};
 use crate::Fq;
+use crate::pairing::simd::{Line, X, power_of_p};
 use ark_bn254::{Config, Fq12};
 use ark_ec::bn::BnConfig;
 use ark_ff::{AdditiveGroup, Field};

@@ -1,11 +1,11 @@
 //! The field operations that [`super::affine`] needs.
 
-use super::modulus::{FqMod, Modulus};
 use super::Simd;
+use super::modulus::{FqMod, Modulus};
 use crate::Fq;
 use std::arch::x86_64::*;
 
-pub(super) use super::field::{Lanes, E};
+pub(super) use super::field::{E, Lanes};
 
 pub(super) const LANES: usize = 8;
 pub(super) type Mask = __mmask8;

@@ -4,9 +4,9 @@
 //! 2^260. After carrying, it lies within [`SPAN`] p of zero. Callers must keep sums of such products between 0 and
 //! 2^260, so that the residue equals the value.
 
-use super::field::{Lanes, E};
-use super::modulus::{complement, multiple, FrMod, Modulus, MASK};
-use super::{shoup_asm, Simd};
+use super::field::{E, Lanes};
+use super::modulus::{FrMod, MASK, Modulus, complement, multiple};
+use super::{Simd, shoup_asm};
 use std::arch::x86_64::*;
 
 /// Products lie within this multiple of p of zero.
@@ -267,8 +267,8 @@ impl Folded {
 #[cfg(test)]
 mod tests {
     use super::*;
-    use crate::ifma::kernels;
     use crate::Fr;
+    use crate::ifma::kernels;
     use ark_ff::{Field, PrimeField};
 
     fn value(limbs: [u64; 5]) -> Fr {

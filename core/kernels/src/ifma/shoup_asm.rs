@@ -12,8 +12,8 @@
 //! between 0 and 17 p. That is below 2^260, so everything is computed modulo 2^260.
 
 use super::field::E;
-use super::shoup::{Folded, Uniform, EIGHTFOLD, LOWERED};
-use super::{kernels, Simd};
+use super::shoup::{EIGHTFOLD, Folded, LOWERED, Uniform};
+use super::{Simd, kernels};
 use std::arch::{asm, x86_64::__m512i as M};
 
 /// The initial accumulator, and 2^260 - 8 p.

@@ -3,9 +3,9 @@
 use super::backend::Ifma;
 use super::field::E;
 use super::modulus::FqMod;
-use super::{kernels, Simd};
-use crate::sqrt::EXPONENT;
+use super::{Simd, kernels};
 use crate::Fq;
+use crate::sqrt::EXPONENT;
 use ark_ff::{AdditiveGroup, Field};
 
 /// The square root of each element. The result for a non-square is unspecified.

@@ -1,10 +1,10 @@
 //! Small MSMs by Straus's method, eight at a time.
 
-use super::complete::{add, twice, Homogeneous};
+use super::complete::{Homogeneous, add, twice};
 use super::field::Lanes;
 use super::modulus::FqMod;
-use super::{kernels, Simd};
-use crate::msm::straus::{digits, jacobian, DIGITS, WINDOW};
+use super::{Simd, kernels};
+use crate::msm::straus::{DIGITS, WINDOW, digits, jacobian};
 use crate::{Fq, Fr, G1Affine, G1Projective};
 use ark_ec::AffineRepr;
 use ark_ff::AdditiveGroup;

@@ -4,11 +4,11 @@
 //! lanes are unused, but hold settled values. A product `a b` is a sum of twelve terms: each part of each coefficient
 //! of `a`, times `w^k b` or `i w^k b`. Those multiples of `b` overlap in memory, and only the sum is reduced.
 
-use super::field::{each, Lanes, E};
+use super::field::{E, Lanes, each};
 use super::modulus::FqMod;
-use super::{kernels, Simd};
+use super::{Simd, kernels};
 use crate::Fq;
-use ark_bn254::{Fq12, Fq2, Fq6};
+use ark_bn254::{Fq2, Fq6, Fq12};
 use ark_ff::AdditiveGroup;
 use std::arch::x86_64::*;
 

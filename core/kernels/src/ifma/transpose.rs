@@ -2,7 +2,7 @@
 
 use super::field::Lanes;
 use super::twiddles::BLOCK;
-use super::{kernels, Simd};
+use super::{Simd, kernels};
 use std::arch::x86_64::*;
 
 /// Indices for two-source permutes (8 and above select the second source), which swap blocks of 2 x 2 and 4 x 4.

@@ -2,9 +2,9 @@
 
 use super::modulus::FrMod;
 use super::shoup::{Folded, Narrow, Uniform};
-use super::{kernels, Simd};
-use crate::twiddles::Levels;
+use super::{Simd, kernels};
 use crate::Fr;
+use crate::twiddles::Levels;
 
 /// Packs per block. The last three levels work on the transposed block, where lane `l` of the eight packs holds what
 /// was pack `l`.

@@ -4,8 +4,8 @@
 //! denominator is zero, and so is the shared product. That row is then redone with complete formulas, so the fast
 //! path checks only the product.
 
-use super::lists::{Digits, Lists};
 use super::Adder;
+use super::lists::{Digits, Lists};
 use rayon::prelude::*;
 
 /// Lists whose additions share inversions: their sums fit the L2 cache.

@@ -2,8 +2,8 @@
 
 use super::batch_add::{bucket_sums, list_sums};
 use super::lists::{self, Lists};
-use super::{Adder, Digits, Progress, Region, Rows, NEGATIVE};
-use crate::{memory, G1Affine, G1Projective};
+use super::{Adder, Digits, NEGATIVE, Progress, Region, Rows};
+use crate::{G1Affine, G1Projective, memory};
 use ark_ff::AdditiveGroup;
 use rayon::prelude::*;
 use std::borrow::Cow;

@@ -13,9 +13,9 @@ pub(crate) mod straus;
 
 #[cfg(target_arch = "x86_64")]
 use crate::avx2;
+use crate::{Backend, Fr, G1Affine, G1Projective, Scalars, detect};
 #[cfg(avx512_backends)]
 use crate::{avx512, ifma};
-use crate::{detect, Backend, Fr, G1Affine, G1Projective, Scalars};
 use ark_ff::{AdditiveGroup, PrimeField};
 use buckets::Points;
 use rayon::prelude::*;

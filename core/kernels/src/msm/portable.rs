@@ -1,10 +1,10 @@
 //! The portable backend's batched affine additions, in 64-bit words.
 
-use super::{Adder, Row, NEGATIVE};
+use super::{Adder, NEGATIVE, Row};
 use crate::invert::invert;
 use crate::memory::prefetch;
 use crate::modulus::{FqMod, Prime};
-use crate::words::{add, canonical, near, sub, with_arithmetic, Arithmetic, Constants, Words};
+use crate::words::{Arithmetic, Constants, Words, add, canonical, near, sub, with_arithmetic};
 use crate::{Fq, G1Affine, G1Projective};
 use ark_ec::{AffineRepr, CurveGroup};
 use ark_ff::{AdditiveGroup, Field};

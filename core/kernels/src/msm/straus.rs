@@ -1,11 +1,11 @@
 //! MSMs too small for buckets to pay off: interleaved windows with shared doublings (Straus; Möller, "Algorithms for
 //! multi-exponentiation", 2001).
 
+use crate::{Backend, Fr, G1Affine, G1Projective, Scalars, detect, msm};
 #[cfg(target_arch = "x86_64")]
-use crate::{avx2, Fq};
+use crate::{Fq, avx2};
 #[cfg(avx512_backends)]
 use crate::{avx512, ifma};
-use crate::{detect, msm, Backend, Fr, G1Affine, G1Projective, Scalars};
 use ark_ec::{AffineRepr, CurveGroup};
 #[cfg(target_arch = "x86_64")]
 use ark_ff::Field;

@@ -3,7 +3,7 @@
 #[cfg(target_arch = "x86_64")]
 pub(crate) mod simd;
 
-use crate::{detect, Backend, G1Projective};
+use crate::{Backend, G1Projective, detect};
 use ark_bn254::{Bn254, Fq12, G2Affine};
 use ark_ec::pairing::Pairing;
 use std::sync::OnceLock;

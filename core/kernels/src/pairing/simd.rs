@@ -3,12 +3,12 @@
 use super::Prepared;
 use crate::invert::batch_invert_serial;
 use crate::modulus::FqMod;
-use crate::{avx2, Backend, Fq, G1Projective};
+use crate::{Backend, Fq, G1Projective, avx2};
 #[cfg(avx512_backends)]
 use crate::{avx512, ifma};
-use ark_bn254::{Config, Fq12, Fq2, Fq6, G2Affine};
-use ark_ec::bn::{BnConfig, G2Prepared};
+use ark_bn254::{Config, Fq2, Fq6, Fq12, G2Affine};
 use ark_ec::AffineRepr;
+use ark_ec::bn::{BnConfig, G2Prepared};
 use ark_ff::{AdditiveGroup, Field};
 use std::sync::OnceLock;
 

@@ -6,14 +6,14 @@
 
 use super::SetupBases;
 use crate::ceremony::certificate::{equal, members};
-use crate::domain::{Domain, BLINDING};
-use crate::error::{rejected, Error, Result};
-use crate::srs::trapdoor::random_stream;
+use crate::domain::{BLINDING, Domain};
+use crate::error::{Error, Result, rejected};
 use crate::srs::Kind;
+use crate::srs::trapdoor::random_stream;
 use crate::task::Task;
 use ark_ec::{AffineRepr, CurveGroup};
 use zkp_kernels::{
-    batch_invert, msm, msm_rows, Bases, Fr, G1Affine, G1Projective, Prepared, Rows, Scalars,
+    Bases, Fr, G1Affine, G1Projective, Prepared, Rows, Scalars, batch_invert, msm, msm_rows,
 };
 
 /// Points that are summed between two reports of progress.

@@ -1,14 +1,14 @@
 //! Makes a setup with one contributor, who knows the secret and so needs neither its powers nor an FFT.
 
-use super::{check_lanes, point_count, SetupBases};
+use super::{SetupBases, check_lanes, point_count};
 use crate::ceremony::certificate::key_of_secret;
 use crate::ceremony::powers::shapes;
 use crate::ceremony::record::Record;
-use crate::domain::{powers, Domain, BLINDING};
+use crate::domain::{BLINDING, Domain, powers};
 use crate::error::Result;
 use crate::fixed_base::multiples;
 use crate::key::Shapes;
-use crate::srs::{trapdoor, Kind};
+use crate::srs::{Kind, trapdoor};
 use crate::task::Task;
 use ark_ec::AffineRepr;
 use ark_ff::Field;

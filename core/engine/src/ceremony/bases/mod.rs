@@ -8,15 +8,15 @@ mod generate;
 mod tests;
 
 use crate::encoding::{g1_to_bytes, points_from_bytes};
-use crate::error::{argument, Result};
+use crate::error::{Result, argument};
 use crate::key::{Shapes, VerificationKey};
-use crate::srs::{unusable, Kind, Srs};
+use crate::srs::{Kind, Srs, unusable};
 use crate::store::write_atomically;
 use crate::task::Task;
 use rayon::prelude::*;
 use std::path::Path;
-use zkp_kernels::affine::BATCH;
 use zkp_kernels::G1Affine;
+use zkp_kernels::affine::BATCH;
 
 const MAGIC: &[u8; 16] = b"zkp-grid-bas/1\0\0";
 const POINT_BYTES: usize = 32;

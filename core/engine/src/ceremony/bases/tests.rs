@@ -2,17 +2,17 @@
 
 use super::generate::logarithms;
 use super::*;
+use crate::Error;
 use crate::ceremony::certificate::{certify_with_secret, key_logarithms};
 use crate::ceremony::record::Record;
-use crate::ceremony::{members, Powers};
+use crate::ceremony::{Powers, members};
 use crate::domain::BLINDING;
 use crate::fixed_base::multiples;
-use crate::Error;
 use ark_ec::{AffineRepr, CurveGroup};
 use ark_ff::Field;
 use std::ops::Range;
 use zeroize::Zeroizing;
-use zkp_kernels::{root_of_unity, Fr};
+use zkp_kernels::{Fr, root_of_unity};
 
 const LANES: usize = 8;
 const HELD: usize = 4;

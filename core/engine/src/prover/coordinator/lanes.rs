@@ -1,16 +1,16 @@
 //! Polynomials along the lane axis: the blinding of operands (step 2), and the identity at `beta` (step 5).
 
 use super::{Coordinator, Polynomial};
-use crate::domain::{Cosets, Domain, BLINDING};
+use crate::domain::{BLINDING, Cosets, Domain};
 use crate::error::Result;
 use crate::eval::{Registers, Root, Tape};
 use crate::parallel;
 use crate::prover::backend_for;
-use crate::prover::evaluation::{cut, load, present, store, zeros, Lane, BLOCK};
+use crate::prover::evaluation::{BLOCK, Lane, cut, load, present, store, zeros};
 use ark_ff::{AdditiveGroup, Field};
 use zeroize::Zeroizing;
 use zkp_kernels::{
-    msm_bases, on_backend, Bases, FieldBackend, Fr, G1Projective, Portable, Scalars,
+    Bases, FieldBackend, Fr, G1Projective, Portable, Scalars, msm_bases, on_backend,
 };
 
 /// Commits to `e(Z, X)`, of degree below 3 in `Z`, given its coefficients in the first lanes. It is zero in the

@@ -7,20 +7,20 @@ mod quotient;
 use super::messages::{Reply, Request, Round};
 use super::randomness::Randomness;
 use super::unlucky;
-use crate::domain::{horner, powers, BLINDING};
+use crate::domain::{BLINDING, horner, powers};
 use crate::encoding::{g1_to_bytes, scalar_to_bytes};
 use crate::error::{Error, Result};
 use crate::identity::Identity;
 use crate::openings::Domains;
 use crate::parallel;
 use crate::program::Program;
-use crate::srs::{monomials_needed, Srs};
+use crate::srs::{Srs, monomials_needed};
 use crate::task::Task;
 use crate::transcript::{Instance, Transcript};
 use ark_ec::CurveGroup;
 use ark_ff::AdditiveGroup;
 use std::sync::Arc;
-use zkp_kernels::{msm_bases, Bases, Fr, G1Projective, Scalars};
+use zkp_kernels::{Bases, Fr, G1Projective, Scalars, msm_bases};
 
 /// A univariate polynomial in coefficient form.
 type Polynomial = Vec<Fr>;

@@ -3,7 +3,7 @@
 use super::{Coordinator, Polynomial};
 use crate::domain::{add_scaled, divide_by_linear, horner};
 use crate::error::Result;
-use crate::openings::{reversed_value, shifts, OpeningPoints, OPENINGS};
+use crate::openings::{OPENINGS, OpeningPoints, reversed_value, shifts};
 use crate::prover::unlucky;
 use ark_ff::Field;
 use zeroize::Zeroizing;

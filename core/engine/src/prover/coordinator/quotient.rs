@@ -1,7 +1,7 @@
 //! The sumcheck's remainder and the quotient `Q`, from the shards' sums (steps 3 and 4).
 
 use super::Coordinator;
-use crate::domain::{add_scaled, from_roots, horner, interpolate_few, Cosets, BLINDING};
+use crate::domain::{BLINDING, Cosets, add_scaled, from_roots, horner, interpolate_few};
 use crate::prover::cosets::{cosets_of, sum_degree};
 use crate::prover::messages::{Key, Reply};
 use crate::prover::pass::Class;
