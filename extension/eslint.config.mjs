@@ -1,9 +1,10 @@
 // Paths are relative to the repository's root, where `jlpm lint` runs, since the Python package has scripts too.
 import js from '@eslint/js';
+import { defineConfig } from 'eslint/config';
 import globals from 'globals';
 import tseslint from 'typescript-eslint';
 
-export default tseslint.config(
+export default defineConfig(
   { ignores: ['**/*.min.js'] },
   js.configs.recommended,
   { files: ['**/*.js'], languageOptions: { globals: { ...globals.browser, ...globals.worker } } },

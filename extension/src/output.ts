@@ -39,8 +39,8 @@ export class ReceiptOutput extends Widget implements IRenderMime.IRenderer {
     const turn = ++this._latest;
     this.node.toggleAttribute(CHECKED, false);
     receiptCard(this.node, { kind: 'checking' });
-    const text = canonicalize(model.data[RECEIPT_TYPE]) ?? '';
     try {
+      const text = canonicalize(model.data[RECEIPT_TYPE]) ?? '';
       const view = await check(text);
       if (turn === this._latest) {
         const trail = trailOf((model.data[NOTES_TYPE] as { trail?: unknown } | null | undefined)?.trail);
