@@ -3,9 +3,10 @@
 #
 #   tests/containers/build.sh FOLDER
 #
-# FOLDER keeps the base image and the layers between runs.
+# FOLDER keeps the base images and the layers between runs.
 # With WHEEL=prebuilt, the images get this checkout's compiled native module, which saves building the core again.
 set -euo pipefail
+source .ci/steps.sh
 work=$1
 export BUILDAH_ISOLATION=chroot
 buildah=(buildah --root "$work/storage" --runroot "$work/run")
@@ -19,6 +20,22 @@ if ! "${buildah[@]}" inspect --type image localhost/debian-base >/dev/null 2>&1;
     "${buildah[@]}" add --quiet "$container" "$work/base" /
     "${buildah[@]}" config --env PATH=/usr/local/sbin:/usr/local/bin:/usr/sbin:/usr/bin:/sbin:/bin "$container"
     "${buildah[@]}" commit --quiet --rm "$container" localhost/debian-base
+fi
+
+# The stand-in for python:3.14-slim-trixie. It is a second image, because earlier releases build on the plain one.
+if ! "${buildah[@]}" inspect --type image localhost/python-base:3.14 >/dev/null 2>&1; then
+    # In a folder of its own, or Debian's programs would load conda-forge's libraries from /usr/local/lib.
+    prefix=/usr/local/python
+    rm -rf "$work/python"
+    conda_install "$work/python" --relocate-prefix "$prefix" --always-copy python=3.14 python-gil pip
+    # Like the official one, it trusts the system's certificate authorities, and has neither bytecode nor Python's tests.
+    ln -sf /etc/ssl/certs/ca-certificates.crt "$work/python/ssl/cert.pem"
+    find "$work/python/lib/python3.14" -type d \( -name __pycache__ -o -name test -o -name idle_test \) -prune -exec rm -r {} +
+    container=$("${buildah[@]}" from --pull-never localhost/debian-base)
+    "${buildah[@]}" add --quiet "$container" "$work/python" "$prefix"
+    "${buildah[@]}" run "$container" ln -s "$prefix"/bin/{python,python3,python3.14,pip,pip3} /usr/local/bin/
+    "${buildah[@]}" commit --quiet --rm "$container" localhost/python-base:3.14
+    rm -r "$work/python"
 fi
 
 # If this machine has the pinned Rust, the image's rustup finds it installed and needs no download.
@@ -37,6 +54,6 @@ fi
 # buildah 1.28 skips the stage that the default of WHEEL names, unless the argument is given.
 for target in node:zkp-dataset-ledger services:zkp-dataset-ledger-services; do
     "${buildah[@]}" build --layers --pull-never --file "$PWD/Dockerfile.production" --target "${target%:*}" \
-        --tag "${target#*:}:latest" --build-arg BASE_IMAGE=localhost/debian-base --build-arg "WHEEL=${WHEEL:-source}" \
+        --tag "${target#*:}:latest" --build-arg BASE_IMAGE=localhost/python-base:3.14 --build-arg "WHEEL=${WHEEL:-source}" \
         "${toolchain[@]}" "$context"
 done
