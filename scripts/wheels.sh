@@ -17,7 +17,7 @@ export ZKP_NB_BUILD_BACKENDS=all
 tools=$(mktemp -d)
 trap 'rm -rf "$tools"' EXIT
 python3 -m venv "$tools"
-"$tools/bin/pip" install -q 'maturin[zig]>=1.9,<2' build
+"$tools/bin/pip" install -q 'maturin[zig]>=1.9.4,<2' build
 export PATH="$tools/bin:$PATH"
 
 # This makes the JupyterLab extension, too, in a folder whence maturin takes it.

@@ -89,7 +89,7 @@ class Rewrite:
 
     @cache_recursion
     def _insert_checks(self, plan: op.Plan) -> op.Plan:
-        if self._version > 3 and self._uses.keys().isdisjoint(op.operators_of(plan)):
+        if self._version > 3 and not any(each in self._uses for each in op.operators_of(plan)):
             return plan
         if isinstance(plan, op.Join) and has_measures(plan.left) and is_lookup(plan.right, self._version):
             lookup = trace_rows(plan.right, self._schemas, self._register_check, self._version)
