@@ -9,7 +9,7 @@ import pandas as pd
 BANDS = ["lower", "lower middle", "upper middle", "upper"]
 
 
-def working_hours(staff: pd.DataFrame) -> pd.Series[float]:
+def working_hours(staff: pd.DataFrame) -> "pd.Series[float]":
     """Regulation 7: the normal hours of a week, or the average of twelve weeks where hours vary."""
     hours = staff["weekly_hours"]
     if "twelve_week_hours" in staff.columns:
@@ -20,7 +20,7 @@ def working_hours(staff: pd.DataFrame) -> pd.Series[float]:
     return hours
 
 
-def hourly_rate(staff: pd.DataFrame) -> pd.Series[float]:
+def hourly_rate(staff: pd.DataFrame) -> "pd.Series[float]":
     """Regulation 6, with the periods in days.
 
     Step 3 multiplies the bonus by the days of the pay period, and step 5 divides by them, so they cancel.
