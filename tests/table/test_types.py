@@ -151,7 +151,7 @@ def test_properties() -> None:
         (INT, float("inf"), None),
         (INT, pd.NA, None),
         (NAIVE, pd.NaT, None),
-        (NAIVE, np.datetime64("NaT"), None),
+        (NAIVE, np.datetime64("NaT", "us"), None),
         (INT, 2**63, None),
         (INT, 5.5, None),
         (INT, 1j, None),

@@ -148,7 +148,8 @@ def test_values_typed_in_an_exact_step(signed, cells, column):
 
 
 def test_a_second_derivation_that_types_what_the_first_leaves_unproven(signed, monkeypatch):
-    monkeypatch.setattr(Recipe, "replaces", lambda *_: False)  # A dishonest author logs both for one dataset.
+    # A dishonest author logs both for one dataset.
+    monkeypatch.setattr(Recipe, "replaces", lambda *_, **__: False)
     unproven = (
         "import zlib\nout = staff.assign(pay=[99_000 + zlib.crc32(bytes([age])) * 0 for age in staff.age])"
     )

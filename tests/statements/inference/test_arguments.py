@@ -42,7 +42,7 @@ FRAME = pd.DataFrame({"shop": ["a", "b", "a"], "price": [1.5, 2.5, 9.0]})
         (lambda: zkp.grouped("shop", p=("price", float("nan"))), "'p' is not an aggregate that can be proven."),
         (lambda: zkp.pivot([], "shop", "price"), "No column to group by is given."),
         (lambda: zkp.scaled("price", divide=np.timedelta64(5, "s")), "a divisor or a bound is not a finite number."),
-        (lambda: zkp.lag("price", np.timedelta64(1)), "takes a whole number as `periods`"),
+        (lambda: zkp.lag("price", np.timedelta64(1, "D")), "takes a whole number as `periods`"),
     ],
 )  # fmt: skip
 def test_wrong_arguments_get_a_sentence(wrong: Callable[[], object], said: str) -> None:

@@ -49,7 +49,7 @@ def test_measures_are_those_of_scikit_learn() -> None:
     )
     case = Case(claims.confusion("y", "p"), committed(frame))
     assert isinstance(case.statement, Confusion)
-    wanted = metrics.precision_recall_fscore_support(frame.y, frame.p)
+    wanted = metrics.precision_recall_fscore_support(frame.y, frame.p, average=None)
     for value, found in zip(case.statement.classes, zip(*wanted, strict=True), strict=True):
         shown = [
             part.split()[-2] for part in case.statement._scores_text(value).replace(" and", ",").split(",")

@@ -2,6 +2,7 @@
 
 from __future__ import annotations
 
+import sys
 import traceback
 from collections import Counter
 from pathlib import Path
@@ -116,7 +117,7 @@ def _datasets(constraint) -> set[str]:
 def _gadget() -> str:
     """The function of the lowering that is allocating a column."""
     plans = Path(lowering.__file__).parent
-    for frame, _ in traceback.walk_stack(None):
+    for frame, _ in traceback.walk_stack(sys._getframe(3)):  # above the method that called `allocate`
         name, folder = frame.f_code.co_name, Path(frame.f_code.co_filename).parent
         if folder in (plans, plans / "scans") and name not in ("wire", "bit") and name.isidentifier():
             return name
