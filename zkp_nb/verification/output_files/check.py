@@ -2,13 +2,13 @@
 
 from __future__ import annotations
 
-from os.path import commonprefix
 from pathlib import Path
 from typing import Final
 
 from zkp_nb.errors import ProofRejected
 from zkp_nb.formats.methods.files import OutputFile
 from zkp_nb.util.files import beginning
+from zkp_nb.util.prefixes import shared_length
 from zkp_nb.verification.output_files.content import file_bytes
 from zkp_nb.verification.output_files.grid import Published
 from zkp_nb.verification.table_files import check_rows, is_plain_csv
@@ -36,6 +36,7 @@ def check_output_file(path: Path, file: OutputFile, published: Published, *, exa
         # Reading a rounded type would hide other digits.
         if not exact and not any(column.type.get("rounded") for column in record.columns):
             return
-    line = max((commonprefix([actual, text]) or b"").count(b"\n") for text in expected) + 1  # noqa: RUF071
+    matching = max(shared_length(actual, text) for text in expected)
+    line = actual.count(b"\n", 0, matching) + 1
     place = f"Line {line:,}" if is_csv or file.format in ("json", "latex", "markdown", "text") else "It"
     raise ProofRejected(f"{place} is not what `zkp run --method FILE` writes for the published values.")

@@ -5,7 +5,6 @@ from __future__ import annotations
 from collections.abc import Sequence
 from functools import cache, partial
 from itertools import pairwise
-from os.path import commonprefix
 from typing import Final
 
 from zkp_nb.circuits.plans.integers import Places
@@ -18,6 +17,7 @@ from zkp_nb.circuits.plans.strings.transducers import Automaton, Steps, Transiti
 from zkp_nb.circuits.plans.terms import ZERO, Term
 from zkp_nb.circuits.plans.values import Value
 from zkp_nb.util.arrays import np
+from zkp_nb.util.prefixes import shared_length
 
 _LESS: Final = Automaton(
     (0, *[1] * 256),
@@ -73,7 +73,7 @@ def hashed_ranks(rows: Rows, values: Sequence[Value]) -> list[Term]:
 def _comparison_steps(texts: Sequence[bytes]) -> Steps:
     counts, transitions, symbols = list[int](), list[int](), list[int]()
     for less, greater in pairwise(texts):
-        shared = len(commonprefix([less, greater]))  # noqa: RUF071 - these are no paths
+        shared = shared_length(less, greater)
         last = less[shared] + 1 if shared < len(less) else 0
         counts.append(shared + 1)
         transitions += [*[0] * shared, 256 * bool(last) + greater[shared] + 1 - last]
