@@ -74,3 +74,16 @@ def test_policies_tell_the_pinned_model_from_others_and_from_data(notebook):
         tables={"cheat": {"from": "test"}},
     )
     assert [text.partition(":")[0] for text in data] == ["table", "model"]
+
+
+@pytest.mark.filterwarnings("ignore:.*deprecated:FutureWarning")
+@pytest.mark.parametrize("penalty", ["alpha=4.0", "alpha=0", "C=0.25"])
+def test_training_is_proven_with_either_name_of_the_penalty(notebook, penalty):
+    fit = CELLS[2].replace("LogisticRegression()", f"LogisticRegression({penalty}, tol=1e-10)")
+    for cell in (*CELLS[:2], fit, CELLS[3], "%zkp_track wait", "%zkp_track off"):
+        notebook.run(cell)
+    project, pinned = session.project(), notebook.run("pinned")
+    receipts = [project.receipt(line.index) for line in project.log(1_000) if line.status != "committed"]
+    rule = {"id": pinned.id, "trained_on": "train"}
+    audit = zkp.audit(receipts, {"models": {"release": rule}, "allow": {"untrusted_setup": True}})
+    assert not audit.failures

@@ -82,6 +82,8 @@ def _penalty(real: object) -> Expr:
         return literal(attributes.get("alpha", 0))
     if attributes["class_weight"] is not None or attributes.get("penalty") == "l1" or attributes["l1_ratio"]:
         raise Unsupported("Training is not proven with class weights or an L1 penalty.")
+    if attributes.get("C", "deprecated") == "deprecated":  # scikit-learn 1.10 has `alpha` in its place.
+        return literal(attributes["alpha"])
     if attributes["C"] == inf or attributes.get("penalty", "l2") is None:
         return literal(0)
     return call("/", literal(1), literal(attributes["C"]))
