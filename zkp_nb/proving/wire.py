@@ -143,7 +143,7 @@ def _arrow(cells: Cells) -> pa.Array[Any]:
 def _empty(n_rows: int, kind: pa.DataType) -> Cells:
     if kind == _FIELD:
         return np.empty((n_rows, 32), np.uint8)
-    return np.empty(n_rows, kind.to_pandas_dtype())
+    return np.empty(n_rows, kind.to_pandas_dtype())  # type: ignore[arg-type]
 
 
 def _numpy(column: pa.Array[Any]) -> Cells:

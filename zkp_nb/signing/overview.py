@@ -75,14 +75,15 @@ def _range_of(column: ValueColumn) -> str:
     if column.kind in NUMBER_KINDS | TIME_KINDS | {"duration"}:
         cells = column.cells.data[0][rows]
         ordered = np.array(to_ints(cells), object) if column.cells.type.wide else cells
-        return f"{column.shown(rows[ordered.argmin()])} to {column.shown(rows[ordered.argmax()])}"
+        least, greatest = int(rows[ordered.argmin()]), int(rows[ordered.argmax()])
+        return f"{column.shown(least)} to {column.shown(greatest)}"
     if column.kind == "text":
         labels = column.strings.dictionary.take(column.strings.indices.take(rows).unique())
     elif column.kind in OBJECT_KINDS - {"mixed"}:
         return f"{len(np.unique(column.cells.data[0][rows])):,} different"
     else:
         _, first = np.unique(column.cells.data[0][rows], return_index=True)
-        labels = pa.array([column.shown(row) for row in rows[first]], pa.large_string())
+        labels = pa.array([column.shown(row) for row in rows[first].tolist()], pa.large_string())
     # The quotes show a space at the end of a label.
     if len(labels) <= _LISTED_LABELS:
         return ", ".join(repr(shortened(text)) for text in sorted(labels.to_pylist()))

@@ -97,7 +97,8 @@ def formula_warning(values: Sequence[ValueColumn]) -> str:
 
 def _formula_rows(column: ValueColumn) -> Rows:
     if column.kind == "text":
-        is_formula = pa.array(_are_formulas(column.strings.dictionary)).take(column.strings.indices)
+        formulas = pa.array(_are_formulas(column.strings.dictionary), pa.bool_())
+        is_formula = formulas.take(column.strings.indices)
         return np.flatnonzero(is_formula.fill_null(False).to_numpy(zero_copy_only=False))
     if column.kind != "mixed":
         return []

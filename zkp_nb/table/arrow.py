@@ -115,7 +115,7 @@ def plain(name: str, data: pa.ChunkedArray[Any]) -> pa.ChunkedArray[Any]:
     """Decodes physical layouts: run-end encoding, views, and dictionaries of anything but strings and bytes."""
     if pt.is_run_end_encoded(data.type):
         values = data.type.value_type
-        data = pa.chunked_array([pc.run_end_decode(chunk) for chunk in _chunks(data)], values)  # type: ignore[attr-defined]
+        data = pa.chunked_array([pc.run_end_decode(chunk) for chunk in _chunks(data)], values)
     if pt.is_dictionary(data.type):
         values = data.type.value_type
         if not (is_text(values) or is_binary(values)):

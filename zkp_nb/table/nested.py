@@ -93,7 +93,8 @@ def _records(name: str, values: Any) -> Iterator[tuple[Cells, Bytes]]:
     for first in range(0, len(values), step):
         rows = values.slice(first, step)
         held = rows.flatten()  # null where the record is
-        codes, used = [np.empty((len(rows), 0), np.uint8)], [np.empty((len(rows), 0), np.bool_)]
+        codes = [np.empty((len(rows), 0), np.uint8)]
+        used: list[Cells] = [np.empty((len(rows), 0), np.bool_)]
         for place, (_, at) in enumerate(fields):
             code = _codes(name, held[at])
             pair = np.concatenate([np.broadcast_to(called[place], (len(rows), 32)), code], axis=1)

@@ -299,7 +299,7 @@ class _Timeline:
         """The time from each breakpoint's predecessor to it, or the increase of its key's number minus 1."""
         later = (self._breakpoint_times - cells_of(self.last) - cells_of(self.some)).view(np.uint64)
         if not self.keys:
-            return later
+            return np.asarray(later)
         key, before = (Key(each).numbers[0] for each in (self.keys, self.keys_before))
         with np.errstate(over="ignore"):
             return np.where(cells_of(self.same), later, key - before - np.uint64(1))

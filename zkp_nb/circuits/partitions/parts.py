@@ -392,7 +392,7 @@ def _extreme_bits(
         ours, known = key_ranks((present, own), (groups, their))
         row_of_rank = np.full(len(ours) + len(known) + 1, -1)
         row_of_rank[known] = np.arange(len(known))
-        return row_of_rank[ours]
+        return np.asarray(row_of_rank[ours])
 
     (bound,) = look_up(present, own.parts, groups, their.parts, [theirs[at].number], places)
     distance = value.number - bound if measure.function == "min" else bound - value.number

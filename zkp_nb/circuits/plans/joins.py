@@ -146,7 +146,7 @@ class Equijoin:
         own, theirs = key_ranks((self.probe, self.probe_key), (source, self.build_key))
         places = np.full(len(own) + len(theirs) + 1, -1)
         places[theirs[theirs >= 0]] = np.flatnonzero(theirs >= 0)
-        return places[own]
+        return np.asarray(places[own])
 
     def look_up(self, strategy: Strategy, wanted: Collection[str]) -> Relation:
         """The left rows that have a partner, with its columns. Requires the right keys to be distinct."""

@@ -226,7 +226,7 @@ def match(rows: Rows, key: Key, build: Chain, terms: Sequence[Term]) -> tuple[Te
         live = np.flatnonzero(theirs >= 0)
         live = live[np.argsort(theirs[live])]
         preceding = np.append(live, -1)[np.searchsorted(theirs[live], own, "right") - 1]
-        return np.where(own < 0, -2, preceding)
+        return np.asarray(np.where(own < 0, -2, preceding))
 
     def neighbour(term: Term, before: Term) -> Term:
         def cells() -> Integers:

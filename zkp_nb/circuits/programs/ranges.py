@@ -199,7 +199,7 @@ class Ranges:
         # For a false claim the excess bits are truncated; no valid proof results.
         looked_up = [
             *self._looked_up,
-            *(cast("Limb", cells & ((1 << self.limb_bits) - 1)) for cells in pooled),
+            *(cells & ((1 << self.limb_bits) - 1) for cells in pooled),
         ]
         return [*pooled, multiplicities(looked_up, self.limb_bits, self._passed_over)]
 

@@ -62,7 +62,7 @@ def histogram(variables: Variables, bins: object, limits: object = None) -> Hist
     if edges is None and limits is not None:
         match constant_list(limits), bins:
             case [int() | float() as low, int() | float() as high], int() as count if 0 < count < MAX_LISTED:
-                edges = np.linspace(low, high, count + 1).tolist()
+                edges = [*np.linspace(low, high, count + 1).tolist()]
             case _:
                 refuse_option("range")
     if edges is None:

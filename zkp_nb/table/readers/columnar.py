@@ -218,7 +218,7 @@ def _range_rows(reading: Reading, wanted: RowRange) -> pa.Table:
     if len(deleted := wanted.deleted):
         is_kept = np.ones(len(positions), np.bool_)
         is_kept[deleted] = False
-        table = table.filter(pa.array(is_kept))
+        table = table.filter(is_kept)
     return stored.projection(table)
 
 

@@ -14,7 +14,7 @@ from collections.abc import Iterator
 from contextlib import suppress
 from dataclasses import dataclass
 from itertools import islice
-from typing import Final
+from typing import Any, Final
 
 import pyarrow as pa
 import pyarrow.csv
@@ -217,7 +217,7 @@ def _check_quotes(reading: Reading, data: bytes, dialect: _Dialect, skipped: int
                 )
 
 
-def _split(reading: Reading, data: bytes, dialect: _Dialect, width: int, skipped: int) -> list[pa.Array]:  # type: ignore[type-arg]
+def _split(reading: Reading, data: bytes, dialect: _Dialect, width: int, skipped: int) -> list[pa.Array[Any]]:
     """The columns, from the header on."""
     if width > 1:  # in a single column an empty line may be a null
         data = data.rstrip(b"\r\n") + b"\n"
@@ -225,7 +225,7 @@ def _split(reading: Reading, data: bytes, dialect: _Dialect, width: int, skipped
         names = [str(at) for at in range(width)]
         with suppress(pa.ArrowInvalid):
             table = pyarrow.csv.read_csv(
-                pa.BufferReader(_arrow_copy(data)),  # type: ignore[arg-type]
+                pa.BufferReader(_arrow_copy(data)),
                 pyarrow.csv.ReadOptions(column_names=names, block_size=1 << 24),
                 pyarrow.csv.ParseOptions(
                     delimiter=dialect.delimiter,

@@ -221,7 +221,7 @@ class _Projection:
     def _batch(self, batch: Any) -> pa.Table:
         stored = batch.to_struct_array()
         columns = {
-            field.name: pa.repeat(pa.scalar(self.values[field.name], field.type), len(batch))
+            field.name: pa.repeat(pa.scalar(self.values[field.name], field.type), len(batch))  # type: ignore[call-overload]
             if field.name in self.values
             else self._child(stored, field)
             for field in self.schema
@@ -257,7 +257,7 @@ class _Projection:
             array = array.cast(pa.list_(array.type.value_field))
         # Arrow takes a mask only with offsets that are no slice.
         offsets: Any = pa.array(array.offsets.to_numpy(), pa.int32())
-        element = type_.field(0).type
+        element: Any = type_.field(0).type
         if pa.types.is_map(type_):
             keys, items = map(self._converted, array.values.flatten(), (field.type for field in element))
             return pa.MapArray.from_arrays(offsets, keys, items, mask=array.is_null())

@@ -146,4 +146,4 @@ class Bitwise:
 
 
 def _bit_slice(words: Callable[[], Words], low: int, width: int) -> Integers:
-    return (words() >> np.uint32(low) & np.uint32(2**width - 1)).astype(np.int64)
+    return np.asarray(words() >> np.uint32(low) & np.uint32(2**width - 1), np.int64)

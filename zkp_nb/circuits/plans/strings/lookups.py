@@ -101,7 +101,7 @@ def look_up_all(queries: Sequence[Query], table: Rows, key: Sequence[Term], toge
         table.circuit.balance([each.side for each in some], [table.side(key, [counts])])
 
 
-def pad(cells: Integers, rows: int, filler: int = 0) -> Integers:
+def pad(cells: Integers, rows: int, filler: int | np.int64 = 0) -> Integers:
     """The cells, followed by as many fillers as make up the rows."""
     return np.concatenate([cells, np.full(rows - len(cells), filler, cells.dtype)])
 

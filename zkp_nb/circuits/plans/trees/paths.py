@@ -129,7 +129,8 @@ def walk_trees(model: Model, cells: Cells, count: int, features: int) -> Walks:
         return np.asarray(going_left + 2 * cells.rows.count * paths().rights)
 
     def codes() -> Integers:
-        return np.concatenate([_feature_codes(cells, goes_right=side) for side in (False, True)])[places()]
+        both_sides = np.concatenate([_feature_codes(cells, goes_right=side) for side in (False, True)])
+        return np.asarray(both_sides[places()])
 
     tree = _int64_witness(steps.space, lambda: paths().walks // count)
     row = _int64_witness(steps.space, lambda: paths().walks % count)

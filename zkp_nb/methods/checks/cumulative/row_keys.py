@@ -50,7 +50,7 @@ class TableRows(NamedTuple):
         for column in table.columns if (people >= 0).any() else ():
             cells = _cell_keys(column)
             keys += cells
-            heads.append(int(mix(cells[:_HEAD_ROWS].cumsum()).sum()))
+            heads.append(int(mix(cells[:_HEAD_ROWS].cumsum(dtype=np.uint64)).sum()))
             names.append(_name_key(column))
             is_identifying = column.name == person_column if person_column else (cells != cells[0]).any()
             if is_identifying:
