@@ -98,4 +98,5 @@ def test_names_and_defaults_are_those_of_the_library(library):
         for real in real_signatures(binding.owners, binding.name, may_import=True):
             for name, default in binding.parameters.defaults.items():
                 if name in real.parameters and default is not Parameter.empty:
-                    assert default == real.parameters[name].default, (path, name)
+                    # scikit-learn writes "warn" for a default that still holds and will change.
+                    assert real.parameters[name].default in (default, "warn"), (path, name)
