@@ -29,7 +29,7 @@ source = patients.zkp.commit()
 SPLIT = "A, B, a, b = train_test_split(patients[['age', 'pressure']], patients.{}, random_state=0)"
 TRAINED = {
     "classes": ("ward", "make_pipeline(StandardScaler(), LogisticRegression())"),
-    "search": ("ill", "GridSearchCV(LogisticRegression(), {'C': [0.1, 0.3]}, cv=2)"),
+    "search": ("ill", "GridSearchCV(LogisticRegression(), {'alpha': [10.0, 3.0]}, cv=2)"),
     "search of pipelines": (
         "ill",
         "RandomizedSearchCV(make_pipeline(make_column_transformer((StandardScaler(), ['age']), "
@@ -135,7 +135,7 @@ def test_tracked_code_proves_the_best_estimator_after_a_scaler(notebook):
         "%zkp_track on",
         SPLIT.format("ill"),
         "scaler = StandardScaler()\nS = scaler.fit_transform(A)\nT = scaler.transform(B)",
-        "search = GridSearchCV(LogisticRegression(), {'C': [0.5, 4]}, cv=2)\nsearch.fit(S, a)",
+        "search = GridSearchCV(LogisticRegression(), {'alpha': [2.0, 0.25]}, cv=2)\nsearch.fit(S, a)",
         "model = search.best_estimator_",
         "card = zkp.evaluate(model, T, b, train=S)",
         "%zkp_track off",
