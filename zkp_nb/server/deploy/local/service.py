@@ -66,14 +66,15 @@ class Service:
             return
         if "before" in self.definition:
             subprocess.run(shlex.split(self.definition["before"]), check=True)
-        words = ["env", "-C", str(self.folder), *self.launcher, *programs.unprivileged()]
+        # The program `setsid`, because portable builds of Python lack that option of `posix_spawn`.
+        words = ["setsid", "env", "-C", str(self.folder), *self.launcher, *programs.unprivileged()]
         words += self._command()
         streams = [
             (os.POSIX_SPAWN_OPEN, 0, os.devnull, os.O_RDONLY, 0),
             (os.POSIX_SPAWN_OPEN, 1, str(self.log), os.O_WRONLY | os.O_APPEND | os.O_CREAT, 0o600),
             (os.POSIX_SPAWN_DUP2, 1, 2),
         ]
-        pid = os.posix_spawnp(words[0], words, self.environment(), file_actions=streams, setsid=True)
+        pid = os.posix_spawnp(words[0], words, self.environment(), file_actions=streams)
         self._pid_file.write_text(_identity(pid))
 
     def send(self, what: signal.Signals) -> None:
