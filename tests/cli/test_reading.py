@@ -111,6 +111,15 @@ def test_a_file_committed_by_the_first_release_can_be_opened(zkp: Zkp) -> None:
     assert "first release" in said
 
 
+def test_a_file_is_opened_under_its_own_name(zkp: Zkp) -> None:
+    Path("a.csv").write_text("x\n1\n2\n")
+    zkp("commit", "a.csv")
+    zkp("commit", "a.csv", "--name", "other")
+    zkp("prove", "a.csv", "--claim", 'sum("x")')
+    zkp("open", "a.csv")
+    assert verify("a.zkp", table="a.csv", opening="a.opening").ok
+
+
 def test_edited_codes_are_another_table(zkp: Zkp) -> None:
     Path("a.csv").write_text("account,x\n7,1\n7,2\n")
     Path("b.csv").write_text("account,x\n007,1\n07,2\n")

@@ -93,14 +93,17 @@ def open_(file: Source, out: Path | None, reading: FileOptions, folder: Path, qu
     zkp verify RECEIPT --table FILE --opening OPENING. Give it only to people who may see the table.
     """
     from zkp_nb.progress import progress_bar
+    from zkp_nb.proving.project.committed_tables import VariableAt
     from zkp_nb.table.readers.legacy import read_as_first_release
     from zkp_nb.verification.openings import READ_AS_BEFORE, SUFFIX
 
     project = open_project(folder)
+    workspace = project.workspace
     with progress_bar(quiet) as progress:
         try:
             table = reading.source(file, (), Limits(None, None), folder)
-            if project.dataset(table) is None:
+            record = workspace.streams.find(workspace, table, VariableAt(table_name(file)))
+            if record is None:
                 raise StatementError(
                     f"The table in {base_name(file)!r} is not committed in this project.",
                     todo="Commit it with zkp commit, or add the reading options that it was committed with.",
@@ -112,7 +115,10 @@ def open_(file: Source, out: Path | None, reading: FileOptions, folder: Path, qu
             say(f"Note on {base_name(file)}: {READ_AS_BEFORE}", err=True)
             opening = project.opening(earlier, progress).model_copy(update={"version": 1})
         else:
-            opening = project.opening(table, progress)
+            # A partitioned table is opened from its files.
+            opening = project.opening(
+                table if record.partitions else workspace.recorder.dataset(record), progress
+            )
     path = opening.save(out or Path(table_name(file) + SUFFIX))
     say(f"{path} opens {table_name(file)}, dataset {opening.dataset[:12]}, to whoever has the table.")
 

@@ -194,11 +194,18 @@ class Streams:
         workspace.tables.packs_sources = False
         return dataset
 
-    def find(self, workspace: Workspace, frame: object) -> DatasetRecord | None:
-        """The record of a frame, a path or a query if it is committed; that of a partitioned dataset."""
+    def find(
+        self, workspace: Workspace, frame: object, variable: VariableAt | None = None
+    ) -> DatasetRecord | None:
+        """The record of a frame, a path or a query if it is committed; that of a partitioned dataset.
+
+        Args:
+            variable: chooses among datasets with equal rows. By default, it is the one that holds the frame.
+        """
         with self.cache_reads():
             if not self.is_large(frame):
-                return workspace.tables.find(self._files_or_rows(frame), workspace.variable_of(frame))
+                variable = variable or workspace.variable_of(frame)
+                return workspace.tables.find(self._files_or_rows(frame), variable)
             if isinstance(frame, Dataset):
                 return frame.record
             from zkp_nb.proving.project.partitions.datasets import Committer, committed_name
