@@ -159,6 +159,8 @@ class SignerList(Frozen):
                 return cls.model_validate_json(text)
             except ValidationError as error:
                 why = first_error_text(error)
+            except UnicodeDecodeError:
+                why = "It is not saved as UTF-8."
             except ValueError, RecursionError:
                 why = "It is not JSON, or it repeats a field."
         raise NoteError("The list of signers is damaged.", why=why)

@@ -167,9 +167,10 @@ class ColumnPair:
                 todo=f"Add {' or '.join(options)}.",
             )
         if example := _mostly_unread(first):
+            form = "in the form 2024-01-31" if family == "dates" else "without a unit or a special format"
             raise NotComparable(
                 f"It is signed as {family}, but most of its cells in your file are something else, such as "
-                f"{example!r}. Save them without a unit or a special format."
+                f"{example!r}. Save them {form}."
             )
         self._own = first
 
