@@ -3,6 +3,7 @@
 import random
 from collections import Counter
 
+import pandas as pd
 import pyarrow as pa
 import pyarrow.parquet as pq
 import pytest
@@ -167,6 +168,56 @@ def check_changes(committed, frame, path, write, seeds):
     assert misloaded == []
     assert min(outcomes[name] for name in ("matches", "noted", "differs")) > 0, outcomes
     assert outcomes["unloadable"] < outcomes["matches"] / 4, outcomes
+
+
+def draw_frame(draw):
+    """A few columns whose names and cells may mislead a library's guess of the header or the delimiter."""
+    names = [
+        "town",
+        "Town",
+        "age",
+        "2023",
+        "1.5",
+        "true",
+        "2024-01-31",
+        "a;b",
+        "c|d|e",
+        "n o",
+        "#",
+        "'x'",
+        "NA",
+    ]
+    kinds = [
+        [3, 40, -7],
+        [0.5, 2.25, None],
+        [True, False],
+        ["Ulm", "Bonn"],
+        ["a;b", "c;d", "e"],
+        ["a|b|c", "d,e", "g\th"],
+    ]
+    n_rows = draw.choice([1, 2, 5, 30])
+    chosen = draw.sample(names, draw.randint(1, 3))
+    return pd.DataFrame({name: draw.choices(draw.choice(kinds), k=n_rows) for name in chosen})
+
+
+@pytest.mark.parametrize(
+    "seeds",
+    [range(30), pytest.param(range(30, 600), marks=pytest.mark.slow("differential"))],
+    ids=["few", "many"],
+)
+def test_default_csv_files_of_generated_frames(commit, tmp_path, seeds):
+    path, n_plain, misloaded = tmp_path / "train.csv", 0, []
+    for seed in seeds:
+        frame = draw_frame(random.Random(seed))
+        frame.to_csv(path, index=False)
+        comparison = commit(frame).compare(path)
+        if comparison.outcome == "matches" and not comparison.notes:
+            n_plain += 1
+            for library, loaded in loaded_columns(path).items():
+                if not isinstance(loaded, BaseException) and loaded != columns_of(frame):
+                    misloaded.append((seed, library))
+    assert misloaded == []
+    assert n_plain > len(seeds) / 5
 
 
 SEEDS = [range(120), pytest.param(range(120, 1500), marks=pytest.mark.slow("differential"))]

@@ -2,6 +2,7 @@
 
 import csv
 
+import pandas as pd
 import polars as pl
 import pytest
 
@@ -68,6 +69,40 @@ def test_a_difference_is_named(patients, path, data, note, is_in_order):
 def test_the_columns_whose_types_a_library_guesses(visits, path):
     VISITS.to_csv(path, index=False)
     assert "values of `seen`, `born`, `share` and `code`." in visits.compare(path).notes[0]
+
+
+@pytest.mark.parametrize(
+    ("columns", "library", "note", "is_in_order"),
+    [
+        ({"2023": [5, 6], "2024": [7, 8]}, "DuckDB", "`header=true`", False),
+        ({"town": ["Ulm", "Bonn"], "2024": [7, 8]}, "DuckDB", "`header=true`", False),
+        ({"tags": ["a;b", "c;d", "e;f"]}, "DuckDB", "take the semicolon", False),
+        ({"age": [5, 6], "a|b|c": ["d|e|g", "h|i|j"]}, "DuckDB", "take the bar", False),
+        ({"Pay": [5, 6], "pay": [7, 8]}, "DuckDB", "renames some of `Pay` and `pay`", True),
+        ({"age": [5, 6], "card": pd.array([2**53 + 1, None], object)}, "pandas", "values of `card`", True),
+    ],
+    ids=["years", "text and a year", "semicolons", "bars", "case", "16 digits"],
+)
+def test_a_default_file_that_one_library_misreads(commit, path, columns, library, note, is_in_order):
+    frame = pd.DataFrame(columns)
+    frame.to_csv(path, index=False)
+    assert loaded_columns(path)[library] != columns_of(frame)
+    comparison = commit(frame).compare(path)
+    (sentence,) = comparison.notes
+    assert note in sentence
+    assert comparison.loads_in_order is is_in_order
+
+
+def test_points_that_separate_thousands_are_named(commit, path):
+    path.write_text("pay;rate\n75.506;1,5\n41.234;2,25\n")
+    comparison = commit(pd.DataFrame({"pay": [75506, 41234], "rate": [1.5, 2.25]})).compare(path)
+    assert "Column 'pay' was read with a decimal comma" in comparison.notes[-1]
+
+
+def test_another_code_page_is_named_as_the_cause(commit, path):
+    frame = pd.DataFrame({"name": ["Dvořák", "Novák"], "age": [5, 6]})
+    frame.to_csv(path, index=False, encoding="cp1250")
+    assert "Save it as UTF-8" in commit(frame).compare(path).cause
 
 
 def test_no_reading_option_is_advised(patients, path):

@@ -3,6 +3,7 @@
 from __future__ import annotations
 
 import lzma
+import re
 import zipfile
 from json import detect_encoding
 from pathlib import Path
@@ -13,6 +14,7 @@ import pyarrow as pa
 from zkp_nb.errors import TableError
 from zkp_nb.table.readers.options import Reading
 from zkp_nb.table.readers.stored_encoding import guess_encoding
+from zkp_nb.util.reasons import Reason
 
 _ARROW_CODECS: Final = {"gz": "gzip", "bz2": "bz2", "zst": "zstd", "lz4": "lz4"}
 COMPRESSIONS: Final = (*_ARROW_CODECS, "xz", "zip")
@@ -23,6 +25,8 @@ _BINARY: Final = {
     b"PAR1\x15": "parquet",
     b"\x1f\x8b": "csv.gz",
 }
+
+_ZERO_IN_FIRST_LINE: Final = re.compile(rb"[^\n\x00]*+\n?\x00")
 
 
 def utf8_content(reading: Reading) -> bytes:
@@ -42,7 +46,16 @@ def utf8_content(reading: Reading) -> bytes:
             )
     encoding = file.encoding or (guess_encoding if reading.expected.is_stored else detect_encoding)(data)
     if encoding == "cp1252" and not file.encoding:
-        reading.notes.append("The text is not UTF-8, and was read as Windows-1252.")
+        note = "The text is not UTF-8, and was read as Windows-1252."
+        reading.notes.append(Reason(note, code="assumed-encoding"))
+    # UTF-16 with Cyrillic or Greek letters can be valid UTF-8 too.
+    if encoding == "utf-8" and not reading.expected.is_stored and _ZERO_IN_FIRST_LINE.match(data):
+        raise TableError(
+            f"The text in {file.name!r} is not UTF-8.",
+            why="Its first line has a zero byte, as UTF-16 has.",
+            todo=f"Save it as UTF-8, or add {file.option('encoding', 'utf-16-le')} "
+            f"or {file.option('encoding', 'utf-16-be')}.",
+        )
     if encoding == "utf-8" and data.isascii():
         return data
     try:

@@ -17,6 +17,7 @@ from zkp_nb.errors import TableError
 from zkp_nb.table.readers import numbers
 from zkp_nb.table.readers.numbers import all_match, any_match
 from zkp_nb.table.readers.options import WORDS, DataFile, Reading
+from zkp_nb.util.reasons import Reason
 
 NULL_WORDS: Final = frozenset(
     {
@@ -218,9 +219,10 @@ class _Parser:
             if len(known) == 1:
                 mark = "." if "." in known else ","
                 if is_open:
-                    self.reading.notes.append(
+                    note = (
                         f"Column {self.name!r} was read with a decimal {WORDS[mark]}, like the other columns."
                     )
+                    self.reading.notes.append(Reason(note, code="assumed-separator"))
             elif is_open:
                 separator = "," if has_commas else "."
                 row = self.fields.rows[pc.index(pc.match_substring(values, separator), True).as_py()]

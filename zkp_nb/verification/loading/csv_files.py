@@ -6,6 +6,7 @@ import codecs
 import csv
 import io
 import re
+from collections import Counter
 from collections.abc import Iterator, Sequence
 from itertools import islice
 from typing import Final, NamedTuple
@@ -23,11 +24,14 @@ _BLOCK_ROWS: Final = 16_384
 _SAMPLE_ROWS: Final = 100
 """The rows from which polars infers a type."""
 
+_DIALECT_ROWS: Final = 20_480
+"""The rows from which DuckDB infers the delimiter."""
+
 _USUAL_SPELLING: Final = {
     # Libraries round the digits of a number after the fifteenth in different ways.
     **dict.fromkeys(
         ("int", "decimal", "float64"),
-        re.compile(r"(?=.{1,16}$)-?(0|[1-9]\d*)(\.\d+)?([eE][-+]?\d+)?|", re.ASCII),
+        re.compile(r"(?=.{1,16}$)(?!\d{16})-?(0|[1-9]\d*)(\.\d+)?([eE][-+]?\d+)?|", re.ASCII),
     ),
     "bool": re.compile("true|false|True|False|TRUE|FALSE|"),
 }
@@ -77,9 +81,11 @@ def csv_match(data: bytes, text: bytes, record: DatasetRecord, n_rows: int) -> F
         if header.delimiter != ",":
             notes.append(f"Its delimiter is the {_DELIMITERS[header.delimiter]}. Give that when you load it.")
         names = _column_names(header.cells, record)
+        kinds = _column_kinds(names, record)
         notes += _header_notes(header.cells, names)
+        notes += _duckdb_notes(text, header, kinds)
         rows = islice(_rows(text, header.delimiter), header.position + 1, None)
-        notes += _body_notes(rows, names, record, n_rows)
+        notes += _body_notes(rows, names, kinds, n_rows)
     return FileMatch.of(notes, [name for name in names if name], record)
 
 
@@ -128,6 +134,13 @@ def _column_names(cells: Sequence[str], record: DatasetRecord) -> list[str]:
     return names
 
 
+def _column_kinds(names: Sequence[str], record: DatasetRecord) -> list[str]:
+    """Returns the kind of each field's column, or "" if the table does not have it."""
+    kinds = {column.name: str(column.type.get("kind")) for column in record.data_columns}
+    hidden_kinds = iter([kind for name, kind in kinds.items() if name not in names])
+    return [kinds.get(name) or next(hidden_kinds, "") if name else "" for name in names]
+
+
 def _header_notes(cells: Sequence[str], names: Sequence[str]) -> Iterator[str]:
     if renamed := [name for cell, name in zip(cells, names, strict=True) if name and cell != name]:
         yield f"Its header does not spell {names_text(renamed)} as the table does."
@@ -135,12 +148,47 @@ def _header_notes(cells: Sequence[str], names: Sequence[str]) -> Iterator[str]:
         yield "It has further columns without a name, which a library loads too."
 
 
+def _duckdb_notes(text: bytes, header: _Header, kinds: Sequence[str]) -> Iterator[str]:
+    """DuckDB alone guesses the header, the delimiter and the quote. A wrong guess can add or skip rows."""
+    headings = [cell.strip() for cell in header.cells]
+    typed_headings = [heading for heading, kind in zip(headings, kinds, strict=True) if kind != "text"]
+    if typed_headings and all(_NOT_TEXT.fullmatch(heading) or not heading for heading in typed_headings):
+        yield Reason(
+            "Its header looks like values, so DuckDB may load it as a row.",
+            "Give DuckDB `header=true`.",
+            code="other-order",
+        )
+    if rival := _rival_delimiter(text, header):
+        yield Reason(
+            f"DuckDB may take the {_DELIMITERS[rival]} in its cells for the delimiter.",
+            f"Tell it that the delimiter is the {_DELIMITERS[header.delimiter]}.",
+            code="other-order",
+        )
+    if quoted := [heading for heading in headings if heading.startswith("'")]:
+        yield Reason(
+            f"DuckDB may take the apostrophe in {names_text(quoted)} for a quote.",
+            "Tell it that the file uses double quotes.",
+            code="other-order",
+        )
+    uses = Counter(heading.lower() for heading in headings)
+    if clashing := [heading for heading in headings if heading and uses[heading.lower()] > 1]:
+        yield f"DuckDB ignores case in names, so it renames some of {names_text(clashing)}."
+
+
+def _rival_delimiter(text: bytes, header: _Header) -> str:
+    """Returns another delimiter that gives some row as many fields as the header has, or ""."""
+    width = max(len(header.cells), 2)
+    for delimiter in _DELIMITERS:
+        if delimiter != header.delimiter and delimiter.encode() in text:
+            rows = islice(_rows(text, delimiter), _DIALECT_ROWS)
+            if any(len(row) >= width for row in rows):
+                return delimiter
+    return ""
+
+
 def _body_notes(
-    rows: Iterator[list[str]], names: Sequence[str], record: DatasetRecord, n_rows: int
+    rows: Iterator[list[str]], names: Sequence[str], kinds: Sequence[str], n_rows: int
 ) -> Iterator[str]:
-    kinds = {column.name: str(column.type.get("kind")) for column in record.data_columns}
-    hidden_kinds = iter([kind for name, kind in kinds.items() if name not in names])
-    column_kinds = [kinds.get(name) or next(hidden_kinds, "") if name else "" for name in names]
     n_loaded = n_blank = 0
     has_other_width, has_numbers, are_positions = False, False, True
     guessed: dict[str, None] = {}
@@ -149,7 +197,7 @@ def _body_notes(
         n_blank += len(block) - len(filled)
         has_other_width |= any(len(row) != len(names) for row in filled)
         columns = list(zip(*filled, strict=False))
-        for name, kind, cells in zip(names, column_kinds, columns, strict=False):
+        for name, kind, cells in zip(names, kinds, columns, strict=False):
             if name and name not in guessed and not _loads_as_written(cells, kind):
                 guessed[name] = None
         if columns and not names[0]:

@@ -28,6 +28,7 @@ from zkp_nb.table.sources.folders import partition_values
 from zkp_nb.table.sources.listings import Listing, StoredFile
 from zkp_nb.table.sources.patterns import is_pattern
 from zkp_nb.table.sources.stores import Store
+from zkp_nb.util.reason_kinds import ReasonCode
 from zkp_nb.util.reasons import Reason, as_reason
 from zkp_nb.verification.loading.arrow_schema import parse_arrow_schema
 from zkp_nb.verification.loading.csv_files import csv_match
@@ -170,7 +171,10 @@ class ReceivedFile:
                 match = csv_match(
                     decompressed_content(local), utf8_content(local), self._record, self._n_rows
                 )
-        return match._replace(notes=(*skipped, *match.notes))
+        return match._replace(notes=(*skipped, *match.notes, *self._reading_notes("assumed-separator")))
+
+    def _reading_notes(self, code: ReasonCode) -> list[str]:
+        return [note for note in self.reading.notes if as_reason(note).code == code]
 
     def _parquet_notes(self, listing: Listing) -> Iterator[str]:
         file = self.reading.file
@@ -205,6 +209,8 @@ class ReceivedFile:
                     "Ask for the table as one Parquet file."
                 )
             return "Its shards may have been written in another order. Ask for the table as one Parquet file."
+        if self._reading_notes("assumed-encoding"):
+            return "It is not in UTF-8, so its letters may have been misread. Save it as UTF-8, or ask for Parquet."
         types = self.reading.expected.types.values()
         has_long_numbers = any(type_.kind == "float64" or (type_.scale or 0) > 10 for type_ in types)
         has_times = any(type_.unit or type_.kind == "date" for type_ in types)
