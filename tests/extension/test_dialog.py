@@ -64,7 +64,7 @@ def test_a_mark_does_not_promise_the_tick_for_a_draft(page, jupyter):
     opened(page, jupyter, written(jupyter.folder / "marks.ipynb", ("%load_ext zkp_nb\n%zkp_marks", *CELLS)))
     button(open_dialog(page), "Close").click()
     mark = page.locator("li[data-state=confirmable]", has_text="✓ Confirmed").first
-    expect(mark).to_contain_text("A draft has no tick.", timeout=PATIENCE)
+    expect(mark).to_contain_text("If you publish a draft, it has no tick.", timeout=PATIENCE)
 
 
 def test_a_story_outlasts_a_new_name_and_a_copy_and_is_known_as_withdrawn(page, jupyter, shot):

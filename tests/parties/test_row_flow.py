@@ -69,7 +69,10 @@ def test_author_and_reader_are_told_the_same(publication, checked):
     assert publication.marked.marks[0].rests_on == line
     (told,) = (text for text in checked.lines() if f"on {len(JOINED)} of 80 rows of `staff`" in text)
     assert "joined with `floors`" in told
-    assert publication.marked.marks[0].told == f"Readers get “✓ Confirmed”. {told} A draft has no tick."
+    assert (
+        publication.marked.marks[0].told
+        == f"Readers get “✓ Confirmed”. {told} If you publish a draft, it has no tick."
+    )
     assert not publication.warnings
 
     page = words_of(NotebookView(checked.method, "Draft").whole(checked._shown))

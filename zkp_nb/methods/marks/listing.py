@@ -86,7 +86,7 @@ def with_lines(marks: Sequence[Mark], draft: NotebookDraft, method: Method) -> l
             )
             text = " ".join(line.text for line in own)
             # The setup is chosen after the marks are made.
-            caveat = " A draft has no tick." if mark == CONFIRMED else ""
+            caveat = " If you publish a draft, it has no tick." if mark == CONFIRMED else ""
             told[name] = f"Readers get “{mark}”. {text}{caveat}"
             rests_on[name] = flow.summary(outputs)
     return [
