@@ -279,11 +279,13 @@ def test_a_number_has_one_string(name, args, spell):
 def test_times(form, moment, cut, put):
     text = moment.strftime(form)
     texts = [text, text.upper(), text[:cut] + put + text[cut + 1 :]]
+    # Python refuses a day without a year, for which its default was 1900.
+    added_year, added_form = ("", "") if "%y" in form.lower() else ("|1900", "|%Y")
     for each, (_, (read, year, day, spare, _, micros)) in zip(
         texts, results("time", (form,), texts), strict=True
     ):
         try:
-            expected = datetime.strptime(each, form)
+            expected = datetime.strptime(each + added_year, form + added_form)
         except ValueError:
             assert not read or spare < 0 or not year
             continue
