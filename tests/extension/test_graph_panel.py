@@ -75,6 +75,7 @@ def test_the_first_tutorial_live_then_reloaded_then_restarted(
     page: Page, jupyter: Jupyter, at_work: Path, shot: Shot, dark: Callable[[], None]
 ) -> None:
     shutil.copy(TUTORIAL, at_work)
+    shutil.copy(TUTORIAL.with_name("nycflights13.py"), at_work)
     opened(page, jupyter, at_work / TUTORIAL.name)
     show_panel(page)
     page.get_by_text("Run “%load_ext zkp_nb”").wait_for()
