@@ -180,7 +180,7 @@ def draw_frame(draw):
         "1.5",
         "true",
         "2024-01-31",
-        "a;b",
+        "k;l",
         "c|d|e",
         "n o",
         "#",

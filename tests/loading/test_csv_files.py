@@ -77,7 +77,7 @@ def test_the_columns_whose_types_a_library_guesses(visits, path):
         ({"2023": [5, 6], "2024": [7, 8]}, "DuckDB", "`header=true`", False),
         ({"town": ["Ulm", "Bonn"], "2024": [7, 8]}, "DuckDB", "`header=true`", False),
         ({"tags": ["a;b", "c;d", "e;f"]}, "DuckDB", "take the semicolon", False),
-        ({"age": [5, 6], "a|b|c": ["d|e|g", "h|i|j"]}, "DuckDB", "take the bar", False),
+        ({"age": [5, 6], "x|y|z": ["d|e|g", "h|i|j"]}, "DuckDB", "take the bar", False),
         ({"Pay": [5, 6], "pay": [7, 8]}, "DuckDB", "renames some of `Pay` and `pay`", True),
         ({"age": [5, 6], "card": pd.array([2**53 + 1, None], object)}, "pandas", "values of `card`", True),
     ],
