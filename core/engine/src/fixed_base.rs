@@ -3,43 +3,45 @@
 use crate::error::Result;
 use crate::parallel;
 use crate::task::Task;
-use ark_bn254::G1Affine;
+use ark_bn254::{G1Affine, G1Projective};
 use ark_ec::{AffineRepr, CurveGroup};
 use ark_ff::{AdditiveGroup, BigInteger, PrimeField};
 use zeroize::Zeroizing;
-use zkp_kernels::Fr;
 use zkp_kernels::affine::{BATCH, add};
+use zkp_kernels::{Bases, Fr, NEGATIVE};
 
+/// The bits of a scalar to which the group's order may have been added.
 const BITS: usize = 255;
+
+/// The scalars that one thread multiplies between two reports of progress.
+const TOGETHER: usize = 1 << 12;
 
 /// `scalars[i] * G`, by signed windows over a table of multiples. Counts one unit per scalar.
 pub fn multiples(scalars: &[Fr], task: &Task) -> Result<Vec<G1Affine>> {
     let cost = |c: &usize| BITS.div_ceil(*c) * (scalars.len() + (1 << (c - 1)));
     let c = (2..=16).min_by_key(cost).unwrap_or(8);
-    let table = table(c);
+    multiples_by_windows(scalars, c, task)
+}
+
+/// As [`multiples`], with windows of `c` bits.
+fn multiples_by_windows(scalars: &[Fr], c: usize, task: &Task) -> Result<Vec<G1Affine>> {
+    let windows = BITS.div_ceil(c);
+    let table = Bases::new(&table(c).concat());
     let mut out = vec![G1Affine::identity(); scalars.len()];
-    let batches = out.chunks_mut(BATCH).zip(scalars.chunks(BATCH));
+    let batches = out.chunks_mut(TOGETHER).zip(scalars.chunks(TOGETHER));
     parallel::try_for_each(batches, |(out, scalars)| {
-        let digits: Vec<Vec<i32>> = scalars.iter().map(|s| signed_digits(s, c)).collect();
-        // The digits of one scalar would give the secret of a setup away.
-        let digits = Zeroizing::new(digits);
-        let mut terms = vec![G1Affine::identity(); out.len()];
-        for (w, multiples) in table.iter().enumerate() {
-            for (term, digits) in terms.iter_mut().zip(digits.iter()) {
-                *term = match digits[w] {
-                    0 => G1Affine::identity(),
-                    d if d > 0 => multiples[d as usize - 1],
-                    d => -multiples[d.unsigned_abs() as usize - 1],
-                };
-            }
-            add(out, &terms);
+        // The terms of one scalar would give the secret of a setup away.
+        let mut terms = Zeroizing::new(vec![0; scalars.len() * windows]);
+        for (scalar, terms) in scalars.iter().zip(terms.chunks_mut(windows)) {
+            write_terms(scalar, c, terms);
         }
+        out.copy_from_slice(&table.sums(&terms, windows));
         task.step(out.len() as u64)
     })?;
     Ok(out)
 }
 
-/// Row `w`: `k 2^(cw) G` for `k = 1..=2^(c-1)`.
+/// Row `w`: `k 2^(cw) G` for each odd `k` below `2^c`.
 fn table(c: usize) -> Vec<Vec<G1Affine>> {
     let mut base = G1Affine::generator().into_group();
     let mut bases = Vec::new();
@@ -49,15 +51,14 @@ fn table(c: usize) -> Vec<Vec<G1Affine>> {
             base.double_in_place();
         }
     }
-    let bases: Vec<G1Affine> = CurveGroup::normalize_batch(&bases);
+    let bases = G1Projective::normalize_batch(&bases);
     parallel::map(bases.len(), &|w| {
         let mut row = vec![bases[w]];
         while row.len() < 1 << (c - 1) {
-            let last = row[row.len() - 1];
+            let shift = (row[row.len() - 1] + bases[w]).into_affine();
             let mut next = row.clone();
             for chunk in next.chunks_mut(BATCH) {
-                let shift = vec![last; chunk.len()];
-                add(chunk, &shift);
+                add(chunk, &vec![shift; chunk.len()]);
             }
             row.extend(next);
         }
@@ -65,21 +66,27 @@ fn table(c: usize) -> Vec<Vec<G1Affine>> {
     })
 }
 
-/// Digits in `-2^(c-1)..=2^(c-1)`, least significant first.
-fn signed_digits(s: &Fr, c: usize) -> Vec<i32> {
-    let bits = s.into_bigint();
-    let mut carry = 0;
-    (0..BITS.div_ceil(c))
-        .map(|w| {
-            let window = (0..c)
-                .filter(|b| bits.get_bit(w * c + b))
-                .map(|b| 1 << b)
-                .sum::<i32>();
-            let digit = window + carry;
-            carry = i32::from(digit > 1 << (c - 1));
-            digit - (carry << c)
-        })
-        .collect()
+/// Writes the terms of [`table`] that add up to `scalar * G`, one for each window.
+///
+/// All digits are odd, so that none is zero and all sums have the same length. With `n` bits in all windows, an odd `k`
+/// has the digit `2 m - (2^c - 1)` for each window `m` of `(k - 1) / 2 + 2^(n - 1)`.
+fn write_terms(scalar: &Fr, c: usize, terms: &mut [u32]) {
+    let mut rest = scalar.into_bigint();
+    if rest.is_even() {
+        rest.add_with_carry(&Fr::MODULUS);
+    }
+    rest.div2();
+    let row = 1u32 << (c - 1);
+    let last = terms.len() - 1;
+    for (w, term) in terms.iter_mut().enumerate() {
+        let window = rest.0[0] as u32 % (2 * row) + if w == last { row } else { 0 };
+        rest >>= c as u32;
+        let start = w as u32 * row;
+        *term = match window.checked_sub(row) {
+            Some(above) => start + above,
+            None => (start + row - 1 - window) | NEGATIVE,
+        };
+    }
 }
 
 #[cfg(test)]
@@ -91,13 +98,21 @@ mod tests {
     fn multiples_agree_with_the_group_law() {
         let mut scalars: Vec<Fr> = (0..40u64).map(|i| Fr::from(i).pow([7 * i])).collect();
         scalars.extend((0..40u64).map(|i| -Fr::from(i)));
-        scalars.push(Fr::ZERO);
-        let found = multiples(&scalars, &Task::default()).unwrap();
-        for (s, p) in scalars.iter().zip(found) {
-            assert_eq!(p, (G1Affine::generator() * s).into_affine());
+        scalars.extend((0..255).map(|i| Fr::from(2).pow([i])));
+        let multiple = |scalar| (G1Affine::generator() * scalar).into_affine();
+        let expected: Vec<G1Affine> = scalars.iter().map(multiple).collect();
+        for c in 2..=16 {
+            let found = multiples_by_windows(&scalars, c, &Task::default()).unwrap();
+            assert!(found == expected, "windows of {c} bits");
         }
-        assert!(
-            table(16)[3][32767] == (G1Affine::generator() * Fr::from(1u64 << 63)).into_affine()
-        );
+    }
+
+    #[test]
+    fn batches_keep_their_order() {
+        let scalars: Vec<Fr> = (0..2 * TOGETHER as u64 + 3).map(Fr::from).collect();
+        let found = multiples(&scalars, &Task::default()).unwrap();
+        assert!(found[0].is_zero());
+        let follows = |pair: &[G1Affine]| pair[0] + G1Affine::generator() == pair[1];
+        assert!(found.windows(2).all(follows));
     }
 }

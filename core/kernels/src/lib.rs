@@ -53,7 +53,8 @@ pub use dispatch::{Backend, detect};
 pub use ifma::Ifma;
 pub use invert::batch_invert;
 pub use msm::{
-    Bases, Progress, Rows, msm, msm_bases, msm_rows, msm_with_progress, small_msms, small_msms_on,
+    Bases, NEGATIVE, Progress, Rows, msm, msm_bases, msm_rows, msm_with_progress, small_msms,
+    small_msms_on,
 };
 pub use pairing::{Prepared, pairing_product, pairing_product_on};
 pub use portable::Portable;

@@ -5,7 +5,7 @@ use ark_ff::{AdditiveGroup, Field, PrimeField, UniformRand};
 use ark_std::rand::{Rng, SeedableRng, rngs::StdRng};
 use std::sync::Mutex;
 use zkp_kernels::{
-    Backend, Bases, Fr, G1Affine, G1Projective, Rows, Scalars, msm, msm_bases, msm_rows,
+    Backend, Bases, Fr, G1Affine, G1Projective, NEGATIVE, Rows, Scalars, msm, msm_bases, msm_rows,
     msm_with_progress,
 };
 
@@ -336,5 +336,25 @@ fn long_sums_of_field_elements_agree_with_the_group_law() {
             by_every_backend(&bases, Scalars::Field(&scalars)),
             naive(&few, &totals)
         );
+    }
+}
+
+#[test]
+fn sums_of_lists_handle_doublings_and_cancellations() {
+    let mut rng = StdRng::seed_from_u64(11);
+    for (count, lists, length) in [(3, 0, 2), (3, 9, 1), (3, 65, 5), (5000, 2100, 16)] {
+        let points = points(&mut rng, count);
+        let mut draw = |_| rng.gen_range(0..count as u32) | (rng.gen_range(0..2) * NEGATIVE);
+        let terms: Vec<u32> = (0..lists * length).map(&mut draw).collect();
+        let point = |term: &u32| {
+            let point = points[(term & !NEGATIVE) as usize].into_group();
+            if term & NEGATIVE == 0 { point } else { -point }
+        };
+        let sum = |list: &[u32]| list.iter().map(point).sum::<G1Projective>().into_affine();
+        let expected: Vec<G1Affine> = terms.chunks(length).map(sum).collect();
+        for backend in Backend::available() {
+            let found = Bases::with_backend(backend, &points).sums(&terms, length);
+            assert!(found == expected, "{lists} lists on {}", backend.name());
+        }
     }
 }

@@ -7,6 +7,7 @@ use crate::{G1Affine, G1Projective, memory};
 use ark_ff::AdditiveGroup;
 use rayon::prelude::*;
 use std::borrow::Cow;
+use zeroize::Zeroize;
 
 /// Terms that are sorted together, unless a single region has more.
 const TASK: usize = 1 << 15;
@@ -132,6 +133,15 @@ impl<A: Adder> Points<A> {
         };
         let lists = Lists::new(&[all], count, A::PACK);
         bucket_sums(self.adder, points, &lists, count)
+    }
+
+    /// [`super::Bases::sums`]
+    pub fn sums(&self, terms: &[u32], length: usize) -> Vec<G1Affine> {
+        assert!(!self.identities, "no identity among the points");
+        let mut lists = Lists::of_equal_length(terms, length, A::PACK);
+        let sums = list_sums(self.adder, &self.points, &lists);
+        lists.codes.zeroize();
+        sums.iter().map(A::to_affine).collect()
     }
 
     /// The same points, with a table of the first `n`.

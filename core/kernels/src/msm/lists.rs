@@ -111,6 +111,25 @@ impl Lists {
             split,
         }
     }
+
+    /// One list of each `length` consecutive codes, for packs of `pack` points.
+    pub fn of_equal_length(given: &[u32], length: usize, pack: usize) -> Self {
+        let count = given.len() / length;
+        let bundles = count.div_ceil(pack);
+        let starts: Vec<usize> = (0..=bundles).map(|i| i * pack * length).collect();
+        let mut codes = vec![ABSENT; starts[bundles]];
+        for (i, list) in given.chunks(length).enumerate() {
+            for (k, code) in list.iter().enumerate() {
+                codes[starts[i / pack] + k * pack + i % pack] = *code;
+            }
+        }
+        Lists {
+            codes,
+            starts,
+            buckets: (0..count as u32).collect(),
+            split: None,
+        }
+    }
 }
 
 /// Splits buckets into lists of at most `longest` points. Returns each list's bucket and length and, if any bucket

@@ -28,7 +28,7 @@ pub(crate) use lists::ABSENT;
 pub(crate) use portable::Plain;
 #[cfg(target_arch = "x86_64")]
 pub(crate) use portable::Point;
-pub(crate) use scalars::NEGATIVE;
+pub use scalars::NEGATIVE;
 pub use straus::{small_msms, small_msms_on};
 
 impl Scalars<'_> {
@@ -187,6 +187,21 @@ impl Bases {
             assert!(known, "an unknown code");
         }
         Bases(in_same_form!(&self.0, points => points.joined(lists, count)))
+    }
+
+    /// The sum of each `length` consecutive terms. A term is the index of a point, with [`NEGATIVE`] if that is
+    /// subtracted. The terms may be secret: their copy is wiped.
+    ///
+    /// # Panics
+    /// If the terms are no whole lists, an index is out of range, or the identity is among the points.
+    pub fn sums(&self, terms: &[u32], length: usize) -> Vec<G1Affine> {
+        assert!(
+            length > 0 && terms.len().is_multiple_of(length),
+            "whole lists"
+        );
+        let is_known = |term: &u32| ((term & !NEGATIVE) as usize) < self.len();
+        assert!(terms.iter().all(is_known), "a term beyond the bases");
+        in_any_form!(&self.0, points => points.sums(terms, length))
     }
 
     /// The window size of the precomputed multiples, if all of the first `n` points have them.

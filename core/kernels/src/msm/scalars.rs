@@ -74,7 +74,7 @@ macro_rules! of_words {
 }
 
 /// Set in a digit code whose point is to be subtracted; the other bits are the bucket.
-pub(crate) const NEGATIVE: u32 = 1 << 31;
+pub const NEGATIVE: u32 = 1 << 31;
 
 const SIGN: u64 = 1 << 63;
 
