@@ -94,7 +94,8 @@ class InspectedTable:
             yield "The author says that it is a file of theirs, unchanged."
         assert self._read.reading.library
         # The name in the reading is only the author's word.
-        yield f"{self._read.reading.library.model_copy(update={'file': self._file_name}).sentence()}."
+        reading = self._read.reading.library.model_copy(update={"file": self._file_name})
+        yield reading.sentence("The copy in the request") + "."
         yield from self._read.notes
         record = self._requested.dataset.record if self._requested.dataset else None
         if record and record.name != self.name:

@@ -152,7 +152,7 @@ class SourceReading(Frozen):
         """The values of the options. Raises `MethodError` if one is no plain literal."""
         return {name: _parse_literal(name, text) for name, text in self.options.items()}
 
-    def sentence(self) -> str:
+    def sentence(self, subject: str = "It") -> str:
         """It in words."""
         files = (
             f"all files that match {self.file}, in the order of their names,"
@@ -165,7 +165,7 @@ class SourceReading(Frozen):
         options = "".join(f"; {_TOPICS[name]}: {name}={text}" for name, text in sorted(texts.items()))
         for column, labels in self.orders.items():
             options += f"; order of the labels of {column}: {', '.join(labels) or 'ascending'}"
-        return f"It is read from {files} with {self.reader}{options}"
+        return f"{subject} is read from {files} with {self.reader}{options}"
 
 
 def _parse_literal(name: str, text: str) -> object:
