@@ -88,7 +88,9 @@ def lost(column: Column) -> npt.NDArray[np.bool_]:
         return np.zeros(column.rows, np.bool_)
     values = float_values(column.floats)
     there = np.isfinite(values)
-    error = np.abs(values - column.data[0] / 10.0 ** (column.type.scale or 0))
+    committed = column.data[0] / 10.0 ** (column.type.scale or 0)
+    difference = values - committed
+    error = np.abs(difference)
     found: npt.NDArray[np.bool_] = there & (error > largest_magnitude(values[there]) / 10**_SURE)
     return found
 

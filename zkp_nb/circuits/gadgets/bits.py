@@ -197,7 +197,9 @@ class Bits:
         with np.errstate(over="ignore"):
             for block in row_blocks(len(x)):
                 up, down = (x[block] - np.uint64(each % 2**64) for each in (first, last))
-                distances[block] = np.where(places[block] == 0, up, np.where(places[block] < 0, ~up, down))
+                sides = places[block]
+                outside = np.where(sides < 0, ~up, down)
+                distances[block] = np.where(sides == 0, up, outside)
         return distances
 
     def _equality_bit(self, atom: OneOf | Same) -> Expr:

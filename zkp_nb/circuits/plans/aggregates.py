@@ -225,7 +225,10 @@ def _leading_rows(groups: Groups, rows: Rows, order: Order) -> Places:
     places, ranks = groups.places()[live], order.ranks(rows)[live]
     least = np.full(rows.count, rows.count)
     np.minimum.at(least, places, ranks)
-    return np.asarray(live[ranks == least[places]])
+    least_of_group = least[places]
+    is_leading = ranks == least_of_group
+    leading = live[is_leading]
+    return np.asarray(leading)
 
 
 def _leader_mask(

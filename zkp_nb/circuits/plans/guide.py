@@ -83,7 +83,10 @@ class Guide:
         own, wanted = own[ours_sorted], np.append(wanted[theirs_sorted], len(own) + count)
         at = np.searchsorted(wanted, own) + np.arange(rows.count) - np.searchsorted(own, own)
         at = np.minimum(at, count)
-        partners[ours_sorted] = np.where(wanted[at] == own, np.append(theirs_sorted, -1)[at], -1)
+        has_partner = wanted[at] == own
+        candidates = np.append(theirs_sorted, -1)[at]
+        found = np.where(has_partner, candidates, -1)
+        partners[ours_sorted] = found
         return partners
 
     def _term_pairs(self, name: str, column: SourceColumn, count: int) -> list[tuple[Term, Term]]:

@@ -33,7 +33,8 @@ def of_cells(cells: Cells) -> Integers:
     """Committed cells as integers, for `sum_of_products`: they may be of the type uint64."""
     if cells.ndim == 2:
         elements = np.ascontiguousarray(cells).view("<i8")
-        lowest = np.ascontiguousarray(elements[:, 0])
+        first_words = elements[:, 0]
+        lowest = np.ascontiguousarray(first_words)
         if np.count_nonzero(elements) == np.count_nonzero(lowest) and lowest.min(initial=0) >= 0:
             return lowest
         narrow = words(cells).view(np.int64)

@@ -113,7 +113,8 @@ class IntegerPart(Part):
         return len(self.numbers)
 
     def at(self, rows: slice | npt.NDArray[np.integer[Any]]) -> Cells:
-        numbers = np.ascontiguousarray(self.numbers[rows], np.int64)
+        chosen = self.numbers[rows]
+        numbers = np.ascontiguousarray(chosen, np.int64)
         return vectors.scale_to_field(numbers, 1) if self.is_wide else numbers
 
 

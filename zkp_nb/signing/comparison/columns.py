@@ -290,8 +290,9 @@ class ColumnPair:
                 )
             )
         elif len(inexact) and not any(remark.is_difference for remark in self._remarks):
-            own_offset = self._own.moments().offsets[pairs.own[inexact[0]]]
-            signed_offset = self._signed.moments().offsets[signed[inexact[0]]]
+            first = int(inexact[0])
+            own_offset = self._own.moments().offsets[pairs.own[first]]
+            signed_offset = self._signed.moments().offsets[signed[first]]
             zones = self._other_zone(_zone_words(int(own_offset)), _zone_words(int(signed_offset)))
             remarks.append(Remark(zones, is_difference=True))
         if self._family == "numbers" and self._are_rounded(Pairs(signed[~is_alike], pairs.own[~is_alike])):

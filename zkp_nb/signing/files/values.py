@@ -205,7 +205,9 @@ def _usual_spellings(labels: Texts, counts: npt.NDArray[np.intp], use: LabelUse)
     groups = folded.dictionary_encode().indices.to_numpy()
     weights = np.concatenate([counts, np.full(len(constants), counts.sum() + 1)])
     order = np.lexsort((pc.binary_length(spellings).to_numpy(), -weights, groups))
-    usual = order[np.searchsorted(groups[order], groups)]
+    sorted_groups = groups[order]
+    group_starts = np.searchsorted(sorted_groups, groups)
+    usual = order[group_starts]
     is_odd = as_mask(pc.not_equal(spellings, spellings.take(usual)))
     is_named = as_mask(pc.is_in(spellings, spellings[len(labels) :]))
     chosen = np.where(is_odd & ~is_named, usual, np.arange(len(usual)))

@@ -164,7 +164,8 @@ def _control_indices(depth: Places, length: Places, is_last: npt.NDArray[np.bool
     before = 64 * depth[:, None] + np.clip(step - 4, 0, 64)
     mark = (len(TAG) + length)[:, None]
     after = np.where(is_last, FINAL, SPILLED)[:, None]
-    phase = np.where(before < len(TAG), IN_TAG, np.where(before <= mark, IN_STRING, after))
+    past_tag = np.where(before <= mark, IN_STRING, after)
+    phase = np.where(before < len(TAG), IN_TAG, past_tag)
     places = np.zeros((4 * ROWS, 2), np.int64)
     for at, control in enumerate(controls()):
         places[control.state, control.mark] = at

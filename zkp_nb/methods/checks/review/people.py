@@ -102,7 +102,8 @@ class _Profile:
         is_present = np.ones(len(cells), np.bool_) if self.column.null is None else ~self.column.null
         words = cells.view(np.uint64).T if cells.ndim > 1 else [cells]
         codes = np.full(len(cells), -1)
-        codes[is_present] = ranks([word[is_present] for word in words], int(is_present.sum()))
+        present_words = [word[is_present] for word in words]
+        codes[is_present] = ranks(present_words, int(is_present.sum()))
         return codes
 
     @cached_property

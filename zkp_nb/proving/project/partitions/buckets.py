@@ -179,7 +179,9 @@ def _unpack_strings(segments: Sequence[Sequence[Cells]]) -> Texts:
                 else np.flatnonzero(np.isin(heads, wanted))
             )
             for at in places.tolist():
-                strings[int(heads[at])] = content[ends[at - 1] if at else 0 : ends[at]].tobytes()
+                start = ends[at - 1] if at else 0
+                end = ends[at]
+                strings[int(heads[at])] = content[start:end].tobytes()
         return strings
 
     return Texts((text.decode() for text in islice(find(None).values(), _SAMPLE)), find)

@@ -85,7 +85,9 @@ class Turns:
     @property
     def matches(self) -> Places:
         """The right row of each of ours; -1 where there is none."""
-        return np.where((self.of_each >= 0) & self.held[self.of_each], self.row[self.of_each], -1)
+        is_matched = (self.of_each >= 0) & self.held[self.of_each]
+        rows = self.row[self.of_each]
+        return np.where(is_matched, rows, -1)
 
 
 def _moments(column: SourceColumn, rows: Places, way: int, apart: int) -> Moments:
