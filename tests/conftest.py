@@ -56,7 +56,7 @@ def pytest_collection_finish() -> None:
     sys.setrecursionlimit(_RECURSION_LIMIT)
     gc.collect()
     gc.freeze()
-    gc.set_threshold(20_000)
+    gc.set_threshold(100_000)
 
 
 @pytest.fixture(scope="session", autouse=True)

@@ -91,6 +91,7 @@ def test_every_kind_of_statement_imports():
     assert not any(inside_package(file).startswith("proving/") for file in files)
 
 
+@pytest.mark.slow("workflows")
 @pytest.mark.parametrize(
     ("arguments", "code"),
     [

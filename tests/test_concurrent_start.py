@@ -83,6 +83,7 @@ def setup_in_own_cache(folder, number):
     return srs._development(folder / f"cache-{number}").srs_id
 
 
+@pytest.mark.slow("workflows")
 def test_one_data_folder_has_one_development_setup(at_once, tmp_path):
     for attempt in range(3):
         assert len(set(at_once(setup_in_own_cache, tmp_path / str(attempt)))) == 1

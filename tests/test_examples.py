@@ -108,7 +108,7 @@ def assert_a_policy_finds(claim):
 
 
 @pytest.mark.standard(cases=["agree", "make_method", "make_handover", "prove_result", "check_result"])
-@pytest.mark.slow("workflows", one_in=8)
+@pytest.mark.slow("workflows", one_in=24)
 @pytest.mark.parametrize("name", PUBLIC)
 def test_example(name: str, request: pytest.FixtureRequest) -> None:
     test = doctest.DocTestParser().get_doctest(inspect.getdoc(PUBLIC[name]) or "", {}, name, None, 0)

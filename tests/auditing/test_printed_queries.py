@@ -31,6 +31,7 @@ def accepts(receipt, query):
     return finding.ok
 
 
+@pytest.mark.slow("workflows")
 def test_a_printed_query_accepts_only_its_step(prove):
     code = "staff.assign(band=pd.qcut(staff.pay.rank(method='first'), 4, labels=False))"
     receipt, query = prove(code)

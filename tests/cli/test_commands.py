@@ -311,7 +311,7 @@ def test_the_program_is_installed_under_its_name(here: Path) -> None:
     assert all(command.name in done.stdout for command in commands if command.name)
 
 
-@pytest.mark.slow("workflows", one_in=3)
+@pytest.mark.slow("workflows")
 @pytest.mark.parametrize("encoding", ["cp437", "cp1252", "utf-8"])
 def test_output_fits_into_every_code_page(here: Path, encoding: str) -> None:
     """Windows gives files and pipes an old one."""

@@ -66,7 +66,6 @@ def _told(*words: str, code: int = 0) -> dict[str, Any]:
     return dict(told)
 
 
-@pytest.mark.standard
 def test_functions_and_arguments(here: Path, tmp_path_factory: pytest.TempPathFactory) -> None:
     done = _zkp_run("etl.py", "people.csv", "--least", "21")
     assert done.stdout.endswith(" adults\n")

@@ -33,7 +33,7 @@ def survey(rows):
     return table
 
 
-@pytest.mark.slow("methods", one_in=8)
+@pytest.mark.slow("methods", one_in=48)
 @pytest.mark.filterwarnings("ignore::FutureWarning")
 @pytest.mark.parametrize("line", Path(__file__).with_name("exploration.txt").read_text().splitlines()[1:])
 def test_an_idiom_agrees_with_pandas_on_other_data(job, line):

@@ -100,7 +100,7 @@ def test_every_fit_of_statsmodels(job, fit, result):
     assert_same(job, fit, result)
 
 
-@pytest.mark.slow("circuits", one_in=8)
+@pytest.mark.slow("circuits")
 @pytest.mark.parametrize(
     ("fit", "result"),
     [

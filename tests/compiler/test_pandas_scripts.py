@@ -4,7 +4,7 @@ import pytest
 
 from tests.compiler.conftest import DUMMY, staff
 
-pytestmark = pytest.mark.slow("methods", one_in=2)
+pytestmark = pytest.mark.slow("methods", one_in=6)
 
 NAMES = """
 import fnmatch, itertools, statistics

@@ -156,6 +156,7 @@ def test_a_rollback_changes_nothing_unless_the_earlier_image_reads_the_data(serv
     assert images(server) == {"by hand"}
 
 
+@pytest.mark.slow("workflows")
 def test_an_unchecked_rollback_needs_no_database(server):
     assert server.deploy() == 0
     assert server.deploy("rollback", "--unchecked", FAILS="--entrypoint python") == 0, server.output

@@ -199,7 +199,7 @@ def test_no_new_database_starts_beside_backups(server):
     assert server.recover("--restore-from=old backups", EMPTY="postgres-") == 0
 
 
-@pytest.mark.slow("server", one_in=4)
+@pytest.mark.slow("server")
 @pytest.mark.parametrize(
     ("states", "advice"),
     [

@@ -145,7 +145,7 @@ BUCKET = {"s3_endpoint": "https://s3", "s3_bucket": "b"}
         (in_regions("a", "b", "a", **BUCKET), "Without the region a, etcd has no majority."),
     ],
 )
-@pytest.mark.slow("cluster", one_in=3)
+@pytest.mark.slow("cluster")
 def test_the_playbook_refuses_an_indispensable_region(tmp_path: Path, inventory: dict, refusal: str) -> None:
     (tmp_path / "inventory.yml").write_text(yaml.safe_dump(inventory))
     words = ["-i", tmp_path / "inventory.yml", "-c", "local", "--tags=regions", ROOT / "deploy/cluster.yml"]

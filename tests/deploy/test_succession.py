@@ -51,6 +51,7 @@ def first_fork(model, start):
     return next((events for state, events in states if state.is_forked), None)
 
 
+@pytest.mark.slow("workflows")
 @pytest.mark.parametrize(
     "start", ["new", pytest.param("unused", marks=pytest.mark.slow("cluster")), "running"]
 )
@@ -79,6 +80,7 @@ def test_the_search_finds_the_fork_of_an_unchecked_promotion():
     )
 
 
+@pytest.mark.slow("workflows")
 def test_the_search_finds_the_fork_of_a_copy_that_counts_itself():
     def choose(own, peers, servers, *, is_new):
         return choose_primary(replace(own, is_copy_of_standby=False), peers, servers, is_new=is_new)

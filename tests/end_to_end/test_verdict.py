@@ -155,6 +155,7 @@ def test_a_receipt_that_takes_all_memory(receipt: Receipt, monkeypatch: pytest.M
     )
 
 
+@pytest.mark.slow("workflows")
 def test_on_a_bare_machine(receipt: Receipt, tmp_path: Path) -> None:
     """No data, no vault, no compiled module, no frame library: the plain Python verifier does it."""
     bare = tmp_path / "bare"

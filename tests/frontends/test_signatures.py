@@ -185,6 +185,7 @@ def test_no_argument_vanishes(walk):
     assert not vanished - IGNORED - POPPED
 
 
+@pytest.mark.slow("workflows")
 def test_transformers_refuse_other_parameters_and_have_the_real_defaults(walk):
     classes = [
         (Library("sklearn").member(it.name), real) for it, real in walk if it.owners == MODULES["sklearn"]

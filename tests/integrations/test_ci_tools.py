@@ -59,6 +59,7 @@ def test_names_stay_text():
     assert [tag for tag in ("<img", "<a ", "<h1") if tag in page] == []
 
 
+@pytest.mark.slow("workflows")
 def test_the_pre_commit_hook_is_a_command_that_works():
     (hook,) = yaml.safe_load((Path(__file__).parents[2] / ".pre-commit-hooks.yaml").read_text("utf-8"))
     program, *arguments = shlex.split(hook["entry"])
@@ -67,7 +68,7 @@ def test_the_pre_commit_hook_is_a_command_that_works():
     assert subprocess.run(command, capture_output=True).returncode == 0
 
 
-@pytest.mark.slow("workflows", one_in=3)
+@pytest.mark.slow("workflows")
 @pytest.mark.parametrize(
     ("policy", "code", "printed"),
     [

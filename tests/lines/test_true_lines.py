@@ -201,7 +201,7 @@ def faults_of(story, cell, method, counts, tally):
     yield from (f"{line.text} But {fault}. The cell is {cell!r}" for fault in dict.fromkeys(faults) if fault)
 
 
-@pytest.mark.slow("methods", one_in=6)
+@pytest.mark.slow("methods", one_in=12)
 @pytest.mark.parametrize("seed", range(12))
 @pytest.mark.filterwarnings("ignore::RuntimeWarning")
 def test_the_words_of_a_ticked_line_give_its_figures_and_its_rows(seed, tmp_path):

@@ -71,7 +71,7 @@ def publish(method, script=None, **options):
     return done.trouble
 
 
-@pytest.mark.slow("methods", one_in=2)
+@pytest.mark.slow("methods")
 @pytest.mark.parametrize("job", JOBS)
 def test_a_method_writes_the_bytes_of_its_script(job):
     if job == "regression":

@@ -124,6 +124,7 @@ def test_a_fork_that_dies_is_no_answer(printed):
     assert printed(above, "if os.getpid() != worker:\n    os._exit(1)\nprint(2)") == ["2"]
 
 
+@pytest.mark.slow("methods")
 def test_there_is_no_checkpoint_beside_a_file_that_is_being_written(printed):
     cells = f"{TOKEN}\nlog = open('log.txt', 'w')", "log.close()"
     assert printed(*cells) != printed(*cells)

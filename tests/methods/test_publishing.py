@@ -310,7 +310,7 @@ def test_honest_values_and_files_pass(analyst, name):
         check_rows(file, dataset.record, rows)
 
 
-@pytest.mark.slow("methods", one_in=2)
+@pytest.mark.slow("methods")
 @pytest.mark.parametrize(("hours", "meets_conditions"), [(2.5, True), (0, False)])
 def test_publishing_proves_the_plan_of_the_method_or_else_one_that_fits(tmp_path, hours, meets_conditions):
     (tmp_path / "sent").mkdir()

@@ -42,7 +42,7 @@ def staff(folder):  # noqa: F811
     STAFF.to_csv("staff.csv", index=False)
 
 
-@pytest.mark.slow("methods", one_in=3)
+@pytest.mark.slow("methods")
 @pytest.mark.parametrize("job", JOBS)
 def test_a_run_publishes_the_order_of_the_method(job):
     code, teams = JOBS[job]

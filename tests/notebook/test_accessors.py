@@ -89,7 +89,7 @@ def test_registering_again_changes_nothing() -> None:
     assert type(pl.DataFrame({"x": [1]}).zkp) is before  # type: ignore[attr-defined]
 
 
-@pytest.mark.slow("workflows", one_in=2)
+@pytest.mark.slow("workflows")
 @pytest.mark.parametrize("library", ["pandas", "polars"])
 def test_the_accessor_is_there_whichever_is_imported_first(library: str) -> None:
     for code in (

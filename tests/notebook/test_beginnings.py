@@ -51,6 +51,7 @@ def test_a_way_begins_with_what_was_read(saved: Notebook) -> None:
     assert "rows of `loans`" in saved.run("%zkp_prove dear").sentence
 
 
+@pytest.mark.slow("workflows")
 def test_the_next_day_goes_on_where_the_last_one_ended(saved: Notebook) -> None:
     saved.run("%zkp_commit loans\nadults = loans[loans.age >= 18]\nadults.to_parquet('adults.parquet')")
     before = saved.run("%zkp_prove adults").datasets[-1].id

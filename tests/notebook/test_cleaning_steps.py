@@ -101,7 +101,7 @@ def test_written_labels_are_stated_as_positions(notebook):
     assert "(4, 27)" in receipt.sentence
 
 
-@pytest.mark.slow("workflows", one_in=3)
+@pytest.mark.slow("workflows")
 @pytest.mark.parametrize(
     "cell",
     [
@@ -221,6 +221,7 @@ def test_steps_on_a_mixed_column_are_exact(notebook):
     assert all(notebook.run(f"{name}.zkp.prove()").exact for name in ("digits", "short", "texts", "filled"))
 
 
+@pytest.mark.slow("workflows")
 def test_a_transformer_that_one_cell_fits_and_applies(notebook):
     parts = "train = staff[staff.number % 4 > 0]\ntest = staff[staff.number % 4 == 0]"
     cell = """prepare = ColumnTransformer([("n", StandardScaler(), ["age"])])

@@ -16,7 +16,7 @@ import pytest
 from zkp_nb.formats.records import AssertedEntry
 from zkp_nb.notebook import frame_proofs, session
 
-pytestmark = pytest.mark.slow("workflows", one_in=20)
+pytestmark = pytest.mark.slow("workflows", one_in=40)
 
 REAL_PROOFS = 16
 """One in so many cases is proven; for the others the statement and its witness are made. All with `ZKP_NB_DEEP=1`."""

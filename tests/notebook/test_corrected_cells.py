@@ -69,6 +69,7 @@ def page(notebook, loans, monkeypatch, tmp_path):
     notebook.run("%zkp_track off")
 
 
+@pytest.mark.slow("workflows")
 def test_a_corrected_cell_outdates_its_followers_and_then_replaces_them(page):
     page.run(filter="kept = df[df.age >= 30]", select=SELECT)
     page.run(filter="kept = df[df.age >= 20]")
@@ -183,6 +184,7 @@ def test_notebooks_that_began_under_one_name_keep_their_own_steps(page):
     assert frames() == [("df", "40"), ("kept", "18")]
 
 
+@pytest.mark.slow("workflows")
 def test_only_the_steps_to_the_notebooks_frames_are_read(page, monkeypatch):
     for age in range(10, 15):
         page.run(filter=f"kept = df[df.age >= {age}]")

@@ -85,6 +85,7 @@ def test_a_policy_fails_for_one_row_too_many(shop):
     assert audit(receipt, query=query, max_rows=1).ok
 
 
+@pytest.mark.slow("workflows")
 @pytest.mark.parametrize("is_tracked", [False, True])
 def test_each_question_has_its_own_answer(shop, is_tracked):
     shop.run("%zkp_track on --log-all" if is_tracked else "pass")

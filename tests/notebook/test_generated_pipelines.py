@@ -147,7 +147,7 @@ def verdict_on(notebook, name):
     return Verdict(answer.ok, answer.exact, frozenset(answer.unbroken))
 
 
-@pytest.mark.slow("workflows", one_in=12)
+@pytest.mark.slow("workflows")
 @pytest.mark.parametrize("seed", range(FIRST_SEED, FIRST_SEED + COUNT))
 def test_tracking_is_never_worse_and_a_restart_changes_nothing(seed, tmp_path, monkeypatch):
     draw = random.Random(seed)

@@ -132,7 +132,7 @@ def follower(nodes):
     return follow
 
 
-@pytest.mark.slow("workflows", one_in=8)
+@pytest.mark.slow("workflows")
 @pytest.mark.parametrize("seed", range(24))
 def test_the_lit_columns_are_those_that_matter(notebook, seed):
     pipeline, tables = Pipeline(seed), sources(seed)

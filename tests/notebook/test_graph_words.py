@@ -107,6 +107,7 @@ def test_the_graph_words_its_count_as_the_status_bar_does():
     assert [count_words(Counter(counts)) for counts in cases.values()] == [*cases]
 
 
+@pytest.mark.slow("workflows")
 def test_a_graph_reads_only_what_is_new_and_the_next_kernel_reads_nothing(tracked, monkeypatch):
     monkeypatch.setattr("zkp_nb.views.graph_cache._MIN_NODES", 1)
     monkeypatch.setattr(graph_log, "_ENTRIES_PER_FRAME", 100)

@@ -49,6 +49,7 @@ def test_other_magics_stay(notebook):
         assert untimed(transformed) == transformed
 
 
+@pytest.mark.slow("workflows")
 @pytest.mark.parametrize("afterwards", ["pass", "visits = None"], ids=["held", "replaced"])
 def test_an_existing_frame_is_traced_to_the_committed_one(committed, afterwards):
     committed.run("older = visits[visits.age >= 50]\noldest = older[older.age >= 70]")

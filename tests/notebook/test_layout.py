@@ -46,7 +46,7 @@ def test_nothing_overlaps_and_no_edge_runs_behind_a_node(
     _check(layout)
 
 
-@pytest.mark.slow("workflows", one_in=2)
+@pytest.mark.slow("workflows")
 @pytest.mark.parametrize("number", [30, 200])
 def test_a_notebooks_graph_goes_from_left_to_right_the_same_each_time(number: int) -> None:
     draw = random.Random(number)

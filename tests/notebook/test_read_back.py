@@ -32,7 +32,7 @@ def trace_of(notebook, name):
     return zkp.trace(save_receipts(notebook.run(name), folder="receipts"))
 
 
-@pytest.mark.slow("workflows", cases=["times", "polars", "parsed"])
+@pytest.mark.slow("workflows")
 @pytest.mark.parametrize(
     ("frequency", "saving", "reading"),
     [

@@ -115,6 +115,7 @@ def check(seed, timings, tmp_path):
         assert steps_of(seed, timing, tmp_path / timing) == expected, timing
 
 
+@pytest.mark.slow("workflows")
 def test_run_all_with_frequent_collections_gives_the_same_steps(tmp_path):
     check(0, ["collections"], tmp_path)
 

@@ -181,6 +181,7 @@ def test_cells_out_of_order_name_the_content_that_was_read(tracked: tuple[Notebo
     assert parent.parents == ()
 
 
+@pytest.mark.slow("workflows")
 @pytest.mark.parametrize("looped", ["[base, other]", "both"])
 def test_frames_edited_in_a_loop_come_from_what_they_were(
     tracked: tuple[Notebook, Tracker], looped: str

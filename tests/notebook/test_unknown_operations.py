@@ -92,6 +92,7 @@ def test_an_array_that_a_function_changed_is_no_longer_its_column(notebook):
     assert "first(one" not in step(notebook, cell).sentence
 
 
+@pytest.mark.slow("workflows")
 def test_no_stand_in_swallows_keyword_arguments():
     allowed = {
         "_unproven",

@@ -237,6 +237,7 @@ def test_markdown_keeps_its_structure():
     assert "deep" in to_html(markdown_view("*" * 3000 + "deep" + "*" * 3000))
 
 
+@pytest.mark.slow("methods")
 def test_a_page_in_place_of_its_result_names_the_button_that_saves_it(proven, tmp_path):
     agreement_id = proven.method.agreement_id
     content = Path(proven).read_bytes()

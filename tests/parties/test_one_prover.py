@@ -71,7 +71,7 @@ def assert_rehearsed(rehearsal, proof):
 
 
 @pytest.mark.parametrize("least_to_share", [2, circuits.MIN_OUTPUTS])
-@pytest.mark.slow("methods", cases=[str(circuits.MIN_OUTPUTS)])
+@pytest.mark.slow("methods")
 def test_a_notebook_and_a_question(least_to_share, tmp_path, monkeypatch):
     monkeypatch.chdir(tmp_path)
     monkeypatch.setattr(circuits, "MIN_OUTPUTS", least_to_share)

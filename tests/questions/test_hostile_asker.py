@@ -185,6 +185,7 @@ def test_covered_answers_determine_nobodys_value(secret, seed, rounds):
     assert determined_person(secret, *play(secret, seed, rounds)) is None
 
 
+@pytest.mark.slow("methods")
 @pytest.mark.parametrize(
     ("secret", "seed", "rounds"), [("ill", 0, 20), pytest.param("grade", 2, 60, marks=SLOW)]
 )

@@ -17,10 +17,12 @@ def test_the_commands_load_no_library_of_the_server() -> None:
     assert not set(LIBRARIES) & set(loaded)
 
 
+@pytest.mark.slow("server")
 def test_missing_libraries_are_named() -> None:
     code = """
 import sys
 sys.modules["joserfc"] = None
+import pytest
 from zkp_nb.errors import ZkpError
 from zkp_nb import server
 try:

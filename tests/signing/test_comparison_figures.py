@@ -78,6 +78,7 @@ def figures(expression, table):
     return {group: None if pd.isna(figure) else figure for group, figure in found.items()}
 
 
+@pytest.mark.slow("methods", one_in=3)
 @pytest.mark.parametrize("seed", range(3))
 def test_a_match_without_a_note_means_the_same_figures(seed):
     draw, outcomes = random.Random(seed), Counter()

@@ -43,6 +43,7 @@ def test_only_a_renamed_notebook_takes_over_a_story(story):
         Path("pay.ipynb").write_text(text)
 
 
+@pytest.mark.slow("methods")
 def test_the_choice_is_remembered_for_one_notebook(story):
     project = Path("author project").absolute()
     assert chosen_site(SiteRequest(), Path("pay.ipynb"), project).folder == SITE.resolve()

@@ -136,6 +136,7 @@ def small_disk():
     return Limit()
 
 
+@pytest.mark.slow("methods")
 def test_a_full_disk_leaves_the_site_as_it_was(story, small_disk):
     before = files_of(SITE)
     with party("author"), pytest.raises(LedgerError, match="is as it was"), small_disk:

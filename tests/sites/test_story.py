@@ -108,6 +108,7 @@ def test_a_withdrawal_deletes_all_figures_and_nothing_else(story, capsys):
     assert files_of(SITE) == files
 
 
+@pytest.mark.slow("methods")
 def test_a_stale_copy_is_told_from_a_rewritten_folder(story, capsys):
     assert check(story.first.link, capsys)[0] == 0
     go_back(story, "published", "host")
@@ -167,6 +168,7 @@ def test_only_a_method_that_names_a_site_accepts_a_history_without_a_challenge(s
         type(method).model_validate(vars(method) | {"version": 5}, extra="ignore")
 
 
+@pytest.mark.slow("methods")
 def test_an_old_project_takes_the_newer_entries_over_and_warns(story):
     withdraw()
     withdrawn = files_of(SITE)
@@ -205,6 +207,7 @@ def test_an_older_a_forked_or_anothers_folder_is_refused(story):
         withdraw()
 
 
+@pytest.mark.slow("methods")
 def test_a_moved_site_is_named_once(story):
     shutil.move(SITE, "moved")
     with pytest.raises(LedgerError, match="--site FOLDER"):

@@ -29,6 +29,7 @@ def assert_is_corrected(signed, condition="age >= 30"):
     assert check("out", signed.editor).status == "confirmed"
 
 
+@pytest.mark.slow("workflows", one_in=12)
 @MODES
 @pytest.mark.parametrize("restarts", [False, True], ids=["rerun", "restart"])
 @pytest.mark.parametrize("frame", ["part", "older", "pay"])
@@ -45,6 +46,7 @@ def test_a_corrected_cell_replaces_the_steps_behind_a_frame(signed, tracking, re
     assert_is_corrected(signed)
 
 
+@pytest.mark.slow("workflows")
 @MODES
 def test_code_that_is_rewritten_whole_replaces_them(signed, tracking):
     with kernel(tracking, READ, OLD, SEND.format("part")):
@@ -60,6 +62,7 @@ def forget_recipes():
         assert vault.execute("DELETE FROM notes WHERE key GLOB 'recipe *'").rowcount
 
 
+@pytest.mark.slow("workflows", one_in=4)
 @MODES
 @pytest.mark.parametrize("frame", ["part", "older"])
 def test_a_dataset_of_an_earlier_release_is_proven_again_once(signed, tracking, frame):
@@ -74,6 +77,7 @@ def test_a_dataset_of_an_earlier_release_is_proven_again_once(signed, tracking, 
         assert session.project().ledger.size == size
 
 
+@pytest.mark.slow("workflows", one_in=2)
 @MODES
 def test_a_dataset_of_an_earlier_release_stays_if_its_code_does(signed, tracking):
     cells = [READ, NEW, "part.zkp.prove()", CHILD, SEND.format("older")]
@@ -84,6 +88,7 @@ def test_a_dataset_of_an_earlier_release_stays_if_its_code_does(signed, tracking
         assert session.project().ledger.size == size
 
 
+@pytest.mark.slow("workflows", one_in=4)
 @MODES
 def test_a_setting_replaces_a_dataset_of_an_earlier_release(signed, tracking):
     cells = ["part = staff[staff.age >= limit]", SEND.format("part")]
@@ -95,6 +100,7 @@ def test_a_setting_replaces_a_dataset_of_an_earlier_release(signed, tracking):
     assert_is_corrected(signed)
 
 
+@pytest.mark.slow("workflows", one_in=4)
 @MODES
 def test_a_saved_copy_continues_from_a_dataset_of_an_earlier_release(signed, tracking):
     with kernel(tracking, READ, NEW, "part.zkp.prove()", "part.to_csv('part.csv', index=False)"):
@@ -108,6 +114,7 @@ def test_a_saved_copy_continues_from_a_dataset_of_an_earlier_release(signed, tra
 QUERY = "zkp.sql('SELECT * FROM staff WHERE age {}')"
 
 
+@pytest.mark.slow("workflows", one_in=4)
 @MODES
 @pytest.mark.parametrize(
     "cell", [f"part = {QUERY}\n{SEND.format('part')}", SEND.format(QUERY)], ids=["variable", "expression"]
@@ -118,6 +125,7 @@ def test_a_corrected_query_replaces_them(signed, tracking, cell):
     assert_is_corrected(signed)
 
 
+@pytest.mark.slow("workflows")
 @MODES
 def test_a_query_does_not_continue_the_earlier_code_of_its_table(signed, tracking):
     later = ["pay = zkp.sql('SELECT pay FROM part')", SEND.format("pay")]
@@ -125,6 +133,7 @@ def test_a_query_does_not_continue_the_earlier_code_of_its_table(signed, trackin
         assert "29.5" not in repr(notebook.run(later[1]))
 
 
+@pytest.mark.slow("workflows")
 @MODES
 def test_a_split_that_is_proven_as_a_whole_follows_a_correction(signed, tracking):
     later = [
@@ -140,6 +149,7 @@ def test_a_split_that_is_proven_as_a_whole_follows_a_correction(signed, tracking
     assert "29.5" not in steps
 
 
+@pytest.mark.slow("workflows")
 @MODES
 def test_facts_do_not_change_the_dataset_of_a_frame(signed, tracking):
     facts = ["part.zkp.prove(zkp.mean('age'))", "part.describe()", "part.zkp.prove(zkp.max('age'))"]
@@ -147,6 +157,7 @@ def test_facts_do_not_change_the_dataset_of_a_frame(signed, tracking):
         assert session.project().dataset(notebook.run("part")).id in notebook.run("first").file.records()
 
 
+@pytest.mark.slow("workflows")
 @MODES
 def test_a_corrected_claim_replaces_them(signed, tracking):
     claim = "part.zkp.prove(zkp.filter('age {}'), parents=staff)"
@@ -163,6 +174,7 @@ def test_a_corrected_claim_replaces_them(signed, tracking):
     assert_is_corrected(signed)
 
 
+@pytest.mark.slow("workflows", one_in=5)
 @pytest.mark.parametrize(
     "cell",
     [
@@ -180,6 +192,7 @@ def test_the_running_cell_replaces_them_too(signed, cell):
     assert_is_corrected(signed)
 
 
+@pytest.mark.slow("workflows")
 @MODES
 def test_a_setting_in_another_cell_is_a_part_of_the_code(signed, tracking):
     cells = ["part = staff[staff.age >= limit]", SEND.format("part")]
@@ -188,6 +201,7 @@ def test_a_setting_in_another_cell_is_a_part_of_the_code(signed, tracking):
     assert_is_corrected(signed)
 
 
+@pytest.mark.slow("workflows")
 @MODES
 def test_a_polars_frame_follows_a_correction(signed, tracking):
     read = "import polars as pl\nstaff = pl.read_csv('staff.csv')"
@@ -198,6 +212,7 @@ def test_a_polars_frame_follows_a_correction(signed, tracking):
     assert "29.5" not in shown
 
 
+@pytest.mark.slow("workflows")
 def test_a_cell_that_reads_and_filters_is_corrected(signed):
     cell = "part = pd.read_csv('staff.csv').query('{}')"
     with kernel(
@@ -207,6 +222,7 @@ def test_a_cell_that_reads_and_filters_is_corrected(signed):
     assert_is_corrected(signed)
 
 
+@pytest.mark.slow("workflows")
 @MODES
 def test_a_corrected_expression_replaces_them(signed, tracking):
     cells = [SEND.format("staff[staff.age > 29.5]"), SEND.format("staff[staff.age >= 30]")]
@@ -215,6 +231,7 @@ def test_a_corrected_expression_replaces_them(signed, tracking):
     assert_is_corrected(signed)
 
 
+@pytest.mark.slow("workflows")
 def test_a_function_that_edits_in_place_is_corrected(signed):
     clean = "def clean(table):\n    table['is_grown'] = table.{}"
     cells = ["part = staff.copy()", "clean(part)", SEND.format("part")]
@@ -223,12 +240,14 @@ def test_a_function_that_edits_in_place_is_corrected(signed):
     assert_is_corrected(signed)
 
 
+@pytest.mark.slow("workflows")
 def test_a_correction_that_is_undone_leaves_no_trace(signed):
     with kernel(TRACK, READ, NEW, "%zkp_track wait", OLD, "%zkp_track wait", NEW, SEND.format("part")):
         pass
     assert_is_corrected(signed)
 
 
+@pytest.mark.slow("workflows")
 def test_a_saved_copy_continues_from_the_last_correction(signed):
     for cell in (NEW, OLD, NEW):
         with kernel(TRACK, READ, cell, "%zkp_track wait", "part.to_csv('part.csv', index=False)"):
@@ -238,6 +257,7 @@ def test_a_saved_copy_continues_from_the_last_correction(signed):
     assert_is_corrected(signed)
 
 
+@pytest.mark.slow("workflows")
 @MODES
 def test_the_parts_of_a_split_follow_a_correction(signed, tracking):
     later = [
@@ -261,6 +281,7 @@ def test_a_step_that_names_a_person_can_be_rewritten_without_the_name(signed):
     assert "Quokka" not in shown
 
 
+@pytest.mark.slow("workflows")
 def test_the_same_rows_from_a_new_source_lead_to_that_source(signed):
     cells = [TRACK, READ, "teams = staff[['team']].drop_duplicates()", SEND.format("teams")]
     with kernel(*cells):
@@ -271,6 +292,7 @@ def test_the_same_rows_from_a_new_source_lead_to_that_source(signed):
     assert "came from `staff` (30 rows)" in steps_of("out", signed)
 
 
+@pytest.mark.slow("workflows")
 @MODES
 def test_unchanged_code_logs_nothing_again(signed, tracking):
     cells = [READ, "for limit in [30]:\n    part = staff[staff.age >= limit]", CHILD, SEND.format("older")]

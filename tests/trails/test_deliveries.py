@@ -248,6 +248,7 @@ def test_another_frame_with_the_values_of_an_expression_stays_private(signed):
         assert "29.5" not in steps
 
 
+@pytest.mark.slow("workflows")
 @pytest.mark.parametrize("tracking", [TRACK, "pass"])
 def test_an_expression_in_a_loop_has_its_own_steps(signed, tracking):
     twin = "quokka = staff[staff.age > 29.5]\nquokka.zkp.prove()"

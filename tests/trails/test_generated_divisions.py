@@ -61,7 +61,7 @@ def grade_of(notebook, name, context):
     return reader.grade == "proven"
 
 
-@pytest.mark.slow("workflows", one_in=12)
+@pytest.mark.slow("workflows")
 @pytest.mark.parametrize("seed", range(FIRST_SEED, FIRST_SEED + COUNT))
 def test_the_card_agrees_with_the_reader_however_the_code_is_divided(seed, tmp_path, monkeypatch):
     draw = random.Random(seed)

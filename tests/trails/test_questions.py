@@ -431,6 +431,7 @@ def test_the_author_sees_the_readers_warning_before_sending(author):
         assert words in repr(author.notebook.run(f"zkp.deliver('out', {files})"))
 
 
+@pytest.mark.slow("workflows")
 def test_a_policy_can_require_an_answer(author):
     policy = {"trail": {"answers": ["paired", "fitted"]}}
     deliver(author, *DISHONEST["a mean before the split"][:2])

@@ -47,7 +47,7 @@ ROUNDED_AND_READ = {
 }  # fmt: skip
 
 
-@pytest.mark.slow("workflows", one_in=3)
+@pytest.mark.slow("workflows")
 @pytest.mark.parametrize("case", ROUNDED_AND_READ)
 def test_a_step_that_reads_rounded_values_calculates_them_again(folder, case):
     with kernel(TRACK, IMPORTS, READ, *ROUNDED_AND_READ[case]) as notebook:

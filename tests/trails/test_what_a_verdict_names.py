@@ -73,6 +73,7 @@ def test_a_fact_about_the_other_part_is_confirmed_with_its_steps(signed):
     assert any("age < 30" in line for line in lines)
 
 
+@pytest.mark.slow("workflows")
 def test_details_show_a_shortened_step_in_full(signed):
     padding = " | ".join(f"(staff.age // 2 == {number})" for number in range(28, 52))
     audit = saved(signed, f"frame = staff[(staff.age >= 18) & ({padding} | (staff.pay < 54321))]")

@@ -104,7 +104,7 @@ def charts(folder, *cells, **options):
     return [showing.blocks[-1].chart for showing in showings(folder, *cells, **options)]
 
 
-@pytest.mark.slow("methods", cases=["other", "labels"])
+@pytest.mark.slow("methods")
 @pytest.mark.parametrize("cells", [MAIN_KINDS, OTHER_FORMS, UNUSUAL_LABELS], ids=["main", "other", "labels"])
 def test_charts_are_what_their_libraries_draw(tmp_path, tmp_path_factory, cells):
     with closing(Worker(tmp_path_factory.mktemp("scratch"))) as worker:

@@ -19,6 +19,7 @@ TENTHS = staff(132).assign(pay=np.arange(132) % 11 / 10)
 UNKNOWN_CHART = "df.groupby('desk').pay.mean().plot.bar(table=True);"
 
 
+@pytest.mark.slow("methods")
 def test_exactly_the_histograms_that_differ_from_numpys_are_found(tmp_path):
     method = make(tmp_path, "df.pay.hist(bins=30)").method
     plan = method.outputs["cell_2"].plan

@@ -22,11 +22,13 @@ from zkp_nb.proving.evaluation.plans import ConditionFailed, evaluate
 CASES = read_cases("cases.txt")
 
 
+@pytest.mark.slow("methods", one_in=3)
 @pytest.mark.parametrize("case", CASES)
 def test_a_method_agrees_with_the_library(case, tmp_path):
     assert_method_agrees(case, tmp_path)
 
 
+@pytest.mark.slow("methods")
 @pytest.mark.parametrize("case", CASES[1::3])
 def test_tracking_proves_the_result(case):
     assert_tracked(case)

@@ -6,7 +6,7 @@ import pytest
 
 from tests.methods.generated.search import Outcome, method_of
 
-pytestmark = pytest.mark.slow("methods", one_in=4)
+pytestmark = pytest.mark.slow("methods", one_in=12)
 
 CASES = dict(
     case.split("\n", 1) for case in Path(__file__).with_name("cases.txt").read_text().split("\n== ")[1:]

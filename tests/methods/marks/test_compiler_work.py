@@ -47,7 +47,6 @@ def spin(*_):
         pass
 
 
-@pytest.mark.standard
 def test_a_huge_plan_costs_only_its_table_or_its_result(mark, monkeypatch):
     monkeypatch.setattr(allowance, "MAX_WORK", 100 * allowance.WORK_OF_OPERATOR)
     marked = mark(

@@ -64,7 +64,7 @@ def test_the_first_rows_of_a_join_in_polars_are_confirmed_or_explained(tmp_path)
     assert 'maintain_order="left"' in guessed.detail
 
 
-@pytest.mark.slow("methods", one_in=3)
+@pytest.mark.slow("methods")
 @pytest.mark.parametrize("setting", ["%precision 2", "%precision %.1f", "np.set_printoptions(precision=2)"])
 def test_a_display_setting_may_round_a_figure(tmp_path, setting):
     cells = [

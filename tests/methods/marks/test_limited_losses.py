@@ -92,6 +92,7 @@ def test_a_prepared_total_is_compared_with_that_of_the_file(mark, step):
     assert "by one person" in next(mark.detail for mark in marked.marks if mark.cell == 4)
 
 
+@pytest.mark.slow("methods")
 def test_a_table_keeps_its_other_columns(mark):
     marked = mark(SUMMARY)
     assert states(marked) == {2: "confirmable"}

@@ -66,7 +66,7 @@ def undisturbed(mark):
     return {code: results_of(marked, cell) for cell, code in enumerate(RESULTS, 2)}
 
 
-@pytest.mark.slow("methods", one_in=8)
+@pytest.mark.slow("methods")
 @pytest.mark.parametrize("seed", range(2 * len(UNSUPPORTED)))
 def test_an_inserted_statement_leaves_the_other_results_as_they_are(mark, undisturbed, seed):
     draw = random.Random(seed)

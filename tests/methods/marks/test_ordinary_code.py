@@ -77,6 +77,7 @@ def test_a_stopwatch_is_no_gap_in_the_article(tmp_path, worker):
     assert [result.name for result in marked.method.notebook.results()] == ["cell_2"]
 
 
+@pytest.mark.slow("methods")
 def test_a_list_of_labels_among_many_strings_is_no_mask(tmp_path, worker):
     branches = [f"Branch {chr(97 + row % 3)}" if row % 2 else f"Town {row**3:x}" for row in range(600)]
     pd.DataFrame({"branch": branches, "pay": range(600)}).to_csv(tmp_path / "staff.csv", index=False)

@@ -68,7 +68,7 @@ def last_bounds(flow, output):
     return definition.steps[base - 1].bounds
 
 
-@pytest.mark.slow("methods", one_in=12)
+@pytest.mark.slow("methods")
 @pytest.mark.parametrize("seed", range(12))
 def test_each_count_is_that_of_pandas(flow_of, seed):
     rng = random.Random(seed)

@@ -42,6 +42,7 @@ def test_a_column_with_a_small_value_keeps_three_digits_of_it(tmp_path, worker, 
     assert published(marked, "cell_4") == [round(shares.age["F"], 6), 0]
 
 
+@pytest.mark.slow("methods")
 def test_other_tables_keep_the_digits_that_they_show(tmp_path, worker):
     cells = [
         f"{PRECISION}\nsmall = staff.groupby('sex').age.sum() / total",

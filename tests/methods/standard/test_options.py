@@ -75,7 +75,7 @@ def test_a_rate_needs_all_its_parts(computing, column, cell, condition):
     assert any(words in failure.value.describe(computing.outputs["gaps"]) for words in condition.split("|"))
 
 
-@pytest.mark.slow("methods", one_in=2)
+@pytest.mark.slow("methods")
 @pytest.mark.parametrize(
     "settings",
     [
@@ -106,6 +106,7 @@ def test_rates_that_differ_by_float_error_are_equal(rates):
     assert women_by_band(standard_method(UK), staff) == [50] * 4
 
 
+@pytest.mark.slow("methods")
 @pytest.mark.parametrize(
     "name", [UK, *(pytest.param(name, marks=pytest.mark.slow("methods")) for name in (EU, NYC))]
 )

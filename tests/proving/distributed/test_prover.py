@@ -146,6 +146,7 @@ def test_a_cluster_without_workers_is_reported(loans, monkeypatch):
         prover.commit(from_frame(loans), 1024, bytes(32))
 
 
+@pytest.mark.slow("workflows")
 def test_something_else_than_a_scheduler_is_refused(monkeypatch):
     monkeypatch.setattr("zkp_nb.proving.distributed.prover._CONNECT_S", 0.2)
     with pytest.raises(WorkersError, match="not a Dask client"):

@@ -147,6 +147,7 @@ def test_whether_the_first_number_of_a_wide_key_stays_is_shown(stays: list[int])
     assert case.cheated(lambda aux: aux.update({"stays": stays}))
 
 
+@pytest.mark.slow("circuits")
 def test_a_table_that_fills_all_lanes_but_one_row(project: Project) -> None:
     """Every table leaves the row free in which the greatest key is followed by the least."""
     full = 61 * 512

@@ -69,6 +69,7 @@ def test_medians_that_are_rounded() -> None:
     assert claimed(case, aggregates=(exact,))
 
 
+@pytest.mark.slow("circuits")
 @settings(max_examples=60, deadline=None)
 @given(
     st.lists(

@@ -65,6 +65,7 @@ def test_quantiles_that_are_rounded() -> None:
     assert forged(case, (output_of(case), "top", "value", 1, cell + 1))
 
 
+@pytest.mark.slow("circuits")
 @settings(max_examples=60, deadline=None)
 @given(
     st.lists(

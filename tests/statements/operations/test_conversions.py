@@ -128,6 +128,7 @@ def test_a_row_of_an_unnamed_value_cannot_be_dropped():
         case_of(zkp.one_hot("x"), parent, pd.get_dummies(parent.head(2)))
 
 
+@pytest.mark.slow("circuits")
 def test_the_most_flags_fit_a_receipt(tmp_path):
     parent = pd.DataFrame({"occupation": [f"occupation number {at}" for at in range(120)]})
     with closing(zkp.Project.open(tmp_path / "project")) as project:

@@ -32,6 +32,7 @@ def stored_receipts():
     return fixtures.receipts(Path(fixtures.__file__).with_name("v1"))
 
 
+@pytest.mark.slow("circuits", one_in=4)
 @pytest.mark.parametrize("variant", ["nullable", "narrow"])
 @pytest.mark.parametrize("name", OPERATIONS)
 def test_an_operation_states_what_its_retired_circuit_did(name, variant, stored_receipts):
@@ -58,6 +59,7 @@ def test_an_operation_states_what_its_retired_circuit_did(name, variant, stored_
         assert model.check(program, tables, list(aux)) == []
 
 
+@pytest.mark.slow("circuits")
 def test_every_operation_has_an_example():
     kinds = {Target(EXAMPLES[name].frames("narrow")).statement.kind for name in OPERATIONS}
     assert kinds >= OPERATION_MODULE_OF.keys()

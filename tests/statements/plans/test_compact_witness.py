@@ -67,6 +67,7 @@ def test_distinct_rows_are_numbered_by_their_first_occurrence():
     assert [len(part) for part in integers.distinct_rows([large[:0]], 0)] == [0, 0]
 
 
+@pytest.mark.slow("circuits")
 def test_a_finished_circuit_is_freed_before_work_on_a_large_table():
     circuit = Circuit(64, tables={})
     circuit.space(ROWS)

@@ -132,6 +132,7 @@ DATA = {
 }
 
 
+@pytest.mark.slow("circuits", one_in=4)
 @pytest.mark.parametrize("data", DATA)
 @pytest.mark.parametrize("name", FUNCTIONS | OF_FINITE)
 def test_a_function_gives_what_numpy_does(name, data):

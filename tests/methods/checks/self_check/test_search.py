@@ -143,6 +143,7 @@ def test_floats_that_lose_digits_beside_the_largest_integer_are_no_difference(ch
     assert report.outcomes["out"][Outcome.TIE]
 
 
+@pytest.mark.slow("methods")
 @pytest.mark.parametrize(
     ("arguments", "cause"),
     [

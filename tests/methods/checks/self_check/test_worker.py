@@ -85,6 +85,7 @@ def test_it_recovers_from_a_script_that_never_ends(run):
     assert [path.name for path in run("df.to_csv('out.csv')").frames.written] == ["out.csv"]
 
 
+@pytest.mark.slow("methods")
 def test_options_are_restored_without_matplotlib(run):
     assert run("pd.options.display.max_rows = 3").failure is None
     assert run("assert pd.options.display.max_rows > 3 and not sys.modules.get('matplotlib')").failure is None
