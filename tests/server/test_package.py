@@ -5,6 +5,8 @@ from __future__ import annotations
 import subprocess
 import sys
 
+import pytest
+
 LIBRARIES = ("fastapi", "uvicorn", "joserfc", "limits", "prometheus_client", "pydantic_settings")
 
 
