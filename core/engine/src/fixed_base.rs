@@ -5,7 +5,7 @@ use crate::parallel;
 use crate::task::Task;
 use ark_bn254::{G1Affine, G1Projective};
 use ark_ec::{AffineRepr, CurveGroup};
-use ark_ff::{AdditiveGroup, BigInteger, PrimeField};
+use ark_ff::{AdditiveGroup, BigInteger, Field, PrimeField};
 use zeroize::Zeroizing;
 use zkp_kernels::affine::{BATCH, add};
 use zkp_kernels::{Bases, Fr, NEGATIVE};
@@ -25,17 +25,19 @@ pub fn multiples(scalars: &[Fr], task: &Task) -> Result<Vec<G1Affine>> {
 
 /// As [`multiples`], with windows of `c` bits.
 fn multiples_by_windows(scalars: &[Fr], c: usize, task: &Task) -> Result<Vec<G1Affine>> {
+    // Each list ends in `G` itself, the table's term 0, since the last term must be no secret.
     let windows = BITS.div_ceil(c);
+    let length = windows + 1;
     let table = Bases::new(&table(c).concat());
     let mut out = vec![G1Affine::identity(); scalars.len()];
     let batches = out.chunks_mut(TOGETHER).zip(scalars.chunks(TOGETHER));
     parallel::try_for_each(batches, |(out, scalars)| {
         // The terms of one scalar would give the secret of a setup away.
-        let mut terms = Zeroizing::new(vec![0; scalars.len() * windows]);
-        for (scalar, terms) in scalars.iter().zip(terms.chunks_mut(windows)) {
-            write_terms(scalar, c, terms);
+        let mut terms = Zeroizing::new(vec![0; scalars.len() * length]);
+        for (scalar, terms) in scalars.iter().zip(terms.chunks_mut(length)) {
+            write_terms(&(*scalar - Fr::ONE), c, &mut terms[..windows]);
         }
-        out.copy_from_slice(&table.sums(&terms, windows));
+        out.copy_from_slice(&table.sums(&terms, length));
         task.step(out.len() as u64)
     })?;
     Ok(out)
@@ -92,7 +94,6 @@ fn write_terms(scalar: &Fr, c: usize, terms: &mut [u32]) {
 #[cfg(test)]
 mod tests {
     use super::*;
-    use ark_ff::Field;
 
     #[test]
     fn multiples_agree_with_the_group_law() {

@@ -190,7 +190,7 @@ impl Bases {
     }
 
     /// The sum of each `length` consecutive terms. A term is the index of a point, with [`NEGATIVE`] if that is
-    /// subtracted. The terms may be secret: their copy is wiped.
+    /// subtracted. Terms may be secret, except the last of each list, which stays in freed memory.
     ///
     /// # Panics
     /// If the terms are no whole lists, an index is out of range, or the identity is among the points.

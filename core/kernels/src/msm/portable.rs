@@ -196,6 +196,8 @@ fn chords<A: Arithmetic>(arithmetic: A, points: &[Point], scratch: &mut Scratch)
     let mul = |a: &Words, b: &Words| arithmetic.mul::<FqMod>(a, b);
     let point = |code: &u32| points.get((code & !NEGATIVE) as usize);
     terms.clear();
+    // A vector that grows leaves copies behind, and the terms may be secret.
+    terms.reserve(codes.len());
     // Below 1.7 p.
     let mut product = FqMod::raw(&Fq::ONE);
     for (i, (code, [x1, _])) in codes.iter().zip(sums.iter()).enumerate() {
