@@ -234,6 +234,13 @@ def test_a_notebook_is_run_as_a_script(here: Path) -> None:
     assert "✓ adults.csv: `adults`, id " in done.stderr
 
 
+def test_a_notebook_may_use_a_pool_of_processes(here: Path) -> None:
+    source = "import multiprocessing\nwith multiprocessing.Pool(1) as pool: print(pool.map(abs, [-7]))"
+    cell = {"cell_type": "code", "source": source, "execution_count": None}
+    (here / "pool.ipynb").write_text(json.dumps({"cells": [cell]}))
+    assert "[7]" in _zkp_run("pool.ipynb").stdout
+
+
 @pytest.mark.skipif(sys.platform == "win32", reason="Ctrl-C is no signal there")
 def test_it_can_be_stopped(here: Path) -> None:
     (here / "waits.py").write_text(

@@ -17,6 +17,7 @@ from collections.abc import Callable, Iterator
 from contextlib import contextmanager, nullcontext
 from dataclasses import replace
 from functools import cache, partial
+from importlib.machinery import ModuleSpec
 from importlib.util import find_spec
 from io import StringIO
 from pathlib import Path
@@ -172,6 +173,8 @@ def _execute(
         if not script.is_copy:  # A notebook has none in Jupyter, and the copy's path would mislead it.
             main.__file__ = str(path)
         if path.suffix == ".ipynb":
+            # Without it, each child of `multiprocessing` would run the notebook's JSON as a script.
+            main.__spec__ = ModuleSpec("__main__", None)
             vars(main).update(notebook_names(), **{"display": display} if shown else {})
         sys.modules["__main__"] = main
         try:

@@ -51,6 +51,8 @@ def run_script(script: Script, follower: AbstractContextManager[object] | None =
     except OSError as error:
         raise ZkpError(f"{name} cannot be read.", why=f"{error.strerror}.", todo="Check the path.") from None
     if path.endswith(".ipynb"):
+        # Without it, each child of `multiprocessing` would run the notebook's JSON as a script.
+        main.__spec__ = ModuleSpec("__main__", None)
         text = _notebook_code(read_source(Path(path), script.folder), main, runs_magics=follower is not None)
         linecache.cache[path] = len(text), None, text.splitlines(keepends=True), path
     sys.modules["__main__"] = main

@@ -224,7 +224,8 @@ def test_a_child_process_inherits_the_guard(author, confined):
         "Path('new').touch(); assert Path('new').is_file()",
         "with tarfile.open('HERE/a.tar', 'w') as file: file.add('kept.txt')\n"
         "assert tarfile.open('a.tar').extractfile('kept.txt').read() == b'old'",
-        "with multiprocessing.Pool(1) as pool: assert pool.map(abs, [-1]) == [1]",
+        "def twice(x): return 2 * x\nif __name__ == '__main__':\n"
+        "    with multiprocessing.Pool(1) as pool: assert pool.map(twice, [1]) == [2]",
         "import joblib\ndef twice(x): return 2 * x\n"
         "assert joblib.Parallel(2)(joblib.delayed(twice)(x) for x in (1, 2)) == [2, 4]",
         "def choose(x):\n    'Text.'\n    if x == 0: return 0\n"
@@ -234,6 +235,14 @@ def test_a_child_process_inherits_the_guard(author, confined):
 )
 def test_ordinary_code_works(author, worker, code):
     assert author.run(worker, code).failure is None
+
+
+@pytest.mark.slow("methods")
+def test_a_notebook_may_use_a_pool_of_processes(author, worker):
+    sources = [IMPORTS, "with multiprocessing.Pool(1) as pool: assert pool.map(abs, [-1]) == [1]"]
+    cells = list(map(nbformat.v4.new_code_cell, sources))
+    nbformat.write(nbformat.v4.new_notebook(cells=cells), author.folder / "job.ipynb")
+    assert worker.run(Request(Script("job.ipynb", author.folder)), 60).failure is None
 
 
 @pytest.mark.parametrize(
@@ -345,7 +354,7 @@ def test_a_notebook_with_every_route_changes_nothing(author, tmp_path_factory, a
         assert (last.cell, last.state) == (len(sources), "confirmable")
     else:
         elsewhere = tmp_path_factory.mktemp("elsewhere")
-        zkp_in(elsewhere, "prove", str(path), action)
+        zkp_in(elsewhere, "publish", str(path), action)
         if action == "--propose":
             path.with_suffix(".method").unlink()
     author.assert_untouched(before)
