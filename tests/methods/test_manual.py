@@ -137,6 +137,7 @@ def test_the_four_steps_print_few_lines_and_the_manual_quotes_the_verdict(pay_ga
 
 
 @pytest.mark.slow("methods")
+@pytest.mark.filterwarnings("ignore:codecs.open:DeprecationWarning:mlflow")
 @pytest.mark.parametrize("name", GUIDES)
 def test_the_examples_of_a_guide_run_in_order(name, notebook, authority, tmp_path, monkeypatch, request):
     guide = GUIDES[name]

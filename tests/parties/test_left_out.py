@@ -250,7 +250,7 @@ def test_the_remaining_results_prove_the_rule_together(job):
     nothing = zkp.make_handover(
         real, agreement, correction="None", leave_out=[*agreement.method.outputs], on_findings="publish"
     )
-    assert zkp.check_result(zkp.prove_result(nothing), agreement.id).ok
+    assert zkp.check_result(zkp.prove_result(nothing), agreement.id).verdict == "no-figures"
 
 
 @pytest.mark.slow("methods")
@@ -290,4 +290,5 @@ def test_a_run_without_an_agreement_leaves_out_the_same(tmp_path, monkeypatch, o
         command = ["run", "--method", "job.method", "--out", "proven"]
         subprocess.run([sys.executable, "-m", "zkp_nb", *command], check=True)
     checked = zkp.audit("proven", {"allow": {"untrusted_setup": True}}, method="job.method")
-    assert (checked.ok, checked.left_out) == (True, {"cell_2": "choice"})
+    assert (checked.ok, checked.left_out) == (bool(others), {"cell_2": "choice"})
+    assert (checked.verdict == "no-figures") == (not others)

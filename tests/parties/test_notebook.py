@@ -50,7 +50,7 @@ def test_no_card_holds_a_private_value(notebook, job, slips):  # noqa: F811
 
 @pytest.mark.slow("methods")
 def test_proving_leaves_a_tracked_notebook_working(notebook, job):  # noqa: F811
-    notebook.run("import pandas as pd, zkp_nb as zkp\n%zkp_track on\nages = pd.DataFrame({'age': [9, 40]})")
+    notebook.run("import pandas as pd, zkp_nb as zkp\n%zkp_track on\nages = pd.DataFrame({'age': range(40)})")
     notebook.run("zkp.prove_result('payroll.handover')")
     notebook.run("adults = ages[ages.age > 17]")
     assert notebook.run("%zkp_track wait").counts == {"committed": 1, "proven": 1}

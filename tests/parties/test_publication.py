@@ -117,13 +117,16 @@ def test_a_warning_needs_the_authors_word(publication):
 
 
 @pytest.mark.slow("methods")
-def test_an_inference_stops_no_program(tmp_path):
+def test_an_inference_needs_consent_like_any_warning(tmp_path):
     pay = [10**5 if row == 7 else 30_000 + row for row in range(60)]
     pd.DataFrame({"team": ["a", "b"] * 30, "ill": [1, 1, 1, 0] * 15, "pay": pay}).to_csv(
         "staff.csv", index=False
     )
     cells = ["staff.groupby('team').ill.mean()", "staff.pay.sum()", "staff.pay.clip(upper=50_000).sum()"]
-    published, said = ask(prepare(run_notebook(tmp_path, [READ, *cells]), is_attended=False), None)
+    publication = prepare(run_notebook(tmp_path, [READ, *cells]), is_attended=False)
+    with pytest.raises(MethodError, match="nobody has accepted"):
+        ask(publication, None)
+    published, said = ask(publication, lambda question: question == "Publish it?")
     assert any(line.startswith("! `cell_2` has a rate") for line in said)
     assert any("`cell_4` has a figure that differs" in line for line in said)
     assert list(published.method.outputs) == ["cell_2", "cell_3"]

@@ -234,7 +234,7 @@ def test_nothing_planted_is_in_the_result_or_the_page_unless_the_preview_shows_i
         published = publish(publication)
     report = tmp_path / "report.html"
     check = ["check", str(published.result), "--method", published.method.agreement_id]
-    assert cli.run([*check, "--report", str(report)]) == 0
+    assert cli.run([*check, "--allow", "draft", "--report", str(report)]) == 0
     members = b"".join(members_of(published.result).values()).decode(errors="replace")
     pages = published.page.read_text("utf-8") + report.read_text("utf-8")
     assert "The story." in pages
