@@ -32,6 +32,7 @@ def views_of(result, server, capsys):
     )
 
 
+@pytest.mark.slow("methods")
 def test_every_banner_says_that_the_author_vouches(published, server, capsys):
     terminal, *pages = views_of(published, server, capsys)
     assert f"Confirmed. {VOUCHES}" in terminal
@@ -42,6 +43,7 @@ def test_every_banner_says_that_the_author_vouches(published, server, capsys):
     assert zkp.check_result("out.html", published.id).status == "confirmed"
 
 
+@pytest.mark.slow("methods")
 def test_an_independent_custodian_is_named_in_a_green_banner(finished_job):
     audit = zkp.check_result(finished_job.folder / "total.result", finished_job.agreement.id)
     html = to_html(verdict_banner(audit))
@@ -49,6 +51,7 @@ def test_an_independent_custodian_is_named_in_a_green_banner(finished_job):
     assert VOUCHES not in html + audit.summary
 
 
+@pytest.mark.slow("methods")
 def test_with_the_authors_own_setup_it_is_a_draft(published, server, capsys):
     *own_views, register = views_of(published.publish("draft", author_vouches=True), server, capsys)
     for text in (*own_views, register):
@@ -97,6 +100,7 @@ def test_a_browser_gets_the_story_without_the_verifier(published, server):
         server.client.put("/api/v1/register", json={"public": True})
 
 
+@pytest.mark.slow("methods")
 def test_a_first_view_leaves_out_the_pictures_that_exceed_its_room(published, monkeypatch):
     pictures = [element("img", src="p" * size, alt="map", class_="zkp-own-picture") for size in (60, 60, 30)]
     monkeypatch.setattr(first_view, "story_view", lambda _: element("div", pictures))

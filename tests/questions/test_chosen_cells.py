@@ -121,6 +121,7 @@ def test_the_review_finds_the_explored_tables_of_the_project(tmp_path):
         assert "with those of your other figures, its tests and groups put 2 people" in warnings[0]
 
 
+@pytest.mark.slow("methods")
 def test_a_story_of_counts_gets_an_answer_without_a_finding(tmp_path):
     counts = "print(staff.groupby('sex').size())\nprint(staff.groupby('desk').size())"
     no_page = patch("zkp_nb.parties.publication.destinations.write_result_page", return_value=None)

@@ -43,6 +43,7 @@ def marks(tmp_path_factory, worker):
     return {name: [mark for mark in marked.marks if mark.cell == cell] for cell, name in enumerate(CELLS, 2)}
 
 
+@pytest.mark.slow("methods")
 @pytest.mark.filterwarnings("ignore::FutureWarning")
 @pytest.mark.parametrize("name", CELLS)
 def test_the_result_is_published(marks, name):
