@@ -368,6 +368,8 @@ class Worker:
             watchdog = Watchdog(self._stop, self._schedule.time_limit(rows) - job.spent)
             with job_proof(job, project, self._versions, self._progress, max_seconds) as proof:
                 proof.allow_naming(self.logs_all or (job.is_needed and project.policy.names_people))
+                if self.saved.awaits_order(job, [*self._schedule.jobs]):
+                    proof.expect_order()
                 try:
                     with watchdog.watching():
                         self._prove(job, proof)

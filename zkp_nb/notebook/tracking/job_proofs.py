@@ -144,6 +144,10 @@ class JobProof:
         """Says whether the step may name a few people."""
         self._project.workspace.names_people = is_allowed
 
+    def expect_order(self) -> None:
+        """Says that a later job will need the step's row order."""
+        self._project.workspace.expects_order = True
+
     @cached_property
     def _step(self) -> FrameStep:
         captured, variables = self._captured, self._state.variables

@@ -16,9 +16,13 @@ from typing import Final
 from zkp_nb.errors import ZkpError
 from zkp_nb.frontends.python.files import called_name, statements_of
 from zkp_nb.notebook import session
-from zkp_nb.notebook.tracking.versions import Version
+from zkp_nb.notebook.tracking.jobs import Job
+from zkp_nb.notebook.tracking.versions import Version, with_ancestors
 from zkp_nb.progress import Progress
 from zkp_nb.proving.project.step import prove_row_order
+
+LARGE_ROWS: Final = 2**16
+"""From this size on, a second proof of a step costs a noticeable time."""
 
 _SAVES: Final = re.compile(
     r"to_(csv|excel|feather|hdf|json|orc|parquet|pickle|sql|stata)|write_\w+|save_to_disk|dump"
@@ -41,6 +45,14 @@ class SavedFrames:
     def add(self, versions: Iterable[Version], folder: Path) -> None:
         """Notes that a cell has saved some versions."""
         self._waiting.update(dict.fromkeys(versions, folder))
+
+    def awaits_order(self, job: Job, queued: Iterable[Job]) -> bool:
+        """Whether a large frame that comes from a job's large frame is saved already, as under Run All.
+
+        A small one is often a summary, whose order does not depend on the job's.
+        """
+        saved = (it.version for it in queued if it.step.rows >= LARGE_ROWS and it.version in self._waiting)
+        return job.step.rows >= LARGE_ROWS and job.version in with_ancestors(saved)
 
     def clear(self) -> None:
         """Forgets them all."""

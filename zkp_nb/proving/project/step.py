@@ -36,7 +36,7 @@ from zkp_nb.verification.verdict import output_ids
 
 if TYPE_CHECKING:
     from zkp_nb.proving.planner.search import Fit
-    from zkp_nb.proving.project.derivations import Derivation, Planning
+    from zkp_nb.proving.project.derivations import Deferred, Derivation, Planning
     from zkp_nb.proving.project.workspace import Workspace
 
 Chosen: TypeAlias = Collection[str] | Callable[[], Collection[str]] | None
@@ -221,7 +221,15 @@ class Step:
                 inputs = [self._tables[table].table for table in statement.inputs if table not in groups]
                 if finding := about_people(statement, inputs, subject.table, self._written):
                     raise ConsentNeeded(subject.name, finding)
-        return self._prove_proposal(proposal, subject)
+        return self._prove_with_order(proposal, subject) or self._prove_proposal(proposal, subject)
+
+    def _prove_with_order(self, proposal: Proposal, subject: BoundTable) -> Receipt | None:
+        """Proves a filter by its plan at once, if its row order would need that second proof anyway."""
+        planning = proposal.order_plan
+        if not (self._workspace.expects_order and planning and planning.filter_hints) or self._hints:
+            return None
+        deferred = planning.defer_order_proof(self._content.table.names)
+        return deferred and self._prove_order_plan(subject.dataset_id, deferred)
 
     def _prove_proposal(self, proposal: Proposal, subject: BoundTable) -> Receipt:
         if (statement := proposal.statement) is None:
@@ -251,6 +259,9 @@ class Step:
         step = self._workspace.deferred.pop(dataset_id, None)
         if step is None or not all(table in self._tables for table in (dataset_id, *step.tables.values())):
             return
+        self._prove_order_plan(dataset_id, step)
+
+    def _prove_order_plan(self, dataset_id: str, step: Deferred) -> Receipt | None:
         subject = self._workspace.bind_with_parents(dataset_id, [*step.tables.values()], None)
         planning = self._workspace.start_planning(step, subject, step.written)
         # Without this proof the step that reads the order is still proven, though weak.
@@ -259,7 +270,8 @@ class Step:
             fit = planning.fit(subject.table, subject.name, names)
             proposal = fit and fit.planned.is_sorted and self._proposal_from_fit(subject, planning, fit)
             if isinstance(proposal, Proposal):
-                self._prove_proposal(proposal, subject)
+                return self._prove_proposal(proposal, subject)
+        return None
 
     def _log_asserted(self, subject: BoundTable, origins: Sequence[str], code: str, search: Found) -> Receipt:
         entry = self._gate.asserted(subject, origins, code, search, self._written, self._hints)

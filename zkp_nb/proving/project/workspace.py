@@ -47,6 +47,7 @@ class Workspace:
         models: the claims so far that name a fitted model.
         deferred: by dataset id, the plans that can prove a row order which a cheaper statement left open.
         names_people: whether steps may name a few people; None leaves that to the policy.
+        expects_order: a step's row order will be needed, so its proof is not put off.
     """
 
     ledger: Ledger | RemoteLedger
@@ -59,6 +60,7 @@ class Workspace:
     models: Sequence[Claim] = ()
     deferred: dict[str, Deferred] = field(default_factory=dict)
     names_people: bool | None = None
+    expects_order: bool = False
 
     def __post_init__(self) -> None:
         self.tables.copy_of = Copies(self).copy_of
