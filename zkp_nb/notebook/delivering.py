@@ -65,6 +65,8 @@ def write_delivery(
     _check_frames(frames)
     target = _folder_path(folder)
     replaced = _replaced_files(target)
+    if session.tracking is not None and session.tracking.on:
+        session.tracking.expect_orders(frames.values())
     files = {name + DATA_SUFFIX: _parquet(name, frame) for name, frame in frames.items()}
     records = {name: record_of(frame, name, quiet=quiet) for name, frame in frames.items()}
     _prove_row_orders(records.values(), quiet=quiet)

@@ -255,6 +255,12 @@ class Tracker:
         self._worker.wait_for(wanted, needed, progress)
         self._worker.saved.prove_orders(progress)
 
+    def expect_orders(self, frames: Collection[object]) -> None:
+        """Treats some frames as saved, since their row orders are about to be needed."""
+        versions = map(self.version_of, filter(_can_have_version, frames))
+        known = [version for version in versions if isinstance(version, Version)]
+        self._worker.saved.add(known, project_folder())
+
     def _predate_a_signature(self, frames: Collection[object]) -> bool:
         """Whether one of these frames, or a new one's parent, may have been proven before a reply was adopted."""
         revision = signatures_revision(project_folder())
