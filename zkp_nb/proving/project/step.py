@@ -229,7 +229,7 @@ class Step:
         if not (self._workspace.expects_order and planning and planning.filter_hints) or self._hints:
             return None
         deferred = planning.defer_order_proof(self._content.table.names)
-        return deferred and self._prove_order_plan(subject.dataset_id, deferred)
+        return self._prove_order_plan(subject.dataset_id, deferred) if deferred else None
 
     def _prove_proposal(self, proposal: Proposal, subject: BoundTable) -> Receipt:
         if (statement := proposal.statement) is None:
