@@ -78,6 +78,7 @@ def test_a_first_proof_is_a_draft_only_for_the_maker_of_its_setup(first_proof, t
         assert words in html
     assert receipt_view(first_proof.to_bytes(), "here")["tone"] == "draft"
     monkeypatch.setenv("ZKP_NB_CACHE", str(tmp_path / "reader"))
+    monkeypatch.setenv("ZKP_NB_DATA", str(tmp_path / "reader data"))
     assert receipt_view(first_proof.to_bytes(), "here")["tone"] == "untrusted"
 
 

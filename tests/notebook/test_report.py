@@ -138,6 +138,7 @@ def test_the_author_alone_gets_the_command_for_a_setup(project, tmp_path, monkey
     assert 'class="zkp-banner zkp-banner-failed"' in demanding.path.read_text("utf-8")
 
     monkeypatch.setenv("ZKP_NB_CACHE", str(tmp_path / "another machine"))
+    monkeypatch.setenv("ZKP_NB_DATA", str(tmp_path / "reader data"))
     html = zkp.report(own, tmp_path / "mine.html")._repr_html_()
     assert 'class="zkp-banner zkp-banner-unconfirmed"' in html
     assert "Ask for receipts" in html
