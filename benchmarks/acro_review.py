@@ -17,8 +17,8 @@ from tempfile import TemporaryDirectory
 import pandas as pd
 
 from zkp_nb.frontends.python.script import Script, ShownOptions
-from zkp_nb.methods.checks.review import review_method
-from zkp_nb.methods.making.scripts import make_method
+from zkp_nb.stories.methods.checks.review import review_method
+from zkp_nb.stories.methods.making.scripts import make_method
 
 GRANTS = [
     "crosstab(df.year, df.grant_type)",

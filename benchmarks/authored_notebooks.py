@@ -54,10 +54,10 @@ import zkp_nb as zkp
 from zkp_nb.errors import ZkpError
 from zkp_nb.formats.methods.document import output_name
 from zkp_nb.formats.methods.gaps import IS_INPUT_TABLE
-from zkp_nb.methods.marks.finishing import MarkedNotebook
-from zkp_nb.methods.marks.mark import Mark
-from zkp_nb.parties.publication.preparing import prepare
-from zkp_nb.parties.publication.publishing import publish
+from zkp_nb.stories.methods.marks.finishing import MarkedNotebook
+from zkp_nb.stories.methods.marks.mark import Mark
+from zkp_nb.stories.publication.preparing import prepare
+from zkp_nb.stories.publication.publishing import publish
 from zkp_nb.verification.output_files.shown_tables import ShownTable
 from zkp_nb.verification.prepared import prepared_results
 from zkp_nb.verification.result_lines import ResultLines

@@ -41,7 +41,7 @@ class Author:
         for number, cell in enumerate(self._cells, 1):
             self._run(cell, number)
         self._page.run(
-            "import zkp_nb.parties.in_notebook.marks.comm\nzkp_nb.parties.in_notebook.marks.comm.page.open()"
+            "import zkp_nb.stories.in_notebook.marks.comm\nzkp_nb.stories.in_notebook.marks.comm.page.open()"
         )
 
     def edit_last_cell(self, code: str) -> None:
@@ -86,8 +86,8 @@ class Author:
         nbformat.write(self._notebook, self._path)
 
     def _act(self, action: str, **options: object) -> None:
-        call = f"zkp_nb.parties.in_notebook.marks.dialog.answer({action!r}, {json.dumps(options)!r})"
-        self._client.execute(f"import zkp_nb.parties.in_notebook.marks.dialog\n{call}", silent=True)
+        call = f"zkp_nb.stories.in_notebook.marks.dialog.answer({action!r}, {json.dumps(options)!r})"
+        self._client.execute(f"import zkp_nb.stories.in_notebook.marks.dialog\n{call}", silent=True)
         update: dict[str, object] = {}
         while not update.keys() & {"review", "outcome"}:
             content = self._client.get_iopub_msg()["content"]

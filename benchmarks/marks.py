@@ -82,7 +82,7 @@ def measure_kernel(notebook: Path) -> None:
         page = Page(client, notebook)
         page.time_prints("plain")
         page.run(
-            "import zkp_nb.parties.in_notebook.marks.comm\nzkp_nb.parties.in_notebook.marks.comm.page.open()"
+            "import zkp_nb.stories.in_notebook.marks.comm\nzkp_nb.stories.in_notebook.marks.comm.page.open()"
         )
         page.time_marks("marks, turned on")
         page.time_marks("marks, after an edit")

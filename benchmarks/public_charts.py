@@ -12,12 +12,12 @@ import argparse
 from collections import Counter
 from pathlib import Path
 
-from zkp_nb.compiler import compile_script
 from zkp_nb.frontends.python.script import Script, ShownOptions
-from zkp_nb.methods.assembly.assembling import ScriptRefused
-from zkp_nb.methods.making.draft import MakingOptions
-from zkp_nb.methods.making.purposes import AGREEMENT, without_self_check
-from zkp_nb.methods.making.shown import ShownDraft
+from zkp_nb.stories.compiler import compile_script
+from zkp_nb.stories.methods.assembly.assembling import ScriptRefused
+from zkp_nb.stories.methods.making.draft import MakingOptions
+from zkp_nb.stories.methods.making.purposes import AGREEMENT, without_self_check
+from zkp_nb.stories.methods.making.shown import ShownDraft
 from zkp_nb.util.shared_work import sharing_work
 
 

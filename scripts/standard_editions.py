@@ -20,16 +20,16 @@ from tempfile import TemporaryDirectory
 from zkp_nb.formats.methods.template import Template
 from zkp_nb.formats.plan.sharing import to_shared
 from zkp_nb.frontends.python.script import Script
-from zkp_nb.methods.assembly.assembling import assemble_method
-from zkp_nb.methods.making.scripts import compilation_of
-from zkp_nb.methods.making.written import problem_lines
+from zkp_nb.stories.methods.assembly.assembling import assemble_method
+from zkp_nb.stories.methods.making.scripts import compilation_of
+from zkp_nb.stories.methods.making.written import problem_lines
 from zkp_nb.verification.standard.binding import edition_path
 from zkp_nb.verification.standard.catalogue import STANDARDS, Standard
 
 
 def compile_edition(standard: Standard, variant: Sequence[str]) -> str:
     """The text of an edition's file."""
-    code = (files("zkp_nb.methods.standard") / standard.script).read_text("utf-8")
+    code = (files("zkp_nb.stories.methods.standard") / standard.script).read_text("utf-8")
     for parameter in standard.parameters:
         code = re.sub(rf"(?m)(?<=^{parameter.name.upper()} = )\S+", str(parameter.placeholder), code)
     row = {

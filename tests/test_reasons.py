@@ -10,11 +10,11 @@ import pytest
 from zkp_nb.cli.step_output import _merge_comparisons
 from zkp_nb.errors import ZkpError
 from zkp_nb.frontends.python.script import Script, ShownOptions
-from zkp_nb.methods.assembly.selection import ShownSelection
-from zkp_nb.methods.checks.report import CheckReport, Outcome
-from zkp_nb.methods.making.scripts import compilation_of
-from zkp_nb.parties.keyword_advice import with_keywords
 from zkp_nb.proving.engine_errors import EngineFault, fault_of
+from zkp_nb.stories.keyword_advice import with_keywords
+from zkp_nb.stories.methods.assembly.selection import ShownSelection
+from zkp_nb.stories.methods.checks.report import CheckReport, Outcome
+from zkp_nb.stories.methods.making.scripts import compilation_of
 from zkp_nb.table import DataFile
 from zkp_nb.table.files import read
 from zkp_nb.table.readers.options import Reading

@@ -14,7 +14,7 @@ export async function check(receipt: BodyInit): Promise<IReceiptView> {
   return (await post('verify', receipt)) as IReceiptView;
 }
 
-/** The same for an `OpenedFile` of zkp_nb/parties/in_notebook/file_viewer.py. */
+/** The same for an `OpenedFile` of zkp_nb/stories/in_notebook/file_viewer.py. */
 export async function viewFile(file: Record<string, string | null>): Promise<Markup> {
   return (await post('view', JSON.stringify(file))) as Markup;
 }

@@ -1,4 +1,4 @@
-// A question about an article as a page, on which its author answers or declines. See `zkp_nb/parties/questions/page.py`.
+// A question about an article as a page, on which its author answers or declines. See `zkp_nb/stories/questions/page.py`.
 
 import { PathExt } from '@jupyterlab/coreutils';
 import type { DocumentRegistry } from '@jupyterlab/docregistry';
@@ -19,7 +19,7 @@ interface IUpdate {
 /** Nothing is written until the author has seen the answer with its review, and pressed a button. */
 export class QuestionPage extends KernelPage<IUpdate> {
   constructor(context: DocumentRegistry.Context, services: ServiceManager.IManager) {
-    super(context, services, 'zkp_nb.parties.questions.page');
+    super(context, services, 'zkp_nb.stories.questions.page');
   }
 
   protected begin(): Promise<void> {

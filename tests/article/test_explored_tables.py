@@ -9,10 +9,10 @@ from tests.questions.tables import sql_method, staff_table
 from zkp_nb.errors import MethodError
 from zkp_nb.formats.methods.document import Method
 from zkp_nb.formats.methods.notebook import Notebook, NotebookCell, ShownResult, TablePart
-from zkp_nb.methods.checks.review.reviewing import traced_evaluation
-from zkp_nb.methods.evaluation.published import published_tables, published_values
-from zkp_nb.methods.marks.marking import mark_notebook
 from zkp_nb.proving.evaluation.plans import bind_frames
+from zkp_nb.stories.methods.checks.review.reviewing import traced_evaluation
+from zkp_nb.stories.methods.evaluation.published import published_tables, published_values
+from zkp_nb.stories.methods.marks.marking import mark_notebook
 from zkp_nb.verification.explored import NotExplorable, exploration_of
 from zkp_nb.verification.shown_cells import notebook_with
 from zkp_nb.views.markup import to_html

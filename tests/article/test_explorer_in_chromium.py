@@ -13,9 +13,9 @@ from tests.methods.marks.authoring import READ, run_notebook
 from tests.page.reader import PATIENCE, is_valid_draft, verdicts
 from tests.parties.conftest import party
 from tests.questions.tables import staff_table
-from zkp_nb.methods.marks.marking import mark_notebook
-from zkp_nb.parties.publication.preparing import prepare
-from zkp_nb.parties.publication.publishing import publish
+from zkp_nb.stories.methods.marks.marking import mark_notebook
+from zkp_nb.stories.publication.preparing import prepare
+from zkp_nb.stories.publication.publishing import publish
 from zkp_nb.views.markup import to_html
 from zkp_nb.views.shown_notebook import NotebookView
 

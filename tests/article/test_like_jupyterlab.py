@@ -7,7 +7,7 @@ import pytest
 
 from tests.extension.conftest import TOKEN
 from tests.extension.conftest import jupyter as jupyter
-from zkp_nb.methods.marks.published_text import visible_markdown
+from zkp_nb.stories.methods.marks.published_text import visible_markdown
 from zkp_nb.views.author_text import markdown_view
 from zkp_nb.views.markup import to_html
 

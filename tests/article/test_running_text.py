@@ -5,7 +5,7 @@ import pytest
 from tests.article.test_explored_tables import shown_notebook
 from tests.methods.marks.authoring import READ, run_notebook, staff_table
 from zkp_nb.formats.methods.document import Method
-from zkp_nb.methods.marks.marking import mark_notebook
+from zkp_nb.stories.methods.marks.marking import mark_notebook
 from zkp_nb.verification.output_files.shown import Figure
 from zkp_nb.views.markup import element, to_html
 from zkp_nb.views.running_text import running_text

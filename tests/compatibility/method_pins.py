@@ -5,7 +5,7 @@ from zkp_nb.formats.methods.output_rules import guarded_output, method_overlaps
 from zkp_nb.formats.output_rules.rewriting import Rewrite
 from zkp_nb.formats.plan.sharing import to_shared
 from zkp_nb.formats.records import DatasetRecord
-from zkp_nb.methods.evaluation.published import published_rows
+from zkp_nb.stories.methods.evaluation.published import published_rows
 from zkp_nb.table import from_frame
 from zkp_nb.table.recorded.libraries import read_source
 from zkp_nb.verification.output_files.content import file_bytes

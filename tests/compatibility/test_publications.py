@@ -20,12 +20,12 @@ from tests.questions.conftest import asked, reviewed
 from tests.register.conftest import member_of
 from tests.signing.conftest import check, have_signed, publish, without_page
 from zkp_nb.cli import run
-from zkp_nb.parties.publication.editions import EditionRequest
-from zkp_nb.parties.publication.preparing import prepare
-from zkp_nb.parties.questions.answering import publish_answer
-from zkp_nb.parties.questions.articles import Article
-from zkp_nb.parties.questions.receiving import receive
 from zkp_nb.proving.project.publications import read_publications
+from zkp_nb.stories.publication.editions import EditionRequest
+from zkp_nb.stories.publication.preparing import prepare
+from zkp_nb.stories.questions.answering import publish_answer
+from zkp_nb.stories.questions.articles import Article
+from zkp_nb.stories.questions.receiving import receive
 
 FOLDER = Path(__file__).with_name("publications") / "0.3.0"
 FILES = fixtures.archived(FOLDER / "receipts.tar.xz")

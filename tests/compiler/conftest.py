@@ -9,10 +9,10 @@ import pandas as pd
 import pytest
 
 from zkp_nb.frontends.python.script import Script
-from zkp_nb.methods.evaluation.comparison import compare_table
-from zkp_nb.methods.making.scripts import make_method
-from zkp_nb.methods.running.capture import Capture
 from zkp_nb.proving.evaluation.plans import ConditionFailed, bind_frames, evaluate
+from zkp_nb.stories.methods.evaluation.comparison import compare_table
+from zkp_nb.stories.methods.making.scripts import make_method
+from zkp_nb.stories.methods.running.capture import Capture
 
 HEAD = "import os, sys, numpy as np, pandas as pd; df = pd.read_csv('staff.csv')\n"
 TAIL = "\npd.DataFrame(out if isinstance(out, (pd.DataFrame, pd.Series)) else {'out': [out]}).to_csv('out.csv')\n"

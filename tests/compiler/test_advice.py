@@ -9,10 +9,10 @@ from scipy import stats
 
 import zkp_nb as zkp
 from tests.compiler.conftest import DUMMY
-from zkp_nb.compiler.advice import WAY_OUT, with_advice
-from zkp_nb.compiler.compilation import Problem
 from zkp_nb.errors import MethodError
 from zkp_nb.frontends.python.script import Location, Script
+from zkp_nb.stories.compiler.advice import WAY_OUT, with_advice
+from zkp_nb.stories.compiler.compilation import Problem
 from zkp_nb.util.reasons import Reason
 
 START = "from scipy import stats\nx = df.hours\n"

@@ -3,8 +3,8 @@
 import pytest
 
 from tests.compiler.conftest import DUMMY
-from zkp_nb.compiler.control_flow import guards
 from zkp_nb.errors import ZkpError
+from zkp_nb.stories.compiler.control_flow import guards
 
 TEXT = "import unicodedata; text = df.team.str.replace('c', 'Çé\\xa0œ€').str.replace('d', 'n\\u0303ßű')\n"
 FOLD = ".str.normalize('NFKD').str.encode('ascii', errors='ignore').str.decode('utf-8')"

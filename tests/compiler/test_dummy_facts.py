@@ -10,10 +10,10 @@ from tests.compiler.conftest import DUMMY
 from zkp_nb.errors import MethodError
 from zkp_nb.formats.plan import character_sets
 from zkp_nb.frontends.python.script import Script
-from zkp_nb.methods.evaluation.comparison import compare_table
-from zkp_nb.methods.making.scripts import make_method
 from zkp_nb.proving.evaluation.plans import bind_frames
 from zkp_nb.proving.project.source_files import read_tables
+from zkp_nb.stories.methods.evaluation.comparison import compare_table
+from zkp_nb.stories.methods.making.scripts import make_method
 from zkp_nb.table import DataFile
 
 POLARS = "import polars as pl, polars.selectors as cs; frame = pl.read_csv('staff.csv')\n"

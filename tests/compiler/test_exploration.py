@@ -9,9 +9,9 @@ import pytest
 from tests.compiler.conftest import DUMMY
 from zkp_nb.errors import MethodError
 from zkp_nb.frontends.python.script import Script, ShownOptions
-from zkp_nb.methods.evaluation.comparison import compare
-from zkp_nb.methods.making.scripts import make_method
 from zkp_nb.proving.evaluation.plans import evaluate
+from zkp_nb.stories.methods.evaluation.comparison import compare
+from zkp_nb.stories.methods.making.scripts import make_method
 
 MEANS = "means = df[['pay', 'hours']].mean()\n"
 

@@ -7,8 +7,8 @@ import pandas as pd
 import pytest
 
 from zkp_nb.errors import ZkpError
-from zkp_nb.methods.evaluation.comparison import compare_table
 from zkp_nb.proving.evaluation.plans import ConditionFailed, bind_frames, evaluate
+from zkp_nb.stories.methods.evaluation.comparison import compare_table
 
 pytest.importorskip("linearmodels")
 pytestmark = pytest.mark.filterwarnings("ignore")

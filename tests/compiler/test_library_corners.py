@@ -5,8 +5,8 @@ import pytest
 
 from tests.compiler.conftest import DUMMY
 from zkp_nb.errors import MethodError
-from zkp_nb.methods.evaluation.comparison import compare_table
 from zkp_nb.proving.evaluation.plans import ConditionFailed, bind_frames, evaluate
+from zkp_nb.stories.methods.evaluation.comparison import compare_table
 
 IMPORTS = "import re; from collections import Counter, defaultdict\n"
 TIDY = DUMMY.assign(member=[True, False] * 6)

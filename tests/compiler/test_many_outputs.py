@@ -4,8 +4,8 @@ from unittest.mock import patch
 
 import pytest
 
-from zkp_nb.compiler import passes
-from zkp_nb.compiler.probing import relevant_pivots
+from zkp_nb.stories.compiler import passes
+from zkp_nb.stories.compiler.probing import relevant_pivots
 
 
 @pytest.mark.parametrize("relevant", [[], [0], [9], [3, 28], [1, 2, 30]])

@@ -4,8 +4,8 @@ import pytest
 
 from tests.compiler.conftest import DUMMY
 from zkp_nb.errors import MethodError
-from zkp_nb.methods.evaluation.comparison import compare_table
 from zkp_nb.proving.evaluation.plans import bind_frames
+from zkp_nb.stories.methods.evaluation.comparison import compare_table
 
 IMPUTER = "from sklearn.impute import SimpleImputer; X = df[['hours', 'pay']].assign(twice=2 * df.pay); "
 STATS = "from scipy import stats; "

@@ -6,10 +6,10 @@ from textwrap import dedent
 import polars as pl
 import pytest
 
-from zkp_nb.compiler import compile_script
 from zkp_nb.frontends.python.script import Script
-from zkp_nb.methods.evaluation.comparison import compare
 from zkp_nb.proving.evaluation.plans import ConditionFailed, evaluate
+from zkp_nb.stories.compiler import compile_script
+from zkp_nb.stories.methods.evaluation.comparison import compare
 
 HEAD = "import polars as pl\nfrom polars import col\ndf = pl.read_csv('staff.csv')\n"
 

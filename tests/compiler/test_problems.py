@@ -138,7 +138,7 @@ def test_settings_are_listed_and_other_json_is_refused(job):
 
 def test_lookups_in_a_loop_count_towards_the_limit_of_operations(job, monkeypatch):
     for module in ("session", "restriction_search"):
-        monkeypatch.setattr(f"zkp_nb.compiler.{module}.MAX_OPERATIONS", 200)
+        monkeypatch.setattr(f"zkp_nb.stories.compiler.{module}.MAX_OPERATIONS", 200)
     with pytest.raises(MethodError, match="has made 200 operations"):
         job.make("""
             edges = {team: {at: rows.pay.max() for at in range(15)} for team, rows in df.groupby("team")}

@@ -10,7 +10,7 @@ from zkp_nb.cli.method import method as method_command
 from zkp_nb.errors import MethodError
 from zkp_nb.formats.methods.document import Method
 from zkp_nb.formats.methods.public_files import MAX_PUBLIC_BYTES
-from zkp_nb.parties.in_notebook.script_runs import run
+from zkp_nb.stories.in_notebook.script_runs import run
 
 TEAMS = "team,title,rate,of\na,Depot,1.5,pay\nb,Office,2,hours\nc,,3,pay\n"
 READ = "teams = pd.read_csv('teams.csv')\n"

@@ -4,8 +4,8 @@ import pytest
 
 from tests.compiler.conftest import DUMMY, staff
 from zkp_nb.errors import MethodError
-from zkp_nb.methods.evaluation.comparison import compare_table
 from zkp_nb.proving.evaluation.plans import ConditionFailed, bind_frames, evaluate
+from zkp_nb.stories.methods.evaluation.comparison import compare_table
 
 ALIKE = staff(17)
 PER_TEAM = "out = pd.DataFrame([{f'pay_{team}': rows.pay.sum() for team, rows in df.groupby('team')}])"

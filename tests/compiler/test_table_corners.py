@@ -4,8 +4,8 @@ import pytest
 
 from tests.compiler.conftest import DUMMY
 from zkp_nb.errors import MethodError
-from zkp_nb.methods.evaluation.comparison import compare_table
 from zkp_nb.proving.evaluation.plans import bind_frames
+from zkp_nb.stories.methods.evaluation.comparison import compare_table
 
 TIDY = DUMMY.assign(team=[*"abc"] * 4, day=["2024-01-05 00:00", "2024-02-07 00:00"] * 6)
 UNTIDY = TIDY.assign(

@@ -7,10 +7,10 @@ from tests.compiler.conftest import DUMMY
 from tests.compiler.test_dummy_facts import POLARS, hand_over
 from zkp_nb.errors import MethodError
 from zkp_nb.frontends.python.script import Script
-from zkp_nb.methods.evaluation.comparison import compare_table
-from zkp_nb.methods.making.scripts import make_method
 from zkp_nb.proving.evaluation.plans import ConditionFailed, bind_frames, evaluate
 from zkp_nb.proving.project.source_files import read_tables
+from zkp_nb.stories.methods.evaluation.comparison import compare_table
+from zkp_nb.stories.methods.making.scripts import make_method
 from zkp_nb.table import DataFile
 
 PARQUET = "df = pd.read_parquet('staff.parquet')\n"

@@ -7,9 +7,9 @@ from tests.compiler.conftest import DUMMY
 from tests.compiler.test_dummy_facts import POLARS, hand_over
 from tests.compiler.test_unlike_dummy import method_of
 from zkp_nb.errors import MethodError
-from zkp_nb.methods.evaluation.comparison import compare_table
-from zkp_nb.parties.custody.preflight import Trial
 from zkp_nb.proving.evaluation.plans import ConditionFailed, bind_frames, evaluate
+from zkp_nb.stories.custody.preflight import Trial
+from zkp_nb.stories.methods.evaluation.comparison import compare_table
 
 STRIPPED = "for name in df.select_dtypes(exclude='number'): df[name] = df[name].str.strip()\n"
 CAUGHT = """

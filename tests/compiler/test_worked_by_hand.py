@@ -9,7 +9,7 @@ import pytest
 from tests.compiler.conftest import DUMMY, HEAD
 from zkp_nb.errors import MethodError
 from zkp_nb.frontends.python.script import Script
-from zkp_nb.methods.making.scripts import make_method
+from zkp_nb.stories.methods.making.scripts import make_method
 
 SCIPY = "from scipy import stats\n"
 

@@ -8,7 +8,7 @@ from tests.notebook.conftest import notebook  # noqa: F401
 from zkp_nb import Project
 from zkp_nb.formats.methods.document import Method
 from zkp_nb.ledger.keys import create_key
-from zkp_nb.parties.custody.driver import HandoverOptions, hand_over
+from zkp_nb.stories.custody.driver import HandoverOptions, hand_over
 from zkp_nb.table.files import data_file
 
 STAFF = "id,team,pay,hired,seen,on_leave,remote\n" + "".join(

@@ -9,12 +9,12 @@ import pandas as pd
 import zkp_nb as zkp
 from zkp_nb.frontends.python.script import Script
 from zkp_nb.ledger.keys import create_key
-from zkp_nb.methods.making.scripts import make_method
-from zkp_nb.methods.proving.sources import MethodSources, adopted_frames
-from zkp_nb.parties.custody.driver import HandoverOptions, hand_over
-from zkp_nb.parties.custody.handover import adopt_file
-from zkp_nb.parties.in_notebook.publishing.plain_run import plain_run
 from zkp_nb.proving.project.outputs import OutputStep
+from zkp_nb.signing.signed_tables import adopt_file
+from zkp_nb.stories.custody.driver import HandoverOptions, hand_over
+from zkp_nb.stories.in_notebook.publishing.plain_run import plain_run
+from zkp_nb.stories.methods.making.scripts import make_method
+from zkp_nb.stories.methods.proving.sources import MethodSources, adopted_frames
 from zkp_nb.table.files import data_file
 
 HEAD = "import glob, io, os, sqlite3, numpy as np, pandas as pd, polars as pl\n"

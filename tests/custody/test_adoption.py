@@ -12,9 +12,9 @@ import zkp_nb as zkp
 from tests.custody.conftest import STAFF, sign
 from tests.methods.conftest import method_from
 from zkp_nb.errors import MethodError, ReceiptError, SetupError
-from zkp_nb.parties.custody.handover import read_handover
-from zkp_nb.parties.in_notebook.publishing.code import WholeCode
-from zkp_nb.parties.in_notebook.publishing.tables import WrittenTable
+from zkp_nb.signing.signed_tables import read_handover
+from zkp_nb.stories.in_notebook.publishing.code import WholeCode
+from zkp_nb.stories.in_notebook.publishing.tables import WrittenTable
 
 READERS = {
     "pandas": pd.read_csv,

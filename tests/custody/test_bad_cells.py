@@ -5,9 +5,9 @@ from pathlib import Path
 import pytest
 
 import zkp_nb as zkp
-from zkp_nb.parties.custody.inspection import Inspection
-from zkp_nb.parties.custody.preflight import Trial
 from zkp_nb.signing.files.findings import DataRefused
+from zkp_nb.stories.custody.inspection import Inspection
+from zkp_nb.stories.custody.preflight import Trial
 from zkp_nb.table import DataFile
 
 HEADER = "id,sex,pay,day\n"

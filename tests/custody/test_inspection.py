@@ -15,8 +15,8 @@ from zkp_nb.formats.methods.reading import SourceReading
 from zkp_nb.formats.methods.template import Template
 from zkp_nb.formats.plan import operators as op
 from zkp_nb.formats.plan.expressions import Column, Literal, call
-from zkp_nb.parties.custody.inspection import Inspection
 from zkp_nb.signing.files.findings import DataRefused
+from zkp_nb.stories.custody.inspection import Inspection
 from zkp_nb.table import DataFile
 from zkp_nb.table.files import read_file
 

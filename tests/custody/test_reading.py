@@ -15,7 +15,7 @@ from tests.custody.route import Route, staff
 from zkp_nb.cli import run
 from zkp_nb.errors import MethodError, ReceiptError, SetupError, TableError
 from zkp_nb.formats.methods.reading import SourceReading
-from zkp_nb.parties.custody.handover import adopt_file
+from zkp_nb.signing.signed_tables import adopt_file
 from zkp_nb.srs import MAX_SMALL_ROWS
 from zkp_nb.table import DataFile
 

@@ -13,8 +13,8 @@ import pytest
 import zkp_nb as zkp
 from zkp_nb.errors import ReceiptError, TableError
 from zkp_nb.formats.published import PublishedValues
-from zkp_nb.parties.custody.handover import read_handover
-from zkp_nb.parties.custody.slips import file_names
+from zkp_nb.signing.signed_tables import read_handover
+from zkp_nb.stories.custody.slips import file_names
 
 
 @pytest.fixture(scope="module")

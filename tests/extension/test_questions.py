@@ -10,9 +10,9 @@ import zkp_nb as zkp
 from tests.extension.test_graph_panel import at_work  # noqa: F401
 from tests.methods.marks.authoring import READ, run_notebook
 from tests.questions.conftest import asked
-from zkp_nb.parties.publication.preparing import prepare
-from zkp_nb.parties.publication.publishing import publish
-from zkp_nb.parties.questions.articles import Article
+from zkp_nb.stories.publication.preparing import prepare
+from zkp_nb.stories.publication.publishing import publish
+from zkp_nb.stories.questions.articles import Article
 
 PATIENCE = 120_000
 STAFF = Path(__file__).parents[2] / "notebooks" / "staff.csv"

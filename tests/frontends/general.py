@@ -11,11 +11,11 @@ from tests.frontends.following import IMPORTS
 from zkp_nb.frontends.categories import Spreads
 from zkp_nb.frontends.python.slicing import Moment
 from zkp_nb.frontends.python.translation import Anchor, Code, translate
-from zkp_nb.methods.evaluation.comparison import compare
 from zkp_nb.notebook.derivations import Layout, source_of
 from zkp_nb.proving.evaluation.plans import bind_frames
 from zkp_nb.proving.planner.templates import canonical_plan, listing_template, whole_plan
 from zkp_nb.proving.statements.plans.distinct import distinct_values
+from zkp_nb.stories.methods.evaluation.comparison import compare
 
 
 class General:

@@ -10,7 +10,7 @@ import random
 import signal
 import sys
 
-from zkp_nb.parties.backup.restoring import restore_backup
+from zkp_nb.signing.backup.restoring import restore_backup
 
 WRITING = {"open", "mkdir", "chmod", "write", "writelines", "flush", "fsync", "replace", "unlink", "utime"}
 

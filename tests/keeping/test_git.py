@@ -9,9 +9,9 @@ import pytest
 
 import zkp_nb as zkp
 from tests.parties.conftest import PAYROLL, party
-from zkp_nb.parties.publication.preparing import prepare
-from zkp_nb.parties.publication.preview import write_preview
-from zkp_nb.parties.publication.requesting import write_request
+from zkp_nb.stories.publication.preparing import prepare
+from zkp_nb.stories.publication.preview import write_preview
+from zkp_nb.stories.publication.requesting import write_request
 from zkp_nb.util.git import keep_from_git, would_commit
 
 

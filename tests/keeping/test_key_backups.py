@@ -22,11 +22,11 @@ from tests.signing.conftest import check, publish
 from zkp_nb import srs
 from zkp_nb.cli import cli
 from zkp_nb.ledger.keys import required_signer
-from zkp_nb.parties.backup.reminders import backup_advice
-from zkp_nb.parties.publication.preparing import prepare
 from zkp_nb.proving.project.publications import read_publications
 from zkp_nb.proving.vault import Vault
+from zkp_nb.signing.backup.reminders import backup_advice
 from zkp_nb.signing.records import own_setups_folder, own_signatures
+from zkp_nb.stories.publication.preparing import prepare
 
 PASSPHRASE = "four made up words"
 MANIFEST = '{"kind":"backup","version":1}'

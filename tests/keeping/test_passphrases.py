@@ -13,8 +13,8 @@ import pytest
 import zkp_nb as zkp
 from tests.parties.conftest import party
 from zkp_nb import cli
-from zkp_nb.parties.backup import passphrases
 from zkp_nb.signing.author import default_author
+from zkp_nb.signing.backup import passphrases
 from zkp_nb.signing.encryption import parse_recipients
 
 PASSPHRASE = "four made up wörds"

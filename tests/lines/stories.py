@@ -5,8 +5,8 @@ from random import Random
 import nbformat
 import pandas as pd
 
-from zkp_nb.methods.evaluation.outputs import Evaluation
-from zkp_nb.methods.marks.marking import mark_notebook
+from zkp_nb.stories.methods.evaluation.outputs import Evaluation
+from zkp_nb.stories.methods.marks.marking import mark_notebook
 from zkp_nb.verification.result_lines import ResultLines
 from zkp_nb.verification.row_flow import RowFlow
 

@@ -9,9 +9,9 @@ import pytest
 from tests.notebook.conftest import notebook  # noqa: F401
 from zkp_nb import Project
 from zkp_nb.frontends.python.script import Script
-from zkp_nb.methods.making.scripts import make_method
 from zkp_nb.proving.disclosure.written import Written
 from zkp_nb.proving.planner.fitting import Planned
+from zkp_nb.stories.methods.making.scripts import make_method
 
 
 def staff_table(rows=60, sexes="FM"):

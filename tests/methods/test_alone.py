@@ -14,9 +14,9 @@ from tests.methods.conftest import staff_table
 from tests.methods.running import LENIENT, zkp_in
 from zkp_nb.circuits.plans import circuit
 from zkp_nb.frontends.python.script import Script
-from zkp_nb.methods.making.scripts import ScriptRefused, make_method
 from zkp_nb.notebook import session
-from zkp_nb.parties.in_notebook.script_runs import run
+from zkp_nb.stories.in_notebook.script_runs import run
+from zkp_nb.stories.methods.making.scripts import ScriptRefused, make_method
 
 OUT = Path("out/t.csv")
 TOTALS = "t = staff.groupby('sex').pay.sum()"
@@ -195,7 +195,7 @@ def test_constraints_are_counted_without_the_check(monkeypatch):
 def test_a_run_fails_if_its_audit_would(monkeypatch):
     method = agree(TOTALS)
     monkeypatch.setattr(
-        "zkp_nb.methods.proving.publishing.write_output_file",
+        "zkp_nb.stories.methods.proving.publishing.write_output_file",
         lambda *_, **__: OUT.write_text("sex,pay\nF,1\nM,1\n"),
     )
     done = attempt(method, "job.py")

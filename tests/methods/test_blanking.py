@@ -13,8 +13,8 @@ from zkp_nb.formats.output_rules.rewriting import Rewrite
 from zkp_nb.formats.output_rules.rule import OutputRule, OutputRuleError
 from zkp_nb.formats.plan import operators as op
 from zkp_nb.formats.plan.expressions import Call, Literal, call, rewrite
-from zkp_nb.methods.assembly.output_rules import check_rule
 from zkp_nb.proving.evaluation.plans import bind_frames, evaluate
+from zkp_nb.stories.methods.assembly.output_rules import check_rule
 
 RULE = "threshold=9,blank"
 HEAD = "import pandas as pd\ns = pd.read_csv('staff.csv')\n"

@@ -9,9 +9,9 @@ import psutil
 import pytest
 
 from zkp_nb.frontends.python.script import Location, Script
-from zkp_nb.methods.running.checkpoints import MAX_CHECKPOINTS
-from zkp_nb.methods.running.runs import Request, Worker
-from zkp_nb.methods.running.shown_records import ShownRequest
+from zkp_nb.stories.methods.running.checkpoints import MAX_CHECKPOINTS
+from zkp_nb.stories.methods.running.runs import Request, Worker
+from zkp_nb.stories.methods.running.shown_records import ShownRequest
 from zkp_nb.util.stamps import stamp_of
 
 pytestmark = pytest.mark.skipif(sys.platform != "linux", reason="checkpoints need Linux")

@@ -13,9 +13,9 @@ from pyarrow import feather, parquet
 
 from zkp_nb.errors import ZkpError
 from zkp_nb.formats.methods.files import FileTable, OutputFile
-from zkp_nb.methods.evaluation.output_files import write_output_file
-from zkp_nb.methods.evaluation.published import published_rows
 from zkp_nb.proving.bound_table import uncommitted
+from zkp_nb.stories.methods.evaluation.output_files import write_output_file
+from zkp_nb.stories.methods.evaluation.published import published_rows
 from zkp_nb.table import from_frame
 from zkp_nb.verification.output_files.check import check_output_file
 from zkp_nb.verification.output_files.content import plain_file

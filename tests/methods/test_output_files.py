@@ -16,13 +16,13 @@ from zkp_nb.errors import MethodError, ZkpError
 from zkp_nb.formats.methods.document import Method
 from zkp_nb.formats.methods.files import FileTable, OutputFile
 from zkp_nb.frontends.python.script import Script
-from zkp_nb.methods.evaluation.comparison import compare
-from zkp_nb.methods.evaluation.output_files import path_in, write_output_file
-from zkp_nb.methods.evaluation.published import published_rows
-from zkp_nb.methods.making.scripts import make_method
-from zkp_nb.methods.running.capture import Capture
 from zkp_nb.proving.bound_table import uncommitted
 from zkp_nb.proving.evaluation.plans import bind_frames, evaluate_plan, instantiate
+from zkp_nb.stories.methods.evaluation.comparison import compare
+from zkp_nb.stories.methods.evaluation.output_files import path_in, write_output_file
+from zkp_nb.stories.methods.evaluation.published import published_rows
+from zkp_nb.stories.methods.making.scripts import make_method
+from zkp_nb.stories.methods.running.capture import Capture
 from zkp_nb.table import from_frame
 from zkp_nb.verification.output_files.check import check_output_file
 

@@ -5,12 +5,12 @@ from pathlib import Path
 import pandas as pd
 
 import zkp_nb as zkp
-from zkp_nb.methods.checks.rehearsal import _claim_of
-from zkp_nb.methods.checks.review.reviewing import traced_evaluation
-from zkp_nb.methods.checks.sizing.evaluated import proof_sizes
 from zkp_nb.proving.evaluation.plans import bind_frames
 from zkp_nb.proving.project.outputs import fit_plan
 from zkp_nb.proving.statements.plans.settings import strict_plans
+from zkp_nb.stories.methods.checks.rehearsal import _claim_of
+from zkp_nb.stories.methods.checks.review.reviewing import traced_evaluation
+from zkp_nb.stories.methods.checks.sizing.evaluated import proof_sizes
 
 SCRIPT = """\
 import pandas as pd

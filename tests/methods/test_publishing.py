@@ -21,10 +21,10 @@ from zkp_nb.errors import TableError
 from zkp_nb.formats.published import MAX_CELLS, PublishedValues
 from zkp_nb.integrations import ci
 from zkp_nb.ledger.keys import create_key
-from zkp_nb.methods.evaluation.published import published_rows
 from zkp_nb.notebook import session
-from zkp_nb.parties.in_notebook.publishing.code import WholeCode
-from zkp_nb.parties.in_notebook.publishing.tables import WrittenTable
+from zkp_nb.stories.in_notebook.publishing.code import WholeCode
+from zkp_nb.stories.in_notebook.publishing.tables import WrittenTable
+from zkp_nb.stories.methods.evaluation.published import published_rows
 from zkp_nb.verification.published import check_values
 from zkp_nb.verification.table_files import check_rows
 from zkp_nb.verification.verdict import read_receipt

@@ -7,11 +7,11 @@ import pytest
 
 import zkp_nb as zkp
 from tests.methods.running import LENIENT, zkp_in
-from zkp_nb.compiler.sql.queries import compile_queries, run_queries
 from zkp_nb.frontends.python.script import Script
-from zkp_nb.methods.evaluation.comparison import compare
-from zkp_nb.methods.making.scripts import make_method
 from zkp_nb.proving.evaluation.plans import ConditionFailed, evaluate
+from zkp_nb.stories.compiler.sql.queries import compile_queries, run_queries
+from zkp_nb.stories.methods.evaluation.comparison import compare
+from zkp_nb.stories.methods.making.scripts import make_method
 
 DUMMY = pl.DataFrame({"ward": ["a"], "age": [30], "cost": [1.0], "day": [date(2020, 1, 1)]})
 REAL = pl.DataFrame(

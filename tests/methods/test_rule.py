@@ -10,10 +10,10 @@ from tests.methods.running import LENIENT
 from tests.methods.test_alone import adopt, agree, attempt, folder  # noqa: F401
 from zkp_nb.formats.methods.document import Method
 from zkp_nb.formats.output_rules.rule import OutputRule, OutputRuleError
-from zkp_nb.methods.assembly.output_rules import with_rule
-from zkp_nb.methods.making.scripts import ScriptRefused
-from zkp_nb.parties.custody.preflight import Trial
 from zkp_nb.proving.project.outputs import OutputStep
+from zkp_nb.stories.custody.preflight import Trial
+from zkp_nb.stories.methods.assembly.output_rules import with_rule
+from zkp_nb.stories.methods.making.scripts import ScriptRefused
 
 BOTH = "t.to_csv('out/t.csv')\nu.to_csv('out/u.csv')"
 COUNTS = "n = staff.groupby('team').size().rename('n')\nt = n.where(n > 9)\n"

@@ -12,17 +12,17 @@ from zkp_nb.circuits.plans.circuit import Circuit
 from zkp_nb.cli.step_output import agreed_method_lines
 from zkp_nb.formats.plan.operators import Scan
 from zkp_nb.frontends.python.script import Script, ShownOptions
-from zkp_nb.methods.checks.sizing.estimate import OutputSize
-from zkp_nb.methods.checks.sizing.growth import grown_tables
-from zkp_nb.methods.checks.sizing.setup import (
+from zkp_nb.proving.evaluation.plans import bind_frames, evaluate_plan, instantiate
+from zkp_nb.stories.methods.checks.sizing.estimate import OutputSize
+from zkp_nb.stories.methods.checks.sizing.growth import grown_tables
+from zkp_nb.stories.methods.checks.sizing.setup import (
     MAX_DEFAULT_SETUP,
     fits_narrow_setup,
     oversized_outputs,
     setup_size,
     source_capacity,
 )
-from zkp_nb.methods.making.scripts import make_method
-from zkp_nb.proving.evaluation.plans import bind_frames, evaluate_plan, instantiate
+from zkp_nb.stories.methods.making.scripts import make_method
 from zkp_nb.table.cell_texts import cell_texts
 from zkp_nb.util.shared_work import sharing_work
 

@@ -6,7 +6,7 @@ from pathlib import Path
 import pytest
 
 from zkp_nb.errors import MethodError
-from zkp_nb.parties.in_notebook.cell_script import write_cells
+from zkp_nb.stories.in_notebook.cell_script import write_cells
 from zkp_nb.views.method_graph import graph_steps
 
 CLAIM = "import zkp_nb as zkp\nclaim = zkp.mean('pay')"

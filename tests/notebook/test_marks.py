@@ -10,7 +10,7 @@ import pytest
 from tests.methods.marks.authoring import READ, edit_cells, run_notebook, staff_table
 from zkp_nb.errors import ZkpError
 from zkp_nb.frontends.python.document import Cell
-from zkp_nb.parties.in_notebook.marks.background import BackgroundMarker
+from zkp_nb.stories.in_notebook.marks.background import BackgroundMarker
 from zkp_nb.util.author_outputs import AUTHOR_METADATA
 
 

@@ -14,8 +14,8 @@ from tests.parties.conftest import party
 from tests.signing.conftest import STATEMENT
 from tests.signing.site import serving_site
 from tests.sites.conftest import hosting
-from zkp_nb.parties.publication.request import read_request
-from zkp_nb.parties.publication.requesting import write_request
+from zkp_nb.stories.publication.request import read_request
+from zkp_nb.stories.publication.requesting import write_request
 
 SENTENCE = "Markdown(f'# Pay\\n\\n**Older** staff _earn_ **{{staff[staff.age >= {}].pay.sum():,}}** in all.')"
 REASON = "The age limit was wrong"

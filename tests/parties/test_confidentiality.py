@@ -21,9 +21,9 @@ import pytest
 import zkp_nb as zkp
 from tests.parties.conftest import PAYROLL, members_of, party, repack
 from zkp_nb.cli import run
-from zkp_nb.parties.custody.recipients import earlier_recipients, remember_recipients
 from zkp_nb.signing.encryption import open_encrypted
 from zkp_nb.signing.sizes import unpacked_size
+from zkp_nb.stories.custody.recipients import earlier_recipients, remember_recipients
 from zkp_nb.util.scratch import LastingFolder, confidential_folder
 
 HOLDS_DATA = """

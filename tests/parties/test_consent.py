@@ -11,7 +11,7 @@ from tests.parties.conftest import members_of, party
 from tests.register.conftest import member_of, running_node
 from zkp_nb import cli
 from zkp_nb.errors import MethodError
-from zkp_nb.parties.publication.choices import Choices
+from zkp_nb.stories.publication.choices import Choices
 
 STAFF = staff_table()
 TOTAL, TOP = "print(staff.pay.sum())", "print(staff.age.sum())"

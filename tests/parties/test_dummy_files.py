@@ -9,8 +9,8 @@ import pytest
 
 import zkp_nb as zkp
 from zkp_nb.cli import run
-from zkp_nb.parties.custody.inspection import Inspection
 from zkp_nb.proving.evaluation.plans import evaluate
+from zkp_nb.stories.custody.inspection import Inspection
 from zkp_nb.table import DataFile
 
 PEOPLE = range(80)

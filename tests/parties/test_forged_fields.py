@@ -13,10 +13,10 @@ from zkp_nb.circuits.plans.statement import PlanStatement
 from zkp_nb.formats.bundles import MANIFEST, Manifest
 from zkp_nb.formats.receipt import ReceiptFile
 from zkp_nb.formats.records import DatasetRecord, ProofEntry
-from zkp_nb.methods.proving import circuits
-from zkp_nb.methods.proving import outputs as proving
 from zkp_nb.proving.planner.fitting import Planned
 from zkp_nb.proving.project import committing, recorder
+from zkp_nb.stories.methods.proving import circuits
+from zkp_nb.stories.methods.proving import outputs as proving
 
 RECEIPT = "files/total.csv.zkp"
 

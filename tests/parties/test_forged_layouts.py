@@ -17,10 +17,10 @@ from zkp_nb.formats.methods.template import Template
 from zkp_nb.formats.plan.positions import top_sort
 from zkp_nb.formats.plan.tie_breaks import without_tie_breaks
 from zkp_nb.formats.receipt import ReceiptFile
-from zkp_nb.methods.proving import circuits, committed_outputs
-from zkp_nb.parties import result as analyst
 from zkp_nb.proving.project import outputs
 from zkp_nb.proving.project.outputs import OutputStep
+from zkp_nb.stories import result as analyst
+from zkp_nb.stories.methods.proving import circuits, committed_outputs
 
 SCRIPT = """\
 import pandas as pd

@@ -20,12 +20,12 @@ from zkp_nb import cli, srs
 from zkp_nb.errors import MethodError
 from zkp_nb.formats.methods.document import Method
 from zkp_nb.formats.methods.setup import MethodSetup
-from zkp_nb.parties.publication.preparing import prepare
-from zkp_nb.parties.publication.publishing import publish
 from zkp_nb.proving import LocalProver
 from zkp_nb.proving.project import project_folder
 from zkp_nb.proving.project.publications import read_publications
 from zkp_nb.proving.public_setup import install_public
+from zkp_nb.stories.publication.preparing import prepare
+from zkp_nb.stories.publication.publishing import publish
 from zkp_nb.verification.auditing.setups import check_setup
 from zkp_nb.verification.public_ceremonies import POINTS, PSE
 from zkp_nb.verification.shown_text import figure_texts

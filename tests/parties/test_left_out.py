@@ -115,7 +115,7 @@ def test_an_analyst_cannot_drop_or_add_anything(job):
 )
 def test_proofs_for_another_list_fail_the_audit(job, monkeypatch, left_out, failure):
     monkeypatch.setattr(
-        "zkp_nb.parties.result.handed_over_part", lambda _, method: narrowed(method, left_out)
+        "zkp_nb.stories.result.handed_over_part", lambda _, method: narrowed(method, left_out)
     )
     with party("analyst"), pytest.raises(MethodError, match=failure):
         zkp.prove_result(job.handover)

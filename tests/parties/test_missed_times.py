@@ -11,10 +11,10 @@ from tests.methods.shown.notebooks import make
 from tests.parties.conftest import party
 from tests.statements.plans.building import S, T, select, string
 from zkp_nb.formats.plan.expressions import call
-from zkp_nb.methods.checks.review.reviewing import review_method
-from zkp_nb.methods.evaluation.doubtful import DoubtfulOutput
-from zkp_nb.methods.evaluation.missed_times import time_errors
 from zkp_nb.proving.evaluation.plans import bind_frames
+from zkp_nb.stories.methods.checks.review.reviewing import review_method
+from zkp_nb.stories.methods.evaluation.doubtful import DoubtfulOutput
+from zkp_nb.stories.methods.evaluation.missed_times import time_errors
 
 SCRIPT = """\
 import pandas as pd

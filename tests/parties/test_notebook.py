@@ -9,7 +9,7 @@ import pytest
 import zkp_nb as zkp
 from tests.notebook.conftest import notebook  # noqa: F401
 from tests.parties.conftest import party, repack
-from zkp_nb.parties.in_notebook.file_viewer import OpenedFile, file_view
+from zkp_nb.stories.in_notebook.file_viewer import OpenedFile, file_view
 from zkp_nb.views.markup import to_html
 
 OTHER_ID = "-".join(["aaaaaa"] * 5)

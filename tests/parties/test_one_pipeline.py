@@ -10,11 +10,11 @@ from tests.methods.marks.authoring import READ, run_notebook
 from tests.parties.conftest import party
 from tests.signing.conftest import without_page
 from zkp_nb.circuits.plans.shared.outputs import SharedLowering
-from zkp_nb.methods.making.pipeline import make
-from zkp_nb.methods.marks.marking import mark_notebook
-from zkp_nb.parties.publication.preparing import prepare
-from zkp_nb.parties.publication.publishing import publish
 from zkp_nb.proving.project import Project
+from zkp_nb.stories.methods.making.pipeline import make
+from zkp_nb.stories.methods.marks.marking import mark_notebook
+from zkp_nb.stories.publication.preparing import prepare
+from zkp_nb.stories.publication.publishing import publish
 from zkp_nb.util.shared_work import sharing_work
 
 

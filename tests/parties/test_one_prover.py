@@ -14,16 +14,17 @@ from tests.methods.marks.authoring import READ, run_notebook
 from tests.parties.conftest import PAYROLL, party
 from tests.questions.conftest import asked, reviewed
 from tests.signing.conftest import without_page
-from zkp_nb.methods.proving import circuits
-from zkp_nb.parties.custody.handover import adopt_file, sign_source
-from zkp_nb.parties.custody.preview import make_preview
-from zkp_nb.parties.in_notebook.script_runs import run
-from zkp_nb.parties.publication.preparing import prepare
-from zkp_nb.parties.publication.publishing import publish
-from zkp_nb.parties.publication.reviewed import publish_reviewed
-from zkp_nb.parties.questions.answering import publish_answer
-from zkp_nb.parties.questions.articles import Article
 from zkp_nb.proving.disclosure.gate import Gate
+from zkp_nb.signing.signed_tables import adopt_file
+from zkp_nb.stories.custody.handover import sign_source
+from zkp_nb.stories.custody.preview import make_preview
+from zkp_nb.stories.in_notebook.script_runs import run
+from zkp_nb.stories.methods.proving import circuits
+from zkp_nb.stories.publication.preparing import prepare
+from zkp_nb.stories.publication.publishing import publish
+from zkp_nb.stories.publication.reviewed import publish_reviewed
+from zkp_nb.stories.questions.answering import publish_answer
+from zkp_nb.stories.questions.articles import Article
 
 WATCHED = {function.__code__ for function in (adopt_file, make_preview, sign_source, publish_reviewed)}
 

@@ -12,9 +12,9 @@ from tests.parties.conftest import members_of, party
 from zkp_nb import cli
 from zkp_nb.errors import MethodError
 from zkp_nb.formats.methods.document import Method
-from zkp_nb.parties.publication.preparing import prepare
-from zkp_nb.parties.publication.proposing import propose
-from zkp_nb.parties.publication.publishing import publish
+from zkp_nb.stories.publication.preparing import prepare
+from zkp_nb.stories.publication.proposing import propose
+from zkp_nb.stories.publication.publishing import publish
 from zkp_nb.verification.auditing.conclusions import trace_as_trusted
 from zkp_nb.views.markup import to_html
 from zkp_nb.views.shown_notebook import NotebookView

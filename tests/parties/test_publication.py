@@ -19,14 +19,14 @@ from tests.register.conftest import TOKEN, member_of, running_node
 from zkp_nb import cli, srs
 from zkp_nb.errors import MethodError, SetupError, TableError
 from zkp_nb.notebook import session
-from zkp_nb.parties.publication.asking import Console, publish_after_asking
-from zkp_nb.parties.publication.preparing import prepare
-from zkp_nb.parties.publication.preview import preview_content, write_preview
-from zkp_nb.parties.publication.publishing import publish
-from zkp_nb.parties.publication.request import PublishRequest
 from zkp_nb.proving import LocalProver
 from zkp_nb.proving.public_setup import install_public
 from zkp_nb.signing.author import default_author, ensure_key
+from zkp_nb.stories.publication.asking import Console, publish_after_asking
+from zkp_nb.stories.publication.preparing import prepare
+from zkp_nb.stories.publication.preview import preview_content, write_preview
+from zkp_nb.stories.publication.publishing import publish
+from zkp_nb.stories.publication.request import PublishRequest
 from zkp_nb.verification.public_ceremonies import POINTS, PSE
 from zkp_nb.verification.shown_text import figure_texts
 from zkp_nb.views.markup import to_html

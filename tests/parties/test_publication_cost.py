@@ -7,8 +7,8 @@ from contextlib import contextmanager
 import pytest
 
 from tests.methods.marks.authoring import READ, run_notebook
-from zkp_nb.parties.publication.preparing import prepare
-from zkp_nb.parties.publication.publishing import publish
+from zkp_nb.stories.publication.preparing import prepare
+from zkp_nb.stories.publication.publishing import publish
 from zkp_nb.util.shared_work import sharing_work
 
 COUNTED = ("read_csv", "evaluate_shared", "audit")
@@ -48,6 +48,6 @@ def test_a_publication_reads_builds_and_audits_once(tmp_path, monkeypatch):
 @pytest.mark.slow("methods")
 def test_the_review_says_if_the_proofs_will_not_fit_in_memory(tmp_path, monkeypatch):
     monkeypatch.setenv("ZKP_NB_PROJECT", str(tmp_path / "project"))
-    monkeypatch.setattr("zkp_nb.methods.proving.effort.available_memory", lambda: 0)
+    monkeypatch.setattr("zkp_nb.stories.methods.proving.effort.available_memory", lambda: 0)
     lines = prepare(run_notebook(tmp_path, [READ, "staff.pay.sum()"])).lines()
     assert any("GB of memory, but only 0.0 GB are free" in line for line in lines)

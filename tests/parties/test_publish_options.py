@@ -9,8 +9,8 @@ import pytest
 
 import zkp_nb as zkp
 from zkp_nb import cli
-from zkp_nb.parties.in_notebook.marks.magics import zkp_publish
-from zkp_nb.parties.publication.request import PublishRequest
+from zkp_nb.stories.in_notebook.marks.magics import zkp_publish
+from zkp_nb.stories.publication.request import PublishRequest
 
 KEY = "age1ql3z7hjy54pw3hyww5ayyfg7zqgvc7w3j2elw8zmrj2kg5sfn9aqmcac8p"
 URL = "https://example.org/stories"

@@ -9,8 +9,8 @@ import pytest
 import zkp_nb as zkp
 from tests.methods.marks.authoring import READ, run_notebook, staff_table
 from tests.parties.conftest import party
-from zkp_nb.parties.publication.preparing import prepare
-from zkp_nb.parties.publication.publishing import publish
+from zkp_nb.stories.publication.preparing import prepare
+from zkp_nb.stories.publication.publishing import publish
 
 CELLS = [
     READ + "\nimport matplotlib.pyplot as plt\npay = staff.groupby('sex').pay.mean()",

@@ -17,11 +17,11 @@ from zkp_nb.formats.methods.template import Template
 from zkp_nb.formats.plan import operators as op
 from zkp_nb.formats.plan.expressions import Column, call
 from zkp_nb.formats.receipt import ReceiptFile
-from zkp_nb.methods.assembly.row_counts import with_row_counts
-from zkp_nb.parties.publication.dialog import Dialog, Session
-from zkp_nb.parties.publication.preparing import prepare
-from zkp_nb.parties.publication.preview import preview_content
-from zkp_nb.parties.publication.publishing import publish
+from zkp_nb.stories.methods.assembly.row_counts import with_row_counts
+from zkp_nb.stories.publication.dialog import Dialog, Session
+from zkp_nb.stories.publication.preparing import prepare
+from zkp_nb.stories.publication.preview import preview_content
+from zkp_nb.stories.publication.publishing import publish
 from zkp_nb.util.connection import Connection
 from zkp_nb.verification.row_flow import RowFlow
 from zkp_nb.views.frontpage import data_and_method

@@ -14,9 +14,9 @@ from tests.parties.conftest import members_of, party
 from zkp_nb.cli import run
 from zkp_nb.errors import ProofRejected, ProvingInterrupted
 from zkp_nb.formats.receipt import ReceiptFile
-from zkp_nb.methods.proving import circuits, shared_proofs
 from zkp_nb.proving.statements.plans import shared
 from zkp_nb.server.node import verify_with_catalogue
+from zkp_nb.stories.methods.proving import circuits, shared_proofs
 from zkp_nb.verification.entries import verify_entry
 from zkp_nb.views.receiptview import receipt_view
 

@@ -39,7 +39,7 @@ def test_the_check_needs_no_data_library(job):
     files = files_imported_by(
         code, "check", job.result.path, "--method", job.agreement.id, "--report", "r.html"
     )
-    assert not any(inside_package(file).startswith(("proving/", "table/", "parties/")) for file in files)
+    assert not any(inside_package(file).startswith(("proving/", "table/", "stories/")) for file in files)
     assert job.agreement.id not in Path("r.html").read_text("utf-8")
 
 

@@ -19,9 +19,9 @@ from tests.proving.bundled_bases import unpack_wheel_with_bases
 from zkp_nb import _core, agree, create_key, srs
 from zkp_nb.cli import run
 from zkp_nb.errors import SetupError
-from zkp_nb.parties.setups import under_setup
 from zkp_nb.proving import public_setup
 from zkp_nb.proving.public_setup import use_public
+from zkp_nb.stories.setups import under_setup
 from zkp_nb.verification.public_ceremonies import HERMEZ, POINTS, PSE
 from zkp_nb.verification.trust import setup_trust
 from zkp_nb.verification.verifiers.reference.ceremony import PERPETUAL

@@ -8,13 +8,13 @@ import pytest
 from tests.methods.marks.authoring import READ, run_notebook
 from tests.parties.conftest import party
 from tests.questions.tables import staff_table
-from zkp_nb.parties.publication.preparing import prepare
-from zkp_nb.parties.publication.publishing import publish
-from zkp_nb.parties.questions.answering import publish_answer, review_answer
-from zkp_nb.parties.questions.articles import Article
-from zkp_nb.parties.questions.asking import ask
-from zkp_nb.parties.questions.limits import read_question
-from zkp_nb.parties.questions.receiving import receive
+from zkp_nb.stories.publication.preparing import prepare
+from zkp_nb.stories.publication.publishing import publish
+from zkp_nb.stories.questions.answering import publish_answer, review_answer
+from zkp_nb.stories.questions.articles import Article
+from zkp_nb.stories.questions.asking import ask
+from zkp_nb.stories.questions.limits import read_question
+from zkp_nb.stories.questions.receiving import receive
 
 CELLS = [READ, "print(staff[staff['shift'] != 'late'].groupby('sex').pay.sum())"]
 DAYS = "print(staff[staff['shift'] == 'day'].pay.sum())"
@@ -40,7 +40,7 @@ def finished_story(tmp_path_factory):
     """An article, a question about it, and the answer."""
     folder = tmp_path_factory.mktemp("story")
     # Writing the two pages would take a third of the time. The slow tests write them.
-    no_page = patch("zkp_nb.parties.publication.destinations.write_result_page", return_value=None)
+    no_page = patch("zkp_nb.stories.publication.destinations.write_result_page", return_value=None)
     with chdir(folder), party("author"), no_page:
         staff_table().to_csv("staff.csv", index=False)
         published = publish(prepare(run_notebook(folder, CELLS)), by="Desk")

@@ -6,17 +6,17 @@ from functools import cache
 import pandas as pd
 import polars as pl
 
-from zkp_nb.compiler.sql.queries import _kind, _template
 from zkp_nb.formats.methods.document import Method, MethodSource, type_family
 from zkp_nb.formats.methods.notebook import Notebook, NotebookCell, ShownResult, TablePart
-from zkp_nb.methods.checks.cumulative.comparing import cumulative_findings
-from zkp_nb.methods.checks.cumulative.recording import article_footprint
-from zkp_nb.methods.checks.review.reviewing import Reviewer, people_in, traced_evaluation
-from zkp_nb.parties.questions.allowed import needed_consents
-from zkp_nb.parties.questions.limits import check_question
-from zkp_nb.parties.questions.reviewing import review_question
-from zkp_nb.parties.questions.story_cells import story_splits
 from zkp_nb.proving.evaluation.plans import bind_frames
+from zkp_nb.stories.compiler.sql.queries import _kind, _template
+from zkp_nb.stories.methods.checks.cumulative.comparing import cumulative_findings
+from zkp_nb.stories.methods.checks.cumulative.recording import article_footprint
+from zkp_nb.stories.methods.checks.review.reviewing import Reviewer, people_in, traced_evaluation
+from zkp_nb.stories.questions.allowed import needed_consents
+from zkp_nb.stories.questions.limits import check_question
+from zkp_nb.stories.questions.reviewing import review_question
+from zkp_nb.stories.questions.story_cells import story_splits
 
 NO_COUNT = "and is no count or share"
 ARTICLE = (

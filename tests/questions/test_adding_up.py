@@ -8,7 +8,7 @@ import pytest
 
 from tests.questions.tables import ARTICLE, COUNTS, Desk, published_desk, staff_table
 from zkp_nb.errors import MethodError
-from zkp_nb.methods.checks.cumulative.footprint import Footprint
+from zkp_nb.stories.methods.checks.cumulative.footprint import Footprint
 
 OLDER = "SELECT avg(is_ill) a FROM staff WHERE age >= 44"
 STILL_OLDER = "SELECT sum(is_ill) s FROM staff WHERE age >= 45"

@@ -21,22 +21,22 @@ from zkp_nb.formats.bundles import ARTICLE, METHOD, open_bundle, write_bundle
 from zkp_nb.formats.methods.document import Method
 from zkp_nb.formats.methods.notebook import Notebook, NotebookCell
 from zkp_nb.formats.register import Story
-from zkp_nb.parties.publication import destinations
-from zkp_nb.parties.publication.datasets import with_dataset_ids
-from zkp_nb.parties.publication.editions import EditionRequest
-from zkp_nb.parties.publication.preparing import prepare
-from zkp_nb.parties.publication.publishing import publish
-from zkp_nb.parties.publication.sources import digest_of
-from zkp_nb.parties.publication.withdrawing import withdraw_publication
-from zkp_nb.parties.questions.answering import publish_answer
-from zkp_nb.parties.questions.articles import Article
-from zkp_nb.parties.questions.asking import ask
 from zkp_nb.proving.project import Project
 from zkp_nb.proving.project.source_files import read_checked_source
 from zkp_nb.signing.author import ensure_key
 from zkp_nb.signing.committing import commit_tables
 from zkp_nb.signing.setups import using_setup
 from zkp_nb.signing.source_values import SourceValues
+from zkp_nb.stories.publication import destinations
+from zkp_nb.stories.publication.datasets import with_dataset_ids
+from zkp_nb.stories.publication.editions import EditionRequest
+from zkp_nb.stories.publication.preparing import prepare
+from zkp_nb.stories.publication.publishing import publish
+from zkp_nb.stories.publication.sources import digest_of
+from zkp_nb.stories.publication.withdrawing import withdraw_publication
+from zkp_nb.stories.questions.answering import publish_answer
+from zkp_nb.stories.questions.articles import Article
+from zkp_nb.stories.questions.asking import ask
 from zkp_nb.table import from_frame
 from zkp_nb.table.files import data_file
 from zkp_nb.util.locks import is_locked
@@ -239,7 +239,7 @@ def forge(story, question, out, **changes):
         shutil.copy(path, out)
 
     with pytest.MonkeyPatch.context() as patch:
-        patch.setattr("zkp_nb.parties.result.write_bundle", write_twice)
+        patch.setattr("zkp_nb.stories.result.write_bundle", write_twice)
         with pytest.raises(MethodError, match="would fail its check"):
             publish_answer(replace(story.review, question=question, **changes), out)
     return out

@@ -12,10 +12,10 @@ from tests.methods.marks.authoring import READ, run_notebook
 from tests.parties.conftest import party
 from tests.questions.conftest import asked, reviewed
 from tests.questions.tables import Desk, published_desk, staff_table
-from zkp_nb.parties.publication.preparing import prepare
-from zkp_nb.parties.publication.publishing import publish
-from zkp_nb.parties.questions.articles import Article
-from zkp_nb.parties.questions.story_cells import story_splits
+from zkp_nb.stories.publication.preparing import prepare
+from zkp_nb.stories.publication.publishing import publish
+from zkp_nb.stories.questions.articles import Article
+from zkp_nb.stories.questions.story_cells import story_splits
 
 TOP = 183_457
 STEPS = range(30_000, 40_000, 1_000)
@@ -113,7 +113,7 @@ def test_the_storys_count_without_the_one_temp(is_ill):
 def test_the_review_finds_the_explored_tables_of_the_project(tmp_path):
     explored = "# zkp: explore\nstaff.assign(old=staff.age > 44).groupby('old').size()"
     counts = "print(len(staff[staff.age > 43]))"
-    no_page = patch("zkp_nb.parties.publication.destinations.write_result_page", return_value=None)
+    no_page = patch("zkp_nb.stories.publication.destinations.write_result_page", return_value=None)
     with chdir(tmp_path), party("author"), no_page:
         notebook = run_notebook(tmp_path, [READ, explored, counts])
         article = Article.read(publish(prepare(notebook), by="Desk").result)
@@ -124,7 +124,7 @@ def test_the_review_finds_the_explored_tables_of_the_project(tmp_path):
 @pytest.mark.slow("methods")
 def test_a_story_of_counts_gets_an_answer_without_a_finding(tmp_path):
     counts = "print(staff.groupby('sex').size())\nprint(staff.groupby('desk').size())"
-    no_page = patch("zkp_nb.parties.publication.destinations.write_result_page", return_value=None)
+    no_page = patch("zkp_nb.stories.publication.destinations.write_result_page", return_value=None)
     with chdir(tmp_path), party("author"), no_page:
         article = Article.read(publish(prepare(run_notebook(tmp_path, [READ, counts])), by="Desk").result)
         question = asked(article, "city.py", "print(staff[staff.desk == 'city'].groupby('sex').size())")

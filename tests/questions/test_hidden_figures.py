@@ -8,7 +8,7 @@ from tests.questions.tables import Desk, method_of, published_desk, staff_table
 from zkp_nb.formats.methods.template import CategoryRule, Template
 from zkp_nb.formats.plan import operators as op
 from zkp_nb.formats.plan.expressions import Column, Literal, call
-from zkp_nb.methods.checks.review.reviewing import traced_evaluation
+from zkp_nb.stories.methods.checks.review.reviewing import traced_evaluation
 
 ILL = op.Named(name="is_ill", expr=Column(name="is_ill"))
 COUNT = op.Measure(name="n", function="count")

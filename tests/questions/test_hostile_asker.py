@@ -13,7 +13,7 @@ import pytest
 from scipy.optimize import Bounds, LinearConstraint, milp
 
 from tests.questions.tables import Desk
-from zkp_nb.methods.checks.cumulative.cells import Risks
+from zkp_nb.stories.methods.checks.cumulative.cells import Risks
 
 SLOW = pytest.mark.slow("methods")
 TEAMS = "abc"
@@ -190,5 +190,5 @@ def test_covered_answers_determine_nobodys_value(secret, seed, rounds):
     ("secret", "seed", "rounds"), [("ill", 0, 20), pytest.param("grade", 2, 60, marks=SLOW)]
 )
 def test_without_the_rule_they_do(secret, seed, rounds, monkeypatch):
-    monkeypatch.setattr("zkp_nb.parties.questions.reviewing.cell_risks", lambda *_: Risks())
+    monkeypatch.setattr("zkp_nb.stories.questions.reviewing.cell_risks", lambda *_: Risks())
     assert determined_person(secret, *play(secret, seed, rounds)) is not None

@@ -13,10 +13,10 @@ from zkp_nb.formats.methods.notebook import Notebook, NotebookCell, NumberFormat
 from zkp_nb.formats.methods.template import Template
 from zkp_nb.formats.plan import operators as op
 from zkp_nb.formats.plan.expressions import Column, Literal, call
-from zkp_nb.parties.questions import limits
-from zkp_nb.parties.questions.free_text import unseen_text_sentences
-from zkp_nb.parties.questions.limits import check_growth, check_question, read_question
-from zkp_nb.parties.questions.wording import question_lines
+from zkp_nb.stories.questions import limits
+from zkp_nb.stories.questions.free_text import unseen_text_sentences
+from zkp_nb.stories.questions.limits import check_growth, check_question, read_question
+from zkp_nb.stories.questions.wording import question_lines
 from zkp_nb.views.cards import quiet
 from zkp_nb.views.markup import to_html
 
@@ -90,7 +90,7 @@ def test_a_product_of_tables_is_too_costly():
 
 
 def test_too_many_groups_are_refused(monkeypatch):
-    monkeypatch.setattr("zkp_nb.parties.questions.reviewing.MAX_GROUPS", 50)
+    monkeypatch.setattr("zkp_nb.stories.questions.reviewing.MAX_GROUPS", 50)
     with pytest.raises(MethodError, match="more than 50 groups"):
         published_desk().answer("SELECT avg(n) a FROM (SELECT count(*) n FROM staff GROUP BY pay)")
 

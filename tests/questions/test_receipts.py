@@ -20,11 +20,11 @@ from tests.questions.test_limits import number
 from zkp_nb.errors import MethodError
 from zkp_nb.formats.methods.template import Template
 from zkp_nb.formats.plan.expressions import rewrite
-from zkp_nb.parties.publication.preparing import prepare
-from zkp_nb.parties.publication.publishing import publish
-from zkp_nb.parties.questions.answering import publish_answer
-from zkp_nb.parties.questions.articles import Article
-from zkp_nb.parties.questions.limits import read_question
+from zkp_nb.stories.publication.preparing import prepare
+from zkp_nb.stories.publication.publishing import publish
+from zkp_nb.stories.questions.answering import publish_answer
+from zkp_nb.stories.questions.articles import Article
+from zkp_nb.stories.questions.limits import read_question
 
 ROWS = 300
 LIMB = 11
@@ -83,7 +83,7 @@ def contents_of(result):
 @contextmanager
 def published_article(folder, table, cells=ARTICLE):
     folder.mkdir()
-    no_page = patch("zkp_nb.parties.publication.destinations.write_result_page", return_value=None)
+    no_page = patch("zkp_nb.stories.publication.destinations.write_result_page", return_value=None)
     with chdir(folder), party("author"), no_page:
         table.to_csv("staff.csv", index=False)
         yield Article.read(publish(prepare(run_notebook(folder, cells)), by="Desk").result)

@@ -7,7 +7,7 @@ from tests.questions.test_allowed import plan_question
 from tests.questions.test_limits import PAY, SCAN, filtered, number
 from zkp_nb.formats.plan import operators as op
 from zkp_nb.formats.plan.expressions import TRUE, Column, call
-from zkp_nb.parties.questions.allowed import _division_checks
+from zkp_nb.stories.questions.allowed import _division_checks
 
 COUNT = op.Measure(name="n", function="count")
 IS_TARGET = call("=", Column(name="age"), number(44))

@@ -42,7 +42,7 @@ def outside_the_checkout(tmp_path, monkeypatch):
 
 
 def test_only_the_modules_of_extras_import_optional_libraries(python):
-    assert "zkp_nb.compiler" in run(python, "-c", IMPORT_OTHERS, NEED_EXTRAS).split()
+    assert "zkp_nb.stories.compiler" in run(python, "-c", IMPORT_OTHERS, NEED_EXTRAS).split()
 
 
 def test_the_pay_gap_is_confirmed(python, tmp_path):

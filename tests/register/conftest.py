@@ -9,9 +9,9 @@ import pytest
 import zkp_nb as zkp
 from tests.parties.conftest import DUMMY, PAYROLL, SCRIPT, party
 from tests.server.conftest import JWT_SECRET, bearer, serving, token
-from zkp_nb.parties.custody.decision import Decision
 from zkp_nb.server import Settings, create_app
 from zkp_nb.server.register.service import Register
+from zkp_nb.stories.custody.decision import Decision
 
 TOKEN = token(exp=4_000_000_000)
 REASON = "Bonuses were <b>missing</b>"
@@ -51,7 +51,7 @@ def signing_unaccepted():
         return lists_for(decision, source)._replace(unaccepted=tuple(results))
 
     with pytest.MonkeyPatch.context() as patch:
-        patch.setattr("zkp_nb.parties.custody.driver.answer_findings", lambda decision, _: decision)
+        patch.setattr("zkp_nb.stories.custody.driver.answer_findings", lambda decision, _: decision)
         patch.setattr(Decision, "lists_for", with_unaccepted)
         yield
 

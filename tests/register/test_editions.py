@@ -21,12 +21,12 @@ from zkp_nb.formats.handovers import HandoverStatement
 from zkp_nb.formats.history import History
 from zkp_nb.formats.register import HandoverEvent
 from zkp_nb.ledger.keys import own_signer
-from zkp_nb.parties.publication import destinations
-from zkp_nb.parties.publication.asking import Console, publish_after_asking
-from zkp_nb.parties.publication.editions import EditionRequest
-from zkp_nb.parties.publication.preparing import prepare
-from zkp_nb.parties.publication.publishing import publish
-from zkp_nb.parties.publication.request import PublishRequest
+from zkp_nb.stories.publication import destinations
+from zkp_nb.stories.publication.asking import Console, publish_after_asking
+from zkp_nb.stories.publication.editions import EditionRequest
+from zkp_nb.stories.publication.preparing import prepare
+from zkp_nb.stories.publication.publishing import publish
+from zkp_nb.stories.publication.request import PublishRequest
 from zkp_nb.verification.editions.changes import Move
 from zkp_nb.verification.editions.previous import with_changes
 from zkp_nb.verification.register.fetching import fetch_file

@@ -20,12 +20,12 @@ from zkp_nb.errors import MethodError
 from zkp_nb.formats.plan.expressions import Column
 from zkp_nb.formats.plan.operators import names_of
 from zkp_nb.frontends.sql import plan_of
-from zkp_nb.methods.evaluation.comparison import typed_like_sources
 from zkp_nb.notebook import session
 from zkp_nb.proving.evaluation.plans import evaluate_plan
 from zkp_nb.proving.statements.plans.settings import strict_plans, withholding_choices
 from zkp_nb.proving.statements.plans.statement import evaluation_of
 from zkp_nb.proving.statements.plans.strict_types import with_strict_types
+from zkp_nb.stories.methods.evaluation.comparison import typed_like_sources
 from zkp_nb.table import from_frame
 
 SCHEMA = pa.schema(

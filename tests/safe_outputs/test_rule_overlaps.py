@@ -10,8 +10,8 @@ from zkp_nb.formats.methods.document import Method, MethodSource
 from zkp_nb.formats.methods.template import Template
 from zkp_nb.formats.output_rules.rule import OutputRule, OutputRuleError
 from zkp_nb.frontends.sql import plan_of
-from zkp_nb.methods.assembly.output_rules import check_together
 from zkp_nb.proving.evaluation.plans import bind_frames
+from zkp_nb.stories.methods.assembly.output_rules import check_together
 
 THRESHOLD = 2
 KEYS = ["", "a", "b", "c", "ab", "ac"]

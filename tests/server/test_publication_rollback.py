@@ -26,11 +26,11 @@ from tests.server import services
 from tests.server.conftest import JWT_SECRET, bearer
 from tests.server.test_cluster_jobs import toml
 from tests.statements.plans.test_shuffles import FIRST_TWO
-from zkp_nb.parties.questions.answering import publish_answer
-from zkp_nb.parties.questions.articles import Article
 from zkp_nb.proving.claim import Claim
 from zkp_nb.proving.project import Project
 from zkp_nb.proving.statements.plans.statement import state_plan
+from zkp_nb.stories.questions.answering import publish_answer
+from zkp_nb.stories.questions.articles import Article
 
 pytestmark = pytest.mark.slow("server")
 

@@ -12,9 +12,9 @@ import zkp_nb as zkp
 from tests.methods.marks.authoring import READ, run_notebook
 from tests.parties.conftest import party
 from tests.signing.site import serving_site
-from zkp_nb.parties.publication import destinations, publishing
-from zkp_nb.parties.publication.preparing import prepare
-from zkp_nb.parties.publication.requesting import write_request
+from zkp_nb.stories.publication import destinations, publishing
+from zkp_nb.stories.publication.preparing import prepare
+from zkp_nb.stories.publication.requesting import write_request
 
 STATEMENT = "Compared with the <b>payroll</b> export of 3 May"
 CELLS = [READ, "print(staff.groupby('sex').pay.sum())"]

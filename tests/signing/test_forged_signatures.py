@@ -19,12 +19,12 @@ from zkp_nb.formats.bundles import MANIFEST, REQUEST, SEAL, write_bundle
 from zkp_nb.formats.seals import seal_of
 from zkp_nb.formats.signed_datasets import SignerList
 from zkp_nb.ledger.keys import required_signer
-from zkp_nb.parties import result
-from zkp_nb.parties.publication import requesting, reviewed
-from zkp_nb.parties.publication.preparing import prepare
-from zkp_nb.parties.publication.signed_datasets import SignedDatasets
 from zkp_nb.signing.inspecting import inspect_request
 from zkp_nb.signing.messages import CONTRIBUTOR
+from zkp_nb.stories import result
+from zkp_nb.stories.publication import requesting, reviewed
+from zkp_nb.stories.publication.preparing import prepare
+from zkp_nb.stories.publication.signed_datasets import SignedDatasets
 from zkp_nb.util.files import data_folder
 from zkp_nb.verification.auditing.signed_data import SignedData
 from zkp_nb.verification.signed_datasets import statement_fault

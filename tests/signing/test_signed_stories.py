@@ -22,10 +22,10 @@ from tests.signing.conftest import CELLS, STATEMENT, check, failures_of, have_si
 from tests.sites.conftest import hosting
 from zkp_nb import cli
 from zkp_nb.ledger.keys import own_signer
-from zkp_nb.parties.publication.asking import Console, publish_after_asking
-from zkp_nb.parties.publication.preparing import prepare
-from zkp_nb.parties.publication.request import read_request
-from zkp_nb.parties.sites.choice import site_request
+from zkp_nb.stories.publication.asking import Console, publish_after_asking
+from zkp_nb.stories.publication.preparing import prepare
+from zkp_nb.stories.publication.request import read_request
+from zkp_nb.stories.sites.choice import site_request
 from zkp_nb.verification.public_ceremonies import POINTS, PSE
 
 

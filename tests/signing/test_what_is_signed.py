@@ -9,8 +9,8 @@ from tests.methods.marks.authoring import READ, run_notebook
 from tests.parties.conftest import party
 from tests.signing.conftest import check, have_signed, publish, without_page
 from zkp_nb import cli
-from zkp_nb.parties.publication.preparing import prepare
-from zkp_nb.parties.publication.preview import preview_content
+from zkp_nb.stories.publication.preparing import prepare
+from zkp_nb.stories.publication.preview import preview_content
 from zkp_nb.views.markup import to_html
 from zkp_nb.views.verdicts import audit_view
 

@@ -15,13 +15,13 @@ from tests.methods.marks.authoring import READ, run_notebook, staff_table
 from tests.parties.conftest import party
 from tests.signing.conftest import without_page
 from zkp_nb import cli
-from zkp_nb.parties.publication.editions import EditionRequest
-from zkp_nb.parties.publication.preparing import prepare
-from zkp_nb.parties.publication.publishing import publish
-from zkp_nb.parties.questions.answering import publish_answer, review_answer
-from zkp_nb.parties.questions.limits import read_question
-from zkp_nb.parties.questions.receiving import receive
-from zkp_nb.parties.sites.choice import site_request
+from zkp_nb.stories.publication.editions import EditionRequest
+from zkp_nb.stories.publication.preparing import prepare
+from zkp_nb.stories.publication.publishing import publish
+from zkp_nb.stories.questions.answering import publish_answer, review_answer
+from zkp_nb.stories.questions.limits import read_question
+from zkp_nb.stories.questions.receiving import receive
+from zkp_nb.stories.sites.choice import site_request
 
 STAFF = staff_table().assign(name=lambda staff: "Planted-" + staff.name, note="planted-cell-value")
 OLDER = "print(f'Older staff earn {{staff[staff.age >= {}].pay.sum():,}} in all')"

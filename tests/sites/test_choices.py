@@ -12,12 +12,12 @@ from tests.signing.conftest import without_page
 from tests.sites.conftest import STAFF, files_of, written
 from zkp_nb.errors import LedgerError, MethodError
 from zkp_nb.formats.methods.gaps import ABOUT_PEOPLE, LISTS_ROWS
-from zkp_nb.methods.marks.marking import mark_notebook
-from zkp_nb.parties.publication.dialog import Dialog, Session
-from zkp_nb.parties.publication.editions import EditionRequest, own_publications
-from zkp_nb.parties.publication.preparing import prepare
-from zkp_nb.parties.publication.publishing import publish
-from zkp_nb.parties.sites.choice import Site, SiteRequest, chosen_site
+from zkp_nb.stories.methods.marks.marking import mark_notebook
+from zkp_nb.stories.publication.dialog import Dialog, Session
+from zkp_nb.stories.publication.editions import EditionRequest, own_publications
+from zkp_nb.stories.publication.preparing import prepare
+from zkp_nb.stories.publication.publishing import publish
+from zkp_nb.stories.sites.choice import Site, SiteRequest, chosen_site
 from zkp_nb.util.connection import Connection
 
 SITE = Path("host/news")

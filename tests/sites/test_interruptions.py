@@ -15,7 +15,7 @@ import zkp_nb as zkp
 from tests.parties.conftest import party
 from tests.sites.conftest import files_of, go_back
 from zkp_nb.errors import LedgerError, ReceiptError
-from zkp_nb.parties.result_files import page_beside, replacing_result
+from zkp_nb.stories.result_files import page_beside, replacing_result
 from zkp_nb.util import swapping
 
 SITE = Path("host/news")
@@ -90,7 +90,7 @@ def test_a_kill_at_any_step_leaves_all_old_files_or_all_new_ones(tmp_path, how):
 KILLED_WITHDRAWAL = """
 import os, signal, sys
 from pathlib import Path
-from zkp_nb.parties.publication.withdrawing import withdraw_publication
+from zkp_nb.stories.publication.withdrawing import withdraw_publication
 
 events = 0
 def count(event, arguments):

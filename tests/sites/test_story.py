@@ -17,13 +17,13 @@ from tests.sites.conftest import REASON, STAFF, files_of, go_back, older_pay
 from zkp_nb import cli
 from zkp_nb.errors import LedgerError, MethodError
 from zkp_nb.formats.history import History
-from zkp_nb.parties.publication.earlier import uncompared_editions
-from zkp_nb.parties.publication.editions import EditionRequest
-from zkp_nb.parties.publication.preparing import prepare
-from zkp_nb.parties.publication.publishing import publish
-from zkp_nb.parties.publication.registers import Registers
-from zkp_nb.parties.sites.choice import SiteRequest, chosen_site, parse_address
-from zkp_nb.parties.sites.log import site_signer
+from zkp_nb.stories.publication.earlier import uncompared_editions
+from zkp_nb.stories.publication.editions import EditionRequest
+from zkp_nb.stories.publication.preparing import prepare
+from zkp_nb.stories.publication.publishing import publish
+from zkp_nb.stories.publication.registers import Registers
+from zkp_nb.stories.sites.choice import SiteRequest, chosen_site, parse_address
+from zkp_nb.stories.sites.log import site_signer
 from zkp_nb.verification.openings import Opening
 from zkp_nb.verification.register.standing import ask_ledger
 

@@ -18,9 +18,9 @@ from tests.trails.conftest import READ, STEPS, check, first_line, have_signed, k
 from zkp_nb import srs
 from zkp_nb.errors import TableError
 from zkp_nb.notebook import session
-from zkp_nb.parties.publication.preparing import prepare
 from zkp_nb.proving import ceremony
 from zkp_nb.proving.public_setup import usable_public
+from zkp_nb.stories.publication.preparing import prepare
 from zkp_nb.table import from_frame
 from zkp_nb.verification.public_ceremonies import POINTS, PSE
 

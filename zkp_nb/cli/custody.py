@@ -21,8 +21,8 @@ from zkp_nb.verification.reservations import OWN_DRAFT
 
 if TYPE_CHECKING:
     from zkp_nb.cli.handover_output import HandoverPrinter
-    from zkp_nb.parties.custody.driver import HandoverOptions
-    from zkp_nb.parties.custody.questions import OnFindings
+    from zkp_nb.stories.custody.driver import HandoverOptions
+    from zkp_nb.stories.custody.questions import OnFindings
     from zkp_nb.table import DataFile
 
 _custodian_option = click.option(
@@ -133,10 +133,10 @@ def handover(
     from zkp_nb.cli.handover_output import HandoverPrinter, print_refusal
     from zkp_nb.formats.bundles import bundle_kind
     from zkp_nb.formats.methods.document import Method
-    from zkp_nb.parties.custody.driver import HandoverOptions
-    from zkp_nb.parties.handover import HandoverFile, write_handover
     from zkp_nb.progress import progress_bar
     from zkp_nb.signing.files.findings import DataRefused
+    from zkp_nb.stories.custody.driver import HandoverOptions
+    from zkp_nb.stories.handover import HandoverFile, write_handover
 
     if ask is None:
         ask = all(stream and stream.isatty() for stream in (sys.stdin, sys.stdout))
@@ -243,8 +243,8 @@ def _sign_beside_file(
     """`zkp handover` without an agreement."""
     from zkp_nb.formats.methods.document import Method
     from zkp_nb.ledger.keys import required_signer
-    from zkp_nb.parties.custody.driver import hand_over
     from zkp_nb.progress import progress_bar
+    from zkp_nb.stories.custody.driver import hand_over
 
     required_signer()
     project = open_project(folder)
@@ -279,7 +279,7 @@ def adopt(file: Source, custodian: str | None, reading: FileOptions, folder: Pat
         is_default = click.get_current_context().get_parameter_source("folder") is ParameterSource.DEFAULT
         adopt_reply(Path(file), custodian, None if is_default else folder)
         return
-    from zkp_nb.parties.custody.handover import adopt_file
+    from zkp_nb.signing.signed_tables import adopt_file
     from zkp_nb.verification.handovers import handover_sentence
 
     for dataset, receipt in adopt_file(open_project(folder), reading.file(file), custodian):
@@ -336,7 +336,7 @@ def make(
     Nothing is logged. Run it again to resume.
     """
     from zkp_nb.circuits.wording import count_of
-    from zkp_nb.parties.custody.slips import make_slips
+    from zkp_nb.stories.custody.slips import make_slips
 
     slips = make_slips(reading.file(file), by=by, out=out, columns=columns, only=only, quiet=quiet)
     kept = f", and kept {slips.kept:,} from before" if slips.kept else ""

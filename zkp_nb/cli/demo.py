@@ -31,8 +31,8 @@ from zkp_nb.formats.seals import seal_of
 from zkp_nb.formats.trails import TRAIL_FILE
 from zkp_nb.frontends.python.script import ShownOptions
 from zkp_nb.ledger.keys import required_signer
-from zkp_nb.parties.publication.preparing import prepare
-from zkp_nb.parties.publication.publishing import publish
+from zkp_nb.stories.publication.preparing import prepare
+from zkp_nb.stories.publication.publishing import publish
 from zkp_nb.util.commands import shell_command
 from zkp_nb.util.files import save
 from zkp_nb.util.version import install_command

@@ -78,7 +78,7 @@ def backup(file: Path, to: Sequence[str], replace: bool, folder: Path) -> None:
     Without --to, it asks for a passphrase, or takes it from ZKP_NB_PASSPHRASE. It lists the data files that you must
     keep beside it.
     """
-    from zkp_nb.parties.backup.writing import check_target, write_backup
+    from zkp_nb.signing.backup.writing import check_target, write_backup
 
     check_target(file, folder, replace=replace)
     passphrase = None if to else _ask_passphrase(is_new=True)
@@ -105,8 +105,8 @@ def restore(file: Path, identity: Path | None, folder: Path) -> None:
     Run it in the folder of your notebooks. It adds only what is missing, and never replaces a key or newer work. If it
     is interrupted, run it again.
     """
-    from zkp_nb.parties.backup.archive import needs_passphrase
-    from zkp_nb.parties.backup.restoring import restore_backup
+    from zkp_nb.signing.backup.archive import needs_passphrase
+    from zkp_nb.signing.backup.restoring import restore_backup
 
     passphrase = _ask_passphrase(is_new=False) if needs_passphrase(file) else None
     for line in restore_backup(file, passphrase=passphrase, identity=identity, project=folder).lines():
@@ -114,7 +114,7 @@ def restore(file: Path, identity: Path | None, folder: Path) -> None:
 
 
 def _ask_passphrase(*, is_new: bool) -> str:
-    from zkp_nb.parties.backup.archive import given_passphrase
+    from zkp_nb.signing.backup.archive import given_passphrase
 
     passphrase = given_passphrase(None)
     if passphrase or not sys.stdin.isatty():

@@ -14,12 +14,12 @@ from zkp_nb.util.commands import shell_word
 from zkp_nb.verification.handovers import accepted_sentence, handover_sentence
 
 if TYPE_CHECKING:
-    from zkp_nb.parties.custody.decision import Decision
-    from zkp_nb.parties.custody.driver import HandoverOutcome
-    from zkp_nb.parties.custody.handover import Handover
-    from zkp_nb.parties.custody.preview import HandoverPreview
-    from zkp_nb.parties.handover import HandoverFile
     from zkp_nb.signing.files.findings import DataRefused
+    from zkp_nb.stories.custody.decision import Decision
+    from zkp_nb.stories.custody.driver import HandoverOutcome
+    from zkp_nb.stories.custody.handover import Handover
+    from zkp_nb.stories.custody.preview import HandoverPreview
+    from zkp_nb.stories.handover import HandoverFile
 
 _MAX_BAD_ROWS: Final = 100
 _MAX_NOTES: Final = 3

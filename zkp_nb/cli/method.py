@@ -115,8 +115,8 @@ def make(
     from zkp_nb.cli.step_output import agreed_method_lines
     from zkp_nb.formats.methods.document import SUFFIX, output_name, parse_custodian
     from zkp_nb.frontends.python.script import Script, ShownOptions
-    from zkp_nb.methods.making.scripts import make_method
     from zkp_nb.progress import progress_bar
+    from zkp_nb.stories.methods.making.scripts import make_method
 
     signers, new_names = [*map(parse_custodian, custodians)], dict(map(parse_rename, renames))
     if misplaced := {argument.partition("=")[0] for argument in arguments} & {
@@ -145,7 +145,7 @@ def make(
         shown=ShownOptions.of(shown, with_code, with_rows, without),
     )
     if example:
-        from zkp_nb.parties.example_page import check_has_example, write_example_page
+        from zkp_nb.stories.example_page import check_has_example, write_example_page
 
         check_has_example(job)
     if not (quiet or no_check or job.is_standard):

@@ -27,10 +27,10 @@ def check(path: Path, script: str, arguments: Sequence[str], module: bool, quiet
     # Imported here, like the libraries of every command, so that `zkp --help` stays quick.
     from zkp_nb.formats.methods.document import Method
     from zkp_nb.frontends.python.script import Script, ShownOptions
-    from zkp_nb.methods.assembly.public_files import with_public_files_of
-    from zkp_nb.methods.checks.self_check import check_method
-    from zkp_nb.methods.making.scripts import compilation_of
     from zkp_nb.progress import progress_bar
+    from zkp_nb.stories.methods.assembly.public_files import with_public_files_of
+    from zkp_nb.stories.methods.checks.self_check import check_method
+    from zkp_nb.stories.methods.making.scripts import compilation_of
 
     method, job = Method.read(path), Script(script, Path.cwd(), tuple(arguments), module)
     job = with_public_files_of(method, job)

@@ -44,8 +44,8 @@ def dummy(
     They have the same names, columns, types and kinds of empty cell, and their keys join. Their only real values are
     categories that at least ten people share. Read the list of those before you pass the files on.
     """
-    from zkp_nb.parties.dummies.making import make_dummy_files
     from zkp_nb.progress import progress_bar
+    from zkp_nb.stories.dummies.making import make_dummy_files
     from zkp_nb.table import DataFile
 
     real = [DataFile(file, flag_prefix="", **layout) for file in files]

@@ -83,8 +83,8 @@ def agree(
         raise click.UsageError("Missing argument 'SCRIPT'." if script is None else "Missing option '--by'.")
 
     from zkp_nb.cli.step_output import agree_lines
-    from zkp_nb.parties import agreement
     from zkp_nb.progress import progress_bar
+    from zkp_nb.stories import agreement
 
     with progress_bar(quiet) as progress:
         agreed = agreement.agree(
@@ -104,7 +104,7 @@ def withdraw(agreement: Path, reason: str, source: str | None) -> None:
     """`zkp handover --withdraw`."""
     from zkp_nb.circuits.naming import fence
     from zkp_nb.formats.methods.document import Method
-    from zkp_nb.parties.register import withdraw_handover
+    from zkp_nb.stories.register import withdraw_handover
 
     for name in withdraw_handover(agreement, reason, sources=source or ()):
         tell("✓", f"The handover of {fence(name)} is withdrawn, and its results are off the public pages.")
@@ -121,7 +121,7 @@ def withdraw(agreement: Path, reason: str, source: str | None) -> None:
 def unpublish_earlier(agreement: Path, *, current: bool = False) -> None:
     """`zkp handover --unpublish`, and with `current`, `--unpublish-all`."""
     from zkp_nb.circuits.wording import count_of
-    from zkp_nb.parties.register import unpublish_results
+    from zkp_nb.stories.register import unpublish_results
 
     if count := unpublish_results(agreement, current=current):
         results = count_of(count, "result" if current else "earlier result")
@@ -146,9 +146,9 @@ def write_result(
     """`zkp prove` with handovers."""
     from zkp_nb.cli.step_output import disclosure_lines, filed_lines, proven_lines, sending_lines
     from zkp_nb.formats.bundles import bundle_kind
-    from zkp_nb.parties.register import file_result
-    from zkp_nb.parties.result import prove_result
     from zkp_nb.progress import progress_bar
+    from zkp_nb.stories.register import file_result
+    from zkp_nb.stories.result import prove_result
     from zkp_nb.views.words import privacy_notes
 
     if len(handovers) == 1 and out is None and script is None and bundle_kind(handovers[0]) == "result":

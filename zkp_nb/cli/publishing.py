@@ -16,7 +16,7 @@ from zkp_nb.cli.questions import answer_question
 from zkp_nb.cli.reading import Source, table_source
 
 if TYPE_CHECKING:
-    from zkp_nb.parties.publication.request import PublishRequest
+    from zkp_nb.stories.publication.request import PublishRequest
 
 _SECTIONS: Final = {
     "Publish a notebook": ("--preview", "--without", "--with-code", "--by", "--title", "--setup", "--yes"),
@@ -122,7 +122,7 @@ def publish(story: Source, moved: Sequence[Source], folder: Path, quiet: bool, *
         return
     if moved:
         raise click.UsageError("A notebook decides what is read. Leave out --from.")
-    from zkp_nb.parties.publication.request import OptionConflict, read_request
+    from zkp_nb.stories.publication.request import OptionConflict, read_request
 
     try:
         request = read_request(options)
@@ -141,13 +141,13 @@ def is_story(file: Source) -> bool:
 
 
 def _publish_notebook(notebook: Path, request: PublishRequest, *, quiet: bool) -> None:
-    from zkp_nb.parties.publication.asking import Console, finish_job
     from zkp_nb.progress import progress_bar
+    from zkp_nb.stories.publication.asking import Console, finish_job
 
     with progress_bar(quiet) as progress:
         publication = request.prepare(notebook, progress, can_ask=has_terminal())
     if request.preview:
-        from zkp_nb.parties.publication.preview import write_preview
+        from zkp_nb.stories.publication.preview import write_preview
 
         say(f"Wrote the preview {write_preview(publication, request.preview)}.")
     if request.job == "propose":  # A terminal shows no marks beside the cells.

@@ -33,14 +33,14 @@ def ask_question(
     quiet: bool,
 ) -> None:
     """Writes a question. Without a script, it lists what a question can use."""
-    from zkp_nb.parties.questions.articles import Article
     from zkp_nb.progress import progress_bar
+    from zkp_nb.stories.questions.articles import Article
 
     article = Article.read(result)
     if script is None:
         lines = article.lines()
     else:
-        from zkp_nb.parties.questions.asking import ask  # A list needs no compiler.
+        from zkp_nb.stories.questions.asking import ask  # A list needs no compiler.
 
         with progress_bar(quiet) as progress:
             lines = ask(
@@ -62,15 +62,15 @@ def answer_question(path: Path, moved: Sequence[Path], options: Mapping[str, Any
         raise click.UsageError(
             "A question takes only --from, --site, --out, --project, --dry-run or --quiet."
         )
-    from zkp_nb.parties.questions.limits import read_question
+    from zkp_nb.stories.questions.limits import read_question
 
     method = read_question(path)  # A refusal needs none of the slow imports.
 
-    from zkp_nb.parties.questions.allowed import WARNING, concerns_only_the_proof
-    from zkp_nb.parties.questions.answering import publish_answer, review_answer
-    from zkp_nb.parties.questions.receiving import receive
-    from zkp_nb.parties.questions.wording import question_lines
     from zkp_nb.progress import progress_bar
+    from zkp_nb.stories.questions.allowed import WARNING, concerns_only_the_proof
+    from zkp_nb.stories.questions.answering import publish_answer, review_answer
+    from zkp_nb.stories.questions.receiving import receive
+    from zkp_nb.stories.questions.wording import question_lines
 
     question = receive(path, method, options["project"], Path(options["site"]) if options["site"] else None)
     for line in (*question_lines(method, question.records), question.subject):

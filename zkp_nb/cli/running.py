@@ -75,7 +75,7 @@ def run(
         raise click.UsageError(
             "-m and --publish need a SCRIPT." if method else "Give a SCRIPT, or --method FILE."
         )
-    from zkp_nb.parties.in_notebook.script_runs import run as run_script
+    from zkp_nb.stories.in_notebook.script_runs import run as run_script
 
     # Where a script goes to another folder, its project stays.
     os.environ["ZKP_NB_PROJECT"] = str(folder.absolute())

@@ -29,8 +29,8 @@ from zkp_nb.views.words import made_with_lines
 
 if TYPE_CHECKING:
     from zkp_nb.formats.methods.document import Method
-    from zkp_nb.parties.agreement import Agreement
-    from zkp_nb.parties.result import ResultFile
+    from zkp_nb.stories.agreement import Agreement
+    from zkp_nb.stories.result import ResultFile
     from zkp_nb.verification.auditing import Audit
     from zkp_nb.verification.disclosure.report import Disclosure
     from zkp_nb.verification.published import PublishedTable

@@ -214,8 +214,8 @@ class ZkpAccessor:
             Traceback (most recent call last):
             zkp_nb.errors.TableError: A table cannot be published as gap.pdf. Use a name that ends in .csv or .parquet.
         """
-        from zkp_nb.parties.in_notebook.publishing.frames import publish
-        from zkp_nb.parties.in_notebook.publishing.tables import under_rule
+        from zkp_nb.stories.in_notebook.publishing.frames import publish
+        from zkp_nb.stories.in_notebook.publishing.tables import under_rule
 
         with under_rule(rule):
             return publish(self._frame, path, method, quiet=quiet)

@@ -39,11 +39,11 @@ from zkp_nb.notebook.sql.running import sql
 from zkp_nb.notebook.tracking.scheduling import DEFAULT_BUDGET
 from zkp_nb.notebook.tracking.tracker import TrackingStatus, tracker
 from zkp_nb.notebook.tracking.versions import is_followed
-from zkp_nb.parties.in_notebook.marks.frames import remember_frame
-from zkp_nb.parties.in_notebook.marks.magics import zkp_marks, zkp_publish
 from zkp_nb.progress import progress_bar
 from zkp_nb.proving import claims
 from zkp_nb.receipt import Dataset, Receipt
+from zkp_nb.stories.in_notebook.marks.frames import remember_frame
+from zkp_nb.stories.in_notebook.marks.magics import zkp_marks, zkp_publish
 from zkp_nb.util.suggestions import did_you_mean
 from zkp_nb.verification.disclosure.report import Disclosure
 from zkp_nb.verification.verdict import Verdict, verify

@@ -80,7 +80,7 @@ class SessionHandler(APIHandler):
 
 
 def _file_view(request: bytes) -> str:
-    from zkp_nb.parties.in_notebook.file_viewer import OpenedFile, file_view
+    from zkp_nb.stories.in_notebook.file_viewer import OpenedFile, file_view
 
     try:
         file = OpenedFile.model_validate_json(request)

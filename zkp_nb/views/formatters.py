@@ -67,11 +67,11 @@ def _party_bundle(function: str, shown: object) -> Bundle:
 _PARTY_CARDS: Final = (
     ("formats.methods.document", "Method", "method_bundle"),
     ("signing.keys", "PublicKey", "key_bundle"),
-    ("parties.setup_file", "Setup", "setup_bundle"),
-    ("parties.agreement", "Agreement", "agreement_bundle"),
-    ("parties.handover", "HandoverFile", "handover_bundle"),
-    ("parties.result", "ResultFile", "result_bundle"),
-    ("parties.custody.slips", "Slips", "slips_bundle"),
+    ("signing.setup_file", "Setup", "setup_bundle"),
+    ("stories.agreement", "Agreement", "agreement_bundle"),
+    ("stories.handover", "HandoverFile", "handover_bundle"),
+    ("stories.result", "ResultFile", "result_bundle"),
+    ("stories.custody.slips", "Slips", "slips_bundle"),
     ("verification.slips", "Slip", "slip_bundle"),
 )
 

@@ -30,11 +30,11 @@ from zkp_nb.views.words import privacy_notes
 
 if TYPE_CHECKING:
     from zkp_nb.formats.handovers import HandoverStatement
-    from zkp_nb.parties.agreement import Agreement
-    from zkp_nb.parties.custody.slips import Slips
-    from zkp_nb.parties.handover import HandoverFile
-    from zkp_nb.parties.result import ResultFile
-    from zkp_nb.parties.setup_file import Setup
+    from zkp_nb.signing.setup_file import Setup
+    from zkp_nb.stories.agreement import Agreement
+    from zkp_nb.stories.custody.slips import Slips
+    from zkp_nb.stories.handover import HandoverFile
+    from zkp_nb.stories.result import ResultFile
     from zkp_nb.verification.slips import Slip
 
 

@@ -1,4 +1,4 @@
-// The dialog that shows what will become public, and publishes it. See `zkp_nb/parties/publication/dialog.py`.
+// The dialog that shows what will become public, and publishes it. See `zkp_nb/stories/publication/dialog.py`.
 
 import { PathExt } from '@jupyterlab/coreutils';
 import type { NotebookPanel } from '@jupyterlab/notebook';

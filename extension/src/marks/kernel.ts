@@ -1,4 +1,4 @@
-// The page's end of `zkp_nb/parties/in_notebook/marks/comm.py`.
+// The page's end of `zkp_nb/stories/in_notebook/marks/comm.py`.
 
 import type { ISessionContext } from '@jupyterlab/apputils';
 import type { Kernel } from '@jupyterlab/services';
@@ -44,12 +44,12 @@ export class KernelLink {
     }
   }
 
-  /** Evaluates an expression on a module of `zkp_nb.parties.in_notebook.marks`, between two cells and without a variable. */
+  /** Evaluates an expression on a module of `zkp_nb.stories.in_notebook.marks`, between two cells and without a variable. */
   async call(module: string, expression: string): Promise<void> {
     if (this.kernel === null) {
       throw new Error('This notebook has no kernel. Start one first.');
     }
-    const code = `__import__("importlib").import_module("zkp_nb.parties.in_notebook.marks.${module}").${expression}`;
+    const code = `__import__("importlib").import_module("zkp_nb.stories.in_notebook.marks.${module}").${expression}`;
     const request = { code, silent: true, store_history: false, allow_stdin: false, stop_on_error: false };
     const { content } = await this.kernel.requestExecute(request).done;
     if (content.status === 'error') {

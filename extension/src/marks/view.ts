@@ -3,7 +3,7 @@
 import { add } from '../../../zkp_nb/views/static/receipt.js';
 import { button } from '../dom';
 
-/** A `Mark` of zkp_nb/methods/marks/mark.py. */
+/** A `Mark` of zkp_nb/stories/methods/marks/mark.py. */
 export interface IMark {
   readonly name: string;
   readonly cell: number;

@@ -16,15 +16,15 @@ import pandas as pd
 
 from tests.methods.charts.calls import PRELUDE, draw_call, staff
 from tests.methods.shown.notebooks import write_notebook
-from zkp_nb.compiler import compile_script
 from zkp_nb.errors import ZkpError
 from zkp_nb.frontends.python.script import Script, ShownOptions
-from zkp_nb.methods.checks.self_check.shown import ShownFrames, ShownResults
-from zkp_nb.methods.checks.self_check.shown_frames import NotComparable, ShownDifferently
-from zkp_nb.methods.evaluation.outputs import Evaluation
-from zkp_nb.methods.making.draft import MakingOptions
-from zkp_nb.methods.making.shown import ShownDraft
-from zkp_nb.methods.running.runs import Request, Worker
+from zkp_nb.stories.compiler import compile_script
+from zkp_nb.stories.methods.checks.self_check.shown import ShownFrames, ShownResults
+from zkp_nb.stories.methods.checks.self_check.shown_frames import NotComparable, ShownDifferently
+from zkp_nb.stories.methods.evaluation.outputs import Evaluation
+from zkp_nb.stories.methods.making.draft import MakingOptions
+from zkp_nb.stories.methods.making.shown import ShownDraft
+from zkp_nb.stories.methods.running.runs import Request, Worker
 from zkp_nb.util.shared_work import sharing_work
 
 BATCH = 40

@@ -7,8 +7,8 @@ from tests.methods.shown.notebooks import FIRST_CELL, make, staff
 from zkp_nb.errors import MethodError
 from zkp_nb.formats.methods.document import Method
 from zkp_nb.formats.methods.looks import LabelFormat, TypedLine
-from zkp_nb.methods.marks.marking import mark_notebook
-from zkp_nb.methods.running.drawings.number_formats import labels_of
+from zkp_nb.stories.methods.marks.marking import mark_notebook
+from zkp_nb.stories.methods.running.drawings.number_formats import labels_of
 
 TABLES = """import matplotlib.pyplot as plt
 pay = df.groupby('desk').pay.mean()

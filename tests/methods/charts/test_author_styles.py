@@ -8,8 +8,8 @@ import pytest
 from tests.methods.charts.search import compare_cells
 from tests.methods.charts.test_drawn_charts import MAIN_KINDS, OTHER_FORMS
 from tests.methods.shown.notebooks import FIRST_CELL, make, staff, statuses
-from zkp_nb.methods.marks.marking import mark_notebook
-from zkp_nb.methods.running.runs import Worker
+from zkp_nb.stories.methods.marks.marking import mark_notebook
+from zkp_nb.stories.methods.running.runs import Worker
 
 IMPORTS = """import altair as alt, matplotlib.pyplot as plt, seaborn as sns
 import plotly.express as px, plotly.graph_objects as go

@@ -7,9 +7,9 @@ import vl_convert
 from plotly.offline import get_plotlyjs
 
 from tests.methods.charts.calls import staff
-from zkp_nb.methods.checks.self_check.charts.labels import text_of
-from zkp_nb.methods.running.drawings.traces import read_traces
-from zkp_nb.methods.running.drawings.vega_lite import read_specification
+from zkp_nb.stories.methods.checks.self_check.charts.labels import text_of
+from zkp_nb.stories.methods.running.drawings.traces import read_traces
+from zkp_nb.stories.methods.running.drawings.vega_lite import read_specification
 
 pytestmark = pytest.mark.slow("methods")
 

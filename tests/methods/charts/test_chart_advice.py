@@ -7,8 +7,8 @@ import pytest
 
 from tests.methods.charts.search import PRELUDE, compare_cells
 from tests.methods.shown.notebooks import FIRST_CELL
-from zkp_nb.methods.marks.marking import mark_notebook
-from zkp_nb.methods.running.runs import Worker
+from zkp_nb.stories.methods.marks.marking import mark_notebook
+from zkp_nb.stories.methods.running.runs import Worker
 
 SUMS = "t = df.groupby('team', as_index=False)[['pay', 'grade']].sum()\n"
 BARS = SUMS + "bars = alt.Chart(t).mark_bar().encode(x='pay', y='team')\n"

@@ -6,10 +6,10 @@ from pathlib import Path
 import pytest
 
 from tests.methods.shown.notebooks import make, statuses, write_notebook
-from zkp_nb.compiler import compile_script
 from zkp_nb.formats.methods.document import Method
 from zkp_nb.frontends.python.script import Script, ShownOptions
-from zkp_nb.methods.checks.self_check import check_method
+from zkp_nb.stories.compiler import compile_script
+from zkp_nb.stories.methods.checks.self_check import check_method
 
 IMPORTS = """import altair as alt, matplotlib.pyplot as plt, plotly.express as px, seaborn as sns
 counts = df.desk.value_counts()"""

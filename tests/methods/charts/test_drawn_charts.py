@@ -8,7 +8,7 @@ import pytest
 from tests.methods.charts.search import compare_cells
 from tests.methods.shown.notebooks import make, published_for, staff
 from zkp_nb.formats.methods.document import Method
-from zkp_nb.methods.running.runs import Worker
+from zkp_nb.stories.methods.running.runs import Worker
 from zkp_nb.verification.output_files.shown import showings_of
 from zkp_nb.verification.output_files.shown_charts import overlay
 

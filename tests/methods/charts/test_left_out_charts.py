@@ -8,10 +8,10 @@ import pytest
 
 import zkp_nb as zkp
 from tests.methods.shown.notebooks import make, staff, statuses, write_notebook
-from zkp_nb.methods.checks.review.reviewing import review_method
-from zkp_nb.methods.evaluation.bin_edges import bin_errors
-from zkp_nb.parties.custody.preflight import Trial
 from zkp_nb.proving.evaluation.plans import bind_frames, evaluate_plan
+from zkp_nb.stories.custody.preflight import Trial
+from zkp_nb.stories.methods.checks.review.reviewing import review_method
+from zkp_nb.stories.methods.evaluation.bin_edges import bin_errors
 
 TENTHS = staff(132).assign(pay=np.arange(132) % 11 / 10)
 """numpy puts 0.3, 0.6 and 0.7 below their edges."""

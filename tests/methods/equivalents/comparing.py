@@ -10,10 +10,10 @@ import pandas as pd
 import pytest
 
 from tests.frontends.following import Followed
-from zkp_nb.compiler.passes import compile_script
 from zkp_nb.frontends.python.script import Script
-from zkp_nb.methods.evaluation.comparison import compare
 from zkp_nb.proving.evaluation.plans import ConditionFailed, evaluate
+from zkp_nb.stories.compiler.passes import compile_script
+from zkp_nb.stories.methods.evaluation.comparison import compare
 
 IMPORTS = {
     "sk": "from sklearn import metrics as sk",

@@ -16,8 +16,8 @@ from tests.methods.equivalents.comparing import (
 )
 from zkp_nb.frontends.equivalents.registry import MODULES, equivalent_of, paths_in
 from zkp_nb.frontends.signatures.counterparts import real_signatures
-from zkp_nb.methods.evaluation.comparison import compare
 from zkp_nb.proving.evaluation.plans import ConditionFailed, evaluate
+from zkp_nb.stories.methods.evaluation.comparison import compare
 
 CASES = read_cases("cases.txt")
 

@@ -14,7 +14,7 @@ from tests.methods.explanation.conftest import method_of, text_of
 from zkp_nb.cli import run
 from zkp_nb.errors import MethodError
 from zkp_nb.formats.methods.explanation.outline import explain_outputs
-from zkp_nb.methods.checks.example import worked_example
+from zkp_nb.stories.methods.checks.example import worked_example
 
 DOCS = Path(__file__).parents[3] / "docs"
 

@@ -19,14 +19,14 @@ import pandas as pd
 
 from tests.methods.generated.generator import draw_dummy, draw_script, draw_table
 from tests.methods.generated.structure import vary_tables
-from zkp_nb.compiler import compile_script
 from zkp_nb.errors import ZkpError
 from zkp_nb.frontends.python.script import Location, Script
-from zkp_nb.methods.assembly.assembling import assemble_method
-from zkp_nb.methods.evaluation.comparison import compare_table
-from zkp_nb.methods.evaluation.frames import select_columns
 from zkp_nb.proving.evaluation.plans import ConditionFailed, bind_frames, evaluate_plan, instantiate
 from zkp_nb.proving.project.source_fit import schema_difference
+from zkp_nb.stories.compiler import compile_script
+from zkp_nb.stories.methods.assembly.assembling import assemble_method
+from zkp_nb.stories.methods.evaluation.comparison import compare_table
+from zkp_nb.stories.methods.evaluation.frames import select_columns
 from zkp_nb.table.recorded.columns import typed_table
 from zkp_nb.table.recorded.libraries import read_source
 from zkp_nb.util.shared_work import sharing_work

@@ -2,7 +2,7 @@ from contextlib import closing
 
 import pytest
 
-from zkp_nb.methods.running.runs import Worker
+from zkp_nb.stories.methods.running.runs import Worker
 
 
 @pytest.fixture(scope="module")

@@ -8,15 +8,15 @@ from unittest.mock import patch
 import pytest
 
 from tests.methods.marks.authoring import READ, run_notebook
-from zkp_nb.compiler import allowance, outputs, passes, pivot_templates
-from zkp_nb.compiler.shown import results
 from zkp_nb.formats.plan import operators as op
 from zkp_nb.formats.plan.conditions import conditions_of
 from zkp_nb.frontends.pandas.frame import DataFrame
-from zkp_nb.methods.marks.marking import Editing, mark_notebook
-from zkp_nb.methods.marks.purposes import MARKS, without_row_counts
 from zkp_nb.proving.planner import templates
 from zkp_nb.proving.planner.rewriting import Pruning
+from zkp_nb.stories.compiler import allowance, outputs, passes, pivot_templates
+from zkp_nb.stories.compiler.shown import results
+from zkp_nb.stories.methods.marks.marking import Editing, mark_notebook
+from zkp_nb.stories.methods.marks.purposes import MARKS, without_row_counts
 
 pytestmark = pytest.mark.slow("methods")
 
@@ -145,7 +145,7 @@ staff['expected'] = forest.predict(staff[['age']])
 staff.groupby('sex').expected.mean().round()"""
     notebook = run_notebook(tmp_path, [READ, regression, forest])
     code = """import pathlib, sys
-from zkp_nb.methods.marks.marking import mark_notebook
+from zkp_nb.stories.methods.marks.marking import mark_notebook
 print(*(mark.state for mark in mark_notebook(pathlib.Path(sys.argv[1])).marks))
 print(*{'statsmodels', 'sklearn', 'scipy.stats'} & sys.modules.keys())"""
     printed = subprocess.check_output([sys.executable, "-c", code, notebook], text=True)

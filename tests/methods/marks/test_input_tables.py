@@ -6,13 +6,13 @@ import nbformat
 import pytest
 
 from tests.methods.marks.authoring import READ, edit_cells, run_notebook, staff_table
-from zkp_nb.compiler.compilation import ShownSite
 from zkp_nb.formats.methods.gaps import IS_INPUT_TABLE
-from zkp_nb.methods.marks import checks
-from zkp_nb.methods.marks.marking import Editing, mark_notebook
-from zkp_nb.methods.marks.purposes import PUBLICATION, unattended
-from zkp_nb.parties.publication.preparing import prepare
-from zkp_nb.parties.publication.preview import _filled_notebook
+from zkp_nb.stories.compiler.compilation import ShownSite
+from zkp_nb.stories.methods.marks import checks
+from zkp_nb.stories.methods.marks.marking import Editing, mark_notebook
+from zkp_nb.stories.methods.marks.purposes import PUBLICATION, unattended
+from zkp_nb.stories.publication.preparing import prepare
+from zkp_nb.stories.publication.preview import _filled_notebook
 from zkp_nb.verification.shown_text import notebook_lines
 
 BILL = "bill = staff.groupby(['desk', 'sex']).pay.agg(['sum', 'max'])"

@@ -9,9 +9,9 @@ import pytest
 
 from tests.methods.marks.authoring import READ, run_notebook, staff_table
 from zkp_nb.frontends.python.script import ShownOptions
-from zkp_nb.methods.marks.kept_work import KeptWork
-from zkp_nb.methods.marks.marking import Editing, mark_notebook
-from zkp_nb.methods.running.runs import Worker
+from zkp_nb.stories.methods.marks.kept_work import KeptWork
+from zkp_nb.stories.methods.marks.marking import Editing, mark_notebook
+from zkp_nb.stories.methods.running.runs import Worker
 
 CELLS = (
     "staff = staff[staff.age > {n}0 / 2]",

@@ -6,7 +6,7 @@ import pytest
 
 from tests.methods.marks.authoring import READ, edit_cells, run_notebook, staff_table
 from tests.methods.shown.notebooks import cell_texts, make, staff, statuses
-from zkp_nb.methods.marks.marking import mark_notebook
+from zkp_nb.stories.methods.marks.marking import mark_notebook
 
 BANDS = "pd.cut({}.age, [0, 27, 33, 99], labels=['young', 'middle', 'old'])"
 TOTALS = """import polars as pl

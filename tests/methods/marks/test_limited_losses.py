@@ -4,9 +4,9 @@ import pandas as pd
 import pytest
 
 from tests.methods.marks.authoring import READ, run_notebook, staff_table
-from zkp_nb.compiler.compilation import OMITTED_CELL
-from zkp_nb.methods.marks import purposes
-from zkp_nb.methods.marks.marking import Editing, mark_notebook
+from zkp_nb.stories.compiler.compilation import OMITTED_CELL
+from zkp_nb.stories.methods.marks import purposes
+from zkp_nb.stories.methods.marks.marking import Editing, mark_notebook
 
 # A plan reads no number with an exponent, so this step is compiled, and fails on the data.
 PARSED = "staff['hours'] = (staff.pay % 7).astype(str).add('e1').astype(float)"

@@ -7,9 +7,9 @@ import pytest
 
 from tests.methods.marks.authoring import READ, cleared_notebook, run_notebook, staff_table
 from zkp_nb.formats.plan.conditions import conditions_of
-from zkp_nb.methods.marks.marking import Editing, mark_notebook
-from zkp_nb.methods.marks.purposes import MARKS, unattended, without_row_counts
-from zkp_nb.parties.publication.disclosure import naming_warnings
+from zkp_nb.stories.methods.marks.marking import Editing, mark_notebook
+from zkp_nb.stories.methods.marks.purposes import MARKS, unattended, without_row_counts
+from zkp_nb.stories.publication.disclosure import naming_warnings
 
 SETUP = f"""{READ}
 import numpy as np

@@ -11,8 +11,8 @@ import pytest
 from tests.methods.marks.authoring import READ, edit_cells, run_notebook, staff_table
 from zkp_nb.errors import ZkpError
 from zkp_nb.frontends.python.script import ShownOptions
-from zkp_nb.methods.marks.marking import Editing, mark_notebook
-from zkp_nb.methods.running.runs import Worker
+from zkp_nb.stories.methods.marks.marking import Editing, mark_notebook
+from zkp_nb.stories.methods.running.runs import Worker
 
 LAYOUTS = [
     "staff.groupby('desk').pay.mean()",

@@ -4,7 +4,7 @@ import pandas as pd
 import pytest
 
 from tests.methods.marks.authoring import READ, run_notebook, staff_table
-from zkp_nb.methods.marks.marking import Editing, mark_notebook
+from zkp_nb.stories.methods.marks.marking import Editing, mark_notebook
 
 PROVEN = {
     "critical value": "from scipy import stats\n"

@@ -12,9 +12,9 @@ from tests.methods.marks.authoring import READ, run_notebook
 from zkp_nb.errors import MethodError
 from zkp_nb.formats.methods.document import Method
 from zkp_nb.formats.methods.pictures import Picture
-from zkp_nb.methods.evaluation.published import published_tables, published_values
-from zkp_nb.methods.marks.marking import Editing, mark_notebook
-from zkp_nb.methods.running.runs import Worker
+from zkp_nb.stories.methods.evaluation.published import published_tables, published_values
+from zkp_nb.stories.methods.marks.marking import Editing, mark_notebook
+from zkp_nb.stories.methods.running.runs import Worker
 from zkp_nb.verification.shown_cells import notebook_with
 from zkp_nb.views.markup import to_html
 from zkp_nb.views.shown_notebook import NotebookView

@@ -13,14 +13,14 @@ from tests.methods.marks.authoring import READ, edit_cells, run_notebook, staff_
 from tests.parties.conftest import members_of, party
 from zkp_nb import cli
 from zkp_nb.frontends.python.document import Cell, Document
-from zkp_nb.methods.marks.hidden_content import without_hidden_content
-from zkp_nb.methods.marks.magics import as_ipython_reads
-from zkp_nb.methods.marks.marking import Editing, mark_notebook
-from zkp_nb.methods.marks.saved_files import have_same_table
-from zkp_nb.methods.running.runs import Worker
-from zkp_nb.parties.publication.disclosure import disclosed_sentences, naming_warnings
-from zkp_nb.parties.publication.preparing import prepare
-from zkp_nb.parties.publication.publishing import publish
+from zkp_nb.stories.methods.marks.hidden_content import without_hidden_content
+from zkp_nb.stories.methods.marks.magics import as_ipython_reads
+from zkp_nb.stories.methods.marks.marking import Editing, mark_notebook
+from zkp_nb.stories.methods.marks.saved_files import have_same_table
+from zkp_nb.stories.methods.running.runs import Worker
+from zkp_nb.stories.publication.disclosure import disclosed_sentences, naming_warnings
+from zkp_nb.stories.publication.preparing import prepare
+from zkp_nb.stories.publication.publishing import publish
 
 TOTALS = "staff.groupby('sex').pay.sum().to_csv('totals.csv')"
 

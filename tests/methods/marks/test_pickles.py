@@ -7,12 +7,12 @@ import pandas as pd
 import pytest
 
 from tests.methods.marks.authoring import cleared_notebook, staff_table
-from zkp_nb.compiler import compile_script
 from zkp_nb.errors import MethodError
 from zkp_nb.formats.methods.document import Method
 from zkp_nb.frontends.python.script import Script
-from zkp_nb.methods.marks.marking import Editing, mark_notebook
-from zkp_nb.methods.marks.purposes import PROPOSAL, PUBLICATION, unattended
+from zkp_nb.stories.compiler import compile_script
+from zkp_nb.stories.methods.marks.marking import Editing, mark_notebook
+from zkp_nb.stories.methods.marks.purposes import PROPOSAL, PUBLICATION, unattended
 
 READ = "import pandas as pd\nstaff = pd.read_pickle('people.pkl')"
 COUNTS = "staff.groupby('age').size()"

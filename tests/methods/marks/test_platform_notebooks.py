@@ -6,8 +6,8 @@ import pytest
 
 from tests.methods.marks.authoring import READ, run_notebook, staff_table
 from zkp_nb.frontends.python.script import Script
-from zkp_nb.methods.marks.marking import mark_notebook
-from zkp_nb.methods.running.runs import Request, Worker
+from zkp_nb.stories.methods.marks.marking import mark_notebook
+from zkp_nb.stories.methods.running.runs import Request, Worker
 
 IN_A_DEEP_FOLDER = """
 import os

@@ -11,8 +11,8 @@ import pytest
 
 from tests.methods.marks.authoring import READ, edit_cells, run_notebook, staff_table
 from zkp_nb.frontends.python.script import ShownOptions
-from zkp_nb.methods.marks import purposes
-from zkp_nb.methods.marks.marking import Editing, mark_notebook
+from zkp_nb.stories.methods.marks import purposes
+from zkp_nb.stories.methods.marks.marking import Editing, mark_notebook
 
 CHECKSUM = "import zlib\ndef checksum(value):\n    return zlib.adler32(str(value).encode())"
 
@@ -317,7 +317,7 @@ def test_run_and_cd_are_followed(mark, tmp_path):
 
 @pytest.mark.slow("methods")
 def test_a_statement_that_takes_long_to_compile_is_prepared(mark, monkeypatch):
-    monkeypatch.setattr("zkp_nb.compiler.allowance.MAX_WORK", 50_000)
+    monkeypatch.setattr("zkp_nb.stories.compiler.allowance.MAX_WORK", 50_000)
     loop = "for turn in range(300):\n    staff['turn'] = staff.age + abs(turn)"
     marked = mark(loop, "staff.turn.sum()", "staff.pay.sum()")
     assert states(marked) == {3: "prepared", 4: "confirmable"}

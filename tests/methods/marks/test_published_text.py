@@ -2,7 +2,7 @@
 
 import pytest
 
-from zkp_nb.methods.marks.published_text import visible_markdown, with_addresses
+from zkp_nb.stories.methods.marks.published_text import visible_markdown, with_addresses
 from zkp_nb.views.author_text import markdown_view
 from zkp_nb.views.markup import to_html
 

@@ -9,10 +9,10 @@ import pytest
 
 from tests.methods.checks.self_check.test_guard import IMPORTS, ROUTES, author, unconfined  # noqa: F401
 from tests.methods.marks.authoring import READ, edit_cells, run_notebook, staff_table
-from zkp_nb.methods.marks.kept_work import KeptWork
-from zkp_nb.methods.marks.marking import Editing, mark_notebook
-from zkp_nb.methods.marks.purposes import MARKS, without_row_counts
-from zkp_nb.methods.running.runs import Worker
+from zkp_nb.stories.methods.marks.kept_work import KeptWork
+from zkp_nb.stories.methods.marks.marking import Editing, mark_notebook
+from zkp_nb.stories.methods.marks.purposes import MARKS, without_row_counts
+from zkp_nb.stories.methods.running.runs import Worker
 
 CONNECT = "socket.create_connection(('127.0.0.1', PORT))"
 PREPARE = "staff['due'] = [pay * rates['now'] for pay in json.loads(staff.pay.to_json(orient='values'))]"

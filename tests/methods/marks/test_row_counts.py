@@ -9,9 +9,9 @@ import pytest
 
 from tests.methods.marks.authoring import READ, run_notebook
 from zkp_nb.formats.methods.row_counts import Bounds
-from zkp_nb.methods.evaluation.outputs import Evaluation
-from zkp_nb.methods.marks.marking import Editing, mark_notebook
-from zkp_nb.methods.running.runs import Worker
+from zkp_nb.stories.methods.evaluation.outputs import Evaluation
+from zkp_nb.stories.methods.marks.marking import Editing, mark_notebook
+from zkp_nb.stories.methods.running.runs import Worker
 
 ROWS = 600
 DESKS = pd.DataFrame({"desk": ["city", "sport", "arts", "arts"], "floor": [1, 2, 3, 4]})

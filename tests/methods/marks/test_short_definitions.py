@@ -3,8 +3,8 @@
 import pytest
 
 from tests.methods.marks.authoring import READ, run_notebook
-from zkp_nb.methods.evaluation.outputs import Evaluation
-from zkp_nb.methods.marks.marking import Editing, mark_notebook
+from zkp_nb.stories.methods.evaluation.outputs import Evaluation
+from zkp_nb.stories.methods.marks.marking import Editing, mark_notebook
 from zkp_nb.verification.authors_numbers.figures import typed_figures
 
 MEANS = "means = staff.groupby('sex').pay.mean()\n"

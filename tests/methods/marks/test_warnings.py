@@ -4,8 +4,8 @@ import pandas as pd
 import pytest
 
 from tests.methods.marks.authoring import READ, run_notebook, staff_table
-from zkp_nb.methods.checks.review.warnings import warning_sentences
-from zkp_nb.methods.marks.marking import Editing, mark_notebook
+from zkp_nb.stories.methods.checks.review.warnings import warning_sentences
+from zkp_nb.stories.methods.marks.marking import Editing, mark_notebook
 
 
 @pytest.fixture

@@ -6,10 +6,10 @@ import numpy as np
 import pandas as pd
 
 from zkp_nb.frontends.python.script import Script, ShownOptions
-from zkp_nb.methods.evaluation.published import published_rows
-from zkp_nb.methods.making.scripts import make_method
 from zkp_nb.proving.bound_table import uncommitted
 from zkp_nb.proving.evaluation.plans import bind_frames, evaluate_plan, instantiate
+from zkp_nb.stories.methods.evaluation.published import published_rows
+from zkp_nb.stories.methods.making.scripts import make_method
 from zkp_nb.table import from_frame
 from zkp_nb.verification.output_files.shown import showings_of
 

@@ -5,8 +5,8 @@ import pytest
 
 from tests.methods.shown.notebooks import cell_texts, make, staff, statuses
 from tests.methods.shown.test_results import short_check  # noqa: F401
-from zkp_nb.compiler.compilation import OMITTED_LINE
 from zkp_nb.proving.evaluation.plans import ConditionFailed, evaluate
+from zkp_nb.stories.compiler.compilation import OMITTED_LINE
 
 REAL = staff(83, seed=2)
 STOPPING = """flags = np.zeros(2)

@@ -12,9 +12,9 @@ from zkp_nb.errors import MethodError
 from zkp_nb.formats.methods.document import Method
 from zkp_nb.formats.methods.notebook import ValuePart
 from zkp_nb.frontends.python.script import Script, ShownOptions
-from zkp_nb.methods.checks.self_check import check_method, search
-from zkp_nb.methods.making.scripts import compilation_of, make_method
 from zkp_nb.proving.evaluation.plans import ConditionFailed
+from zkp_nb.stories.methods.checks.self_check import check_method, search
+from zkp_nb.stories.methods.making.scripts import compilation_of, make_method
 from zkp_nb.verification.output_files.content import file_bytes
 
 REAL = staff(211, seed=2)

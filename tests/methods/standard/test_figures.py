@@ -202,7 +202,9 @@ def test_an_edition_gives_what_its_script_does(name, changes, kind, tmp_path, mo
         groups = {label: group for group in role.groups for label in settings.labels[group]}
         columns[role.name] = cells.fillna("").astype(str).map(groups) if groups else cells
     pd.DataFrame(columns).to_csv(f"{settings.standard.source}.csv", na_rep="0")
-    runpy.run_path(str(files("zkp_nb.methods.standard") / settings.standard.script), run_name="__main__")
+    runpy.run_path(
+        str(files("zkp_nb.stories.methods.standard") / settings.standard.script), run_name="__main__"
+    )
     for output, rows in results(method, table).items():
         expected = rows_of(pd.read_csv(f"{output}.csv", dtype={"category": str}))
         assert rows == [pytest.approx(row, abs=1e-9) for row in expected]

@@ -53,7 +53,7 @@ def test_the_methods_of_the_first_edition_stay_the_same(name, changes, method_id
 
 def test_a_changed_script_gets_a_new_edition():
     """See scripts/standard_editions.py. Editions also hold the scripts' line numbers."""
-    scripts = (files("zkp_nb.methods.standard") / standard.script for standard in STANDARDS.values())
+    scripts = (files("zkp_nb.stories.methods.standard") / standard.script for standard in STANDARDS.values())
     digest = hashlib.sha256("".join(script.read_text("utf-8") for script in scripts).encode()).hexdigest()
     assert ([standard.edition for standard in STANDARDS.values()], digest[:16]) == (
         [2, 2, 2],

@@ -8,8 +8,8 @@ import zkp_nb as zkp
 from tests.methods.standard.jobs import EU, NYC, RACES, SETTINGS, UK, people, results, standard_method
 from zkp_nb.cli import run
 from zkp_nb.errors import MethodError
-from zkp_nb.parties.custody.preflight import Trial
 from zkp_nb.proving.project.source_files import read_tables
+from zkp_nb.stories.custody.preflight import Trial
 from zkp_nb.table import DataFile
 from zkp_nb.table.recorded.libraries import read_source
 from zkp_nb.verification.standard.recognition import recognise

@@ -11,12 +11,12 @@ from zkp_nb import Method
 from zkp_nb.errors import MethodError, TableError
 from zkp_nb.formats.methods.heading_rules import READER, HeadingRules
 from zkp_nb.formats.methods.reading import SourceReading
-from zkp_nb.parties.custody.decision import Decision
-from zkp_nb.parties.custody.inspection import Inspection
-from zkp_nb.parties.custody.preflight import Trial
-from zkp_nb.parties.custody.preview import make_preview
 from zkp_nb.proving.evaluation.plans import evaluate
 from zkp_nb.signing.files.findings import DataRefused
+from zkp_nb.stories.custody.decision import Decision
+from zkp_nb.stories.custody.inspection import Inspection
+from zkp_nb.stories.custody.preflight import Trial
+from zkp_nb.stories.custody.preview import make_preview
 from zkp_nb.table import DataFile
 from zkp_nb.table.recorded.by_headings.frame import read_by_headings
 

@@ -29,11 +29,11 @@ from zkp_nb.formats.methods.document import Method, MethodSource
 from zkp_nb.formats.methods.template import Template
 from zkp_nb.formats.plan import operators as op
 from zkp_nb.formats.plan.expressions import Column
-from zkp_nb.methods.proving.sources import MethodSources
 from zkp_nb.proving.bound_table import records_of
 from zkp_nb.proving.project.outputs import OutputStep
 from zkp_nb.proving.statements.plans import settings
 from zkp_nb.proving.statements.plans.statement import evaluated, state_plan
+from zkp_nb.stories.methods.proving.sources import MethodSources
 from zkp_nb.table import ColumnType
 from zkp_nb.util.float_codes import float_of
 from zkp_nb.verification.disclosure.choices import describe_circuit_leaks

@@ -26,7 +26,7 @@ _STATISTICS: Final = re.compile(
     r"zkp_nb\.frontends\.(equivalents|linearmodels|regression|sklearn|statsmodels"
     r"|numpy\.(polynomials|scipy_api|significance))"
 )
-_INTERPRETERS: Final = ("zkp_nb.frontends.python", "zkp_nb.compiler")
+_INTERPRETERS: Final = ("zkp_nb.frontends.python", "zkp_nb.stories.compiler")
 
 
 def with_type(col: Col, dtype: object) -> Col:

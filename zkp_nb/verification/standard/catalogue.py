@@ -84,7 +84,7 @@ class Standard(NamedTuple):
 
     @property
     def script(self) -> str:
-        """The name of its file in `zkp_nb/methods/standard`."""
+        """The name of its file in `zkp_nb/stories/methods/standard`."""
         return f"{self.name.replace('-', '_')}.py"
 
 

@@ -3,7 +3,7 @@
 import pytest
 
 from tests.questions.tables import sql_method, staff_table
-from zkp_nb.parties.custody.preflight import Trial
+from zkp_nb.stories.custody.preflight import Trial
 
 TOP = 99_000
 

@@ -5,7 +5,7 @@ import pandas as pd
 import pytest
 
 from tests.methods.shown.notebooks import make, staff
-from zkp_nb.methods.checks.review import review_method
+from zkp_nb.stories.methods.checks.review import review_method
 
 # One person sits on the board and is paid most. Every other group has at least ten people.
 KINDS = {

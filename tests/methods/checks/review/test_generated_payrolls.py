@@ -16,8 +16,8 @@ import zkp_nb as zkp
 from tests.methods.shown.notebooks import make
 from tests.register.conftest import member_of, running_node, signing_unaccepted
 from zkp_nb.formats.methods.left_out import narrowed
-from zkp_nb.methods.checks.review import review_method
-from zkp_nb.parties.custody.decision import Decision, optional_results
+from zkp_nb.stories.custody.decision import Decision, optional_results
+from zkp_nb.stories.methods.checks.review import review_method
 
 CELLS = [
     "df.groupby('sex').pay.sum()",

@@ -5,7 +5,7 @@ import pandas as pd
 import pytest
 
 from tests.methods.shown.notebooks import make, staff
-from zkp_nb.methods.checks.review import review_method
+from zkp_nb.stories.methods.checks.review import review_method
 
 OLS = "import statsmodels.formula.api as smf\nsmf.ols('pay ~ {}', df).fit().params"
 BLANKED = "counts = df.groupby({}).size()\ncounts.where(counts >= 10)"

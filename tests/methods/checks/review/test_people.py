@@ -4,7 +4,7 @@ import pandas as pd
 import pytest
 
 from zkp_nb.errors import MethodError
-from zkp_nb.methods.checks.review.people import find_people
+from zkp_nb.stories.methods.checks.review.people import find_people
 from zkp_nb.table import from_frame
 
 ROWS = range(60)

@@ -2,8 +2,8 @@ from contextlib import closing, nullcontext
 
 import pytest
 
-from zkp_nb.methods.checks.self_check import search
-from zkp_nb.methods.running.runs import Worker
+from zkp_nb.stories.methods.checks.self_check import search
+from zkp_nb.stories.methods.running.runs import Worker
 
 
 @pytest.fixture(scope="module")

@@ -7,9 +7,9 @@ from zkp_nb.formats.methods.template import CategoryRule, Template
 from zkp_nb.formats.plan import operators as op
 from zkp_nb.formats.plan.expressions import TRUE, Column, Literal, call
 from zkp_nb.frontends.sql import plan_of
-from zkp_nb.methods.evaluation.comparison import compare
 from zkp_nb.proving.evaluation.plans import ConditionFailed, evaluate
 from zkp_nb.proving.planner.templates import whole_plan
+from zkp_nb.stories.methods.evaluation.comparison import compare
 
 STAFF = pd.DataFrame(
     {

@@ -13,13 +13,13 @@ import pytest
 
 from tests.methods.marks.authoring import READ, staff_table
 from tests.methods.running import zkp_in
-from zkp_nb.compiler import compile_script
 from zkp_nb.frontends.python.script import Location, Script
-from zkp_nb.methods.making.scripts import make_method
-from zkp_nb.methods.marks.marking import mark_notebook
-from zkp_nb.methods.running import runs
-from zkp_nb.methods.running.runs import Request, Worker
-from zkp_nb.methods.running.shown_records import ShownRequest
+from zkp_nb.stories.compiler import compile_script
+from zkp_nb.stories.methods.making.scripts import make_method
+from zkp_nb.stories.methods.marks.marking import mark_notebook
+from zkp_nb.stories.methods.running import runs
+from zkp_nb.stories.methods.running.runs import Request, Worker
+from zkp_nb.stories.methods.running.shown_records import ShownRequest
 
 IMPORTS = """
 import asyncio, ctypes, dbm, gzip, io, logging, mmap, multiprocessing, os, pickle, shutil, smtplib, socket, sqlite3

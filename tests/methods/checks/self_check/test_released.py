@@ -9,7 +9,7 @@ import zkp_nb as zkp
 from tests.methods.checks.self_check.released_jobs import FOLDER, JOBS, write_job
 from zkp_nb.cli.method_check import check
 from zkp_nb.errors import MethodError
-from zkp_nb.methods.checks.self_check import search
+from zkp_nb.stories.methods.checks.self_check import search
 
 VARIATIONS = {
     "dropna": "further columns",

@@ -8,16 +8,16 @@ from unittest.mock import patch
 import pandas as pd
 import pytest
 
-from zkp_nb.compiler.compilation import Compilation
 from zkp_nb.errors import ZkpError
 from zkp_nb.formats.methods.document import Method, MethodSource
 from zkp_nb.formats.methods.template import Template
 from zkp_nb.frontends.python.script import Location, Script
 from zkp_nb.frontends.sql import plan_of
-from zkp_nb.methods.checks.report import Outcome
-from zkp_nb.methods.checks.self_check import check_method, search
-from zkp_nb.methods.checks.self_check.generation import Generator
 from zkp_nb.proving.planner.templates import whole_plan
+from zkp_nb.stories.compiler.compilation import Compilation
+from zkp_nb.stories.methods.checks.report import Outcome
+from zkp_nb.stories.methods.checks.self_check import check_method, search
+from zkp_nb.stories.methods.checks.self_check.generation import Generator
 
 STAFF = pd.DataFrame({"sex": [*"FM"] * 10, "pay": range(20, 40), "day": ["2024-03-01", "2024-03-02"] * 10})
 STAFF["code"] = ["7", "none"] * 10

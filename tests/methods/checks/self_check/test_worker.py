@@ -5,7 +5,7 @@ from contextlib import closing
 import pytest
 
 from zkp_nb.frontends.python.script import Script
-from zkp_nb.methods.running.runs import Request, Worker
+from zkp_nb.stories.methods.running.runs import Request, Worker
 
 START = """
 import glob, os, shutil, sqlite3, sys, tempfile, pandas as pd, polars as pl, pyarrow.parquet as pq

@@ -19,7 +19,6 @@ from zkp_nb.circuits.plans.scans.published_order import ascends_strictly
 from zkp_nb.errors import ProofRejected, StatementError
 from zkp_nb.formats.published import PublishedValues
 from zkp_nb.ledger import Ledger
-from zkp_nb.methods.evaluation.published import published_rows
 from zkp_nb.notebook import session
 from zkp_nb.proving.disclosure.written import Written
 from zkp_nb.proving.planner.fitting import Planned
@@ -28,6 +27,7 @@ from zkp_nb.proving.statements.plans import statement
 from zkp_nb.proving.statements.plans.settings import publishing_values
 from zkp_nb.server.app import create_app
 from zkp_nb.server.node import verify_with_catalogue
+from zkp_nb.stories.methods.evaluation.published import published_rows
 from zkp_nb.table import ColumnType, from_frame
 
 ROWS = pd.DataFrame({"k": [1, 1, 1, 1, 2, 2], "x": [1, 2, 3, 4, 5, 6]})

@@ -18,8 +18,8 @@ from zkp_nb.circuits.plans.constraints import Balance
 from zkp_nb.circuits.plans.strings.forward_transducers import ForwardTransducer
 from zkp_nb.formats.plan.expressions import Unsupported, call
 from zkp_nb.frontends.pandas.time_parsers import read_time
-from zkp_nb.methods.evaluation.missed_times import time_errors
 from zkp_nb.proving.evaluation.plans import bind_frames, evaluate_plan
+from zkp_nb.stories.methods.evaluation.missed_times import time_errors
 from zkp_nb.verification.verifiers import verify_all
 
 EPOCH = datetime(1970, 1, 1)

@@ -1,4 +1,0 @@
-"""Marks and publishing in a running notebook. `zkp_nb.methods.marks` makes the marks.
-
-The Jupyter extension imports `comm` between two cells, so that module must not import the compiler.
-"""
