@@ -6,8 +6,8 @@ from collections.abc import Callable, Mapping
 from dataclasses import replace
 from typing import Final
 
-from zkp_nb.verification.auditing.flow.catalogue import RULES, Step
-from zkp_nb.verification.auditing.flow.model import Aspect, ColumnFlow, Flow, copy_of
+from zkp_nb.verification.flow.catalogue import RULES, Step
+from zkp_nb.verification.flow.model import Aspect, ColumnFlow, Flow, copy_of
 
 
 def _drop_duplicates(step: Step) -> Flow:

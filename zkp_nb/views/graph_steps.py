@@ -9,8 +9,8 @@ from typing import TYPE_CHECKING
 from zkp_nb.circuits.freedom import Cause, Freedom
 from zkp_nb.circuits.statement import Records, Statement
 from zkp_nb.verification.actions.labels import NOT_PROVEN, column_sentences, step_labels
-from zkp_nb.verification.auditing.flow import model
-from zkp_nb.verification.auditing.flow.catalogue import catalogue_flow
+from zkp_nb.verification.flow import model
+from zkp_nb.verification.flow.catalogue import catalogue_flow
 from zkp_nb.verification.trails.step_counts import draw_of
 from zkp_nb.views.graph_nodes import ColumnAt, ColumnOrigin, StepFacts
 
@@ -149,7 +149,7 @@ def _flow_of(step: Statement, output: str, records: Records) -> model.Flow:
     if not step.is_plan:
         return catalogue_flow(step, output, records)
     # Imported on first use: building the classes of plans takes time.
-    from zkp_nb.verification.auditing.flow.plans import plan_flow
+    from zkp_nb.verification.flow.plans import plan_flow
 
     return plan_flow(step, records)
 

@@ -12,20 +12,20 @@ from zkp_nb.circuits.naming import fence
 from zkp_nb.circuits.wording import first_few, listed, name_of, quoted
 from zkp_nb.formats.plan.expression_text import identifier
 from zkp_nb.verification.auditing.conclusions import Risk
-from zkp_nb.verification.auditing.flow.graph import Derivation, FlowGraph
-from zkp_nb.verification.auditing.flow.parts import Part, Parts
-from zkp_nb.verification.auditing.flow.standard_forms import (
+from zkp_nb.verification.auditing.flow_graph import Derivation, FlowGraph
+from zkp_nb.verification.auditing.independence import ALWAYS_CHECKED, Independence, labels_and_predictions
+from zkp_nb.verification.auditing.models import metric_facts, used_model_kinds
+from zkp_nb.verification.auditing.parts import Part, Parts
+from zkp_nb.verification.auditing.policy import Allowed, AuditPolicy, ModelRule, SplitRule
+from zkp_nb.verification.auditing.splits import check_split
+from zkp_nb.verification.auditing.standard_forms import (
     OUTPUTS,
     Feature,
     label_and_class,
     output_classes,
     split_preprocessing,
 )
-from zkp_nb.verification.auditing.flow.terms import UNKNOWN, Term, Terms
-from zkp_nb.verification.auditing.independence import ALWAYS_CHECKED, Independence, labels_and_predictions
-from zkp_nb.verification.auditing.models import metric_facts, used_model_kinds
-from zkp_nb.verification.auditing.policy import Allowed, AuditPolicy, ModelRule, SplitRule
-from zkp_nb.verification.auditing.splits import check_split
+from zkp_nb.verification.auditing.terms import UNKNOWN, Term, Terms
 from zkp_nb.verification.edges import ProvenanceEdge
 from zkp_nb.verification.provenance import Trace
 

@@ -22,10 +22,10 @@ from zkp_nb.formats.methods.document import Method
 from zkp_nb.util.text import printable
 from zkp_nb.verification.auditing.claim_names import states_claim
 from zkp_nb.verification.auditing.claims import KEY_PARAMETERS, columns_about, rounded_copies, truncate
-from zkp_nb.verification.auditing.flow.graph import FlowGraph
-from zkp_nb.verification.auditing.flow.parts import Parts
+from zkp_nb.verification.auditing.flow_graph import FlowGraph
 from zkp_nb.verification.auditing.independence import labels_and_predictions
 from zkp_nb.verification.auditing.models import used_model_kinds
+from zkp_nb.verification.auditing.parts import Parts
 from zkp_nb.verification.auditing.policy import Allowed, AuditPolicy, SplitRule
 from zkp_nb.verification.auditing.splits import check_split
 from zkp_nb.verification.auditing.versions import resolve_version, split_version, versions_of

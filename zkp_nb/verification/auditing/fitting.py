@@ -7,11 +7,11 @@ from typing import Final, Literal, TypeAlias
 
 from zkp_nb.circuits.naming import fence
 from zkp_nb.circuits.wording import first_few, listed
-from zkp_nb.verification.auditing.flow.influence import Reading, readings_of
-from zkp_nb.verification.auditing.flow.lookups import columns_behind, lookups_in
-from zkp_nb.verification.auditing.flow.operators import Relation
-from zkp_nb.verification.auditing.flow.row_sets import are_disjoint, contains, own_sources, sources_of
-from zkp_nb.verification.auditing.flow.symbols import Kind, Rows, walk
+from zkp_nb.verification.flow.influence import Reading, readings_of
+from zkp_nb.verification.flow.lookups import columns_behind, lookups_in
+from zkp_nb.verification.flow.operators import Relation
+from zkp_nb.verification.flow.row_sets import are_disjoint, contains, own_sources, sources_of
+from zkp_nb.verification.flow.symbols import Kind, Rows, walk
 
 Contact: TypeAlias = Literal["reads", "may read", "avoids"]
 

@@ -14,10 +14,10 @@ from zkp_nb.circuits.expressions.formula import BinaryComparison, Reference, col
 from zkp_nb.circuits.wording import listed, name_of, quoted
 from zkp_nb.util.reasons import Reason, as_reason
 from zkp_nb.verification.auditing.findings import Finding, Rule
-from zkp_nb.verification.auditing.flow.graph import Derivation, FlowGraph, copy_sources, operands
-from zkp_nb.verification.auditing.flow.model import Aspect, ColumnFlow, Node
+from zkp_nb.verification.auditing.flow_graph import Derivation, FlowGraph, copy_sources, operands
 from zkp_nb.verification.auditing.policy import Allowed
 from zkp_nb.verification.edges import ProvenanceEdge
+from zkp_nb.verification.flow.model import Aspect, ColumnFlow, Node
 
 ALWAYS_CHECKED: Final = ("auc", "confusion", "prediction-errors", "disjoint-keys")
 """Other kinds also describe cleaned data, so they are checked only where a policy requires them."""

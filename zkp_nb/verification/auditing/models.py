@@ -9,12 +9,12 @@ from typing import TYPE_CHECKING, cast
 from zkp_nb.circuits.models.roles import NOUNS
 from zkp_nb.circuits.wording import listed, name_of, quoted
 from zkp_nb.verification.auditing.findings import Finding
-from zkp_nb.verification.auditing.flow.graph import FlowGraph
-from zkp_nb.verification.auditing.flow.model import Aspect, Flow, Node
+from zkp_nb.verification.auditing.flow_graph import FlowGraph
 from zkp_nb.verification.auditing.independence import ALWAYS_CHECKED, labels_and_predictions
 from zkp_nb.verification.auditing.policy import Allowed, ModelRule
 from zkp_nb.verification.auditing.tables import steps_of
 from zkp_nb.verification.edges import ProvenanceEdge
+from zkp_nb.verification.flow.model import Aspect, Flow, Node
 from zkp_nb.verification.provenance import Trace
 from zkp_nb.verification.provenance.words import model_caveat
 

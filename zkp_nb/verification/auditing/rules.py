@@ -32,7 +32,7 @@ from zkp_nb.verification.auditing.endorsements import Endorsement, Endorsements,
 from zkp_nb.verification.auditing.evaluations import check_evaluations
 from zkp_nb.verification.auditing.files import FileCheck
 from zkp_nb.verification.auditing.findings import Audit, Finding, Rule, Unconfirmed, with_accepted
-from zkp_nb.verification.auditing.flow.graph import FlowGraph
+from zkp_nb.verification.auditing.flow_graph import FlowGraph
 from zkp_nb.verification.auditing.independence import ALWAYS_CHECKED, Independence
 from zkp_nb.verification.auditing.models import (
     check_predictions,

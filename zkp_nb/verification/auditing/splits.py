@@ -15,13 +15,13 @@ from zkp_nb.formats.plan.shuffles import Shuffle, shuffles_of
 from zkp_nb.verification.auditing.conclusions import shuffle_seeds
 from zkp_nb.verification.auditing.findings import Finding
 from zkp_nb.verification.auditing.fitting import HeldRows, statistics_of, statistics_text
-from zkp_nb.verification.auditing.flow.graph import Derivation, FlowGraph, Follow, operands
-from zkp_nb.verification.auditing.flow.model import Aspect, Node
-from zkp_nb.verification.auditing.flow.parts import Numbering, Part, Parts, View
-from zkp_nb.verification.auditing.flow.relations import Relations
-from zkp_nb.verification.auditing.flow.terms import UNKNOWN, Term, Terms
+from zkp_nb.verification.auditing.flow_graph import Derivation, FlowGraph, Follow, operands
 from zkp_nb.verification.auditing.models import used_model_kinds
+from zkp_nb.verification.auditing.parts import Numbering, Part, Parts, View
 from zkp_nb.verification.auditing.policy import AuditPolicy, SplitRule
+from zkp_nb.verification.auditing.terms import UNKNOWN, Term, Terms
+from zkp_nb.verification.flow.model import Aspect, Node
+from zkp_nb.verification.flow.relations import Relations
 from zkp_nb.verification.provenance import Table
 
 

@@ -7,7 +7,7 @@ from collections.abc import Iterator, Mapping
 from zkp_nb.circuits.wording import listed, name_of, quoted
 from zkp_nb.errors import ZkpError
 from zkp_nb.verification.auditing.findings import Finding
-from zkp_nb.verification.auditing.flow.graph import FlowGraph
+from zkp_nb.verification.auditing.flow_graph import FlowGraph
 from zkp_nb.verification.auditing.policy import TableRule
 from zkp_nb.verification.edges import ProvenanceEdge
 from zkp_nb.verification.provenance import Answer, Trace

@@ -13,12 +13,12 @@ from zkp_nb.circuits.naming import fence
 from zkp_nb.circuits.plans.freedoms import position_notes
 from zkp_nb.circuits.wording import listed, rows_text, steps_text
 from zkp_nb.verification.actions.labels import NOT_PROVEN, step_labels
-from zkp_nb.verification.auditing.flow.copies import join_keys_text, outgrows_its_sources, unchanged_columns
-from zkp_nb.verification.auditing.flow.relations import Relations
-from zkp_nb.verification.auditing.flow.row_sets import may_repeat
-from zkp_nb.verification.auditing.flow.symbols import Kind
 from zkp_nb.verification.auditing.precision import strings_in_fact
 from zkp_nb.verification.edges import ProvenanceEdge
+from zkp_nb.verification.flow.copies import join_keys_text, outgrows_its_sources, unchanged_columns
+from zkp_nb.verification.flow.relations import Relations
+from zkp_nb.verification.flow.row_sets import may_repeat
+from zkp_nb.verification.flow.symbols import Kind
 from zkp_nb.verification.provenance import Table, Trace
 from zkp_nb.verification.published import PublishedTable
 from zkp_nb.verification.trails.grading import TrailGrade, grade_trail

@@ -17,10 +17,10 @@ from typing import Final
 from zkp_nb.circuits.naming import fence
 from zkp_nb.circuits.wording import listed
 from zkp_nb.formats.trails import TrailManifest
-from zkp_nb.verification.auditing.flow.operators import Relation
-from zkp_nb.verification.auditing.flow.relations import Relations
-from zkp_nb.verification.auditing.flow.symbols import Kind, Symbol, formula_text, list_of
 from zkp_nb.verification.auditing.versions import split_version
+from zkp_nb.verification.flow.operators import Relation
+from zkp_nb.verification.flow.relations import Relations
+from zkp_nb.verification.flow.symbols import Kind, Symbol, formula_text, list_of
 from zkp_nb.verification.provenance import Table
 from zkp_nb.verification.trails.course import Course
 

@@ -9,12 +9,12 @@ from typing import Final
 from zkp_nb.circuits.plans.statement import PlanStatement
 from zkp_nb.circuits.statement import Records, Statement
 from zkp_nb.formats.plan.operators import Scan, Union, operators_of, tables_of
-from zkp_nb.verification.auditing.flow import symbols
-from zkp_nb.verification.auditing.flow.lookups import columns_behind
-from zkp_nb.verification.auditing.flow.symbols import Symbol, value_parts, walk
 from zkp_nb.verification.authors_numbers.plans import AuthorsPart, AuthorsWalk, authors_part
 from zkp_nb.verification.authors_numbers.values import Kind, Value, combined, one_of, with_uneven_units
 from zkp_nb.verification.edges import ProvenanceEdge
+from zkp_nb.verification.flow import symbols
+from zkp_nb.verification.flow.lookups import columns_behind
+from zkp_nb.verification.flow.symbols import Symbol, value_parts, walk
 from zkp_nb.verification.provenance.copies import ColumnFlows, Flow
 
 _TYPED: Final = Value(Kind.CHOICE, has_words=True)

@@ -6,8 +6,8 @@ from collections.abc import Iterator
 from typing import Final
 
 from zkp_nb.circuits.naming import fence
-from zkp_nb.verification.auditing.flow.copies import join_keys_text, source_column, unchanged_columns
-from zkp_nb.verification.auditing.flow.symbols import Kind, Symbol, formula_text, value_parts, walk
+from zkp_nb.verification.flow.copies import join_keys_text, source_column, unchanged_columns
+from zkp_nb.verification.flow.symbols import Kind, Symbol, formula_text, value_parts, walk
 from zkp_nb.verification.trails.questions.answers import Answer, Line, Mark
 from zkp_nb.verification.trails.questions.delivered import Delivered, File, files_text, names_text
 

@@ -10,10 +10,10 @@ from typing import Final
 
 from zkp_nb.circuits.naming import fence
 from zkp_nb.circuits.wording import first_few, listed
-from zkp_nb.verification.auditing.flow.operators import Relation
-from zkp_nb.verification.auditing.flow.relations import Relations
-from zkp_nb.verification.auditing.flow.symbols import Kind, Rows, Symbol, walk
 from zkp_nb.verification.edges import ProvenanceEdge
+from zkp_nb.verification.flow.operators import Relation
+from zkp_nb.verification.flow.relations import Relations
+from zkp_nb.verification.flow.symbols import Kind, Rows, Symbol, walk
 from zkp_nb.verification.provenance import Trace
 
 _MAX_NAMED: Final = 6

@@ -6,9 +6,9 @@ from collections.abc import Iterator, Sequence
 
 from zkp_nb.circuits.wording import listed
 from zkp_nb.verification.auditing.fitting import Contact, HeldRows, statistics_of, statistics_text
-from zkp_nb.verification.auditing.flow.influence import Reading
-from zkp_nb.verification.auditing.flow.row_sets import contains
-from zkp_nb.verification.auditing.flow.symbols import Kind
+from zkp_nb.verification.flow.influence import Reading
+from zkp_nb.verification.flow.row_sets import contains
+from zkp_nb.verification.flow.symbols import Kind
 from zkp_nb.verification.trails.questions.answers import Answer, Line, Mark
 from zkp_nb.verification.trails.questions.delivered import Delivered, File, Part, files_text, names_text
 

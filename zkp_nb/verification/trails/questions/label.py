@@ -5,9 +5,9 @@ from __future__ import annotations
 from collections.abc import Iterator, Sequence
 from typing import Final
 
-from zkp_nb.verification.auditing.flow.influence import Influence, strata_of
-from zkp_nb.verification.auditing.flow.lookups import columns_behind
-from zkp_nb.verification.auditing.flow.symbols import Kind, Symbol, list_of, value_parts, walk
+from zkp_nb.verification.flow.influence import Influence, strata_of
+from zkp_nb.verification.flow.lookups import columns_behind
+from zkp_nb.verification.flow.symbols import Kind, Symbol, list_of, value_parts, walk
 from zkp_nb.verification.trails.questions.answers import Answer, Line, Mark
 from zkp_nb.verification.trails.questions.delivered import Delivered, File, files_text, names_text
 from zkp_nb.verification.trails.questions.fitted import unfollowed_lines

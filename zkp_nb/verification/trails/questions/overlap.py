@@ -8,10 +8,10 @@ from typing import Final, NamedTuple
 
 from zkp_nb.circuits.naming import fence
 from zkp_nb.circuits.wording import count_of, first_few, listed
-from zkp_nb.verification.auditing.flow.copies import outgrows_its_sources
-from zkp_nb.verification.auditing.flow.influence import duplicate_keys, missing_value_test
-from zkp_nb.verification.auditing.flow.lookups import finds_own_rows, is_code, lookups_in, sources_behind
-from zkp_nb.verification.auditing.flow.row_sets import (
+from zkp_nb.verification.flow.copies import outgrows_its_sources
+from zkp_nb.verification.flow.influence import duplicate_keys, missing_value_test
+from zkp_nb.verification.flow.lookups import finds_own_rows, is_code, lookups_in, sources_behind
+from zkp_nb.verification.flow.row_sets import (
     are_disjoint,
     contains,
     count_shared,
@@ -22,7 +22,7 @@ from zkp_nb.verification.auditing.flow.row_sets import (
     shuffle_of,
     sources_of,
 )
-from zkp_nb.verification.auditing.flow.symbols import Kind, Rows, Symbol, formula_text, list_of, value_parts
+from zkp_nb.verification.flow.symbols import Kind, Rows, Symbol, formula_text, list_of, value_parts
 from zkp_nb.verification.trails.questions.answers import Answer, Line, Mark
 from zkp_nb.verification.trails.questions.delivered import Delivered, File, Part
 

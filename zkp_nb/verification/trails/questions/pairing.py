@@ -8,9 +8,9 @@ from itertools import combinations
 from typing import Final
 
 from zkp_nb.circuits.wording import count_of
-from zkp_nb.verification.auditing.flow.lookups import is_code, sources_behind
-from zkp_nb.verification.auditing.flow.row_sets import are_disjoint, is_keyed, own_sources, sources_of
-from zkp_nb.verification.auditing.flow.symbols import NOTHING, Kind, Symbol, value_parts, walk
+from zkp_nb.verification.flow.lookups import is_code, sources_behind
+from zkp_nb.verification.flow.row_sets import are_disjoint, is_keyed, own_sources, sources_of
+from zkp_nb.verification.flow.symbols import NOTHING, Kind, Symbol, value_parts, walk
 from zkp_nb.verification.trails.questions.answers import Answer, Line, Mark
 from zkp_nb.verification.trails.questions.delivered import Delivered, File, files_text
 

@@ -11,9 +11,9 @@ from dataclasses import replace
 from functools import cached_property
 from typing import Final, NamedTuple, TypeAlias, TypeVar
 
-from zkp_nb.verification.auditing.flow.catalogue import catalogue_flow
-from zkp_nb.verification.auditing.flow.model import Aspect, ColumnFlow, Flow, Node, Nodes
 from zkp_nb.verification.edges import ProvenanceEdge
+from zkp_nb.verification.flow.catalogue import catalogue_flow
+from zkp_nb.verification.flow.model import Aspect, ColumnFlow, Flow, Node, Nodes
 from zkp_nb.verification.provenance import Trace
 
 _SPLITS: Final = ("split", "stratified-split", "folds")
@@ -58,7 +58,7 @@ class FlowGraph:
             return Flow(columns, frozenset(Node(it, aspect=Aspect.ROWS) for it in edge.inputs), asserted=True)
         if edge.statement.is_plan:
             # Imported on first use: building the classes of plans takes time.
-            from zkp_nb.verification.auditing.flow.plans import plan_flow
+            from zkp_nb.verification.flow.plans import plan_flow
 
             flow = plan_flow(edge.statement, records)
         else:

@@ -21,9 +21,10 @@ from zkp_nb.formats.plan import operators as op
 from zkp_nb.formats.plan.expressions import Column, Literal, Node, all_of, call, distinct_nodes, rewrite
 from zkp_nb.formats.plan.positions import top_sort
 from zkp_nb.formats.plan.shuffles import is_free_numbering
-from zkp_nb.verification.auditing.flow.catalogue import catalogue_flow
-from zkp_nb.verification.auditing.flow.model import Aspect, Flow, Nodes
-from zkp_nb.verification.auditing.flow.operators import (
+from zkp_nb.verification.edges import ProvenanceEdge
+from zkp_nb.verification.flow.catalogue import catalogue_flow
+from zkp_nb.verification.flow.model import Aspect, Flow, Nodes
+from zkp_nb.verification.flow.operators import (
     Relation,
     joined,
     order_by,
@@ -32,8 +33,7 @@ from zkp_nb.verification.auditing.flow.operators import (
     symbol_of,
     whole_step,
 )
-from zkp_nb.verification.auditing.flow.symbols import ONE, ONE_ROW, Kind, Rows, Symbol, list_of, number_of
-from zkp_nb.verification.edges import ProvenanceEdge
+from zkp_nb.verification.flow.symbols import ONE, ONE_ROW, Kind, Rows, Symbol, list_of, number_of
 
 _FOLLOWED_CHOICES: Final = (Cause.SPLIT, Cause.ORDER, Cause.ASSERTED, Cause.TOLERANCE)
 """The freedoms that have symbols. With any other, equal formulas of two steps may have different values."""

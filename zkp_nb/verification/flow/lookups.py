@@ -10,8 +10,8 @@ from __future__ import annotations
 
 from collections.abc import Callable, Iterable, Sequence
 
-from zkp_nb.verification.auditing.flow.operators import finds_one_group, identifies, join_keys
-from zkp_nb.verification.auditing.flow.symbols import Kind, Symbol, value_parts, walk
+from zkp_nb.verification.flow.operators import finds_one_group, identifies, join_keys
+from zkp_nb.verification.flow.symbols import Kind, Symbol, value_parts, walk
 
 
 def lookups_in(

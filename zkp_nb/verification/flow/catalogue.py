@@ -7,7 +7,7 @@ from dataclasses import replace
 from typing import Any, Final
 
 from zkp_nb.circuits.statement import Records, Statement
-from zkp_nb.verification.auditing.flow.model import (
+from zkp_nb.verification.flow.model import (
     Aspect,
     Carried,
     ColumnFlow,

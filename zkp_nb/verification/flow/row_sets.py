@@ -13,8 +13,8 @@ from math import comb
 from typing import Any, Final, TypeAlias
 
 from zkp_nb.formats.plan.shuffles import Shuffle
-from zkp_nb.verification.auditing.flow.operators import join_keys
-from zkp_nb.verification.auditing.flow.symbols import NO, YES, Kind, Rows, Symbol, value_parts, walk
+from zkp_nb.verification.flow.operators import join_keys
+from zkp_nb.verification.flow.symbols import NO, YES, Kind, Rows, Symbol, value_parts, walk
 
 Outcomes: TypeAlias = frozenset[bool | None]
 """The truth values that a test may have. None is null."""

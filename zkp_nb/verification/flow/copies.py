@@ -10,12 +10,12 @@ from collections.abc import Iterable
 
 from zkp_nb.circuits.naming import fence
 from zkp_nb.circuits.wording import listed
-from zkp_nb.verification.auditing.flow.influence import missing_value_test
-from zkp_nb.verification.auditing.flow.lookups import lookups_in
-from zkp_nb.verification.auditing.flow.operators import join_keys
-from zkp_nb.verification.auditing.flow.relations import Relations
-from zkp_nb.verification.auditing.flow.row_sets import copied_column, is_keyed, sources_of
-from zkp_nb.verification.auditing.flow.symbols import (
+from zkp_nb.verification.flow.influence import missing_value_test
+from zkp_nb.verification.flow.lookups import lookups_in
+from zkp_nb.verification.flow.operators import join_keys
+from zkp_nb.verification.flow.relations import Relations
+from zkp_nb.verification.flow.row_sets import copied_column, is_keyed, sources_of
+from zkp_nb.verification.flow.symbols import (
     SINGLE,
     Kind,
     Rows,

@@ -17,7 +17,7 @@ from zkp_nb.formats.plan.expressions import TRUE, Call, Column, Expr, Literal, O
 from zkp_nb.formats.plan.positions import top_sort
 from zkp_nb.formats.plan.sharing import check_size, tree_size
 from zkp_nb.formats.plan.shuffles import Shuffle
-from zkp_nb.verification.auditing.flow.graph import Derivation, FlowGraph
+from zkp_nb.verification.auditing.flow_graph import Derivation, FlowGraph
 
 _CHOSEN_SPLITS: Final = ("split", "stratified-split")
 

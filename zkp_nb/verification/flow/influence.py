@@ -7,15 +7,15 @@ from typing import Final, NamedTuple
 
 from zkp_nb.circuits.statement import Records
 from zkp_nb.formats.plan.generators import class_ranges
-from zkp_nb.verification.auditing.flow.lookups import lookups_in
-from zkp_nb.verification.auditing.flow.row_sets import (
+from zkp_nb.verification.flow.lookups import lookups_in
+from zkp_nb.verification.flow.row_sets import (
     is_keyed,
     own_sources,
     places_tested,
     places_where,
     shuffle_of,
 )
-from zkp_nb.verification.auditing.flow.symbols import ONE, Kind, Rows, Symbol, value_parts, walk
+from zkp_nb.verification.flow.symbols import ONE, Kind, Rows, Symbol, value_parts, walk
 
 _ORDERS: Final = (Kind.POSITION, Kind.CHOSEN, Kind.TIE, "shuffled")
 

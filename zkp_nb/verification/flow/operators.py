@@ -11,7 +11,7 @@ from zkp_nb.formats.plan import expressions
 from zkp_nb.formats.plan import operators as op
 from zkp_nb.formats.plan.expressions import Call, Column, Expr, Literal
 from zkp_nb.formats.plan.positions import top_sort
-from zkp_nb.verification.auditing.flow.symbols import (
+from zkp_nb.verification.flow.symbols import (
     NO,
     NOTHING,
     ONE,

@@ -11,7 +11,7 @@ from zkp_nb.formats.plan import operators as op
 from zkp_nb.formats.plan.expressions import TRUE, Call, Column, Expr, Literal, Opaque, columns_of, conjuncts
 from zkp_nb.formats.plan.recursion import cache_recursion
 from zkp_nb.formats.records import DatasetRecord
-from zkp_nb.verification.auditing.flow.model import (
+from zkp_nb.verification.flow.model import (
     Aspect,
     Carried,
     ColumnFlow,

@@ -12,8 +12,8 @@ from zkp_nb.formats.plan import operators as op
 from zkp_nb.formats.plan.expression_text import Sql, identifier, to_sql
 from zkp_nb.formats.plan.expressions import TRUE, Call, Column, Expr, Literal, call
 from zkp_nb.formats.plan.sharing import check_size, tree_size
-from zkp_nb.verification.auditing.flow.graph import Derivation
-from zkp_nb.verification.auditing.flow.parts import Part, Parts
+from zkp_nb.verification.auditing.flow_graph import Derivation
+from zkp_nb.verification.auditing.parts import Part, Parts
 
 _MAX_TEXT: Final = 2000
 _STATISTICS: Final = ("avg", "var_pop", "var_samp", "min", "max", "quantile")
