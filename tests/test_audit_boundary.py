@@ -2,13 +2,11 @@
 
 from __future__ import annotations
 
-import json
-import subprocess
-import sys
 from pathlib import Path
 
 import pytest
 
+from tests.audit_boundary_helpers import files_imported_by, inside_package
 from tests.compatibility.fixtures import archived
 from zkp_nb.views.page.runtime import own_files
 
@@ -27,27 +25,6 @@ for result in sys.argv[1:]:
     audit = zkp_nb.check_result(result, online=False)
     assert audit.status != "failed" and audit.to_json()["outputs"] and audit.summary
 """
-
-BEFORE = """
-import json, sys
-sys.modules |= dict.fromkeys(["numpy", "pyarrow", "pandas", "polars"])  # importing one now fails
-"""
-
-AFTER = """
-print(json.dumps([module.__file__ for name, module in sys.modules.items() if name.startswith("zkp_nb")]))
-"""
-
-
-def files_imported_by(code, *arguments):
-    """Runs code without the data libraries, and returns the source files of zkp_nb that it imported."""
-    command = [sys.executable, "-c", BEFORE + code + AFTER, *map(str, arguments)]
-    done = subprocess.run(command, capture_output=True, text=True, check=False)
-    assert done.returncode == 0, done.stdout[-2000:] + done.stderr
-    return {Path(file) for file in json.loads(done.stdout.splitlines()[-1]) if file.endswith(".py")}
-
-
-def inside_package(file):
-    return file.as_posix().rpartition("/zkp_nb/")[2]
 
 
 def packages_of(files):

@@ -4,29 +4,20 @@ import json
 
 import pytest
 
+from tests.article.explored_tables_helpers import shown_notebook
 from tests.methods.marks.authoring import READ, run_notebook
 from tests.questions.tables import sql_method, staff_table
 from zkp_nb.errors import MethodError
 from zkp_nb.formats.methods.document import Method
 from zkp_nb.formats.methods.notebook import Notebook, NotebookCell, ShownResult, TablePart
 from zkp_nb.proving.evaluation.plans import bind_frames
-from zkp_nb.stories.methods.checks.review.reviewing import traced_evaluation
-from zkp_nb.stories.methods.evaluation.published import published_tables, published_values
 from zkp_nb.stories.methods.marks.marking import mark_notebook
 from zkp_nb.verification.explored import NotExplorable, exploration_of
-from zkp_nb.verification.shown_cells import notebook_with
 from zkp_nb.views.markup import to_html
 from zkp_nb.views.shown_notebook import NotebookView
 
 STAFF = staff_table(400).assign(bonus=lambda staff: (staff.pay / 8).where(staff.age > 30))
 SHIFTS = STAFF[["shift", "sex"]].drop_duplicates().rename(columns={"shift": "name", "sex": "kind"})
-
-
-def shown_notebook(method, tables):
-    evaluation = traced_evaluation(method, tables)
-    values = {name: published_values(evaluation.result_of(name), name) for name in method.outputs}
-    records = {name: table.record for name, table in tables.items()}
-    return notebook_with(method, published_tables(method, values), values, records)
 
 
 def marked_query(query):

@@ -8,7 +8,7 @@ import numpy as np
 import pandas as pd
 import pytest
 
-from tests.article.test_explored_tables import shown_notebook
+from tests.article.explored_tables_helpers import shown_notebook
 from tests.methods.marks.authoring import READ, run_notebook
 from tests.page.reader import PATIENCE, is_valid_draft, verdicts
 from tests.parties.conftest import party

@@ -8,7 +8,7 @@ from hypothesis import given
 from hypothesis import strategies as st
 from pydantic import ValidationError
 
-from tests.article.test_drawing import Picture, chart_of, html_of, picture_of
+from tests.article.drawing_helpers import Picture, chart_of, html_of, picture_of
 from zkp_nb.formats.methods.charts import Scale
 from zkp_nb.formats.methods.looks import Accent, Gradient, LabelFormat, Look, Shading, Stroke, TypedLine
 from zkp_nb.verification.output_files.shown_charts import overlay

@@ -2,7 +2,7 @@
 
 import pytest
 
-from tests.article.test_explored_tables import shown_notebook
+from tests.article.explored_tables_helpers import shown_notebook
 from tests.methods.marks.authoring import READ, run_notebook, staff_table
 from zkp_nb.formats.methods.document import Method
 from zkp_nb.stories.methods.marks.marking import mark_notebook

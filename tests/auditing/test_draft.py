@@ -9,7 +9,8 @@ import pandas as pd
 import pytest
 
 import zkp_nb as zkp
-from tests.auditing.test_splits import notebook, sender  # noqa: F401
+from tests.auditing.splits_helpers import sender  # noqa: F401
+from tests.notebook.conftest import notebook  # noqa: F401
 from zkp_nb.cli import run
 from zkp_nb.notebook import session
 from zkp_nb.verification.auditing.draft import draft_policy

@@ -1,29 +1,17 @@
 """An exported log shows the evaluations that the receipts leave out."""
 
-import base64
-import time
-
 import pandas as pd
 import pytest
 from cryptography.hazmat.primitives.asymmetric.ed25519 import Ed25519PrivateKey
 
 import zkp_nb as zkp
+from tests.auditing.evaluations_helpers import VKEY, cosign
 from tests.auditing.services import answering, witness_vkey
 from zkp_nb.cli import run
-from zkp_nb.formats.endorsements import WitnessKey
 
 pytestmark = pytest.mark.slow("workflows")
 
 FRAME = pd.DataFrame({"ill": [0, 1, 1], "good": [0, 1, 1], "bad": [1, 0, 1]})
-KEY = Ed25519PrivateKey.generate()
-VKEY = witness_vkey("witness.example", KEY.public_key().public_bytes_raw())
-
-
-def cosign(request):
-    now, text = int(time.time()), request.split(b"\n\n")[1] + b"\n"
-    signature = KEY.sign(b"cosignature/v1\ntime %d\n" % now + text)
-    payload = base64.b64encode(WitnessKey.parse(VKEY).key_id + now.to_bytes(8) + signature)
-    return 200, f"— witness.example {payload.decode()}\n".encode()
 
 
 def test_the_best_of_two_cannot_be_sent_alone(project, tmp_path):

@@ -4,7 +4,8 @@ import pandas as pd
 import pytest
 
 import zkp_nb as zkp
-from tests.auditing.test_splits import PATIENTS, notebook, sender  # noqa: F401
+from tests.auditing.splits_helpers import PATIENTS, sender  # noqa: F401
+from tests.notebook.conftest import notebook  # noqa: F401
 from zkp_nb.formats.plan.shuffles import Shuffle
 from zkp_nb.verification.auditing.flow.parts import Numbering, Part
 

@@ -14,7 +14,7 @@ import pytest
 import zkp_nb as zkp
 from tests.compatibility import fixtures
 from tests.partitions.conftest import in_partitions
-from tests.soundness.test_chains import proven
+from tests.soundness.chains_helpers import proven
 from zkp_nb.circuits.kinds import MODULE_OF, OPERATION_MODULE_OF
 from zkp_nb.circuits.statement import parse
 from zkp_nb.legacy.columns.derive import Derive, Derived

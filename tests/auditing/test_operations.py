@@ -4,7 +4,7 @@ import pandas as pd
 import pytest
 
 import zkp_nb as zkp
-from tests.auditing.test_steps import PATIENTS, Sender
+from tests.auditing.steps_helpers import PATIENTS, Sender
 from zkp_nb.errors import StatementError
 
 LOANS = pd.DataFrame({"id": [10**12, 2 * 10**12], "amount": [100000.25, 200000.75]})

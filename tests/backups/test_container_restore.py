@@ -10,8 +10,8 @@ import psycopg
 import pytest
 
 from tests.backups.conftest import new_signer, running
-from tests.backups.test_restore import pgbackrest
-from tests.containers.test_manifests import container_of
+from tests.backups.restore_helpers import pgbackrest
+from tests.containers.manifests_helpers import container_of
 from tests.server.services import etcd
 from zkp_nb.errors import ZkpError
 from zkp_nb.formats.note import Checkpoint

@@ -10,7 +10,7 @@ from types import SimpleNamespace
 import pytest
 
 from tests.backups.conftest import running
-from tests.backups.test_restore import pgbackrest, replaced
+from tests.backups.restore_helpers import pgbackrest, replaced
 from zkp_nb.cli import run
 from zkp_nb.server.backups import cluster
 from zkp_nb.server.backups.config import BackupError, load, parse_location

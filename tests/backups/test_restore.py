@@ -7,7 +7,6 @@ import shutil
 import subprocess
 import sys
 import time
-from contextlib import contextmanager
 from datetime import UTC, datetime, timedelta
 from pathlib import Path
 from types import SimpleNamespace
@@ -18,29 +17,16 @@ import pytest
 import yaml
 
 from tests.backups.conftest import SIGNERS, running, version
-from tests.server import services
+from tests.backups.restore_helpers import pgbackrest, replaced, resumes
 from zkp_nb.cli import run
 from zkp_nb.errors import LedgerError, LedgerInconsistent
 from zkp_nb.server.backups import programs
-from zkp_nb.server.backups.cluster import ClusterPlan
-from zkp_nb.server.backups.config import BackupError, load
-from zkp_nb.server.backups.pgbackrest import Server, archive_parameters
+from zkp_nb.server.backups.config import BackupError
 from zkp_nb.server.backups.replay import Target
 from zkp_nb.server.backups.restore import restore
-from zkp_nb.server.backups.resume import resume_cluster
-from zkp_nb.server.cluster.coordination import Coordination
-from zkp_nb.server.settings import ClusterSection
-
-MARK_KEYS = ("checkpoint", "checkpoint/team")
 
 OLD = Path(__file__).with_name("release_0_1_0")
 SECRET = "a row that nobody else may see"
-
-
-def pgbackrest(folder):
-    backup = load(None).model_copy(update={"folder": folder / "local"})
-    plan = ClusterPlan(backup, Server(folder / "data", folder), folder / "pgbackrest.conf")
-    return archive_parameters(folder / "pgbackrest.conf"), plan
 
 
 def old_scripts(folder, bucket):
@@ -96,29 +82,6 @@ def into(folder, request):
 
 def restores(lost, into, *more):
     return run(["backups", "restore", f"--restore-from={lost.location}", f"--into={into}", *more]) == 0
-
-
-def resumes(database, notes=(), marks=(), unchecked=False):
-    with services.etcd() as endpoint, database.pool() as pool:
-        etcd = Coordination(ClusterSection(etcd_endpoints=(endpoint,)))
-        for key, mark in zip(MARK_KEYS, marks, strict=False):
-            etcd.put(key, mark, lease=0)
-        has_resumed = resume_cluster(pool, etcd, notes, unchecked)
-        if has_resumed:
-            assert all(map(etcd.get, MARK_KEYS)), "the nodes would fence a log that has no mark"
-        return has_resumed
-
-
-@contextmanager
-def replaced(file, content):
-    kept = file.read_bytes()
-    file.unlink()
-    try:
-        if content is not None:
-            file.write_bytes(content(kept))
-        yield
-    finally:
-        file.write_bytes(kept)
 
 
 def test_a_restored_database_signs_only_once_it_is_known_to_be_complete(lost, into, capsys):

@@ -12,7 +12,7 @@ from pathlib import Path
 import pytest
 
 from tests.backups.conftest import SCHEMAS, keeping_one_backup, running, stored_files, until
-from tests.backups.test_restore import pgbackrest, replaced, resumes
+from tests.backups.restore_helpers import pgbackrest, replaced, resumes
 from zkp_nb.server.backups.config import BackupError
 from zkp_nb.server.backups.pgbackrest import Repository
 from zkp_nb.server.backups.replay import Target

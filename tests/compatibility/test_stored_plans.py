@@ -12,6 +12,7 @@ import pandas as pd
 import pytest
 
 from tests.compatibility import fixtures
+from tests.compatibility.stored_plans_helpers import assert_whole
 from tests.server.conftest import bearer
 from zkp_nb.ledger import Ledger
 from zkp_nb.proving import claims as zkp
@@ -36,15 +37,6 @@ def stored(
 
 def expected_of(stored: Path, name: str) -> dict[str, Any]:
     return json.loads((stored / "expected.json").read_text())[name]
-
-
-def assert_whole(project: Project, expected: dict[str, Any]) -> None:
-    entries = [logged.entry.model_dump(mode="json") for logged in project.ledger.entries()]
-    assert fixtures.holds(entries, expected["entries"])
-    # From version 5 on, the log's lines leave out witness tables.
-    for index, status in enumerate(expected.get("verdicts", expected["statuses"])):
-        verdict = project.receipt(index).verify(verifier="native", ledger_keys=[expected["ledger_key"]])
-        assert (verdict.failure, verdict.status) == ("", status)
 
 
 def assert_proven_on(receipt: Receipt, dataset: str, expected: dict[str, Any]) -> None:

@@ -9,7 +9,7 @@ import pytest
 
 import zkp_nb as zkp
 from tests.compatibility import fixtures
-from tests.compatibility.test_stored_plans import assert_whole
+from tests.compatibility.stored_plans_helpers import assert_whole
 from tests.methods.running import zkp_in
 from tests.parties.conftest import members_of, party, repack
 from zkp_nb.verification.verdict import read_receipt

@@ -7,22 +7,13 @@ import pandas as pd
 import pytest
 
 from tests.compiler.conftest import DUMMY
+from tests.compiler.dummy_facts_helpers import POLARS, hand_over
 from zkp_nb.errors import MethodError
 from zkp_nb.formats.plan import character_sets
 from zkp_nb.frontends.python.script import Script
 from zkp_nb.proving.evaluation.plans import bind_frames
-from zkp_nb.proving.project.source_files import read_tables
 from zkp_nb.stories.methods.evaluation.comparison import compare_table
 from zkp_nb.stories.methods.making.scripts import make_method
-from zkp_nb.table import DataFile
-
-POLARS = "import polars as pl, polars.selectors as cs; frame = pl.read_csv('staff.csv')\n"
-
-
-def hand_over(method, table, file="staff.csv"):
-    write = table.to_csv if file.endswith(".csv") else table.to_parquet
-    write(file, index=False)
-    return read_tables(DataFile(file), "staff", method)
 
 
 @pytest.mark.slow("methods", one_in=4)

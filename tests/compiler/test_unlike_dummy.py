@@ -4,13 +4,12 @@ import pandas as pd
 import pytest
 
 from tests.compiler.conftest import DUMMY
-from tests.compiler.test_dummy_facts import POLARS, hand_over
+from tests.compiler.dummy_facts_helpers import POLARS, hand_over
+from tests.compiler.unlike_dummy_helpers import method_of
 from zkp_nb.errors import MethodError
-from zkp_nb.frontends.python.script import Script
 from zkp_nb.proving.evaluation.plans import ConditionFailed, bind_frames, evaluate
 from zkp_nb.proving.project.source_files import read_tables
 from zkp_nb.stories.methods.evaluation.comparison import compare_table
-from zkp_nb.stories.methods.making.scripts import make_method
 from zkp_nb.table import DataFile
 
 PARQUET = "df = pd.read_parquet('staff.parquet')\n"
@@ -22,13 +21,6 @@ def to_integer(text):
         return 0
 out = df.team.apply(to_integer).sum()
 """
-
-
-def method_of(job, name, code, dummy=DUMMY):
-    dummy.to_csv("staff.csv", index=False)
-    (job.folder / name).write_text(code)
-    arguments = ("staff.csv",) if name.endswith(".sql") else ()
-    return make_method(Script(name, job.folder, arguments), check=False).method
 
 
 @pytest.mark.parametrize(

@@ -4,8 +4,8 @@ import pandas as pd
 import pytest
 
 from tests.compiler.conftest import DUMMY
-from tests.compiler.test_dummy_facts import POLARS, hand_over
-from tests.compiler.test_unlike_dummy import method_of
+from tests.compiler.dummy_facts_helpers import POLARS, hand_over
+from tests.compiler.unlike_dummy_helpers import method_of
 from zkp_nb.errors import MethodError
 from zkp_nb.proving.evaluation.plans import ConditionFailed, bind_frames, evaluate
 from zkp_nb.stories.custody.preflight import Trial

@@ -14,7 +14,7 @@ from pathlib import Path
 
 import pytest
 
-from tests.containers.slow_compose import POSTGRES, ROOT, SECRETS, Client, database_states, servers
+from tests.containers.compose_helpers import POSTGRES, ROOT, SECRETS, Client, database_states, servers
 from tests.containers.stack import Stack, until
 from tests.containers.stack_engine import CLIENT, StackEngine
 

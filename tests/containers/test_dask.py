@@ -13,8 +13,8 @@ import httpx
 import pytest
 
 import zkp_nb as zkp
+from tests.containers.manifests_helpers import COMPOSE, SECRETS, container_of, settings_of
 from tests.containers.stack import until
-from tests.containers.test_manifests import COMPOSE, SECRETS, container_of, settings_of
 from tests.server.conftest import serving, token
 from tests.server.services import free_port
 from tests.server.sockets import abandoned_sockets  # noqa: F401

@@ -11,7 +11,7 @@ import psycopg
 import pytest
 import yaml
 
-from tests.containers.test_manifests import COMPOSE, SECRETS, container_of
+from tests.containers.manifests_helpers import COMPOSE, SECRETS, container_of
 from zkp_nb.server.backups.archiving import write_script
 from zkp_nb.server.deploy.containers import database
 from zkp_nb.server.deploy.containers.__main__ import run

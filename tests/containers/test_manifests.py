@@ -18,6 +18,7 @@ import trustme
 import yaml
 from cryptography import x509
 
+from tests.containers.manifests_helpers import COMPOSE, ROOT, SECRETS, container_of, settings_of
 from tests.server.services import etcd, program
 from zkp_nb.errors import ZkpError
 from zkp_nb.server.deploy.containers import (
@@ -34,12 +35,9 @@ from zkp_nb.server.deploy.containers.context import Container
 from zkp_nb.server.deploy.containers.database_url import Login, parse_database_url
 from zkp_nb.server.settings import Settings
 
-ROOT = Path(__file__).parents[2]
-COMPOSE = compose.document()["services"]
 KUBERNETES = {
     (each["kind"], each["metadata"]["name"]): each for file in kubernetes.files().values() for each in file
 }
-SECRETS = {"DB_PASSWORD": "p@ss", "JWT_SECRET": "j" * 32, "GRAFANA_ADMIN_PASSWORD": "grafana"}
 
 pytestmark = pytest.mark.skipif(sys.platform != "linux", reason="the containers run on Linux")
 
@@ -98,26 +96,6 @@ def test_an_existing_deployment_gains_only_the_dask_certificate(tmp_path):
         "dask-scheduler",
         "dask-worker",
     ]
-
-
-def container_of(root, platform, group, variables):
-    """A container with the mounts of its service."""
-    secrets = provisioning.Volumes(root / "secrets")
-    provisioning.provide(secrets, platform)
-    container = Container(variables, root)
-    container.path(layout.HOME).mkdir(parents=True)
-    container.path(layout.CERTS).symlink_to(root / "secrets" / group)
-    container.path(layout.DASK_CERTS).symlink_to(root / "secrets" / "dask")
-    container.path(layout.PUBLIC).symlink_to(root / "secrets" / "tls")
-    container.path(layout.CONFIG).symlink_to(ROOT / "config")
-    return container
-
-
-def settings_of(container, monkeypatch):
-    variables = nodes.environment(container)
-    for name, value in variables.items():
-        monkeypatch.setenv(name, value)
-    return Settings.load(Path(variables["ZKP_CONFIG"]))
 
 
 @pytest.mark.parametrize("name", [name for name in COMPOSE if name.startswith("zkp-ledger-")])

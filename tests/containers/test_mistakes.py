@@ -9,7 +9,7 @@ import pytest
 import trustme
 
 from tests.containers.engine import LASTING, NODES
-from tests.containers.test_scripts import SECRETS, serving
+from tests.containers.scripts_helpers import SECRETS, serving
 from zkp_nb.server.deploy.containers import layout, preflight, provisioning, rollout
 from zkp_nb.server.deploy.containers.context import Container
 

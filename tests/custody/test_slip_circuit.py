@@ -5,7 +5,7 @@ import pytest
 
 import zkp_nb as zkp
 from tests.custody.conftest import sign
-from tests.soundness.test_type_proofs import HALF, committed
+from tests.soundness.type_proofs_helpers import HALF, committed
 from zkp_nb.circuits.facts.opening import Opened, Opening
 from zkp_nb.errors import StatementError, StatementFalse
 from zkp_nb.formats.slips import SlipFile

@@ -8,7 +8,7 @@ import signal
 import pytest
 
 from tests.deploy.cluster import REGIONS, database, patroni_keys, until, wal_receivers
-from tests.deploy.test_lost_etcd import append, logged_names, own_cluster  # noqa: F401
+from tests.deploy.lost_etcd_helpers import append, logged_names, own_cluster  # noqa: F401
 from zkp_nb.server.cluster.coordination import Coordination
 from zkp_nb.server.deploy.local.cluster import LocalCluster
 from zkp_nb.server.deploy.local.parts import kill_part

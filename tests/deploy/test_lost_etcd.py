@@ -5,39 +5,27 @@ from __future__ import annotations
 import shutil
 import signal
 import time
-from collections.abc import Iterator
 from contextlib import suppress
 from dataclasses import dataclass, replace
 from pathlib import Path
 
-import httpx
 import psycopg
 import pytest
 import yaml
 
-from tests.deploy.cluster import PATIENCE, REGIONS, database, lasting_token, patroni_keys, until
-from tests.deploy.conftest import new_cluster
-from tests.deploy.network import Network
-from tests.server.conftest import bearer, body_of, make_record
+from tests.deploy.cluster import PATIENCE, REGIONS, database, patroni_keys, until
+from tests.deploy.lost_etcd_helpers import (
+    append,
+    ask,
+    logged_names,
+    own_cluster,  # noqa: F401
+)
 from zkp_nb.errors import ZkpError
-from zkp_nb.ledger import DatasetEntry
 from zkp_nb.server.deploy.local import layout, programs
 from zkp_nb.server.deploy.local.cluster import LocalCluster
 from zkp_nb.server.deploy.local.parts import kill_part
 
-
-def ask(cluster: LocalCluster, path: str, body: object = None) -> httpx.Response:
-    with httpx.Client(base_url=cluster.url, verify=cluster.tls(), timeout=PATIENCE) as client:
-        method = "GET" if body is None else "POST"
-        return client.request(method, path, json=body, headers=bearer(lasting_token(cluster)))
-
-
-def append(cluster: LocalCluster, name: str) -> httpx.Response:
-    return ask(cluster, "/api/v1/entries", body_of(DatasetEntry(record=make_record(name))))
-
-
-def logged_names(cluster: LocalCluster) -> list[str]:
-    return [item["entry"]["record"]["name"] for item in ask(cluster, "/api/v1/entries").json()["entries"]]
+# ruff: noqa: F811
 
 
 def is_standby(cluster: LocalCluster, machine: str) -> bool | None:
@@ -62,14 +50,6 @@ class Outage:
     cluster: LocalCluster
     lagging: str
     checkpoint: Path
-
-
-@pytest.fixture
-def own_cluster(
-    own_folders: None, network: Network | None, request: pytest.FixtureRequest
-) -> Iterator[LocalCluster]:
-    with new_cluster(network, getattr(request, "param", None)) as cluster:
-        yield cluster
 
 
 @pytest.fixture

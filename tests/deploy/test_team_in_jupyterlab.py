@@ -7,13 +7,13 @@ import pytest
 from playwright.sync_api import expect
 
 import zkp_nb as zkp
-from tests.deploy.test_trail_in_jupyterlab import CUSTOMERS
-from tests.deploy.test_trail_in_jupyterlab import jupyter as jupyter
+from tests.deploy.trail_in_jupyterlab_helpers import CUSTOMERS
+from tests.deploy.trail_in_jupyterlab_helpers import jupyter as jupyter
 from tests.extension.conftest import dark as dark
 from tests.extension.conftest import page as page
 from tests.extension.conftest import shot as shot
-from tests.extension.test_graph_panel import opened, written
-from tests.extension.test_story import shoot
+from tests.extension.graph_panel_helpers import opened, written
+from tests.extension.story_helpers import shoot
 from tests.page.conftest import page_file as page_file
 from tests.page.reader import PATIENCE, check, open_page
 from tests.parties.conftest import party

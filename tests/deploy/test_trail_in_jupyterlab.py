@@ -4,33 +4,27 @@ import re
 import signal
 from contextlib import contextmanager
 
-import pandas as pd
 import pytest
 from playwright.sync_api import expect
 
 import zkp_nb as zkp
-from tests.deploy.cluster import lasting_token
-from tests.extension.conftest import PYTHON, started_jupyter
+from tests.deploy.trail_in_jupyterlab_helpers import (
+    CUSTOMERS,
+    jupyter,  # noqa: F401
+)
 from tests.extension.conftest import dark as dark
 from tests.extension.conftest import page as page
 from tests.extension.conftest import shot as shot
-from tests.extension.test_graph_panel import opened, ready, written
-from tests.extension.test_story import open_file, shoot
+from tests.extension.graph_panel_helpers import opened, ready, written
+from tests.extension.story_helpers import open_file, shoot
 from tests.page.conftest import page_file as page_file
 from tests.page.reader import PATIENCE, check, open_page
 from tests.parties.conftest import party
 from zkp_nb.server.deploy.local.service import signal_all
 
+# ruff: noqa: F811
+
 STATEMENT = "Compared with the billing export"
-CUSTOMERS = pd.DataFrame(
-    {
-        "number": range(7001, 7301),
-        "plan": [("basic", "plus", "team")[row * row % 7 % 3] for row in range(300)],
-        "age": [16 + row * 7 % 60 for row in range(300)],
-        "spend": [None if row % 23 == 3 else 120 + row * 37 % 900 for row in range(300)],
-        "calls": [row * 5 % 13 for row in range(300)],
-    }
-)
 STEPS = {
     "pandas": [
         "df = customers.dropna()",
@@ -60,21 +54,6 @@ STEPS = {
 SPLIT = (
     "from sklearn.model_selection import train_test_split\ntrain, test = train_test_split(df, random_state=0)"
 )
-
-
-@pytest.fixture
-def jupyter(cluster, tmp_path, monkeypatch):
-    """The author's JupyterLab, whose kernels prove on the cluster."""
-    monkeypatch.chdir(tmp_path)
-    with party("author"), pytest.MonkeyPatch.context() as patch:
-        zkp.create_key("author@example.org")
-        patch.setenv("ZKP_NB_SERVER", cluster.url)
-        patch.setenv("ZKP_NB_TOKEN", lasting_token(cluster))
-        patch.setenv("ZKP_NB_PROVER", "remote")
-        patch.setenv("SSL_CERT_FILE", str(cluster.authority))
-        with started_jupyter(PYTHON, tmp_path) as started:
-            patch.undo()
-            yield started
 
 
 @contextmanager

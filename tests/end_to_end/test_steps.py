@@ -10,7 +10,7 @@ from typing import Any
 import pandas as pd
 import pytest
 
-from tests.ledger.test_receipt import resealed
+from tests.ledger.receipt_helpers import resealed
 from tests.two_steps import in_two_steps
 from zkp_nb.proving import claims
 from zkp_nb.proving.project import Project

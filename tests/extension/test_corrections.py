@@ -12,8 +12,8 @@ import pytest
 from tenacity import Retrying, retry_if_exception_type, stop_after_delay, wait_fixed
 
 from tests.extension.conftest import Jupyter
-from tests.extension.test_graph_panel import at_work as at_work
-from tests.extension.test_graph_panel import opened, ready, run_all, run_cell, show_panel, written
+from tests.extension.graph_panel_helpers import at_work as at_work
+from tests.extension.graph_panel_helpers import opened, ready, run_all, run_cell, show_panel, written
 
 if TYPE_CHECKING:
     from playwright.sync_api import Page

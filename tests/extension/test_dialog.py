@@ -7,8 +7,8 @@ import pytest
 from playwright.sync_api import expect
 
 from tests.extension.conftest import PYTHON, started_jupyter
-from tests.extension.test_graph_panel import opened, written
-from tests.extension.test_story import CELLS, STAFF, link_in, open_dialog
+from tests.extension.graph_panel_helpers import opened, written
+from tests.extension.story_helpers import CELLS, STAFF, link_in, open_dialog
 from tests.page.reader import PATIENCE
 from tests.parties.conftest import party
 

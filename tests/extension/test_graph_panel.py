@@ -3,16 +3,25 @@
 from __future__ import annotations
 
 import shutil
-import tempfile
-from collections.abc import Callable, Iterator, Sequence
+from collections.abc import Callable
 from pathlib import Path
 from typing import TYPE_CHECKING
 
-import httpx
-import nbformat
 import pytest
 
-from tests.extension.conftest import TOKEN, Jupyter, chosen_in_palette
+from tests.extension.conftest import Jupyter, chosen_in_palette
+from tests.extension.graph_panel_helpers import (
+    at_work,  # noqa: F401
+    done,
+    opened,
+    ready,
+    run_all,
+    run_cell,
+    show_panel,
+    written,
+)
+
+# ruff: noqa: F811
 
 if TYPE_CHECKING:
     from playwright.sync_api import Page
@@ -28,43 +37,6 @@ WATCH = """() => {
         if (now !== window.seen.at(-1)) window.seen.push(now);
     }).observe(document.body, { childList: true, subtree: true });
 }"""
-
-
-@pytest.fixture
-def at_work(jupyter: Jupyter) -> Iterator[Path]:
-    """A folder of its own for each test, so that each has a project of its own; kernels end with the test."""
-    folder = Path(tempfile.mkdtemp(prefix="at-work-", dir=jupyter.folder))
-    yield folder
-    with httpx.Client(base_url=jupyter.url, headers={"Authorization": f"token {TOKEN}"}) as client:
-        for session in client.get("/api/sessions").json():
-            client.delete(f"/api/sessions/{session['id']}")
-
-
-def opened(page: Page, jupyter: Jupyter, path: Path) -> None:
-    """Opens a notebook in JupyterLab and waits for its kernel."""
-    page.goto(f"{jupyter.url}/lab/workspaces/w/tree/{path.relative_to(jupyter.folder)}?reset")
-    ready(page)
-
-
-def ready(page: Page) -> None:
-    """Waits until the notebook in front has a kernel with nothing to do."""
-    page.wait_for_function(
-        "window.jupyterapp?.shell.currentWidget?.sessionContext?.session?.kernel?.status === 'idle'"
-    )
-
-
-def run_all(page: Page) -> None:
-    page.evaluate("jupyterapp.commands.execute('notebook:run-all-cells')")
-
-
-def done(page: Page, cells: int) -> None:
-    """Waits until that many cells have run."""
-    page.get_by_text(f"[{cells}]:", exact=True).first.wait_for()
-
-
-def show_panel(page: Page) -> None:
-    page.evaluate("jupyterapp.commands.execute('zkp-nb:show-graph')")
-    page.locator(".zkp-side").wait_for()
 
 
 def names(page: Page) -> list[str]:
@@ -125,13 +97,6 @@ TRACKED = (
     "d = c.assign(z=c.x * 2)",
     "%zkp_track wait",
 )
-
-
-def written(path: Path, cells: Sequence[str]) -> Path:
-    notebook = nbformat.v4.new_notebook(cells=[nbformat.v4.new_code_cell(code) for code in cells])
-    notebook.metadata["kernelspec"] = {"name": "python3", "display_name": "Python 3", "language": "python"}
-    nbformat.write(notebook, path)
-    return path
 
 
 def tracked(folder: Path) -> Path:
@@ -212,19 +177,6 @@ def test_the_card_the_status_bar_the_graph_and_the_reports_count_alike(
     report = (at_work / "report.html").read_text("utf-8")
     assert f"· {count} ·" in report
     assert f"<strong>{count} </strong>" in report
-
-
-def run_cell(page, index, code=None):
-    page.evaluate(
-        """([index, code]) => {
-            const notebook = jupyterapp.shell.currentWidget.content;
-            notebook.deselectAll();
-            notebook.activeCellIndex = index;
-            if (code !== null) notebook.activeCell.model.sharedModel.setSource(code);
-            return jupyterapp.commands.execute('notebook:run-cell');
-        }""",
-        [index, code],
-    )
 
 
 def test_the_card_the_status_bar_and_the_graph_follow_corrections(page, jupyter, at_work, shot, dark):

@@ -8,7 +8,7 @@ from pathlib import Path
 from playwright.sync_api import expect
 
 import zkp_nb as zkp
-from tests.extension.test_graph_panel import at_work, opened, run_all, written  # noqa: F401
+from tests.extension.graph_panel_helpers import at_work, opened, run_all, written  # noqa: F401
 from zkp_nb.proving.project.publications import draft_setups_folder
 
 TUTORIAL = Path(__file__).parents[2] / "notebooks" / "14-marks.ipynb"

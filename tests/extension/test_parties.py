@@ -7,7 +7,7 @@ import nbformat
 from playwright.sync_api import expect
 
 from tests.extension.conftest import TOKEN
-from tests.extension.test_graph_panel import at_work, opened, written  # noqa: F401
+from tests.extension.graph_panel_helpers import at_work, opened, written  # noqa: F401
 
 CELLS = (
     "import os, zkp_nb as zkp\n%load_ext zkp_nb\n"

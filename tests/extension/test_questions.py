@@ -7,7 +7,7 @@ import pandas as pd
 from playwright.sync_api import expect
 
 import zkp_nb as zkp
-from tests.extension.test_graph_panel import at_work  # noqa: F401
+from tests.extension.graph_panel_helpers import at_work  # noqa: F401
 from tests.methods.marks.authoring import READ, run_notebook
 from tests.questions.conftest import asked
 from zkp_nb.stories.publication.preparing import prepare

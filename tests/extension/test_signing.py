@@ -12,8 +12,8 @@ from playwright.sync_api import expect
 
 import zkp_nb as zkp
 from tests.extension.conftest import PYTHON, TOKEN, started_jupyter
-from tests.extension.test_graph_panel import opened, written
-from tests.extension.test_story import link_in, open_dialog, open_file, shoot
+from tests.extension.graph_panel_helpers import opened, written
+from tests.extension.story_helpers import link_in, open_dialog, open_file, shoot
 from tests.methods.marks.authoring import READ, staff_table
 from tests.page.reader import PATIENCE, verdicts
 from tests.parties.conftest import party

@@ -14,8 +14,8 @@ import pytest
 from playwright.sync_api import expect
 
 from tests.extension.conftest import PYTHON, SHOTS, started_jupyter
-from tests.extension.test_graph_panel import opened, written
-from tests.extension.test_story import CELLS, OLDER, QUESTION, STAFF, link_in, open_dialog, open_file
+from tests.extension.graph_panel_helpers import opened, written
+from tests.extension.story_helpers import CELLS, OLDER, QUESTION, STAFF, link_in, open_dialog, open_file
 from tests.methods.marks.authoring import run_notebook
 from tests.page.reader import PATIENCE, is_valid_draft
 from tests.parties.conftest import party

@@ -7,18 +7,22 @@ import nbformat
 import pytest
 from playwright.sync_api import expect
 
-from tests.extension.conftest import PYTHON, SHOTS, started_jupyter
-from tests.extension.test_graph_panel import opened, run_all, written
-from tests.methods.marks.authoring import READ, staff_table
+from tests.extension.conftest import PYTHON, started_jupyter
+from tests.extension.graph_panel_helpers import opened, written
+from tests.extension.story_helpers import (
+    CELLS,
+    OLDER,
+    QUESTION,
+    STAFF,
+    link_in,
+    open_dialog,
+    open_file,
+    shoot,
+)
 from tests.page.reader import PATIENCE, is_valid_draft
 from tests.parties.conftest import party
 from tests.register.conftest import member_of, running_node
 from zkp_nb import cli
-
-STAFF = staff_table()
-OLDER = "print('Over the age limit:', len(staff[staff.age >= {}]))"
-CELLS = (READ, "staff.groupby('sex').pay.sum()", OLDER.format(40))
-QUESTION = f"{READ}\nprint('Older women:', len(staff[(staff.age >= 40) & (staff.sex == 'F')]))"
 
 
 @pytest.fixture(scope="module")
@@ -43,11 +47,6 @@ def reader(browser):
         yield tab
 
 
-def shoot(tab, name):
-    if SHOTS:
-        tab.screenshot(path=Path(SHOTS) / f"story-{name}.png", full_page=True)
-
-
 def read(reader, link, stage):
     """Returns the page's text once its verdict is in."""
     reader.goto("about:blank")
@@ -60,21 +59,6 @@ def read(reader, link, stage):
     return reader.inner_text("main")
 
 
-def open_dialog(page):
-    run_all(page)
-    page.get_by_text("Publish…", exact=True).first.click()
-    dialog = page.locator("dialog.zkp-publish")
-    expect(dialog).to_contain_text("The file also holds", timeout=PATIENCE)
-    return dialog
-
-
-def link_in(container):
-    link = container.get_by_role("link", name="Open as a reader")
-    link.or_(container.locator(".zkp-publish-error")).wait_for(timeout=PATIENCE)
-    assert link.count(), container.inner_text()
-    return link.get_attribute("href")
-
-
 def publish(page, label, text):
     dialog = open_dialog(page)
     dialog.get_by_label(label).fill(text)
@@ -83,11 +67,6 @@ def publish(page, label, text):
     link = link_in(dialog)
     dialog.get_by_role("button", name="Close").click()
     return link
-
-
-def open_file(page, name):
-    page.evaluate("path => void jupyterapp.commands.execute('docmanager:open', { path })", name)
-    page.wait_for_function("name => jupyterapp.shell.currentWidget?.title.label === name", arg=name)
 
 
 def test_the_first_link_tells_the_truth_at_each_stage(page, jupyter, server, reader, tmp_path):

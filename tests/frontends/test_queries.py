@@ -5,7 +5,7 @@
 import pytest
 
 from tests.frontends.following import Followed
-from tests.notebook.test_sql import SHOP
+from tests.notebook.sql_helpers import SHOP
 
 DAILY = """
 SELECT * FROM sales WHERE price > 100

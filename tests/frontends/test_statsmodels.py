@@ -7,6 +7,7 @@ import pandas as pd
 import pytest
 
 from tests.frontends.following import Followed
+from tests.frontends.statsmodels_helpers import survey
 from tests.statements.frames import committed
 from zkp_nb.circuits.plans.floats.leeway import leeway_of
 from zkp_nb.errors import StatementError
@@ -19,17 +20,6 @@ TABLE = "pd.DataFrame({'b': fit.params, 'se': fit.bse, 't': fit.tvalues, 'p': fi
 STATSMODELS = "import statsmodels.api as sm\nimport statsmodels.formula.api as smf\n"
 LINEARMODELS = "import linearmodels as lm\np = t.reset_index().set_index(['school', 'index'])\n"
 CLUSTERED = "cov_type='cluster', cov_kwds={'groups': t.school}"
-
-
-def survey(rows=60):
-    rng = np.random.default_rng(1)
-    x = rng.normal(size=rows)
-    return pd.DataFrame({
-        "x": x, "z": rng.lognormal(10, 0.6, rows).round(2), "g": rng.choice([*"abc"], rows),
-        "school": rng.integers(0, 7, rows), "flag": rng.random(rows) < 0.5,
-        "y": (x + rng.normal(size=rows)).round(3), "passed": (x > rng.normal(size=rows)).astype(int),
-        "visits": rng.poisson(np.exp(x / 2)), "gaps": np.where(rng.random(rows) < 0.2, np.nan, rng.random(rows)),
-    })  # fmt: skip
 
 
 def follow(fit, result=TABLE, data=None):

@@ -1,27 +1,19 @@
 from __future__ import annotations
 
 import json
-from collections.abc import Iterator
 from pathlib import Path
 from typing import Any
 
 import pytest
 
 import zkp_nb as zkp
+from tests.integrations.mlflow_helpers import mlflow  # noqa: F401
 from zkp_nb.cli import run
 from zkp_nb.integrations import log_mlflow
 
+# ruff: noqa: F811
+
 pytestmark = pytest.mark.filterwarnings("ignore:::mlflow", "ignore:The filesystem .* backend")
-
-
-@pytest.fixture
-def mlflow(here: Path, monkeypatch: pytest.MonkeyPatch) -> Iterator[Any]:
-    import mlflow
-
-    monkeypatch.setenv("MLFLOW_ALLOW_FILE_STORE", "true")
-    mlflow.set_tracking_uri((here / "mlruns").as_uri())
-    yield mlflow
-    mlflow.set_tracking_uri(None)
 
 
 @pytest.mark.slow("workflows")

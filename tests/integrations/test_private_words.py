@@ -10,9 +10,9 @@ from pathlib import Path
 import pytest
 
 import zkp_nb as zkp
+from tests.auditing.evaluations_helpers import cosign
 from tests.auditing.services import answering
-from tests.auditing.test_evaluations import cosign
-from tests.integrations.test_mlflow import mlflow as mlflow
+from tests.integrations.mlflow_helpers import mlflow as mlflow
 from tests.notebook.conftest import loans as loans
 from tests.notebook.conftest import notebook as notebook
 from zkp_nb import integrations

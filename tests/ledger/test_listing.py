@@ -2,23 +2,16 @@
 
 from __future__ import annotations
 
-from typing import Literal
-
 import pytest
 from click.testing import CliRunner
 
 from tests.ledger.conftest import accept, make_record
+from tests.ledger.listing_helpers import NewerEntry
 from zkp_nb.cli.commands import log
 from zkp_nb.errors import LedgerError, StatementError
 from zkp_nb.ledger import DatasetEntry, Ledger, LoggedEntry, UnreadableEntry
 from zkp_nb.ledger.listing import Unreadable, listing
 from zkp_nb.proving.project import Project
-
-
-class NewerEntry(DatasetEntry):
-    """An entry with a field that this version does not know."""
-
-    novelty: Literal[True] = True
 
 
 def test_unreadable_entries_keep_their_places(filled: Ledger) -> None:

@@ -15,6 +15,7 @@ from cryptography.hazmat.primitives.asymmetric.ed25519 import Ed25519PrivateKey
 from hypothesis import HealthCheck, given, settings
 from hypothesis import strategies as st
 
+from tests.ledger.receipt_helpers import Json, resealed
 from zkp_nb.errors import ReceiptError
 from zkp_nb.formats.note import Signer, local_log_name
 from zkp_nb.formats.receipt import MAX_RECEIPT_BYTES, VERSION, NewerReceipt
@@ -26,11 +27,9 @@ from zkp_nb.ledger import (
     Ledger,
     ReceiptFile,
     Verifier,
-    canonical_json,
 )
 
 MakeRecord = Callable[..., DatasetRecord]
-Json = dict[str, Any]
 
 
 @pytest.fixture
@@ -43,12 +42,6 @@ def verified(data: bytes) -> ReceiptFile:
     parsed = ReceiptFile.parse(data)
     parsed.verify_inclusion()
     return parsed
-
-
-def resealed(content: Json) -> bytes:
-    """The file a forger would write: any content, with the digest of it."""
-    body = {key: value for key, value in content.items() if key != "digest"}
-    return canonical_json(body | {"digest": sha256_hex(canonical_json(body))})
 
 
 def test_a_receipt_of_every_entry_verifies(filled: Ledger) -> None:

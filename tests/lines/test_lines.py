@@ -3,7 +3,7 @@
 import pytest
 
 from tests.lines.stories import Story
-from tests.lines.test_true_lines import BY_HAND
+from tests.lines.true_lines_helpers import BY_HAND
 from zkp_nb.formats.methods.notebook import ShownResult
 from zkp_nb.formats.plan import operators as op
 from zkp_nb.formats.plan.expressions import rewrite

@@ -11,8 +11,9 @@ import pandas as pd
 import pytest
 
 from tests.lines import reader
+from tests.lines.changed_plans_helpers import GRAMMAR, changed_template, only
 from tests.lines.stories import Story
-from tests.lines.test_changed_plans import GRAMMAR, changed_template, only
+from tests.lines.true_lines_helpers import BY_HAND
 from zkp_nb.errors import ZkpError
 from zkp_nb.formats.methods.notebook import LAYOUT_COLUMNS, ROW_COUNT, TablePart, column_decimals, decimals_of
 from zkp_nb.proving.evaluation.plans import evaluate_plan, instantiate
@@ -21,13 +22,6 @@ from zkp_nb.verification.row_flow import RowFlow
 
 CHANGES_PER_CELL = 6
 
-BY_HAND = """\
-rows = {rows}
-bins = rows.groupby(np.select([rows.{number} < 35, rows.{number} < 45], [0, 1], 2)).size()
-bins = bins.rename_axis("k").reset_index(name="count")
-bins["bin from"] = bins.k.map({{0: 25, 1: 35, 2: 45}})
-bins["bin to"] = bins.k.map({{0: 35, 1: 45, 2: 55}})
-bins.set_index(["bin from", "bin to"])[["count"]]"""
 
 CELLS = [
     *dict.fromkeys(GRAMMAR["cell"]),

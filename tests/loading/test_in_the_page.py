@@ -8,9 +8,9 @@ import pyarrow as pa
 import pyarrow.parquet as pq
 import pytest
 
+from tests.loading.changed_files_helpers import write_changed_parquet
 from tests.loading.conftest import ROWS, VISITS
-from tests.loading.test_changed_files import write_changed_parquet
-from tests.loading.test_parquet_files import UNUSUAL, WRITERS
+from tests.loading.parquet_files_helpers import UNUSUAL, WRITERS
 from tests.page.conftest import page as page
 from tests.page.conftest import page_file as page_file
 from tests.page.reader import check

@@ -1,8 +1,6 @@
 """A Parquet or Arrow file is confirmed only if every library loads the frame from it, or the verdict says how."""
 
-import datetime
 import struct
-from decimal import Decimal
 
 import dask.dataframe as dd
 import duckdb
@@ -24,22 +22,11 @@ from tests.loading.conftest import (
     with_pandas_metadata,
     write_with_arrow_schema,
 )
+from tests.loading.parquet_files_helpers import UNUSUAL, WRITERS
 from zkp_nb.table import files
 
 TABLE = pa.Table.from_pandas(PATIENTS, preserve_index=False)
 SHUFFLED = PATIENTS.set_axis(ROWS[::-1] ** 2)
-
-WRITERS = {
-    "pandas": lambda frame, path: frame.to_parquet(path),
-    "nullable": lambda frame, path: frame.convert_dtypes().to_parquet(path),
-    "arrow dtypes": lambda frame, path: frame.convert_dtypes(dtype_backend="pyarrow").to_parquet(path),
-    "categories": lambda frame, path: frame.astype({"town": "category", "ill": "category"}).to_parquet(path),
-    "polars": lambda frame, path: pl.from_pandas(frame).write_parquet(path),
-    "enum": lambda frame, path: (
-        pl.from_pandas(frame).cast({"town": pl.Enum(["Ulm", "Köln", "Bonn"])}).write_parquet(path)
-    ),
-    "groups": lambda frame, path: frame.to_parquet(path, row_group_size=5, data_page_version="2.0"),
-}
 
 
 @pytest.fixture
@@ -59,25 +46,6 @@ def test_a_default_file_needs_no_note(visits, path, writer):
     assert said(comparison) == ""
     assert comparison.loads_in_order
     assert list(loaded_columns(path).values()) == [columns_of(VISITS)] * 4
-
-
-UNUSUAL = pd.DataFrame(
-    {
-        "small": ROWS.astype("uint8"),
-        "huge": np.uint64(2**63) + ROWS.astype("uint64"),
-        "single": (ROWS / 4).astype("float32"),
-        "price": [Decimal(int(row) - 9) / 100 for row in ROWS],
-        "day": [datetime.date(1960 + row, 1, 2) for row in ROWS],
-        "clock": [datetime.time(row, 30) for row in ROWS],
-        "second": pd.date_range("2024-01-01", periods=len(ROWS), freq="h", unit="s"),
-        "wait": pd.to_timedelta(ROWS, "min"),
-        "blob": [bytes([255, row]) for row in ROWS],
-        "long": [f"{row}é" * 200 for row in ROWS],
-        "tags": [[int(row), 1] for row in ROWS],
-        "place": [{"x": int(row), "y": [1]} for row in ROWS],
-        "nothing": None,
-    }
-)
 
 
 @pytest.mark.parametrize("writer", ["pandas", "polars", "groups"])

@@ -4,6 +4,7 @@ import pandas as pd
 import pytest
 
 import zkp_nb as zkp
+from tests.methods.audit_helpers import failures
 from tests.methods.conftest import staff_table
 from tests.methods.running import LENIENT
 from zkp_nb.cli import run
@@ -14,11 +15,6 @@ from zkp_nb.proving.statements.plans.settings import strict_plans
 
 AGREED = "paid = staff[staff.pay > 100]\nout = paid.groupby('sex').pay.agg(['min', 'max'])"
 ANY_SETUP = {"allow": {"untrusted_setup": True}}
-
-
-def failures(receipts, method, policy=LENIENT):
-    audit = zkp.audit(receipts, policy, method=method)
-    return " ".join(text for finding in audit.failures for text in (finding.detail, *finding.steps))
 
 
 @pytest.mark.quick

@@ -6,8 +6,8 @@ import pandas as pd
 import pytest
 
 import zkp_nb as zkp
+from tests.methods.alone_helpers import folder  # noqa: F401
 from tests.methods.running import zkp_in
-from tests.methods.test_alone import folder  # noqa: F401
 
 LOOP = """import json, pandas as pd
 staff = pd.read_csv("staff.csv")

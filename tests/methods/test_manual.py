@@ -4,8 +4,6 @@ import os
 import re
 import shlex
 import shutil
-import subprocess
-import sys
 from pathlib import Path
 
 import nbformat
@@ -14,9 +12,10 @@ import pytest
 import zkp_nb as zkp
 from tests.auditing.conftest import authority as authority
 from tests.methods.guides import GUIDES, ROOT, code_blocks, guide_blocks
+from tests.methods.manual_helpers import NEXT_STEP, run_pay_gap, run_shell
 from tests.notebook.conftest import notebook as notebook
 from tests.parties.conftest import repack
-from tests.parties.test_step_output import MAX_LINES, beside_figures, beside_method
+from tests.parties.step_output_helpers import MAX_LINES, beside_figures, beside_method
 from tests.proving.distributed.conftest import client as client
 from tests.sources.conftest import catalog as catalog
 from zkp_nb import cli
@@ -25,7 +24,6 @@ from zkp_nb.notebook import session
 NOT_RUN = re.compile(r"^(pip install|.*python benchmarks/|zkp export log --witness).*\n", re.M)
 """Lines that install packages, take minutes, or need the server of the job `witness`."""
 
-NEXT_STEP = "next-step"
 
 ENVIRONMENT = {
     "MLFLOW_ALLOW_FILE_STORE": "true",
@@ -33,15 +31,6 @@ ENVIRONMENT = {
     "MLFLOW_TRACKING_URI": "mlruns",
     "OPENLINEAGE__TRANSPORT__TYPE": "console",
 }
-
-
-def run_shell(code, env, cwd=None, python=sys.executable):
-    if sys.platform == "win32":
-        pytest.skip("these commands are for a POSIX shell")
-    path = f"{Path(python).parent}{os.pathsep}{env['PATH']}"
-    # `bash -e` ignores a failure on the left of `&&`.
-    command = ["bash", "-ec", code.replace(" && ", "\n")]
-    subprocess.run(command, env=env | {"PATH": path}, cwd=cwd, check=True)
 
 
 def run_commands(code):
@@ -66,14 +55,6 @@ def with_local_addresses(code, timestamp_url):
         code = code.replace(printed, local)
     assert not re.search(r"://(?!127\.0\.0\.1|spdx\.org/licenses)", code), "An example would use the network."
     return code
-
-
-def run_pay_gap(folder, python=sys.executable):
-    blocks = [code for _, code in code_blocks("docs/four-steps.md")]
-    script = f"echo {NEXT_STEP}\n".join(blocks)
-    script = script.removeprefix(". .venv/bin/activate\n").replace("$(mktemp -d)", '"$WORK"')
-    env = {name: value for name, value in os.environ.items() if not name.startswith("ZKP_NB_")}
-    run_shell(f'exec > "$WORK/printed.txt"\n{script}', env | {"WORK": str(folder)}, cwd=ROOT, python=python)
 
 
 @pytest.fixture(scope="module")

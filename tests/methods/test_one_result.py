@@ -7,9 +7,9 @@ import pyarrow as pa
 import pytest
 
 import zkp_nb as zkp
+from tests.methods.alone_helpers import OUT, adopt, agree, attempt, folder, publish  # noqa: F401
+from tests.methods.rule_helpers import COUNTS, failures, write_staff
 from tests.methods.running import LENIENT
-from tests.methods.test_alone import OUT, adopt, agree, attempt, folder, publish  # noqa: F401
-from tests.methods.test_rule import COUNTS, failures, write_staff
 from zkp_nb.proving.project.outputs import OutputStep
 
 pytestmark = pytest.mark.slow("methods")

@@ -10,27 +10,24 @@ import pandas as pd
 import pytest
 
 import zkp_nb as zkp
-from tests.methods.conftest import staff_table
+from tests.methods.output_files_helpers import (
+    make,  # noqa: F401
+)
 from tests.methods.running import LENIENT, zkp_in
 from zkp_nb.errors import MethodError, ZkpError
 from zkp_nb.formats.methods.document import Method
 from zkp_nb.formats.methods.files import FileTable, OutputFile
-from zkp_nb.frontends.python.script import Script
 from zkp_nb.proving.bound_table import uncommitted
 from zkp_nb.proving.evaluation.plans import bind_frames, evaluate_plan, instantiate
 from zkp_nb.stories.methods.evaluation.comparison import compare
 from zkp_nb.stories.methods.evaluation.output_files import path_in, write_output_file
 from zkp_nb.stories.methods.evaluation.published import published_rows
-from zkp_nb.stories.methods.making.scripts import make_method
 from zkp_nb.stories.methods.running.capture import Capture
 from zkp_nb.table import from_frame
 from zkp_nb.verification.output_files.check import check_output_file
 
-HEAD = """import json, pandas as pd, polars as pl
-from pathlib import Path
-staff = pd.read_parquet('staff.parquet')
-t = staff.groupby('team').pay.agg(n='size', mean='mean').round(2)
-"""
+# ruff: noqa: F811
+
 POLARS = "pl.read_parquet('staff.parquet').group_by('team').agg(pl.col('pay').mean().round(3)).sort('team')"
 DAYS = "staff.groupby('team').day.max()"
 BOOK = """with pd.ExcelWriter('out/book.xlsx') as book:
@@ -71,18 +68,6 @@ WRITERS = [
     f"{DAYS}.to_excel('out/t.xlsx')",
     BOOK,
 ]
-
-
-@pytest.fixture
-def make(tmp_path):
-    def make_from(code, variables=(), check=False, **options):
-        (tmp_path / "job.py").write_text(HEAD + code, "utf-8")
-        return make_method(Script("job.py", tmp_path, variables=variables), check=check, **options)
-
-    (tmp_path / "out").mkdir()
-    staff = staff_table().replace({"c": "é/c_d"}).assign(day=pd.date_range("2024-01-01", periods=60))
-    staff.to_parquet(tmp_path / "staff.parquet")
-    return make_from
 
 
 def sources_of(method, folder):

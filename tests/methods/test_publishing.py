@@ -2,7 +2,6 @@
 
 import base64
 import json
-import shutil
 import subprocess
 import sys
 from datetime import date
@@ -15,6 +14,11 @@ import pytest
 
 import zkp_nb as zkp
 from tests.methods.conftest import staff_table
+from tests.methods.publishing_helpers import (
+    JOB,
+    owner,  # noqa: F401
+    sent,  # noqa: F401
+)
 from tests.methods.running import LENIENT, zkp_in
 from zkp_nb.cli import run
 from zkp_nb.errors import TableError
@@ -29,34 +33,10 @@ from zkp_nb.verification.published import check_values
 from zkp_nb.verification.table_files import check_rows
 from zkp_nb.verification.verdict import read_receipt
 
-JOB = """import pandas as pd
-staff = pd.read_csv("staff.csv")
-totals = staff.groupby("sex")[["pay"]].sum()
-totals.to_csv("sent/totals.csv")
-top = staff.groupby("sex")[["pay"]].max()
-top.to_parquet("sent/top.parquet")
-"""
+# ruff: noqa: F811
+
 TOTALS = "sex,pay\nF,40\nM,60\n"
 CSV, RECEIPT = Path("sent/totals.csv"), Path("sent/totals.csv.zkp")
-
-
-@pytest.fixture(scope="module")
-def owner(tmp_path_factory):
-    folder = tmp_path_factory.mktemp("owner")
-    (folder / "sent").mkdir()
-    (folder / "job.py").write_text(JOB)
-    (folder / "staff.csv").write_text("sex,pay\nF,10\nM,20\nF,30\nM,40\n")
-    zkp_in(folder, "method", "make", "job.py")
-    (folder / "sent/top.png").touch()
-    (folder / "run.json").write_text(zkp_in(folder, "run", "--json", "--method", "job.method", "job.py"))
-    (folder / "sent/top.png").unlink()
-    return folder
-
-
-@pytest.fixture
-def sent(owner, tmp_path, monkeypatch):
-    shutil.copytree(owner, tmp_path / "reader")
-    monkeypatch.chdir(tmp_path / "reader")
 
 
 def failures(method=None, path="sent"):

@@ -3,7 +3,7 @@
 import pytest
 
 import zkp_nb as zkp
-from tests.frontends.test_statsmodels import survey
+from tests.frontends.statsmodels_helpers import survey
 from tests.methods.running import LENIENT, zkp_in
 
 pytestmark = pytest.mark.slow("circuits")

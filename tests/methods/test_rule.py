@@ -5,9 +5,8 @@ from pathlib import Path
 import pandas as pd
 import pytest
 
-import zkp_nb as zkp
-from tests.methods.running import LENIENT
-from tests.methods.test_alone import adopt, agree, attempt, folder  # noqa: F401
+from tests.methods.alone_helpers import adopt, agree, attempt, folder  # noqa: F401
+from tests.methods.rule_helpers import COUNTS, failures, write_staff
 from zkp_nb.formats.methods.document import Method
 from zkp_nb.formats.output_rules.rule import OutputRule, OutputRuleError
 from zkp_nb.proving.project.outputs import OutputStep
@@ -16,7 +15,6 @@ from zkp_nb.stories.methods.assembly.output_rules import with_rule
 from zkp_nb.stories.methods.making.scripts import ScriptRefused
 
 BOTH = "t.to_csv('out/t.csv')\nu.to_csv('out/u.csv')"
-COUNTS = "n = staff.groupby('team').size().rename('n')\nt = n.where(n > 9)\n"
 TOTAL = "u = pd.DataFrame({'n': [len(staff)]})\n"
 GAPS = """
 g = staff.groupby(['team', 'sex']).pay.agg(['mean', 'count'])
@@ -37,16 +35,6 @@ for variable in ['sex', 'team']:
 t = pd.concat(parts, ignore_index=True)
 u = pd.DataFrame({'n': [round(len(staff) / 5) * 5], 'mean': [round(staff.pay.mean(), 1)]})
 """
-
-
-def write_staff(*small):
-    teams = [team for team, size in zip("abcde", (30, 30, *small), strict=False) for _ in range(size)]
-    rows = [(row, team, "FM"[row % 2], 2000 + row * 7919 % 900) for row, team in enumerate(teams)]
-    pd.DataFrame(rows, columns=["id", "team", "sex", "pay"]).to_csv("staff.csv", index=False)
-
-
-def failures(method, **policy):
-    return " ".join(finding.detail for finding in zkp.audit("out", LENIENT | policy, method=method).failures)
 
 
 def test_the_rule_needs_no_flag_or_policy():

@@ -6,8 +6,8 @@ import pandas as pd
 import pytest
 
 import zkp_nb as zkp
+from tests.methods.alone_helpers import OUT, adopt, agree, folder, publish  # noqa: F401
 from tests.methods.running import LENIENT, zkp_in
-from tests.methods.test_alone import OUT, adopt, agree, folder, publish  # noqa: F401
 from zkp_nb.formats.methods.document import Method, MethodSource
 from zkp_nb.formats.methods.template import Template
 from zkp_nb.formats.plan.expressions import rewrite

@@ -2,7 +2,7 @@
 
 import pytest
 
-from tests.notebook.test_graph_words import rows
+from tests.notebook.graph_words_helpers import rows
 from zkp_nb.notebook import session, shell
 from zkp_nb.notebook.graphcomm import GraphComm
 from zkp_nb.notebook.shell import hear_of_notebook, watch_cells

@@ -3,7 +3,6 @@
 from __future__ import annotations
 
 import json
-import xml.etree.ElementTree as ET
 from collections import Counter
 from contextlib import closing
 from pathlib import Path
@@ -12,6 +11,7 @@ import pytest
 from click.testing import CliRunner
 
 import zkp_nb as zkp
+from tests.notebook.graph_words_helpers import rows
 from zkp_nb.cli.export import export
 from zkp_nb.ledger import Ledger
 from zkp_nb.notebook import session
@@ -32,13 +32,6 @@ CELLS = (
     "train, test = train_test_split(df, test_size=0.25, random_state=1)",
     "odd = train.assign(code=train.age.map(lambda age: hash(str(age)) % 97))",
 )
-
-
-def rows(view):
-    """The words of each row of a picture."""
-    nodes = (part for part in ET.fromstring(view["svg"]).iter() if part.get("data-id"))
-    texts = ([part for part in node.iter() if part.tag.endswith("}text")] for node in nodes)
-    return [" ".join(filter(None, ("".join(part.itertext()).strip() for part in parts))) for parts in texts]
 
 
 def run(notebook, *cells):

@@ -22,9 +22,9 @@ from toy.worlds import RealWorld, encode_g1, encode_g2
 
 from tests.soundness import test_false_statements, test_lanes, test_linear_columns, test_replay
 from tests.verifiers import test_ceremonies
-from tests.verifiers.test_agreement import IDENTITY, spoilt_proofs
-from tests.verifiers.test_encodings import NO_POINT, of_wrong_order, spoilt_keys
-from tests.verifiers.test_pairing import _encoded
+from tests.verifiers.agreement_helpers import IDENTITY, spoilt_proofs
+from tests.verifiers.encodings_helpers import NO_POINT, of_wrong_order, spoilt_keys
+from tests.verifiers.pairing_helpers import _encoded
 from zkp_nb.errors import ProofRejected
 from zkp_nb.verification.verifiers.reference.field import ORDER
 from zkp_nb.verification.verifiers.reference.group import Bn254

@@ -8,16 +8,12 @@ import pandas as pd
 import pytest
 
 import zkp_nb as zkp
+from tests.parties.bases_helpers import BLINDS, GRID, MONOMIALS, negated, with_point
 from tests.parties.conftest import PAYROLL, members_of, party, repack
 from zkp_nb import _core, srs
 from zkp_nb.errors import SetupError
 from zkp_nb.proving import ceremony
 from zkp_nb.proving.setup_size import capacity_of
-
-# Where each kind of point starts in a setup of 16 lanes and depth 64, counted from the end of the file.
-GRID = -64 * 16
-BLINDS = GRID - 3 * 16
-MONOMIALS = BLINDS - 1024
 
 
 @pytest.fixture
@@ -31,16 +27,6 @@ def small_ceremony(tmp_path):
     powers.contribute("Employer")
     powers.write(tmp_path / "joint.powers")
     return tmp_path / "joint.powers"
-
-
-def with_point(content, index, point):
-    start = len(content) + 32 * index
-    return content[:start] + point + content[start + 32 :]
-
-
-def negated(content, index):
-    point = content[32 * index :][:32]
-    return with_point(content, index, bytes([point[0] ^ 0x40]) + point[1:])
 
 
 def test_malformed_bases_are_refused_before_anything_is_committed(job, empty_cache, small_ceremony):

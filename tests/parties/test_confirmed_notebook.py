@@ -10,9 +10,9 @@ import nbformat
 import pytest
 
 import zkp_nb as zkp
+from tests.audit_boundary_helpers import files_imported_by, inside_package
 from tests.notebook.conftest import notebook as notebook
 from tests.parties.conftest import PAYROLL, party, repack
-from tests.test_audit_boundary import files_imported_by, inside_package
 from zkp_nb import cli
 from zkp_nb.formats.methods.notebook import Notebook, NotebookCell, ShownResult, TablePart, ValuePart
 from zkp_nb.verification import shown_cells

@@ -14,6 +14,7 @@ import zkp_nb as zkp
 from tests.methods.marks.authoring import READ, edit_cells, run_notebook, staff_table
 from tests.parties.conftest import members_of, party
 from tests.parties.powers_of_two import write_ptau
+from tests.parties.publication_helpers import TWICE_THE_GENERATOR
 from tests.proving.bundled_bases import unpack_wheel_with_bases
 from tests.register.conftest import TOKEN, member_of, running_node
 from zkp_nb import cli, srs
@@ -39,7 +40,6 @@ CELLS = [
     "print(staff.pay.max())",
     "print(staff.age.sum())",
 ]
-TWICE_THE_GENERATOR = bytes.fromhex("830644e72e131a029b85045b68181585d97816a916871ca8d3c208c16d87cfd3")
 STAFF = staff_table()
 FIGURES = [str(STAFF[STAFF.sex == "F"].pay.sum()), str(STAFF.pay.max())]
 

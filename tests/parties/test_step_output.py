@@ -8,23 +8,12 @@ import pytest
 
 import zkp_nb as zkp
 from tests.parties.conftest import party, repack
+from tests.parties.step_output_helpers import MAX_LINES, beside_figures, beside_method
 from zkp_nb.cli import run
 from zkp_nb.proving.project import PROVER
 from zkp_nb.verification.auditing.conclusions import risks
 
-MAX_LINES = 12
 UK = "file=staff.csv sex=Sex men=M women=F pay_status=Leave full_pay=No hourly_pay=Rate bonus=Bonus"
-
-
-def beside_figures(text):
-    """The lines that are not in a table, or its caption."""
-    return [line for line in text.splitlines() if not re.match(r" +\||✓ `\w+` is \w+:$|`\w+`$", line)]
-
-
-def beside_method(text):
-    """The lines of `agree` or `handover` before and after the method, which stands between empty lines."""
-    header, *_, ending = text.split("\n\n")
-    return [*header.splitlines(), *beside_figures(ending)]
 
 
 @pytest.fixture

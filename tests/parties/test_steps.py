@@ -11,8 +11,8 @@ import polars as pl
 import pytest
 
 import zkp_nb as zkp
+from tests.audit_boundary_helpers import files_imported_by, inside_package
 from tests.parties.conftest import DUMMY, PAYROLL, SCRIPT, members_of, party, repack
-from tests.test_audit_boundary import files_imported_by, inside_package
 from zkp_nb import srs
 from zkp_nb.cli import run
 from zkp_nb.verification.openings import Opening

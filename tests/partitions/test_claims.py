@@ -4,24 +4,17 @@ from __future__ import annotations
 
 from contextlib import closing
 
-import duckdb
 import pyarrow as pa
 import pyarrow.parquet as pq
 import pytest
 
 import zkp_nb as zkp
+from tests.partitions.claims_helpers import result_of
 from tests.partitions.conftest import SHOPS, in_partitions, sales_table
 from zkp_nb.errors import StatementError, StatementFalse
 from zkp_nb.proving.project import Project
 
 pytestmark = pytest.mark.slow("circuits", one_in=3)
-
-
-def result_of(sql):
-    connection = duckdb.connect(config={"threads": 1})  # for the same order of rows in every call
-    connection.register("sales", sales_table())
-    connection.register("shops", SHOPS)
-    return pa.table(connection.sql(sql))
 
 
 FACTS = [

@@ -15,6 +15,7 @@ from click.testing import CliRunner
 
 import zkp_nb as zkp
 from tests.partitions.conftest import ROWS, in_partitions, sales_table
+from tests.partitions.datasets_helpers import Counting
 from tests.server.conftest import JWT_SECRET, serving, token
 from tests.server.conftest import one_openapi_document as one_openapi_document
 from zkp_nb.cli.audit import audit
@@ -23,7 +24,6 @@ from zkp_nb.cli.prove import prove
 from zkp_nb.errors import StatementError, TableError
 from zkp_nb.notebook import session
 from zkp_nb.notebook.reporting import lineage_receipts
-from zkp_nb.proving import LocalProver
 from zkp_nb.proving.project import Project
 from zkp_nb.proving.project.partitions.tables import load_table
 from zkp_nb.server import Settings, create_app
@@ -145,27 +145,6 @@ def test_a_changed_file_is_noticed(project, folder):
         True,
         True,
     ]
-
-
-class Counting(LocalProver):
-    """Notes the partitions that it works on, and is interrupted at the third."""
-
-    def __init__(self, stop=None):
-        super().__init__()
-        self.done, self._stop = [], stop
-
-    def _note(self, what):
-        if what == self._stop and self.done.count(what) == 2:
-            raise KeyboardInterrupt
-        self.done.append(what)
-
-    def commit(self, table, *arguments):
-        self._note("partition" if "city" in table.names else "other")
-        return super().commit(table, *arguments)
-
-    def prove(self, task, progress=None):
-        self._note(task.statement.kind)
-        return super().prove(task, progress)
 
 
 def test_interrupted_work_resumes_in_a_new_process(tmp_path, folder):

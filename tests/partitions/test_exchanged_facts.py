@@ -11,7 +11,7 @@ import pytest
 
 import zkp_nb as zkp
 from tests.partitions.conftest import in_partitions
-from tests.partitions.test_forgeries import UNSATISFIED, check, unchecked
+from tests.partitions.forgeries_helpers import UNSATISFIED, check, unchecked
 from zkp_nb.circuits.plans.rows import Rows
 from zkp_nb.circuits.statement import parse
 from zkp_nb.errors import StatementError, StatementFalse

@@ -14,8 +14,8 @@ import pytest
 
 import zkp_nb as zkp
 from tests.partitions.conftest import in_partitions
-from tests.partitions.test_datasets import Counting
-from tests.partitions.test_forgeries import UNSATISFIED, check, unchecked
+from tests.partitions.datasets_helpers import Counting
+from tests.partitions.forgeries_helpers import UNSATISFIED, check, unchecked
 from zkp_nb.circuits.partitions import buckets, statement
 from zkp_nb.circuits.partitions.exchanges import MAX_EXCHANGES
 from zkp_nb.circuits.partitions.splitting import split

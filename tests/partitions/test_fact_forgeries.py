@@ -9,7 +9,7 @@ import pytest
 
 import zkp_nb as zkp
 from tests.partitions.conftest import in_partitions
-from tests.partitions.test_forgeries import UNSATISFIED, check, unchecked
+from tests.partitions.forgeries_helpers import UNSATISFIED, check, unchecked
 from zkp_nb.circuits.facts.keys import Unique
 from zkp_nb.circuits.operations.formulas import constant
 from zkp_nb.circuits.partitions import facts, parts

@@ -9,8 +9,9 @@ import pyarrow as pa
 import pytest
 
 import zkp_nb as zkp
+from tests.partitions.claims_helpers import result_of
 from tests.partitions.conftest import in_partitions
-from tests.partitions.test_claims import result_of
+from tests.partitions.forgeries_helpers import UNSATISFIED, check, plus, unchecked
 from tests.statements.plans.building import select
 from zkp_nb.circuits.conjunctions import Conjunction
 from zkp_nb.circuits.partitions.statement import Outline
@@ -21,31 +22,17 @@ from zkp_nb.circuits.statement import Statement, parse
 from zkp_nb.errors import LedgerError, ProofRejected, StatementError, StatementFalse
 from zkp_nb.formats.cells.encoding import FIELD_MODULUS
 from zkp_nb.formats.plan.expressions import Literal, call
-from zkp_nb.formats.records import DatasetRecord, ProofEntry
-from zkp_nb.proving import LocalProver
+from zkp_nb.formats.records import DatasetRecord
 from zkp_nb.proving.project.partitions import proofs, work
 from zkp_nb.proving.project.partitions.totals import Extreme, Totals, merge_partials
 from zkp_nb.srs import MAX_SMALL_ROWS
 from zkp_nb.table import ColumnType
-from zkp_nb.verification.entries import entry_version, verify_entry
-
-UNSATISFIED = "does not hold for these cells"
-"""What the engine says of a witness that breaks a constraint."""
 
 
 @pytest.fixture(scope="module")
 def receipts(shared):
     project, sales = shared
     return [project.prove(sales, [zkp.sum(name)]) for name in ("units", "shop")]
-
-
-def check(receipt, verifier="native", **changes):
-    fields = {**dict(receipt.file.entry), **changes}
-    version = changes.get("version") or entry_version(parse(fields["statement"]), (), (), fields["parts"])
-    entry = ProofEntry(**{**fields, "version": version})
-    return verify_entry(
-        entry, receipt.file.records(), LocalProver().verification_key(), receipt.ledger_id, verifier
-    )
 
 
 @pytest.mark.quick
@@ -192,27 +179,12 @@ def test_a_record_has_exactly_its_partitions(shared):
             )
 
 
-def unchecked(method):
-    def call(rows, *arguments):
-        before, rows.circuit.proving = rows.circuit.proving, False
-        try:
-            return method(rows, *arguments)
-        finally:
-            rows.circuit.proving = before
-
-    return call
-
-
 @pytest.fixture
 def lying(monkeypatch):
     """Makes the prover change its totals, and skip its own checks, so that only the constraints are in its way."""
     monkeypatch.setattr(Rows, "require_zero", unchecked(Rows.require_zero))
     monkeypatch.setattr(Rows, "require_nonnegative", unchecked(Rows.require_nonnegative))
     return lambda lie: monkeypatch.setattr(proofs, "merge_partials", lie)
-
-
-def plus(totals, number):
-    return totals._replace(measures=[totals.measures[0], totals.measures[1] + number, *totals.measures[2:]])
 
 
 @pytest.mark.parametrize(

@@ -6,9 +6,9 @@ import numpy as np
 import pyarrow as pa
 import pytest
 
-from tests.partitions.test_claims import result_of
-from tests.partitions.test_forgeries import UNSATISFIED, check, plus, unchecked
-from tests.partitions.test_query_shapes import SHAPES, TIED_LIMIT, TIED_WINDOW, prove
+from tests.partitions.claims_helpers import result_of
+from tests.partitions.forgeries_helpers import UNSATISFIED, check, plus, unchecked
+from tests.partitions.query_shapes_helpers import SHAPES, TIED_LIMIT, TIED_WINDOW, prove
 from zkp_nb.circuits.partitions import parts
 from zkp_nb.circuits.partitions.columns import PartitionLowering
 from zkp_nb.circuits.partitions.statement import Outline, Partitioned

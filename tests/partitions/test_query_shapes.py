@@ -7,23 +7,15 @@ import pytest
 
 import zkp_nb as zkp
 from tests.differential.partitions import PartitionProver
+from tests.partitions.claims_helpers import result_of
 from tests.partitions.conftest import SHOPS, sales_table
-from tests.partitions.test_claims import result_of
+from tests.partitions.query_shapes_helpers import SHAPES, TIED_LIMIT, TIED_WINDOW, prove
 from zkp_nb.errors import StatementError, StatementFalse
 from zkp_nb.frontends.sql import plan_of
 from zkp_nb.table import from_frame
 
 pytestmark = pytest.mark.slow("circuits")
 
-SHAPES = {
-    "top": "SELECT units, city FROM sales ORDER BY units DESC LIMIT 3",
-    "latest": "SELECT shop, units FROM sales QUALIFY row_number() OVER (PARTITION BY shop ORDER BY day DESC) = 1",
-    "median": "SELECT shop, median(bonus) AS m FROM sales GROUP BY shop",
-    "above": "SELECT units FROM sales WHERE units > (SELECT avg(units) FROM sales)",
-    "left": "SELECT id, units FROM shops LEFT JOIN sales ON id = shop + 1",
-    "quotient": "SELECT avg(units / nullif(shop, 0)) AS r FROM sales",
-    "union": "SELECT units FROM sales UNION ALL SELECT id FROM shops",
-}
 
 VARIANTS = [
     "SELECT * FROM sales ORDER BY bonus DESC NULLS FIRST, units LIMIT 4 OFFSET 2",
@@ -102,10 +94,6 @@ def test_a_string_beside_a_date_is_a_time_in_rows_without_a_partner(condition):
     assert not weaknesses_of(sql)
 
 
-TIED_LIMIT = "SELECT units FROM sales ORDER BY shop LIMIT 2"
-TIED_WINDOW = "SELECT units FROM sales QUALIFY row_number() OVER (PARTITION BY city ORDER BY shop) = 1"
-
-
 def test_a_limit_that_cuts_through_ties_is_weak():
     assert weaknesses_of(TIED_LIMIT)
 
@@ -145,12 +133,6 @@ def test_what_has_no_proof_is_named(sql, words):
         sales = sales.append_column(name, pa.array(range(25), pa.timestamp("s", zone)))
     with pytest.raises(StatementError, match=words):
         weaknesses_of(sql, sales, pa.table({"units": [1]}))
-
-
-def prove(shared, sql, result=None):
-    project, sales = shared
-    parents = [sales, project.commit(SHOPS, "shops")]
-    return project.prove(result or result_of(sql), [zkp.query(sql)], name="result", parents=parents)
 
 
 @pytest.mark.slow("circuits")

@@ -8,8 +8,8 @@ import pyarrow as pa
 import pytest
 
 import zkp_nb as zkp
+from tests.partitions.claims_helpers import result_of
 from tests.partitions.conftest import in_partitions
-from tests.partitions.test_claims import result_of
 from zkp_nb.circuits.statement import parse
 from zkp_nb.errors import ReceiptError
 from zkp_nb.ledger import sizes

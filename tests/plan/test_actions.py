@@ -34,7 +34,7 @@ from tests.statements.plans.building import (
     where,
     window,
 )
-from tests.statements.plans.test_random_plans import Draw
+from tests.statements.plans.random_plans_helpers import Draw
 from zkp_nb.cli.verify import trace, verify
 from zkp_nb.formats.plan import operators as op
 from zkp_nb.formats.plan.expressions import TRUE, Column, call

@@ -11,7 +11,7 @@ import pytest
 from playwright.sync_api import expect
 
 from tests.extension.conftest import dark, page, shot, started_jupyter  # noqa: F401
-from tests.extension.test_graph_panel import at_work, done, opened, run_all  # noqa: F401
+from tests.extension.graph_panel_helpers import at_work, done, opened, run_all  # noqa: F401
 
 pytestmark = pytest.mark.slow("colab")
 

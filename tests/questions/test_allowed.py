@@ -3,8 +3,8 @@
 import pandas as pd
 import pytest
 
-from tests.questions.tables import ARTICLE, Desk, method_of, published_desk, staff_table
-from zkp_nb.formats.methods.template import Template
+from tests.questions.allowed_helpers import plan_question
+from tests.questions.tables import ARTICLE, Desk, published_desk, staff_table
 from zkp_nb.formats.plan import operators as op
 from zkp_nb.formats.plan.expressions import TRUE, Column, Literal, call
 
@@ -74,13 +74,6 @@ def test_filters_groups_and_aggregates_need_no_consent(desk, query):
 )
 def test_anything_else_is_an_item(desk, query, item):
     assert any(item in sentence for sentence in desk.consents(desk.question(query)))
-
-
-def plan_question(desk, rows, measure):
-    table = op.Aggregate(input=rows, measures=(measure,))
-    plan = op.Project(input=table, columns=(op.Named(name="value", expr=Column(name=measure.name)),))
-    kinds = {"staff": {"age": "int", "pay": "int"}}
-    return method_of({"line_1": Template(plan=plan)}, kinds, desk.article.reference)
 
 
 def test_a_condition_cannot_ask_about_one_person():

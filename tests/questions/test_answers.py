@@ -12,10 +12,10 @@ import pytest
 import zkp_nb as zkp
 from tests.methods.marks.authoring import READ, run_notebook
 from tests.parties.conftest import party
+from tests.questions.answers_helpers import run
 from tests.questions.conftest import CELLS, DAYS, asked, other_warnings, reviewed
 from tests.questions.tables import staff_table
 from tests.register.conftest import TOKEN, running_node
-from zkp_nb import cli
 from zkp_nb.errors import LedgerError, MethodError, TableError, ZkpError
 from zkp_nb.formats.bundles import ARTICLE, METHOD, open_bundle, write_bundle
 from zkp_nb.formats.methods.document import Method
@@ -65,11 +65,6 @@ def repacked(result, target, changes):
         members = {name: bundle.read(name, 2**24) for name in bundle.names if name != "bundle.json"}
     write_bundle(target, "result", {name: data for name, data in (members | changes).items() if data})
     return target
-
-
-def run(capsys, *arguments):
-    code = cli.run([*map(str, arguments)])
-    return code, " ".join("".join(capsys.readouterr()).split())
 
 
 def test_an_answer_is_checked_with_the_articles_id(story):

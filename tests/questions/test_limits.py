@@ -5,6 +5,7 @@ from functools import reduce
 
 import pytest
 
+from tests.questions.limits_helpers import PAY, SCAN, filtered, number
 from tests.questions.tables import method_of, published_desk
 from zkp_nb.errors import MethodError
 from zkp_nb.formats.methods.charts import Chart, Scale
@@ -20,13 +21,6 @@ from zkp_nb.stories.questions.wording import question_lines
 from zkp_nb.views.cards import quiet
 from zkp_nb.views.markup import to_html
 
-PAY = Column(name="pay")
-SCAN = op.Scan(table="staff")
-
-
-def number(value):
-    return Literal(type="number", value=str(value))
-
 
 def question(rows=SCAN, measures=1, outputs=1):
     sums = tuple(op.Measure(name=f"s{place}", function="sum", arg=PAY) for place in range(measures))
@@ -34,10 +28,6 @@ def question(rows=SCAN, measures=1, outputs=1):
     template = Template(plan=op.Project(input=table, columns=(op.Named(name="s", expr=Column(name="s0")),)))
     templates = {f"line_{place}": template for place in range(outputs)}
     return method_of(templates, {"staff": {"pay": "int"}}, "a" * 40)
-
-
-def filtered(predicate):
-    return op.Filter(input=SCAN, predicate=predicate)
 
 
 def with_cell(cell):

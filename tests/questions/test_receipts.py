@@ -15,8 +15,8 @@ import pytest
 from tests.methods.marks.authoring import READ, run_notebook
 from tests.parties.conftest import party
 from tests.questions.conftest import asked, other_warnings, reviewed
+from tests.questions.limits_helpers import number
 from tests.questions.tables import published_desk, staff_table
-from tests.questions.test_limits import number
 from zkp_nb.errors import MethodError
 from zkp_nb.formats.methods.template import Template
 from zkp_nb.formats.plan.expressions import rewrite

@@ -2,9 +2,9 @@
 
 import pytest
 
+from tests.questions.allowed_helpers import plan_question
+from tests.questions.limits_helpers import PAY, SCAN, filtered, number
 from tests.questions.tables import published_desk
-from tests.questions.test_allowed import plan_question
-from tests.questions.test_limits import PAY, SCAN, filtered, number
 from zkp_nb.formats.plan import operators as op
 from zkp_nb.formats.plan.expressions import TRUE, Column, call
 from zkp_nb.stories.questions.allowed import _division_checks

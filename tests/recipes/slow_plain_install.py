@@ -7,8 +7,8 @@ from pathlib import Path
 import pytest
 
 from tests.containers.pack_wheel import pack
-from tests.methods.test_manual import run_pay_gap
-from tests.recipes.slow_verifier import run
+from tests.methods.manual_helpers import run_pay_gap
+from tests.recipes.verifier_helpers import run
 
 NEED_EXTRAS = r"""
     server\..* proving\.distributed.* table\.sources\.(delta|iceberg.*) integrations\.(pytest_plugin|run_events)

@@ -2,7 +2,6 @@
 
 from __future__ import annotations
 
-import subprocess
 import sys
 import venv
 from pathlib import Path
@@ -12,16 +11,10 @@ import pytest
 
 import zkp_nb as zkp
 from tests.containers.pack_wheel import pack
+from tests.recipes.verifier_helpers import run
 from zkp_nb.verification.reservations import NAMES
 
 ROOT = Path(__file__).parents[2]
-
-
-def run(*command: object, code: int = 0) -> str:
-    done = subprocess.run([*map(str, command)], capture_output=True, text=True, check=False)
-    assert done.returncode == code, done.stdout + done.stderr
-    assert "Traceback" not in done.stderr
-    return done.stdout + done.stderr
 
 
 def check_the_github_action(wheel, monkeypatch):

@@ -6,7 +6,7 @@ from tests.methods.shown.notebooks import staff
 from tests.page.reader import PATIENCE, check, verdicts
 from tests.parties.conftest import repack
 from tests.register.conftest import REASON, TOKEN
-from tests.register.test_public_pages import WRITTEN, file_result_of
+from tests.register.public_pages_helpers import WRITTEN, file_result_of
 
 pytestmark = pytest.mark.slow("page")
 

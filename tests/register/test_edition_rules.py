@@ -4,7 +4,7 @@ import pytest
 
 from tests.register.conftest import running_node
 from tests.register.events import CUSTODIAN, IMPOSTOR, handover, new_agreement, post_agreement, post_events
-from tests.register.test_rules import whole_log
+from tests.register.rules_helpers import whole_log
 from zkp_nb.errors import LedgerInconsistent, MethodError
 from zkp_nb.formats.history import History
 from zkp_nb.formats.methods.editions import EarlierEdition

@@ -14,7 +14,7 @@ from tests.page.reader import PATIENCE, is_valid_draft
 from tests.parties.conftest import party
 from tests.register.conftest import member_of
 from tests.register.events import post_events
-from tests.register.test_rules import whole_log
+from tests.register.rules_helpers import whole_log
 from zkp_nb import cli
 from zkp_nb.errors import LedgerError, MethodError
 from zkp_nb.formats.handovers import HandoverStatement

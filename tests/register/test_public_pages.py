@@ -6,35 +6,14 @@ import pytest
 
 import zkp_nb as zkp
 from tests.methods.shown.notebooks import staff, write_notebook
-from tests.register.conftest import member_of, signing_unaccepted
+from tests.register.conftest import member_of
+from tests.register.public_pages_helpers import WRITTEN, file_result_of
 from zkp_nb.cli import run
 from zkp_nb.formats.register import UnpublishRequest
 from zkp_nb.ledger.keys import required_signer
 from zkp_nb.server.register.service import unaccepted_results
 
-WRITTEN = [
-    "df.groupby('sex').pay.sum().to_csv('totals.csv')",
-    "df[['pay']].agg(['max']).to_csv('top.csv')",
-]
 SHOWN = ["df.groupby('sex').pay.sum()", "df.pay.max()", "df.groupby('name').pay.sum()"]
-
-
-def file_result_of(job, server, cells, real):
-    write_notebook(Path(), cells)
-    with member_of(server, "union"):
-        terms = {
-            "organisation": "Other Ltd",
-            "period": "2026",
-            "ledger": server.url,
-            "setup": "total.agreement",
-        }
-        agreement = zkp.agree("job.ipynb", by="Union", custodians=job.key, check=False, **terms)
-    with member_of(server, "custodian"), signing_unaccepted():
-        handover = zkp.make_handover(real, agreement)
-    with member_of(server, "analyst"):
-        result = zkp.prove_result(handover)
-    assert zkp.check_result(result, agreement.id, online=True).verdict in ("confirmed", "no-figures")
-    return agreement
 
 
 @pytest.mark.slow("methods")

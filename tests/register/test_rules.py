@@ -15,6 +15,7 @@ from tests.register.events import (
     post_agreement,
     post_events,
 )
+from tests.register.rules_helpers import whole_log
 from tests.server.conftest import bearer, token
 from zkp_nb.errors import LedgerError, LedgerInconsistent
 from zkp_nb.formats.handovers import HandoverStatement
@@ -36,12 +37,6 @@ def method(server):
 def refusal(server, method):
     """Files events, and returns why they were refused."""
     return lambda *events: post_events(server.client, method, *events).json().get("detail")
-
-
-def whole_log(server):
-    ledger = server.node.ledger
-    leaves = (logged.entry.leaf() for logged in ledger.entries(0, ledger.size))
-    return WholeLog(server.node.store.key, ledger.checkpoint(), leaves)
 
 
 def test_an_agreement_names_this_ledger_and_its_terms_and_is_approved(server, method):

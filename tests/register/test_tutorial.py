@@ -10,7 +10,7 @@ import nbformat
 import pytest
 
 from tests.methods.marks.authoring import run_notebook
-from tests.questions.test_answers import run
+from tests.questions.answers_helpers import run
 from tests.register.conftest import member_of
 
 pytestmark = pytest.mark.slow("methods")

@@ -9,7 +9,7 @@ import pandas as pd
 import pytest
 
 from tests.statements.frames import committed
-from tests.statements.plans.test_float_forgeries import GADGETS, LIES, Liar, is_within_bound, value_of
+from tests.statements.plans.float_forgeries_helpers import GADGETS, LIES, Liar, is_within_bound, value_of
 from zkp_nb.circuits.plans.circuit import DEFAULT_WIDTH, Circuit
 from zkp_nb.circuits.plans.floats.leeway import leeway_of
 from zkp_nb.circuits.plans.lowering import Lowering

@@ -4,7 +4,7 @@ from contextlib import nullcontext
 
 import pytest
 
-from tests.safe_outputs.test_rule_forgeries import LARGE, ROUNDED, RULE, SAFE, SCHEMAS, check  # noqa: F401
+from tests.safe_outputs.rule_forgeries_helpers import LARGE, ROUNDED, RULE, SAFE, SCHEMAS, check  # noqa: F401
 from tests.statements.plans import building as b
 from zkp_nb.formats.output_rules.rule import OutputRule, OutputRuleError
 from zkp_nb.formats.plan import operators as op

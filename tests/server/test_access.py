@@ -2,21 +2,20 @@
 
 from __future__ import annotations
 
-import base64
 import hashlib
 import json
 import time
 from collections.abc import Callable
 from pathlib import Path
-from typing import Any
 
 import pytest
 from fastapi import FastAPI
 from joserfc import jwt
 from joserfc.jwk import KeySet, OctKey, OKPKey
 
+from tests.server.access_helpers import unsigned
 from tests.server.conftest import JWT_SECRET, bearer, body_of, check_proof, client_of, make_record, token
-from tests.server.test_ledger_api import problem
+from tests.server.ledger_api_helpers import problem
 from zkp_nb.formats.canonical import canonical_json
 from zkp_nb.ledger import DatasetEntry
 from zkp_nb.server import Settings, create_app
@@ -107,17 +106,6 @@ async def test_without_a_token_nothing_is_told(app: FastAPI) -> None:
                 problem(answer, "unauthenticated", 401)
             scheme = "Basic" if path.startswith("/register/") else "Bearer"
             assert answer.headers["www-authenticate"].startswith(scheme)
-
-
-def unsigned() -> str:
-    """A token of the algorithm "none", which joserfc itself refuses to make."""
-
-    def part(document: dict[str, Any]) -> str:
-        return base64.urlsafe_b64encode(json.dumps(document).encode()).decode().rstrip("=")
-
-    claims = {"iss": "zkp-ledger", "aud": "zkp-ledger", "sub": "eve", "exp": int(time.time()) + 300,
-              "roles": {"default": ["admin"]}}  # fmt: skip
-    return f"{part({'alg': 'none', 'kid': key_name(JWT_SECRET)})}.{part(claims)}."
 
 
 BAD_TOKENS: dict[str, Callable[[], str]] = {

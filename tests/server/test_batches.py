@@ -13,8 +13,8 @@ import pytest
 from fastapi import FastAPI
 
 from tests.server.conftest import client_of, make_proof, serving, token
-from tests.server.test_ledger_api import KEY, problem
-from tests.server.test_remote import Connect, accept, connect, dataset
+from tests.server.ledger_api_helpers import KEY, problem
+from tests.server.remote_helpers import Connect, accept, connect, dataset
 from zkp_nb.errors import LedgerInconsistent, ProofRejected
 from zkp_nb.ledger import AssertedEntry, Ledger, ProofEntry, lineage
 from zkp_nb.ledger.log import MAX_BATCH

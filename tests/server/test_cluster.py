@@ -15,7 +15,7 @@ import pytest
 from tests.deploy.cluster import until
 from tests.server import services
 from tests.server.conftest import Join, body_of, client_of, make_record
-from tests.server.test_ledger_api import problem
+from tests.server.ledger_api_helpers import problem
 from zkp_nb.errors import LedgerError, LedgerInconsistent
 from zkp_nb.formats.note import Checkpoint, NoteError
 from zkp_nb.ledger import DatasetEntry

@@ -14,10 +14,11 @@ from typing import Any
 import pytest
 
 from tests.server import services
+from tests.server.cluster_jobs_helpers import toml
 from tests.server.conftest import Join, RunningNode, Sections, client_of, serving, token
+from tests.server.jobs_helpers import UPLOAD, until
 from tests.server.network import BadNetwork
-from tests.server.test_jobs import UPLOAD, until
-from tests.server.test_remote_prover import until as happens
+from tests.server.remote_prover_helpers import until as happens
 from tests.server.work import SEED, Gate, commit_request, jobs_with_uploads, left_behind, loans
 from zkp_nb.errors import LedgerError
 from zkp_nb.proving import LocalProver
@@ -208,16 +209,6 @@ def test_a_job_that_kills_its_node(
     assert deaths == 3
     assert states(query) == ["waiting", *["queued", "running"] * 3, "queued", "failed"]
     assert tables(query) == []
-
-
-def toml(sections: Sections) -> str:
-    """Settings as a file has them; secrets are none of them, and the data folder is the node's own."""
-    lines = []
-    for section, values in sections.items():
-        if section not in ("secrets", "server"):
-            lines.append(f"[{section}]")
-            lines += [f"{key} = {json.dumps(value, default=str)}" for key, value in values.items()]
-    return "\n".join(lines) + "\n"
 
 
 def tables(query: Query) -> list[str]:

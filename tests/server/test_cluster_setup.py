@@ -10,8 +10,8 @@ import pytest
 
 from tests.containers import stack
 from tests.server.conftest import bearer, client_of, serving, token
-from tests.server.test_ledger_api import problem
-from tests.server.test_metrics import sample
+from tests.server.ledger_api_helpers import problem
+from tests.server.metrics_helpers import sample
 from tests.server.work import SEED, commit_request, loans, record_of
 from zkp_nb import _core, cli, srs
 from zkp_nb.errors import SetupError

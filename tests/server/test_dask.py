@@ -11,8 +11,8 @@ import pytest
 import zkp_nb as zkp
 from tests.server.conftest import client_of, serving, token
 from tests.server.dask_cluster import Dask
+from tests.server.jobs_helpers import UPLOAD, until
 from tests.server.sockets import abandoned_sockets  # noqa: F401
-from tests.server.test_jobs import UPLOAD, until
 from tests.server.work import SEED, commit_request, loans, task_of, verified
 from zkp_nb.errors import ProvingInterrupted, WorkersError
 from zkp_nb.proving import LocalProver

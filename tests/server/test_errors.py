@@ -21,7 +21,7 @@ from tests.server.conftest import (
     make_record,
     token,
 )
-from tests.server.test_ledger_api import KEY, fill, problem
+from tests.server.ledger_api_helpers import KEY, fill, problem
 from zkp_nb.errors import LedgerError
 from zkp_nb.ledger import AssertedEntry, DatasetEntry, DatasetRecord, ProofEntry
 from zkp_nb.server import Settings, create_app

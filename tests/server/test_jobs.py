@@ -2,11 +2,9 @@
 
 from __future__ import annotations
 
-import asyncio
 import base64
 import hashlib
 import json
-from typing import Any
 
 import httpx
 import pandas as pd
@@ -14,15 +12,14 @@ import pytest
 from fastapi import FastAPI
 
 from tests.server.conftest import Join, bearer, client_of, token
-from tests.server.test_ledger_api import problem
+from tests.server.jobs_helpers import UPLOAD, until
+from tests.server.ledger_api_helpers import problem
 from tests.server.work import SEED, Gate, commit_request, jobs_with_uploads, loans
 from tests.statements.frames import committed
 from zkp_nb.proving import LocalProver
 from zkp_nb.proving.wire import table_chunks
 from zkp_nb.server import create_app
 from zkp_nb.srs import MIN_DEPTH
-
-UPLOAD = {"Content-Type": "application/offset+octet-stream"}
 
 
 @pytest.fixture(params=["single", "member"])
@@ -33,16 +30,6 @@ def app(request: pytest.FixtureRequest, gate: Gate) -> FastAPI:
         return alone
     join: Join = request.getfixturevalue("join")
     return join("node-0", gate.prover, crypto={"parallel_proving": False, "max_upload_bytes": 1_000_000})
-
-
-async def until(client: httpx.AsyncClient, path: str, *states: str) -> dict[str, Any]:
-    """The job, as soon as it is in one of these states."""
-    async with asyncio.timeout(30):
-        while True:
-            job: dict[str, Any] = (await client.get(path)).json()
-            if job["state"] in states:
-                return job
-            await asyncio.sleep(0.05)
 
 
 @pytest.mark.anyio

@@ -6,41 +6,17 @@ import asyncio
 import base64
 import hashlib
 from collections.abc import Callable
-from typing import Any
 
 import pytest
 from fastapi import FastAPI
 
 from tests.server.conftest import VERIFICATION_KEY, body_of, check_proof, client_of, make_proof, make_record
+from tests.server.ledger_api_helpers import KEY, fill, problem
 from zkp_nb.formats.merkle import leaf_hash, node_hash, verify_consistency, verify_inclusion
 from zkp_nb.ledger import Checkpoint, DatasetEntry, ReceiptFile, VerifierKey
 from zkp_nb.server import Settings, create_app
 
 pytestmark = pytest.mark.anyio
-
-KEY = base64.b64encode(VERIFICATION_KEY).decode()
-
-
-async def fill(client: Any) -> None:
-    """Two datasets and the proof between them."""
-    parent, child = make_record("loans"), make_record("adults")
-    for entry, more in (
-        (DatasetEntry(record=parent), {}),
-        (DatasetEntry(record=child), {}),
-        (make_proof(parent, child), {"verification_key": KEY}),
-    ):
-        answer = await client.post("/api/v1/entries", json=body_of(entry, **more))
-        assert answer.status_code == 201, answer.text
-
-
-def problem(answer: Any, slug: str, status: int) -> dict[str, Any]:
-    """The problem document of an answer, after its form was checked."""
-    assert answer.headers["content-type"] == "application/problem+json"
-    document: dict[str, Any] = answer.json()
-    assert (document["type"], document["status"]) == (f"/problems/{slug}", status)
-    assert answer.status_code == status
-    assert answer.headers["x-request-id"] in document["instance"]
-    return document
 
 
 @pytest.mark.quick

@@ -15,10 +15,10 @@ import httpx
 import pandas as pd
 import pytest
 
+from tests.server.access_helpers import unsigned
 from tests.server.conftest import RunningNode, Tls, bearer, body_of, make_record, token
+from tests.server.ledger_api_helpers import problem
 from tests.server.sockets import abandoned_sockets  # noqa: F401
-from tests.server.test_access import unsigned
-from tests.server.test_ledger_api import problem
 from tests.server.work import commit_request, loans, task_of
 from zkp_nb.errors import StatementFalse
 from zkp_nb.ledger import DatasetEntry

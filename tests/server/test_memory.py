@@ -21,8 +21,8 @@ import pytest
 import zkp_nb as zkp
 from tests.server.conftest import client_of
 from tests.server.dask_cluster import Dask
-from tests.server.test_jobs import UPLOAD, until
-from tests.server.test_ledger_api import problem
+from tests.server.jobs_helpers import UPLOAD, until
+from tests.server.ledger_api_helpers import problem
 from tests.server.work import Gate, commit_request, loans, task_of
 from zkp_nb.errors import TableError
 from zkp_nb.proving import LocalProver

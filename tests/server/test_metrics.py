@@ -16,16 +16,13 @@ from fastapi import FastAPI
 
 from tests.server import services
 from tests.server.conftest import RunningNode, Tls, bearer, body_of, client_of, make_proof, make_record
-from tests.server.test_ledger_api import fill
+from tests.server.ledger_api_helpers import fill
+from tests.server.metrics_helpers import sample
 from tests.server.work import commit_request, loans
 from zkp_nb.server import Settings, create_app
 from zkp_nb.server.logs import JsonLines
 from zkp_nb.server.metrics_port import serve_metrics
 from zkp_nb.util.memory import container_memory
-
-
-def sample(app: FastAPI, name: str, **labels: str) -> float | None:
-    return app.state.node.metrics.registry.get_sample_value(name, labels)
 
 
 @pytest.mark.anyio

@@ -23,7 +23,7 @@ from tests.server.conftest import (
     make_record,
     token,
 )
-from tests.server.test_ledger_api import KEY, problem
+from tests.server.ledger_api_helpers import KEY, problem
 from zkp_nb.errors import LedgerError
 from zkp_nb.formats.merkle import leaf_hash
 from zkp_nb.ledger import AssertedEntry, DatasetEntry, Ledger

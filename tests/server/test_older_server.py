@@ -7,7 +7,7 @@ import pytest
 
 from tests.server.conftest import serving, token
 from tests.statements.plans.building import S, T, select
-from tests.statements.plans.test_shuffles import FIRST_TWO
+from tests.statements.plans.shuffles_helpers import FIRST_TWO
 from zkp_nb.errors import LedgerError, StatementError
 from zkp_nb.formats.plan.expressions import call
 from zkp_nb.ledger.http import Http

@@ -18,14 +18,14 @@ import pytest
 
 from tests.methods.marks.authoring import run_notebook
 from tests.parties.conftest import party
+from tests.questions.answers_helpers import run
 from tests.questions.conftest import CELLS, DAYS, asked, reviewed
 from tests.questions.tables import staff_table
-from tests.questions.test_answers import run
 from tests.register.conftest import TOKEN
 from tests.server import services
+from tests.server.cluster_jobs_helpers import toml
 from tests.server.conftest import JWT_SECRET, bearer
-from tests.server.test_cluster_jobs import toml
-from tests.statements.plans.test_shuffles import FIRST_TWO
+from tests.statements.plans.shuffles_helpers import FIRST_TWO
 from zkp_nb.proving.claim import Claim
 from zkp_nb.proving.project import Project
 from zkp_nb.proving.statements.plans.statement import state_plan

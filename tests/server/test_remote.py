@@ -7,14 +7,13 @@ import signal
 import socket
 import threading
 import time
-from collections.abc import Callable, Iterator, Mapping
+from collections.abc import Callable, Mapping
 from pathlib import Path
-from typing import Any
 
 import httpx
 import pytest
 
-from tests.ledger.test_listing import NewerEntry
+from tests.ledger.listing_helpers import NewerEntry
 from tests.server.conftest import (
     JWT_SECRET,
     VERIFICATION_KEY,
@@ -27,46 +26,22 @@ from tests.server.conftest import (
     token,
 )
 from tests.server.network import BadNetwork
+from tests.server.remote_helpers import (
+    Connect,
+    accept,
+    connect,  # noqa: F401
+    dataset,
+)
 from zkp_nb.errors import LedgerError, LedgerInconsistent, ProofRejected
 from zkp_nb.ledger import AssertedEntry, DatasetEntry, DatasetRecord, KnownLogs, Ledger, ProofEntry
 from zkp_nb.ledger.listing import Unreadable, listing
-from zkp_nb.ledger.remote import RemoteLedger
 from zkp_nb.server import Settings, create_app
+
+# ruff: noqa: F811
 
 pytestmark = pytest.mark.slow("server")
 
 Start = Callable[..., RunningNode]
-Connect = Callable[..., RemoteLedger]
-
-
-def accept(entry: ProofEntry, records: Mapping[str, DatasetRecord]) -> None:
-    """The caller's own verifier: it must be given the records that the entry names."""
-    assert set(records) == {each for ids in entry.named().values() for each in ids}
-
-
-def dataset(name: str) -> DatasetEntry:
-    return DatasetEntry(record=make_record(name))
-
-
-@pytest.fixture
-def connect(tmp_path: Path) -> Iterator[Connect]:
-    """Connects, with one memory for the whole test unless another is named."""
-    opened: list[Any] = []
-
-    def make(url: str, memory: str = "memory", **more: Any) -> RemoteLedger:
-        known = KnownLogs.open(tmp_path / memory / "logs.sqlite")
-        opened.append(known)
-        given: dict[str, Any] = {
-            "token": token(), "known": known, "pins": tmp_path / memory / "servers.json",
-            "verification_key": lambda: VERIFICATION_KEY, "patience": 20.0,
-        } | more  # fmt: skip
-        ledger = RemoteLedger(url, **given)
-        opened.append(ledger)
-        return ledger
-
-    yield make
-    for each in opened:
-        each.close()
 
 
 def test_it_does_what_the_embedded_ledger_does(served: str, connect: Connect, tmp_path: Path) -> None:

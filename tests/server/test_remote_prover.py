@@ -7,7 +7,6 @@ import itertools
 import secrets
 import signal
 import threading
-import time
 from collections.abc import Callable, Iterator
 from pathlib import Path
 from typing import Any
@@ -19,6 +18,7 @@ from fastapi import FastAPI
 
 from tests.server.conftest import RunningNode, bearer, serving, token
 from tests.server.network import BadNetwork
+from tests.server.remote_prover_helpers import until
 from tests.server.work import SEED, Gate, left_behind, loans, task_of
 from zkp_nb.errors import LedgerError, ProofRejected, ProvingInterrupted, StatementFalse
 from zkp_nb.ledger import DatasetEntry, KnownLogs, ProofEntry
@@ -270,15 +270,6 @@ def test_the_queue_is_shown_and_a_method_cancels(app: FastAPI, url: str, prover:
     ] * 2
     assert prover.cancel() == 0
     until(lambda: left_behind(app.state.node.settings.server.data_folder) == [])
-
-
-def until(happened: Callable[[], bool]) -> None:
-    """Wait until something is so."""
-    for _ in range(600):
-        if happened():
-            return
-        time.sleep(0.05)
-    raise AssertionError("it did not happen within 30 seconds")
 
 
 @pytest.mark.slow("server")

@@ -11,8 +11,8 @@ import pytest
 from fastapi import FastAPI
 
 from tests.server.conftest import RunningNode, body_of, client_of, make_proof, make_record
-from tests.server.test_ledger_api import KEY, problem
-from tests.server.test_remote import Connect, accept, connect, dataset
+from tests.server.ledger_api_helpers import KEY, problem
+from tests.server.remote_helpers import Connect, accept, connect, dataset
 from zkp_nb.errors import LedgerInconsistent
 from zkp_nb.ledger import DatasetEntry, Ledger
 

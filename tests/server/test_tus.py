@@ -12,7 +12,7 @@ from fastapi import FastAPI
 from tusclient.client import TusClient
 
 from tests.server.conftest import bearer, client_of, serving, token
-from tests.server.test_ledger_api import problem
+from tests.server.ledger_api_helpers import problem
 from tests.server.work import Gate, commit_request, loans
 
 PIECE = {"Content-Type": "application/offset+octet-stream", "Upload-Offset": "0", "Tus-Resumable": "1.0.0"}

@@ -7,7 +7,7 @@ import pandas as pd
 import polars as pl
 import pytest
 
-from tests.signing.test_comparison import in_folder, requested_frame  # noqa: F401 - the fixture is used
+from tests.signing.comparison_helpers import in_folder, requested_frame  # noqa: F401 - the fixture is used
 from zkp_nb.errors import TableError
 
 

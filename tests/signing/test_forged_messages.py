@@ -10,8 +10,8 @@ import pytest
 
 import zkp_nb as zkp
 from tests.methods.marks.authoring import staff_table
+from tests.parties.bases_helpers import GRID, MONOMIALS, negated, with_point
 from tests.parties.conftest import members_of, party, repack
-from tests.parties.test_bases import GRID, MONOMIALS, negated, with_point
 from tests.signing.conftest import STATEMENT
 from zkp_nb.formats.bundles import BASES, REPLY, REQUEST
 from zkp_nb.proving.project.source_files import ReadTable

@@ -17,7 +17,7 @@ import zkp_nb as zkp
 from tests.methods.marks.authoring import READ, run_notebook, staff_table
 from tests.parties.conftest import members_of, party
 from tests.parties.powers_of_two import write_ptau
-from tests.parties.test_publication import TWICE_THE_GENERATOR
+from tests.parties.publication_helpers import TWICE_THE_GENERATOR
 from tests.signing.conftest import CELLS, STATEMENT, check, failures_of, have_signed, publish, without_page
 from tests.sites.conftest import hosting
 from zkp_nb import cli

@@ -8,7 +8,7 @@ import pytest
 
 from tests.page.reader import PATIENCE
 from tests.sites.conftest import QuietHandler, files_of
-from tests.sites.test_story import SITE, check, page_of, withdraw
+from tests.sites.story_helpers import SITE, check, page_of, withdraw
 from zkp_nb import check_result
 from zkp_nb.formats.methods.headline import headline_of
 from zkp_nb.util.swapping import change_files

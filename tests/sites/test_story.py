@@ -14,6 +14,7 @@ from tests.methods.marks.authoring import READ, run_notebook
 from tests.parties.conftest import party
 from tests.signing.conftest import without_page
 from tests.sites.conftest import REASON, STAFF, files_of, go_back, older_pay
+from tests.sites.story_helpers import SITE, check, page_of, withdraw
 from zkp_nb import cli
 from zkp_nb.errors import LedgerError, MethodError
 from zkp_nb.formats.history import History
@@ -26,22 +27,6 @@ from zkp_nb.stories.sites.choice import SiteRequest, chosen_site, parse_address
 from zkp_nb.stories.sites.log import site_signer
 from zkp_nb.verification.openings import Opening
 from zkp_nb.verification.register.standing import ask_ledger
-
-SITE = Path("host/news")
-
-
-def page_of(published):
-    return (SITE / "register" / published.method.reference / "index.html").read_text()
-
-
-def check(link, capsys):
-    status = cli.run(["check", "--allow", "draft", link])
-    return status, "".join(capsys.readouterr())
-
-
-def withdraw(reason="The source was wrong"):
-    with party("author"):
-        return zkp.withdraw_story("pay.ipynb", reason)
 
 
 def test_the_first_link_leads_to_the_correction(story, capsys):

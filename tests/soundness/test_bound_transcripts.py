@@ -7,26 +7,18 @@ from hashlib import sha256
 import pandas as pd
 import pytest
 
-import zkp_nb as zkp
+from tests.soundness.bound_transcripts_helpers import prove_total
 from zkp_nb.circuits.facts.opening import Opened, Opening
 from zkp_nb.circuits.facts.types import ColumnTypes
 from zkp_nb.circuits.statement import Statement, parse
 from zkp_nb.errors import ProofRejected, StatementError
 from zkp_nb.formats.records import canonical_json
 from zkp_nb.proving import LocalProver
-from zkp_nb.proving.statements.plans import statement as plans
 from zkp_nb.srs import MAX_SMALL_ROWS
 from zkp_nb.verification.entries import verify_entry
 from zkp_nb.verification.verifiers import verify_all
 
 VERIFIERS = ["native", "reference"]
-
-
-def prove_total(project, frame, version=4):
-    query = zkp.query(f"SELECT sum(x) AS v{version} FROM t", t=project.commit(frame, "t"))
-    with pytest.MonkeyPatch.context() as patch:
-        patch.setattr(plans, "version_for", lambda *_: version)
-        return project.prove(pd.DataFrame({f"v{version}": [int(frame.x.sum())]}), [query])
 
 
 def prove_kind(project, kind):

@@ -13,20 +13,19 @@ import pandas as pd
 import pytest
 
 import zkp_nb as zkp
+from tests.soundness.chains_helpers import proven
 from zkp_nb.circuits.arguments import col
 from zkp_nb.circuits.expressions.polynomials import constants_as_literals
 from zkp_nb.circuits.facts.sums import Sums, Total
 from zkp_nb.circuits.groups.aggregates import Aggregate
 from zkp_nb.circuits.groups.tables import GroupTable
 from zkp_nb.circuits.rows.subsets import SameRows
-from zkp_nb.circuits.statement import Statement
 from zkp_nb.errors import StatementFalse
 from zkp_nb.formats.cells.encoding import FIELD_MODULUS, Cells, ints_to_field_bytes
 from zkp_nb.legacy.columns.derive import Derive, Derived
 from zkp_nb.proving.claims import conforms
 from zkp_nb.proving.project import Project
 from zkp_nb.proving.project.committed_tables import Content
-from zkp_nb.proving.statements.conjunctions import conjunction
 from zkp_nb.proving.types import TypeProver
 from zkp_nb.receipt import Dataset, Receipt
 from zkp_nb.table import Column, ColumnType, Part, Table
@@ -58,13 +57,6 @@ def cells(numbers: Sequence[int]) -> Cells:
     half = FIELD_MODULUS // 2
     found = [(each + half) % FIELD_MODULUS - half for each in numbers]
     return np.array(found) if max(map(abs, found)) < 2**63 else ints_to_field_bytes(found)
-
-
-def proven(project: Project, *statements: Statement) -> Receipt:
-    project._gate.clear_claims(statements)
-    receipt = project._recorder.prove(conjunction(statements), None)
-    assert receipt.verify().valid
-    return receipt
 
 
 def multiplied(project: Project, factor: int, *, vouched: bool = False) -> tuple[str, list[Receipt]]:

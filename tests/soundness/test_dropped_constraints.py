@@ -12,6 +12,7 @@ from math import ceil
 import pytest
 
 from tests.compatibility.examples import EXAMPLES
+from tests.soundness.partition_fact_search_helpers import few_exponents, limits_target, rounding_target  # noqa: F401
 from tests.soundness.search.buckets import BalanceTarget, BucketTarget
 from tests.soundness.search.circuit import Circuit
 from tests.soundness.search.forger import Search
@@ -19,8 +20,7 @@ from tests.soundness.search.models import MisfitTarget, PredictTarget
 from tests.soundness.search.plans import PLANS
 from tests.soundness.search.target import Target, TypeTarget
 from tests.soundness.search.weakening import weakenings
-from tests.soundness.test_partition_fact_search import few_exponents, limits_target, rounding_target  # noqa: F401
-from tests.soundness.test_search import target_of, typed_table
+from tests.soundness.search_helpers import target_of, typed_table
 from zkp_nb.circuits.kinds import MODULE_OF, OPERATION_MODULE_OF
 from zkp_nb.circuits.programs import ranges
 

@@ -13,7 +13,7 @@ from tests.soundness.search.forger import Search
 from tests.soundness.search.system import Cells
 from tests.soundness.search.target import Target, read
 from tests.soundness.search.weakening import weakenings
-from tests.soundness.test_search import assert_no_forgery
+from tests.soundness.search_helpers import assert_no_forgery
 from zkp_nb.circuits.facts import float_sums
 from zkp_nb.circuits.statement import Statement
 from zkp_nb.formats.cells.encoding import float_values, to_signed

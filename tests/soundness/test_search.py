@@ -6,20 +6,15 @@
 from __future__ import annotations
 
 import itertools
-import os
 import random
 from collections.abc import Iterator
 from dataclasses import replace
-from decimal import Decimal
 
-import numpy as np
-import pandas as pd
 import pytest
 
 from tests.compatibility.examples import EXAMPLES, OPERATIONS, VARIANTS
 from tests.soundness.search.buckets import BalanceTarget, BucketTarget, ChecksumTarget
 from tests.soundness.search.circuit import Circuit
-from tests.soundness.search.declarations import with_null_flags
 from tests.soundness.search.forger import Search
 from tests.soundness.search.models import MisfitTarget, PredictTarget, TrainedTarget
 from tests.soundness.search.mutations import Mutations
@@ -27,6 +22,14 @@ from tests.soundness.search.plans import PLANS, SCANS, WINDOWED
 from tests.soundness.search.system import RANGE_TABLE
 from tests.soundness.search.target import Target, TypeTarget
 from tests.soundness.search.weakening import weakenings
+from tests.soundness.search_helpers import (
+    ATTEMPTS,
+    SEED,
+    TYPED,
+    assert_no_forgery,
+    target_of,
+    typed_table,
+)
 from tests.statements import model
 from tests.statements.plans.scans.tiny import as_many_rows
 from zkp_nb.circuits import compilation
@@ -35,50 +38,8 @@ from zkp_nb.circuits.plans import rows as row_gadgets
 from zkp_nb.circuits.plans.statement import _circuit_of
 from zkp_nb.circuits.programs import ranges
 from zkp_nb.srs import MIN_DEPTH
-from zkp_nb.table import Table, from_frame
 
 pytestmark = pytest.mark.slow("circuits", one_in=12)
-
-DEEP = os.environ.get("ZKP_NB_SEARCH") == "deep"
-SEED = os.environ.get("ZKP_NB_SEARCH_SEED", "0")
-ATTEMPTS, STEPS = (800, 24) if DEEP else (40, 12)
-
-
-TYPED = {
-    "uint8": ([0, 255, 7], {"widths": {"x": "uint8"}}),
-    "int16": ([-32768, 32767, 7], {"widths": {"x": "int16"}}),
-    "int64": ([-(2**63), 2**63 - 1, 7], {}),
-    "uint64": ([0, 2**64 - 1, 7], {}),
-    "int128": ([Decimal(-(10**37)), Decimal(10**37), Decimal(7)], {}),
-    "bool": ([True, False, True], {}),
-    "float64": ([-np.inf, -1 / 3, 0.0, 1e-300, np.pi, np.inf], {}),
-    "timestamp": (list(pd.to_datetime(["1900-01-01", "2031-07-04"])), {}),
-    "string": (["CA", "", "NY"], {}),
-    "packed": (["CA", "", "NY" * 20], {"widths": {"x": 40}}),
-}
-"""Values of each branch of a type proof, and what is declared of them."""
-
-
-def typed_table(name: str, *, nullable: bool) -> Table:
-    values, declared = TYPED[name]
-    return from_frame(pd.DataFrame({"x": pd.array([*values, *[None] * nullable])}), **declared)
-
-
-def target_of(name: str, variant: str) -> Target:
-    target = Target(EXAMPLES[name].frames(variant))
-    if name not in ("nulls", "not_null"):
-        return target
-    # These read nothing but null flags, and a frame without nulls is committed without any.
-    ((dataset, subject),) = target.subjects.items()
-    columns = [each if each.nullable else with_null_flags(each) for each in subject.table.columns]
-    return target.with_table(dataset, Table(subject.table.n_rows, tuple(columns)))
-
-
-def assert_no_forgery(target: Target, name: str) -> None:
-    search = Search(f"{SEED}/{name}", ATTEMPTS, steps=STEPS)
-    forgery = search.run(target)
-    assert forgery is None, f"A false statement satisfies its programs (seed {SEED}): {forgery}"
-    assert search.outcomes["refused"] + search.outcomes["refused by a type proof"] > 0
 
 
 @pytest.mark.quick(cases=[f"{name}-nullable" for name in EXAMPLES])

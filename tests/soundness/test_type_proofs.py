@@ -1,7 +1,6 @@
 """The type invariant, with real proofs: what a type proof accepts, and that no receipt gets around one."""
 
 import json
-import os
 from decimal import Decimal
 from pathlib import Path
 
@@ -10,25 +9,24 @@ import pandas as pd
 import pytest
 
 import zkp_nb as zkp
+from tests.soundness.type_proofs_helpers import HALF, committed, vector
 from zkp_nb.circuits.expressions.formula import Compare
 from zkp_nb.circuits.facts.distribution import Share
 from zkp_nb.circuits.facts.sums import Average, Means
 from zkp_nb.circuits.facts.types import ColumnTypes
 from zkp_nb.circuits.programs.usage import FLOAT_CODES
 from zkp_nb.errors import ProofRejected, StatementError, StatementFalse
-from zkp_nb.formats.cells.encoding import FIELD_MODULUS, float_codes, ints_to_field_bytes
+from zkp_nb.formats.cells.encoding import FIELD_MODULUS, float_codes
 from zkp_nb.formats.records import MAX_LEAF_BYTES, TypeProof
 from zkp_nb.proving import LocalProver
 from zkp_nb.proving.project import Project
-from zkp_nb.proving.project.committed_tables import Content
 from zkp_nb.proving.types import TypeProver
-from zkp_nb.table import Column, ColumnType, Part, Table
+from zkp_nb.table import ColumnType
 from zkp_nb.verification.verdict import verify_entry
 
 pytestmark = pytest.mark.slow("circuits", one_in=4)
 
 FORGED = Path(__file__).parents[1] / "compatibility" / "forged"
-HALF = pow(2, -1, FIELD_MODULUS)
 (NEGATIVE_INFINITY, LAST_NEGATIVE), (ZERO, INFINITY) = FLOAT_CODES
 
 TYPES = {
@@ -41,22 +39,6 @@ TYPES = {
     "int128": ColumnType.decimal(2, 128),
     "uint128": ColumnType.decimal(2, 128, signed=False),
 }
-
-
-def vector(cells):
-    for dtype in (np.int64, np.uint64):
-        if all(np.iinfo(dtype).min <= each <= np.iinfo(dtype).max for each in cells):
-            return np.array(cells, dtype)
-    return ints_to_field_bytes(cells)
-
-
-def committed(project, type_, cells, nulls=None):
-    """The id of a table with one column `x` that holds these cells, whatever its type says."""
-    labels = ("head", "tail") if type_.is_hashed else ("value",)
-    values = ints_to_field_bytes(cells) if type_.wide else vector(cells)
-    parts = [Part(label, values) for label in labels] + ([Part("null", vector(nulls))] if nulls else [])
-    table = Table(len(cells), (Column("x", type_, nulls is not None, tuple(parts)),))
-    return project._tables.commit(Content(table, [], os.urandom(32)), "t")[0].id
 
 
 def type_receipt(project, *column):

@@ -22,7 +22,7 @@ from deltalake import DeltaTable, write_deltalake
 import zkp_nb as zkp
 from tests.server.sockets import abandoned_sockets  # noqa: F401
 from tests.sources.conftest import rows
-from tests.sources.test_folders import numbers, write_files, write_jobs, write_stream
+from tests.sources.folders_helpers import numbers, write_files, write_jobs, write_stream
 from zkp_nb.cli.commit import commit
 from zkp_nb.cli.reading import FileOptions
 from zkp_nb.errors import TableError

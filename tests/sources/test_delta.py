@@ -1,7 +1,6 @@
 """Delta tables, compared with deltalake's own scan."""
 
 import json
-import pickle
 from datetime import UTC, date, datetime
 from decimal import Decimal
 
@@ -13,6 +12,7 @@ from deltalake import DeltaTable, write_deltalake
 
 import zkp_nb as zkp
 from tests.sources.conftest import delete_from_delta, delta_actions, delta_commit, rows
+from tests.sources.delta_helpers import by_n, in_slices
 from zkp_nb.cli.commit import commit, open_
 from zkp_nb.cli.prove import prove
 from zkp_nb.cli.verify import verify
@@ -20,7 +20,7 @@ from zkp_nb.errors import LedgerError, TableError
 from zkp_nb.formats.records import DatasetRecord
 from zkp_nb.table import DataFile, read_file
 from zkp_nb.table.sources.delta import _open_with_deltalake
-from zkp_nb.table.streams import Files, Stream
+from zkp_nb.table.streams import Stream
 
 VECTORS = {"delta.enableDeletionVectors": "true"}
 
@@ -31,15 +31,6 @@ def sales(tmp_path):
     for start in (0, 10, 20):
         write_deltalake(tmp_path / "sales", rows(start, start + 10), mode="append", configuration=VECTORS)
     return tmp_path / "sales"
-
-
-def in_slices(path, size):
-    slices = Files.of(Stream(path, partition_rows=size), DataFile(path)).cut()
-    return [row for piece in pickle.loads(pickle.dumps(slices)) for row in piece.read().to_pylist()]
-
-
-def by_n(table):
-    return sorted(table, key=lambda row: row["n"])
 
 
 @pytest.mark.parametrize("mode", ["none", "name", "id"])

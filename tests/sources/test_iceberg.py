@@ -10,7 +10,7 @@ import pytest
 from pyiceberg.types import LongType, StringType
 
 from tests.sources.conftest import delete_from_iceberg, rows
-from tests.sources.test_delta import by_n, in_slices
+from tests.sources.delta_helpers import by_n, in_slices
 from zkp_nb.errors import TableError
 from zkp_nb.table import DataFile, read_file
 from zkp_nb.table.sources import iceberg_rows

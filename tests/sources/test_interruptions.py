@@ -14,7 +14,7 @@ import pytest
 from deltalake import CommitProperties, write_deltalake
 
 import zkp_nb as zkp
-from tests.partitions.test_forgeries import check
+from tests.partitions.forgeries_helpers import check
 from tests.server.sockets import abandoned_sockets  # noqa: F401
 from tests.sources.conftest import rows
 from zkp_nb.errors import TableError

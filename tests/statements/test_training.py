@@ -9,7 +9,8 @@ import pandas as pd
 import pytest
 
 from tests.statements.frames import committed
-from tests.statements.plans.test_float_forgeries import Liar
+from tests.statements.plans.float_forgeries_helpers import Liar
+from tests.statements.training_helpers import OBJECTIVE
 from zkp_nb.circuits.freedom import Cause
 from zkp_nb.circuits.models.objectives import Objective
 from zkp_nb.circuits.models.training import TOLERANCES
@@ -28,13 +29,6 @@ pytestmark = pytest.mark.quick
 DRAW = np.random.default_rng(0)
 ROWS = pd.DataFrame({"x": DRAW.integers(0, 50, 16), "y": DRAW.integers(0, 50, 16)})
 TRAIN = committed(ROWS.head(12), "train")
-OBJECTIVE = Objective(
-    rows=projection(Scan(table="train"), "xy"),
-    targets=1,
-    loss="squares",
-    penalty=Literal(type="number", value="0"),
-    intercept=True,
-)
 
 
 def fitted(rows):

@@ -15,7 +15,7 @@ import pandas as pd
 import pyreadstat
 import pytest
 
-from tests.table.test_readers import ROWS, TABLE, refusal, saved, told, workbook
+from tests.table.readers_helpers import ROWS, TABLE, refusal, saved, told, workbook
 from zkp_nb.cli import run
 from zkp_nb.errors import TableError
 from zkp_nb.table import DataFile, read_file

@@ -6,67 +6,29 @@ import bz2
 import gzip
 import lzma
 import re
-import shlex
 import zipfile
 from datetime import UTC, date, datetime, time, timedelta
 from decimal import Decimal
 from pathlib import Path
 from typing import Any
 
-import openpyxl
 import pandas as pd
 import pyarrow as pa
 import pyarrow.parquet as pq
 import pytest
 
 from tests.table import opendocument
-from zkp_nb.cli.reading import FileOptions
+from tests.table.readers_helpers import ROWS, TABLE, refusal, saved, told, workbook
 from zkp_nb.errors import TableError
 from zkp_nb.srs import MAX_ROWS
 from zkp_nb.table import DataFile, from_frame, read_file
-from zkp_nb.table.files import read
-from zkp_nb.table.readers.options import Reading
 
 CLEAN = "item,units,price\nbolts,1200,2.5\nnüts,950,-0.1\nscrews,12500,1234.75\n"
-TABLE = {"item": ["bolts", "nüts", "screws"], "units": [1200, 950, 12500], "price": [2.5, -0.1, 1234.75]}
-ROWS = [list(TABLE), *map(list, zip(*TABLE.values(), strict=True))]
 
 
 @pytest.fixture(autouse=True)
 def in_a_folder(tmp_path: Path, monkeypatch: pytest.MonkeyPatch) -> None:
     monkeypatch.chdir(tmp_path)
-
-
-def saved(content: str | bytes, name: str = "a.csv") -> str:
-    Path(name).write_bytes(content.encode() if isinstance(content, str) else content)
-    return name
-
-
-def workbook(**sheets: list[list[Any]]) -> str:
-    book = openpyxl.Workbook()
-    book.remove(book.active)
-    for name, rows in sheets.items():
-        sheet = book.create_sheet(name)
-        for row in rows:
-            sheet.append(row)
-    book.save("a.xlsx")
-    return "a.xlsx"
-
-
-def told(name: str, flags: str = "") -> tuple[dict[str, list[Any]], str]:
-    """The table under the options of a command line, and the notes."""
-    words, values = shlex.split(flags), {}
-    for flag, value in zip(words[::2], words[1::2], strict=True):
-        option = flag[2:].replace("-", "_")
-        values.setdefault(f"{option}s" if option in ("type", "null_value") else option, []).append(value)
-    reading = Reading(FileOptions(values).file(Path(name)))
-    return read(reading).to_pydict(), " ".join([*reading.omitted, *reading.notes])
-
-
-def refusal(name: str, flags: str = "") -> str:
-    with pytest.raises(TableError) as caught:
-        told(name, flags)
-    return str(caught.value)
 
 
 @pytest.mark.parametrize(

@@ -1,12 +1,16 @@
 """A card, the status and a saved trail say the same of a frame's whole trail."""
 
 import re
-from html import unescape
 
 import pytest
 
 import zkp_nb as zkp
 from tests.notebook.conftest import notebook as notebook
+from tests.trails.cards_helpers import (
+    card_of,
+    lines_of,
+    tracked,  # noqa: F401
+)
 from tests.trails.conftest import READ, STEPS, check, first_line, kernel, staff
 from zkp_nb.notebook import session
 from zkp_nb.notebook.card_actions import prepare_trail, request_signature_of
@@ -15,26 +19,9 @@ from zkp_nb.views.cards import NOTES_TYPE, dataset_bundle, receipt_bundle
 from zkp_nb.views.markup import to_html
 from zkp_nb.views.receiptview import receipt_view
 
+# ruff: noqa: F811
+
 SMOOTH = 'smooth = paid[["pay", "age"]].ewm(span=5).mean()'
-
-
-def lines_of(html):
-    html = re.sub(r"<style.*?</style>", "", html, flags=re.DOTALL)
-    return [unescape(re.sub(r"<[^>]+>", "", part)).strip() for part in html.split("</p>")]
-
-
-def card_of(notebook, frame, *claims):
-    return lines_of(receipt_bundle(notebook.run(f"{frame}.zkp.prove({', '.join(claims)})"))["text/html"])
-
-
-@pytest.fixture
-def tracked(notebook):
-    staff().to_csv("staff.csv", index=False)
-    notebook.shell.execution_count = 1
-    for cell in ("import pandas as pd, zkp_nb as zkp\n%zkp_track on", READ, *STEPS):
-        notebook.run(cell)
-    yield notebook
-    notebook.run("%zkp_track off")
 
 
 def test_the_first_line_tells_the_whole_trail(tracked):

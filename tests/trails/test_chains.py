@@ -9,9 +9,9 @@ import pytest
 
 import zkp_nb as zkp
 from tests.parties.conftest import party
+from tests.trails.cards_helpers import card_of
 from tests.trails.conftest import READ, check, first_line, kernel, parts_of, write_trail
-from tests.trails.test_cards import card_of
-from tests.trails.test_forged_trails import failure_of, with_trapdoor
+from tests.trails.forged_trails_helpers import failure_of, with_trapdoor
 from zkp_nb.errors import MethodError
 from zkp_nb.formats.embedded import embedded_receipts
 from zkp_nb.formats.trails import TrailManifest, ValuesSeal, receipt_digests

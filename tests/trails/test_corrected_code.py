@@ -8,7 +8,7 @@ import pytest
 
 import zkp_nb as zkp
 from tests.trails.conftest import PARTS, READ, SPLIT, check, kernel, staff
-from tests.trails.test_deliveries import TRACK, steps_of
+from tests.trails.deliveries_helpers import TRACK, steps_of
 from zkp_nb.notebook import session
 from zkp_nb.proving.project import project_folder
 from zkp_nb.proving.vault.vault import FILE_NAME

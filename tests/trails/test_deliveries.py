@@ -16,21 +16,16 @@ import pytest
 import zkp_nb as zkp
 from tests.parties.conftest import party
 from tests.trails.conftest import PARTS, READ, check, first_line, kernel, parts_of, staff, write_trail
+from tests.trails.deliveries_helpers import TRACK, steps_of
 from zkp_nb.cli import run
 from zkp_nb.formats.embedded import embedded_receipts
 from zkp_nb.notebook import session
 from zkp_nb.verification.openings import Opening
 
-TRACK = "%zkp_track on"
-
 
 def failure_of(audit):
     assert audit.status == "failed"
     return " ".join(finding.detail for finding in audit.failures)
-
-
-def steps_of(path, signed):
-    return "\n".join(check(path, signed.editor).lines())
 
 
 def contents(folder):

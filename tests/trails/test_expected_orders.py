@@ -7,7 +7,7 @@ import pytest
 
 from tests.parties.conftest import party
 from tests.trails.conftest import READ, check, kernel
-from tests.trails.test_deliveries import TRACK
+from tests.trails.deliveries_helpers import TRACK
 from zkp_nb.formats.records import ProofEntry
 from zkp_nb.notebook import session
 from zkp_nb.notebook.tracking import saved_frames

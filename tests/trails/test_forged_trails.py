@@ -2,7 +2,7 @@
 
 import base64
 import json
-from contextlib import closing, contextmanager
+from contextlib import closing
 from pathlib import Path
 from unittest.mock import patch
 
@@ -13,6 +13,7 @@ import zkp_nb as zkp
 from tests.parties.conftest import party
 from tests.server.conftest import serving, token
 from tests.trails.conftest import READ, STEPS, check, first_line, kernel, parts_of, staff, write_trail
+from tests.trails.forged_trails_helpers import failure_of, with_trapdoor
 from zkp_nb import srs
 from zkp_nb.errors import LedgerError, ProofRejected
 from zkp_nb.formats.embedded import with_checksum
@@ -40,11 +41,6 @@ TRACK = "%zkp_track on"
 def sealed_trail(frame_id, receipts, statements):
     """The user's key seals whatever they like."""
     return write_trail(TrailManifest.of(frame_id, receipts).sealed(statements, required_signer()), receipts)
-
-
-def failure_of(audit):
-    assert audit.status == "failed"
-    return " ".join(finding.detail for finding in audit.failures)
 
 
 def trails_of(*cells, names):
@@ -292,16 +288,6 @@ def test_a_report_without_its_manifest_is_no_trail(signed):
     html = Path("older.html").read_bytes().rpartition(b"<!-- zkp-nb")[0].replace(b"data-trail", b"data-other")
     Path("stripped.html").write_bytes(with_checksum(html))
     assert check("stripped.html", signed.editor).status == "failed"
-
-
-@contextmanager
-def with_trapdoor():
-    """Whoever knows a setup's secret can make the proof of an opening pass for any cells."""
-    with (
-        patch("zkp_nb.verification.openings.check_table"),
-        patch("zkp_nb.verification.published.check_table"),
-    ):
-        yield
 
 
 @pytest.mark.parametrize("suffix", ["csv", "parquet"])

@@ -9,7 +9,7 @@ import random
 import pytest
 
 import zkp_nb as zkp
-from tests.notebook.test_generated_pipelines import COUNT, FILTERS, FIRST_SEED, kernel
+from tests.notebook.generated_pipelines_helpers import COUNT, FILTERS, FIRST_SEED, kernel
 from zkp_nb.notebook import session
 from zkp_nb.notebook.tracking.tracker import current
 

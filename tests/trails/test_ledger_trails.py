@@ -1,8 +1,8 @@
 """A card reads only the entries that lead to its frame."""
 
 from tests.notebook.conftest import notebook as notebook
-from tests.trails.test_cards import card_of
-from tests.trails.test_cards import tracked as tracked
+from tests.trails.cards_helpers import card_of
+from tests.trails.cards_helpers import tracked as tracked
 from zkp_nb.ledger import lineage, log
 from zkp_nb.views.cards import dataset_bundle
 

@@ -12,7 +12,7 @@ import zkp_nb as zkp
 from tests.methods.marks.authoring import run_notebook
 from tests.parties.conftest import party
 from tests.parties.powers_of_two import write_ptau
-from tests.parties.test_publication import TWICE_THE_GENERATOR
+from tests.parties.publication_helpers import TWICE_THE_GENERATOR
 from tests.signing.conftest import publish
 from tests.trails.conftest import READ, STEPS, check, first_line, have_signed, kernel, staff
 from zkp_nb import srs

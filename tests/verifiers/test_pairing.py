@@ -24,6 +24,7 @@ from py_ecc.optimized_bn128 import (
     pairing,
 )
 
+from tests.verifiers.pairing_helpers import _encoded
 from zkp_nb.verification.verifiers.reference.field import ORDER
 from zkp_nb.verification.verifiers.reference.group import Bn254
 from zkp_nb.verification.verifiers.reference.pairing import final_exponentiation
@@ -96,7 +97,3 @@ def _root(value: FQ2) -> FQ2 | None:
     else:
         root = (alpha + FQ2.one()) ** ((field_modulus - 1) // 2) * near
     return root if root * root == value else None
-
-
-def _encoded(x: FQ2, y: FQ2) -> bytes:
-    return b"".join(int(each.coeffs[at]).to_bytes(32, "big") for each in (x, y) for at in (1, 0))

@@ -5,8 +5,8 @@ from contextlib import closing
 import nbformat
 import pytest
 
+from tests.methods.charts.drawn_charts_helpers import MAIN_KINDS, OTHER_FORMS
 from tests.methods.charts.search import compare_cells
-from tests.methods.charts.test_drawn_charts import MAIN_KINDS, OTHER_FORMS
 from tests.methods.shown.notebooks import FIRST_CELL, make, staff, statuses
 from zkp_nb.stories.methods.marks.marking import mark_notebook
 from zkp_nb.stories.methods.running.runs import Worker

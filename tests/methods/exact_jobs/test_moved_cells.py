@@ -8,12 +8,12 @@ import pandas as pd
 import pyarrow as pa
 import pytest
 
+from tests.methods.alone_helpers import folder  # noqa: F401
 from tests.methods.exact_jobs.jobs import JOBS, csv_text, draw_people
-from tests.methods.exact_jobs.test_runs import agreed
-from tests.methods.test_alone import folder  # noqa: F401
+from tests.methods.exact_jobs.runs_helpers import agreed
 from tests.statements.frames import committed
 from tests.statements.plans import forger as forging
-from tests.statements.plans.test_strict import check_only_honest_witness_passes
+from tests.statements.plans.strict_helpers import check_only_honest_witness_passes
 from zkp_nb.circuits.plans import output
 from zkp_nb.proving.evaluation.plans import bind_frames, evaluate_plan, instantiate
 from zkp_nb.proving.statements.plans.settings import strict_plans

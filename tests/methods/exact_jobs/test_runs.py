@@ -2,22 +2,15 @@
 
 import csv
 import os
-from functools import cache
 from pathlib import Path
 
 import pytest
 
+from tests.methods.alone_helpers import OUT, agree, folder, publish  # noqa: F401
 from tests.methods.exact_jobs.jobs import JOBS, csv_text, draw_people
-from tests.methods.test_alone import OUT, agree, folder, publish  # noqa: F401
+from tests.methods.exact_jobs.runs_helpers import agreed
 
 SEEDS = range(int(os.environ.get("ZKP_NB_TABLES", "1")))
-
-
-@cache
-def agreed(job):
-    """The method, and its script."""
-    Path("staff.csv").write_text(csv_text(draw_people(1003)))
-    return agree(JOBS[job][0], "t.to_csv('out/t.csv', index=False)"), Path("job.py").read_text()
 
 
 def as_cell(value):

@@ -7,7 +7,7 @@ from contextlib import closing
 import nbformat
 import pytest
 
-from tests.methods.checks.self_check.test_guard import IMPORTS, ROUTES, author, unconfined  # noqa: F401
+from tests.methods.checks.self_check.guard_helpers import IMPORTS, ROUTES, author, unconfined  # noqa: F401
 from tests.methods.marks.authoring import READ, edit_cells, run_notebook, staff_table
 from zkp_nb.stories.methods.marks.kept_work import KeptWork
 from zkp_nb.stories.methods.marks.marking import Editing, mark_notebook

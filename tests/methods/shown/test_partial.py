@@ -4,7 +4,7 @@ import pandas as pd
 import pytest
 
 from tests.methods.shown.notebooks import cell_texts, make, staff, statuses
-from tests.methods.shown.test_results import short_check  # noqa: F401
+from tests.methods.shown.results_helpers import short_check  # noqa: F401
 from zkp_nb.proving.evaluation.plans import ConditionFailed, evaluate
 from zkp_nb.stories.compiler.compilation import OMITTED_LINE
 

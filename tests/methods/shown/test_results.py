@@ -8,12 +8,13 @@ import pytest
 from pydantic import ValidationError
 
 from tests.methods.shown.notebooks import cell_texts, make, published_for, staff, statuses, write_notebook
+from tests.methods.shown.results_helpers import short_check  # noqa: F401
 from zkp_nb.errors import MethodError
 from zkp_nb.formats.methods.document import Method
 from zkp_nb.formats.methods.notebook import ValuePart
 from zkp_nb.frontends.python.script import Script, ShownOptions
 from zkp_nb.proving.evaluation.plans import ConditionFailed
-from zkp_nb.stories.methods.checks.self_check import check_method, search
+from zkp_nb.stories.methods.checks.self_check import check_method
 from zkp_nb.stories.methods.making.scripts import compilation_of, make_method
 from zkp_nb.verification.output_files.content import file_bytes
 
@@ -64,11 +65,6 @@ def printed(code, table):
     with contextlib.redirect_stdout(io.StringIO()) as text:
         exec(code, {"df": table.copy(), "pd": pd})  # noqa: S102
     return text.getvalue()
-
-
-@pytest.fixture
-def short_check(monkeypatch):
-    monkeypatch.setattr(search, "TABLES_BY_SIZE", ((0, 2),))
 
 
 @pytest.mark.slow("methods")

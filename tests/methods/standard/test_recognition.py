@@ -9,8 +9,8 @@ from pathlib import Path
 import pytest
 
 import zkp_nb as zkp
+from tests.audit_boundary_helpers import files_imported_by, inside_package
 from tests.methods.standard.jobs import EU, NYC, SETTINGS, UK, people, results, standard_method
-from tests.test_audit_boundary import files_imported_by, inside_package
 from zkp_nb.cli.method import method_lines
 from zkp_nb.formats.plan import operators as op
 from zkp_nb.formats.plan.conditions import without_checks

@@ -8,7 +8,7 @@ import socket
 import pytest
 
 import zkp_nb as zkp
-from tests.soundness.test_bound_transcripts import prove_total
+from tests.soundness.bound_transcripts_helpers import prove_total
 from zkp_nb import _core
 from zkp_nb.circuits.facts.sums import Sums, Total
 from zkp_nb.errors import ProvingInterrupted, StatementFalse, WorkersError

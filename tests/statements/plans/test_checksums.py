@@ -9,7 +9,7 @@ import pytest
 from tests.statements.plans.building import P, T, X, number, ordered, select
 from tests.statements.plans.checking import check
 from tests.statements.plans.forger import Forger, table
-from tests.statements.plans.test_forgeries import proven
+from tests.statements.plans.forgeries_helpers import proven
 from zkp_nb.circuits.plans.constraints import Nonnegative, Zero
 from zkp_nb.errors import ZkpError
 from zkp_nb.formats.cells.encoding import FIELD_MODULUS

@@ -13,8 +13,9 @@ from hypothesis import given
 from hypothesis import strategies as st
 
 from tests.statements.frames import committed
-from tests.statements.plans.test_float_forgeries import LIES, Liar, is_within_bound, value_of
-from tests.statements.plans.test_floats import INF, NAN, X, Y, check, f, project
+from tests.statements.plans.compact_floats_helpers import with_cells
+from tests.statements.plans.float_forgeries_helpers import LIES, Liar, is_within_bound, value_of
+from tests.statements.plans.floats_helpers import INF, NAN, X, Y, check, f, project
 from zkp_nb.circuits.plans import column_types, integers
 from zkp_nb.circuits.plans.circuit import Circuit
 from zkp_nb.circuits.plans.fixed_point import rowwise_plan
@@ -29,7 +30,7 @@ from zkp_nb.formats.plan import operators as op
 from zkp_nb.proving.bound_table import records_of, uncommitted
 from zkp_nb.proving.statements.plans.fixed_point import as_decimals
 from zkp_nb.proving.statements.plans.statement import evaluated, state_plan
-from zkp_nb.table import Column, Table, from_frame
+from zkp_nb.table import Table, from_frame
 
 pytestmark = pytest.mark.filterwarnings("ignore::RuntimeWarning")
 
@@ -117,11 +118,6 @@ def forged(plan, given, true, claimed=None, *, change=list, lie=None, instead=No
 
 def floats(name, values):
     return from_frame(pd.DataFrame({name: values}))
-
-
-def with_cells(table, cells):
-    (column,) = table.columns
-    return Table(table.n_rows, (Column.of(column.name, column.type, [cells], column.null),))
 
 
 def decimals(table):

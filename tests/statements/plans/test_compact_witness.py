@@ -11,7 +11,7 @@ import pytest
 
 from tests.statements.plans.building import K, X, grouped, measure, number, where
 from tests.statements.plans.forger import table
-from tests.statements.plans.test_size_classes import VERIFIERS, T, proven
+from tests.statements.plans.size_classes_helpers import VERIFIERS, T, proven
 from zkp_nb.circuits.plans import integers
 from zkp_nb.circuits.plans.circuit import MANY_ROWS, Circuit
 from zkp_nb.errors import ProofRejected

@@ -12,8 +12,8 @@ from scipy import stats
 
 from tests.statements.frames import committed
 from tests.statements.plans.checking import holds
-from tests.statements.plans.test_float_forgeries import HALF, Liar, is_within_bound, value_of
-from tests.statements.plans.test_floats import INF, X, Y, check, f, project
+from tests.statements.plans.float_forgeries_helpers import HALF, Liar, is_within_bound, value_of
+from tests.statements.plans.floats_helpers import INF, X, Y, check, f, project
 from zkp_nb.circuits.plans.circuit import Circuit
 from zkp_nb.circuits.plans.floats import quadrature, reals
 from zkp_nb.errors import StatementFalse

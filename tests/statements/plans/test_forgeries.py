@@ -2,8 +2,6 @@
 
 from __future__ import annotations
 
-import os
-from dataclasses import replace
 from datetime import date
 
 import numpy as np
@@ -13,40 +11,35 @@ import pytest
 from tests.statements.frames import committed, edited
 from tests.statements.plans import checking
 from tests.statements.plans.forger import Forger, table
+from tests.statements.plans.forgeries_helpers import (
+    J,
+    K,
+    S,
+    T,
+    U,
+    X,
+    Y,
+    cases,
+    check,
+    grouped,
+    number,
+    proven,
+    select,
+)
 from zkp_nb.circuits.plans.constraints import Balance, IsZero, Nonnegative, Zero
 from zkp_nb.errors import ProofRejected, StatementFalse
 from zkp_nb.formats.cells.encoding import FIELD_MODULUS
 from zkp_nb.formats.plan import operators as op
 from zkp_nb.formats.plan.expressions import Column, Literal, call
-from zkp_nb.proving.local import LocalProver
-from zkp_nb.proving.protocol import CommittedTable, Task
-from zkp_nb.proving.statements.plans import statement as plan_statement
-from zkp_nb.proving.statements.plans.statement import state_plan
 from zkp_nb.table import Column as TableColumn
 from zkp_nb.table import ColumnType, Table, from_frame, to_ints
-from zkp_nb.verification.verifiers import Claim, verify_all
+from zkp_nb.verification.verifiers import verify_all
 
-K, X, J, Y, S = (Column(name=name) for name in "kxjys")
-T, U = op.Scan(table="t"), op.Scan(table="u")
 ROWS = {"t": table(k=[1, 1, 2], x=[10, 20, 30])}
-
-
-def number(value):
-    return Literal(type="number", value=str(value))
-
-
-def select(plan, **columns):
-    return op.Project(input=plan, columns=tuple(op.Named(name=name, expr=it) for name, it in columns.items()))
 
 
 def where(function, *args):
     return op.Filter(input=T, predicate=call(function, *args))
-
-
-def grouped(plan, function, arg=X, keys=(K,), **options):
-    named = tuple(op.Named(name=each.name, expr=each) for each in keys)
-    measure = op.Measure(name="m", function=function, arg=arg, **options)
-    return op.Aggregate(input=plan, keys=named, measures=(measure,))
 
 
 def join(how):
@@ -55,15 +48,6 @@ def join(how):
 
 def first(limit, *keys):
     return select(op.Sort(input=T, keys=tuple(op.SortKey(expr=each) for each in keys), limit=limit), x=X)
-
-
-def check(plan, inputs, true, false, lies, kind, choices=()):
-    assert Forger(plan, inputs, true, choices=choices).violated() == []
-    assert Forger(plan, inputs, false, lies, choices).violated() == [kind]
-
-
-def cases(**named):
-    return pytest.mark.parametrize(("false", "lies", "kind"), named.values(), ids=list(named))
 
 
 @cases(
@@ -330,31 +314,6 @@ def test_order(false, lies, kind):
 def test_an_average_of_four_thirds(type_, cell, violated):
     result = Table(1, (TableColumn.of("m", type_, [np.array([cell])], None),))
     assert Forger(grouped(T, "avg", K, ()), ROWS, result).violated() == violated
-
-
-def proven(plan, forger, monkeypatch):
-    """The arguments of `verify_all` for the proofs that the engine makes of a forger's witness."""
-    subjects, prover = [*forger.inputs.values(), forger.output], LocalProver()
-
-    def commit(witness, name):
-        subjects.append(committed(witness, name))
-        return subjects[-1]
-
-    monkeypatch.setattr(plan_statement, "evaluated", lambda *_: (forger, forger.ordered_by))
-    statement = state_plan(plan, forger.inputs, replace(forger.output, commit=commit))
-    held = {each.dataset_id: CommittedTable(each.record, each.table, os.urandom(32)) for each in subjects}
-    points = {name: prover.commit(each.table, each.record.depth, each.seed) for name, each in held.items()}
-    task = Task(statement, "ledger", held)
-    claims = [
-        Claim(program, [points[name][at][part] for name, at, part in program.commitments], proof)
-        for program, proof in zip(statement.programs(task.records), prover.prove(task), strict=True)
-    ]
-    return (
-        prover.verification_key(),
-        b"ledger",
-        statement.transcript_bytes(statement.layouts(task.records), task.records),
-        claims,
-    )
 
 
 OF_ALL_KINDS = select(where("or", call(">=", X, number(30)), call("=", X, number(20))), x=X)

@@ -6,7 +6,7 @@ import pytest
 from tests.statements.frames import committed
 from tests.statements.plans.building import T, X, grouped, measure, number, where
 from tests.statements.plans.forger import Forger, table
-from tests.statements.plans.test_forgeries import proven
+from tests.statements.plans.forgeries_helpers import proven
 from zkp_nb.circuits.plans.circuit import Circuit
 from zkp_nb.circuits.plans.constraints import Balance, Nonnegative
 from zkp_nb.circuits.plans.floats.decoding import _power_of_two_by_bits

@@ -1,56 +1,22 @@
 """Forged witnesses of regressions from moments. tests/soundness/test_moment_search.py lies in every column."""
 
-import json
-import re
 from fractions import Fraction
-from functools import partial, reduce
+from functools import partial
 
 import numpy as np
 import pandas as pd
 import pytest
 
-from tests.statements.frames import committed
 from tests.statements.plans.checking import holds
-from tests.statements.plans.regressions import Fitted, Liar, Violated, plan_for
-from tests.statements.plans.test_forgeries import proven
+from tests.statements.plans.forgeries_helpers import proven
+from tests.statements.plans.moment_forgeries_helpers import DATA, PLAN, circuit_with_output, prove_despite
+from tests.statements.plans.regressions import Liar, Violated, plan_for
 from zkp_nb import _core
 from zkp_nb.circuits.plans.circuit import Circuit
 from zkp_nb.circuits.plans.regression import matrices, solving
 from zkp_nb.circuits.plans.rows import Rows
 from zkp_nb.errors import ProofRejected, StatementError
-from zkp_nb.proving.statements.plans.statement import evaluated
 from zkp_nb.verification.verifiers import verify_all
-
-DATA = pd.DataFrame(
-    {"x": [1, 2, 3, 5, 8, 9, 4, 7], "y": [0, 1, 0, 1, 1, None, 0, 1], "keep": [True] * 7 + [False]}
-)
-PLAN = plan_for(DATA)
-
-
-def circuit_with_output(plan=PLAN, data=DATA):
-    inputs, output = {"t": committed(data, "t")}, committed(Fitted(plan, data).frame(), "result")
-    circuit, ordered_by = evaluated(plan, inputs, output, 4)
-    circuit.inputs, circuit.output, circuit.ordered_by = inputs, output, ordered_by
-    return circuit
-
-
-def prove_despite(excess, prove, srs, text, *arguments, **options):
-    """The engine refuses a false sum, so it is given the value that the sum has with this excess in its totals."""
-    try:
-        return prove(srs, text, *arguments, **options)
-    except _core.CoreError as error:
-        program, number = json.loads(text), int(re.search(r"sum (\d+)", str(error))[1])
-
-    def node(*parts):
-        program["nodes"].append(parts)
-        return len(program["nodes"]) - 1
-
-    alpha, delta = (node("ch", program["challenges"].index(f"plan/{name}")) for name in ("alpha", "delta"))
-    false_sum = program["sums"][number]
-    for (row, column), entry in np.ndenumerate(excess):
-        monomial = reduce(partial(node, "*"), [alpha] * row + [delta] * column, node("c", str(entry)))
-        false_sum["value"] = node("-", false_sum["value"], monomial)
-    return prove(srs, json.dumps(program).encode(), *arguments, **options)
 
 
 def test_both_verifiers_accept_honest_moments(monkeypatch):

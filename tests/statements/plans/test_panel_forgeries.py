@@ -8,9 +8,9 @@ import pytest
 
 from tests.statements.frames import committed
 from tests.statements.plans.checking import holds
+from tests.statements.plans.forgeries_helpers import proven
+from tests.statements.plans.moment_forgeries_helpers import circuit_with_output, prove_despite
 from tests.statements.plans.regressions import Fitted, Liar, Violated, panel, plan_for, true_estimates
-from tests.statements.plans.test_forgeries import proven
-from tests.statements.plans.test_moment_forgeries import circuit_with_output, prove_despite
 from zkp_nb import _core
 from zkp_nb.circuits.plans.circuit import Circuit
 from zkp_nb.circuits.plans.floats.reals import constant

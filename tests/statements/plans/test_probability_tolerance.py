@@ -3,7 +3,7 @@
 import pytest
 from scipy import stats
 
-from tests.statements.plans.test_floats import X, Y, check, f, project
+from tests.statements.plans.floats_helpers import X, Y, check, f, project
 from zkp_nb.errors import StatementFalse
 
 pytestmark = pytest.mark.slow("circuits")

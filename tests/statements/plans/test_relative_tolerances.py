@@ -9,8 +9,8 @@ import pandas as pd
 import pytest
 
 from tests.statements.frames import committed
-from tests.statements.plans.test_float_forgeries import Liar, forged
-from tests.statements.plans.test_floats import X, check, f, project
+from tests.statements.plans.float_forgeries_helpers import Liar, forged
+from tests.statements.plans.floats_helpers import X, check, f, project
 from zkp_nb.circuits.plans.floats.leeway import leeway_of
 from zkp_nb.circuits.plans.lowering import Lowering
 from zkp_nb.circuits.programs.builder import Builder

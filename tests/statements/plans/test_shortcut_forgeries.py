@@ -1,7 +1,5 @@
 """Forged witnesses of the shortcuts. Most break only the constraint that is meant for them."""
 
-import json
-import re
 from functools import partial
 from itertools import product
 
@@ -10,11 +8,12 @@ import pytest
 
 from tests.statements import model
 from tests.statements.frames import committed
-from tests.statements.plans.test_compact_floats import with_cells
-from tests.statements.plans.test_float_forgeries import LIES
-from tests.statements.plans.test_floats import NAN, X, Y, f
-from tests.statements.plans.test_forgeries import proven
-from tests.statements.plans.test_shortcuts import (
+from tests.statements.plans.compact_floats_helpers import with_cells
+from tests.statements.plans.float_forgeries_helpers import LIES
+from tests.statements.plans.floats_helpers import NAN, X, Y, f
+from tests.statements.plans.forgeries_helpers import proven
+from tests.statements.plans.shortcut_forgeries_helpers import prove_regardless
+from tests.statements.plans.shortcuts_helpers import (
     AMOUNTS,
     CASES,
     FILLED,
@@ -168,27 +167,6 @@ def test_a_forgery_breaks_the_constraint_that_is_meant_for_it(name, monkeypatch)
     violated = forge(monkeypatch)[1].violated()
     assert violated
     assert broken is None or set(violated) == {broken}
-
-
-def prove_regardless(prove, srs, text, *arguments, **options):
-    """The engine refuses a false witness, so each rule that it names is multiplied by 0 in the prover's program."""
-    program = json.loads(text)
-
-    def times_0(node):
-        program["nodes"] += [["c", "0"], ["*", len(program["nodes"]), node]]
-        return len(program["nodes"]) - 1
-
-    for _ in range(1 + len(program["constraints"]) + len(program["sums"])):
-        try:
-            return prove(srs, json.dumps(program).encode(), *arguments, **options)
-        except _core.CoreError as error:
-            kind, number = re.search(r"(sum|constraint) (\d+)", str(error)).groups()
-        rules = program[f"{kind}s"]
-        if kind == "constraint":
-            rules[int(number)] = times_0(rules[int(number)])
-        else:
-            rules[int(number)] |= {key: times_0(rules[int(number)][key]) for key in ("expr", "value")}
-    raise AssertionError("The engine made no proof.")
 
 
 @pytest.mark.slow("circuits", one_in=4)

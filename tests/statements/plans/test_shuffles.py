@@ -5,23 +5,19 @@ import pandas as pd
 import pytest
 from sklearn.model_selection import RepeatedStratifiedKFold, StratifiedShuffleSplit
 
-from tests.statements.plans.building import K, P, T, X, number, ordered, select, where
+from tests.statements.plans.building import K, P, T, X, number, ordered, select
 from tests.statements.plans.checking import check
 from tests.statements.plans.forger import Forger, table
-from tests.statements.plans.test_forgeries import proven
+from tests.statements.plans.forgeries_helpers import proven
+from tests.statements.plans.shuffles_helpers import FIRST_TWO, ROWS, SHUFFLE, stratified
 from zkp_nb.circuits.plans import output
 from zkp_nb.circuits.plans.constraints import Balance, Nonnegative, Zero
 from zkp_nb.circuits.programs import families
 from zkp_nb.errors import StatementFalse, ZkpError
-from zkp_nb.formats.plan.expressions import Column, Literal, Unsupported, call
-from zkp_nb.formats.plan.operators import Measure, SortKey, Window
+from zkp_nb.formats.plan.expressions import Literal, Unsupported, call
 from zkp_nb.formats.plan.shuffles import MAX_DRAWN, MAX_ROWS, Shuffle, check_limits
 from zkp_nb.verification.verifiers import verify_all
 
-SHUFFLE = Shuffle(5, 0)  # numpy draws the rows 2, 0, 1, 3, 4
-PLACE = SHUFFLE.to_call(P)
-FIRST_TWO = select(ordered(where(T, "<", PLACE, number(2)), PLACE), X)
-ROWS = {"t": table(x=[10, 11, 12, 13, 14])}
 BY_KEY = select(ordered(T, P), place=SHUFFLE.to_call(K))
 
 
@@ -207,21 +203,6 @@ def test_a_recipe_binds_and_needs_version_3():
     ]
     with pytest.raises(Unsupported, match="version 3"):
         Forger(plan, ROWS, honest, version=2)
-
-
-def stratified(classes, lies=(), is_summed=False):
-    """A plan that claims these class sizes of a table whose classes have 2 and 3 rows, and its witness."""
-    shuffle = Shuffle(sum(classes), 0, test=2, train=3, classes=classes)
-    measures = (
-        Measure(name="number", function="row_number", order=(SortKey(expr=K), SortKey(expr=P))),
-        Measure(name="rank", function="rank", order=(SortKey(expr=K, descending=True),)),
-    )
-    place = shuffle.to_call(call("-", Column(name="number"), number(1)), Column(name="rank"))
-    plan = select(ordered(Window(input=T, measures=measures), P), place=place)
-    places = table(place=list(shuffle.inverse_permutation())[:5])
-    return plan, Forger(
-        plan, {"t": table(k=[7, 7, 8, 8, 8])}, places, lies, version=3, sums_shuffles=is_summed
-    )
 
 
 @pytest.mark.parametrize("classes", [(3, 2), (2, 2, 1), (2, 4), (2, 3, 2)])

@@ -4,7 +4,7 @@ import pytest
 
 from tests.statements.plans.building import K, grouped, measure
 from tests.statements.plans.forger import Forger, table
-from tests.statements.plans.test_size_classes import T, proven, records_of, stated
+from tests.statements.plans.size_classes_helpers import T, proven, records_of, stated
 from zkp_nb.circuits.plans.constraints import Balance
 from zkp_nb.circuits.plans.split_balances import split_balance
 from zkp_nb.circuits.statement import parse

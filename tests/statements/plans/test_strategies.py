@@ -23,7 +23,7 @@ from tests.statements.plans.building import (
     where,
 )
 from tests.statements.plans.forger import Forger, table
-from tests.statements.plans.test_forgeries import cases, check, proven
+from tests.statements.plans.forgeries_helpers import cases, check, proven
 from zkp_nb.circuits.plans import lowering
 from zkp_nb.circuits.plans.constraints import Balance, IsZero, Nonnegative, Zero
 from zkp_nb.circuits.plans.joins import Strategy

@@ -14,21 +14,20 @@ import pytest
 from tests.statements.frames import committed
 from tests.statements.plans import checking
 from tests.statements.plans import forger as forging
-from tests.statements.plans.test_forgeries import K, T, X, Y, grouped, number, proven, select
+from tests.statements.plans.forgeries_helpers import K, T, X, Y, grouped, number, select
+from tests.statements.plans.strict_helpers import check_only_honest_witness_passes
 from zkp_nb.circuits.plans.constraints import Nonnegative
 from zkp_nb.circuits.plans.floats.leeway import leeway_of
-from zkp_nb.errors import ProofRejected, StatementError, StatementFalse
+from zkp_nb.errors import StatementError, StatementFalse
 from zkp_nb.formats.plan import operators as op
 from zkp_nb.formats.plan.expressions import Column, call
 from zkp_nb.proving.bound_table import records_of
 from zkp_nb.proving.evaluation.plans import evaluate_plan
-from zkp_nb.proving.local import LocalProver
 from zkp_nb.proving.statements.plans.settings import strict_plans, withholding_choices
 from zkp_nb.proving.statements.plans.statement import evaluated
 from zkp_nb.proving.statements.plans.strict_types import with_strict_types
 from zkp_nb.table import ColumnType, from_frame
 from zkp_nb.verification.disclosure.choices import residual_leaks
-from zkp_nb.verification.verifiers import verify_all
 
 M, RATIO, FLOAT = Column(name="m"), call("/", X, Y), ColumnType("float64")
 FRAME = pd.DataFrame({"k": [1, 1, 2, 2, 3, 3], "x": [1, 2, 2, 4, 0, 7], "y": [3, 3, 6, 6, 5, 7]})
@@ -240,19 +239,6 @@ FORGERIES = {
 def test_a_forged_witness_fails_only_range_checks(plan, true, false, lies):
     assert StrictForger(plan, true, true).violated() == []
     assert {*StrictForger(plan, true, false, **lies).violated()} == {Nonnegative}
-
-
-def check_only_honest_witness_passes(plan, honest, forger, monkeypatch, *, honest_verifier):
-    *context, claims = proven(plan, honest, monkeypatch)
-    verify_all(*context, claims, verifier=honest_verifier)
-    with pytest.raises(StatementFalse):
-        proven(plan, forger, monkeypatch)
-    # The engine makes no proof of a forged witness, so the forger offers the honest one.
-    monkeypatch.setattr(LocalProver, "prove", lambda *_: [claim.proof for claim in claims])
-    proofs = proven(plan, forger, monkeypatch)
-    for verifier in ("native", "reference"):
-        with pytest.raises(ProofRejected):
-            verify_all(*proofs, verifier=verifier)
 
 
 @pytest.mark.parametrize("name", ["last bit", "equal keys split"])

@@ -10,10 +10,10 @@ import pytest
 from tests.statements.frames import committed
 from tests.statements.plans.building import P, T, X, number, ordered, select, where
 from tests.statements.plans.forger import Forger, table
-from tests.statements.plans.test_forgeries import proven
-from tests.statements.plans.test_shortcut_forgeries import prove_regardless
-from tests.statements.plans.test_shortcuts import stated
-from tests.statements.plans.test_shuffles import FIRST_TWO, ROWS, SHUFFLE, stratified
+from tests.statements.plans.forgeries_helpers import proven
+from tests.statements.plans.shortcut_forgeries_helpers import prove_regardless
+from tests.statements.plans.shortcuts_helpers import stated
+from tests.statements.plans.shuffles_helpers import FIRST_TWO, ROWS, SHUFFLE, stratified
 from zkp_nb import _core
 from zkp_nb.circuits.plans import constraints, shuffles
 from zkp_nb.circuits.plans.shuffle_sums import SUMMED_SHUFFLES_FORMAT, shuffle_sums

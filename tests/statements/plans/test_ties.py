@@ -12,7 +12,7 @@ import pytest
 from tests.statements.frames import committed
 from tests.statements.plans.building import J, K, M, P, Y, by, measure, number, ordered, select, window
 from tests.statements.plans.checking import holds, run
-from tests.statements.plans.test_float_forgeries import Liar
+from tests.statements.plans.float_forgeries_helpers import Liar
 from zkp_nb.circuits.freedom import Cause
 from zkp_nb.circuits.plans.lowering import Lowering
 from zkp_nb.circuits.programs.builder import Builder

@@ -16,7 +16,7 @@ from tests.statements.plans.building import (
     string,
 )
 from tests.statements.plans.forger import table
-from tests.statements.plans.test_forgeries import cases, check
+from tests.statements.plans.forgeries_helpers import cases, check
 from zkp_nb.circuits.plans import dates, integers
 from zkp_nb.circuits.plans.circuit import Circuit
 from zkp_nb.circuits.plans.constraints import Balance, Nonnegative, Zero

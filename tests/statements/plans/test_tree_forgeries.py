@@ -8,49 +8,19 @@ import numpy as np
 import pandas as pd
 import pytest
 
-from tests.statements.plans.building import P, T, ordered, select
 from tests.statements.plans.checking import check
 from tests.statements.plans.forger import Forger
+from tests.statements.plans.tree_forgeries_helpers import FOREST, NO, YES, frames, plan_of
 from zkp_nb.circuits.plans.constraints import Balance, Nonnegative
 from zkp_nb.circuits.plans.trees import layout, paths
-from zkp_nb.circuits.plans.trees.layout import LEAF, MISSING
+from zkp_nb.circuits.plans.trees.layout import LEAF
 from zkp_nb.errors import StatementError, StatementFalse
-from zkp_nb.formats.plan import operators as op
-from zkp_nb.formats.plan.expressions import Column, Unsupported
+from zkp_nb.formats.plan.expressions import Unsupported
 from zkp_nb.table import from_frame
 from zkp_nb.util.float_codes import code_of
 
-FOREST = op.Forest(rounds=2, exponent=0, labels="int")
-NO, YES = 3, 7
-"""The labels, for a negative and a positive score."""
-
-# Each node has a feature, a threshold, a child and a value. A positive feature gives 2000 - 1000.
-NODES = {
-    10: (0, 0, 12, -5000),  # the root of the first tree
-    11: (LEAF, 0, 0, -1000),  # the second tree
-    12: (LEAF, 0, 0, -2000),
-    13: (0, MISSING, 14, -5000),
-    14: (LEAF, 0, 14, 2000),
-    15: (LEAF, 0, 0, -2000),
-    16: (0, 0, 16, 0),  # a cycle that no root reaches
-    17: (0, MISSING, 16, 0),
-    18: (0, MISSING, 18, 0),
-}
 PATH = [(10, True), (13, False)]
 CYCLE = [(16, True), (17, False)]
-
-
-def plan_of(forest=FOREST, model="model"):
-    outputs = (op.Prediction(name="y"),)
-    predict = op.Predict(input=T, model=model, forest=forest, features=(Column(name="a"),), outputs=outputs)
-    return select(ordered(predict, P), Column(name="y"))
-
-
-def frames(nodes=(), a=1 / 3):
-    head = [(LEAF, number, 0, 0) for number in (*layout.header(FOREST, 1), NO, YES)]
-    rows = [*head, *(NODES | dict(nodes)).values()]
-    model = pd.DataFrame(rows, columns=["feature", "threshold", "child", "value_0"])
-    return {"t": pd.DataFrame({"a": [a]}), "model": model}
 
 
 def forged(label, leaves=(14, 11), steps=PATH, lies=(), forest=FOREST, choices=(), **tables):

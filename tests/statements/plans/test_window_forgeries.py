@@ -24,7 +24,7 @@ from tests.statements.plans.building import (
     window,
 )
 from tests.statements.plans.forger import Forger, table
-from tests.statements.plans.test_forgeries import cases, check, proven
+from tests.statements.plans.forgeries_helpers import cases, check, proven
 from zkp_nb.circuits.plans.constraints import Balance, Nonnegative, Zero
 from zkp_nb.circuits.plans.numbering import Numbering
 from zkp_nb.formats.plan.expressions import TRUE, Unsupported

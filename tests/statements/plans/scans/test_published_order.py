@@ -5,9 +5,9 @@ import pandas as pd
 import pytest
 
 import zkp_nb as zkp
+from tests.methods.audit_helpers import failures
 from tests.methods.conftest import analyst, notebook, staff_table  # noqa: F401
 from tests.methods.running import LENIENT
-from tests.methods.test_audit import failures
 from tests.server.conftest import serving, settings, token  # noqa: F401
 from tests.statements.plans import building as b
 from tests.statements.plans.building import K, M, X

@@ -8,8 +8,8 @@ import pytest
 from tests.statements.frames import committed, edited
 from tests.statements.plans.building import K, S, T, select, string, where
 from tests.statements.plans.forger import Forger, table
-from tests.statements.plans.strings import test_packed_strings as short
-from tests.statements.plans.test_forgeries import proven
+from tests.statements.plans.forgeries_helpers import proven
+from tests.statements.plans.strings import packed_strings_helpers as short
 from zkp_nb.circuits.plans.constraints import Balance, IsZero, Zero
 from zkp_nb.circuits.plans.strings import acceptors
 from zkp_nb.formats.cells import packed

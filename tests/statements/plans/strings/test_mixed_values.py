@@ -7,8 +7,8 @@ import pytest
 
 from tests.statements.plans.building import S, T, X, number, select
 from tests.statements.plans.forger import Forger, table
-from tests.statements.plans.strings.test_string_plans import circuit_of
-from tests.statements.plans.test_forgeries import proven
+from tests.statements.plans.forgeries_helpers import proven
+from tests.statements.plans.strings.string_plans_helpers import circuit_of
 from zkp_nb.circuits.plans.constraints import Balance, Zero
 from zkp_nb.circuits.plans.strings import mixed, sha256_trace
 from zkp_nb.circuits.plans.strings.memory import HashedMemory

@@ -8,16 +8,20 @@ from functools import partial
 import numpy as np
 import pandas as pd
 import polars as pl
-import pyarrow as pa
 import pytest
 from hypothesis import given, settings
 from hypothesis import strategies as st
 
 from tests.statements.frames import committed, edited
 from tests.statements.plans.building import K, S, T, select, string, where
-from tests.statements.plans.checking import holds, run
 from tests.statements.plans.forger import Forger, table
-from tests.statements.plans.test_forgeries import proven
+from tests.statements.plans.forgeries_helpers import proven
+from tests.statements.plans.strings.packed_strings_helpers import (
+    FRAMES,
+    checked,
+    proves_hashes,
+    strings,
+)
 from zkp_nb.circuits.plans.constraints import Balance, Nonnegative, Zero
 from zkp_nb.circuits.plans.strings import (
     acceptors,
@@ -33,41 +37,10 @@ from zkp_nb.circuits.plans.strings.runs import Runs
 from zkp_nb.errors import StatementFalse
 from zkp_nb.formats.cells import packed
 from zkp_nb.formats.plan.expressions import Unsupported, call
-from zkp_nb.formats.plan.operators import tables_of
-from zkp_nb.frontends.sql import plan_of
-from zkp_nb.proving.statements.plans.statement import evaluated
-from zkp_nb.table import ColumnType, from_frame
+from zkp_nb.table import ColumnType
 from zkp_nb.verification.verifiers import verify_all
 
 pytestmark = pytest.mark.slow("circuits")
-
-EDGES = ["", "\0", "a", "a\0", " a,é€😀 ", "x" * 31, "x" * 32, "x" * 30 + "é,b", "x" * 62, "a", None]
-FRAMES = {
-    "t": pd.DataFrame({"s": EDGES, "k": range(len(EDGES))}),
-    "narrow": pd.DataFrame({"n": ["a", "x" * 31, "b", None], "j": [1, 2, 3, 4]}),
-    "hashed": pd.DataFrame({"h": ["a", "x" * 32, "y" * 70, None], "j": [1, 2, 3, 4]}),
-}
-WIDTHS = {"s": 62, "n": 31, "r": 93}
-"""In a query, the name of a column decides its encoding."""
-
-
-def typed(frame, name):
-    return committed(frame, name, widths={each: WIDTHS[each] for each in frame if each in WIDTHS})
-
-
-def checked(sql, result=None):
-    kinds = {
-        name: {it.name: it.type.kind for it in from_frame(each).columns} for name, each in FRAMES.items()
-    }
-    plan = plan_of(sql, {name: tuple(each) for name, each in FRAMES.items()}, kinds)
-    result = run(sql, FRAMES) if result is None else result
-    circuit, _ = evaluated(plan, {it: typed(FRAMES[it], it) for it in tables_of(plan)}, typed(result, "out"))
-    assert [each for each in circuit.constraints if not holds(circuit, each)] == []
-    return circuit
-
-
-def proves_hashes(circuit):
-    return memory.HashedMemory in circuit._made
 
 
 @pytest.mark.parametrize(
@@ -175,10 +148,6 @@ def test_acceptors_are_minimal_and_bounded():
 HAS_X = select(where(T, "contains", S, string("x")), K)
 REPLACED = select(T, s=call("replace", S, string("x"), string("y")))
 LENGTH = select(T, k=call("length", S))
-
-
-def strings(*texts, **others):
-    return from_frame(pa.table({"s": texts, **others}), widths={"s": 62})
 
 
 def with_cells(head, *words):

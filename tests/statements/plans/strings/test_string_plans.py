@@ -14,7 +14,8 @@ from tests.statements.frames import committed, edited
 from tests.statements.plans.building import K, S, T, grouped, measure, number, ordered, select, string, where
 from tests.statements.plans.checking import check, holds
 from tests.statements.plans.forger import Forger, table
-from tests.statements.plans.test_forgeries import proven
+from tests.statements.plans.forgeries_helpers import proven
+from tests.statements.plans.strings.string_plans_helpers import circuit_of
 from zkp_nb.circuits.plans.constraints import Balance, Nonnegative, Zero
 from zkp_nb.circuits.plans.strings import hashed_order, memory, order, sha256, sha256_trace
 from zkp_nb.circuits.plans.strings.transducers import Steps, Transducer
@@ -25,12 +26,6 @@ from zkp_nb.table import Column, Table, from_frame, to_ints
 from zkp_nb.verification.verifiers import verify_all
 
 pytestmark = pytest.mark.slow("circuits")
-
-
-def circuit_of(plan, inputs, result):
-    return evaluated(
-        plan, {name: committed(each, name) for name, each in inputs.items()}, committed(result, "out")
-    )[0]
 
 
 def test_the_trace_ends_in_the_digest_at_every_length():

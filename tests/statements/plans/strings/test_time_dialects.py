@@ -11,9 +11,9 @@ import pytest
 
 from tests.statements.plans.building import S, T, number, select, string
 from tests.statements.plans.forger import Forger, table
-from tests.statements.plans.strings.test_string_plans import circuit_of
-from tests.statements.plans.strings.test_transducers import results
-from tests.statements.plans.test_forgeries import proven
+from tests.statements.plans.forgeries_helpers import proven
+from tests.statements.plans.strings.string_plans_helpers import circuit_of
+from tests.statements.plans.strings.transducers_helpers import results
 from zkp_nb.circuits.plans.constraints import Balance
 from zkp_nb.circuits.plans.strings.forward_transducers import ForwardTransducer
 from zkp_nb.formats.plan.expressions import Unsupported, call
