@@ -18,7 +18,7 @@ FACTOR = 10
 
 def question_files() -> dict[str, bytes]:
     """The content of each case."""
-    from tests.questions.test_limits import oversized, question
+    from tests.stories.questions.test_limits import oversized, question
     from zkp_nb.stories.questions.limits import MAX_BYTES
 
     valid = question().to_bytes()

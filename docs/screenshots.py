@@ -129,7 +129,7 @@ def take_marks(browser: Browser) -> None:
 
 def take_panel(browser: Browser) -> None:
     """Tracks a few cells on a server's ledger, beside the graph panel."""
-    from tests.register.conftest import member_of, running_node
+    from tests.stories.register.conftest import member_of, running_node
 
     cells = [
         f"%load_ext zkp_nb\n{CELLS[0]}\n{CELLS[1]}",
@@ -151,7 +151,7 @@ def take_panel(browser: Browser) -> None:
 def take_register(browser: Browser) -> None:
     """Files the pay gap in a register, and opens the agreement's page."""
     import zkp_nb as zkp
-    from tests.register.conftest import member_of, running_node
+    from tests.stories.register.conftest import member_of, running_node
 
     job = shutil.copytree(IMAGES.parent / "examples/pay_gap", Path("pay_gap").absolute())
     with running_node(job / "register") as server, chdir(job / "union"):

@@ -157,3 +157,11 @@ def test_only_listed_skips_pass_and_only_beside_a_test_that_ran(tmp_path, skip, 
     run = run_pytest(tmp_path, {"test_a.py": "def test_a(): pass", "test_b.py": skip}, path)
     assert "1 skipped" in run.stdout
     assert run.returncode == code
+
+
+def test_no_test_module_imports_another():
+    # These run the tests of other modules again, with the page as their verifier.
+    replaying = {"test_arithmetic.py", "test_run_verdicts.py", "test_verdicts.py"}
+    importing = re.compile(r"^from tests[\w.]*(\.(test|slow)_| import \(?\s*(test|slow)_)", re.MULTILINE)
+    modules = [path for path in (ROOT / "tests").rglob("*.py") if importing.search(path.read_text("utf-8"))]
+    assert set(modules) == {ROOT / "tests/views/page" / name for name in replaying}

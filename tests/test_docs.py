@@ -14,7 +14,7 @@ import click
 import pytest
 
 import zkp_nb as zkp
-from tests.methods.guides import GUIDES, code_blocks
+from tests.stories.methods.guides import GUIDES, code_blocks
 from zkp_nb.cli import cli
 from zkp_nb.notebook.magics import ZkpMagics
 

@@ -22,8 +22,8 @@ from IPython.core.interactiveshell import InteractiveShell
 from traitlets.config import Config
 
 import zkp_nb as zkp
-from tests.parties.conftest import finished_job, job  # noqa: F401
 from tests.signing.conftest import signed_story, story  # noqa: F401
+from tests.stories.results.conftest import finished_job, job  # noqa: F401
 from zkp_nb.ledger.keys import create_key
 from zkp_nb.notebook import session, shell
 from zkp_nb.notebook.accessors import ZkpAccessor

@@ -28,6 +28,6 @@ jobs:
       - uses: actions/checkout@de0fac2e4500dabe0009e67214ff5f5447ce83dd # v6.0.2
         with:
           persist-credentials: false
-      - run: tests/containers/on_docker.sh
+      - run: tests/server/containers/on_docker.sh
       - if: failure()
         run: ./deploy.sh status && ./deploy.sh compose logs --tail 100

@@ -11,8 +11,18 @@ from pathlib import Path
 
 import zkp_nb as zkp
 from tests.compatibility.generating import archiving_jobs
-from tests.parties.conftest import party
-from tests.trails.conftest import PARTS, READ, SPLIT, STATEMENT, STEPS, check, kernel, parts_of, staff
+from tests.stories.results.conftest import party
+from tests.verification.trails.conftest import (
+    PARTS,
+    READ,
+    SPLIT,
+    STATEMENT,
+    STEPS,
+    check,
+    kernel,
+    parts_of,
+    staff,
+)
 from zkp_nb.formats.embedded import with_checksum, without_verifier
 
 PERIOD = "2027-01"

@@ -17,10 +17,10 @@ import pandas as pd
 import zkp_nb as zkp
 from tests.compatibility.generating import archiving_jobs, extract_receipts
 from tests.compatibility.method_pins import reading_of
-from tests.methods.marks.authoring import run_notebook
-from tests.parties.conftest import party
 from tests.signing.conftest import without_page
-from tests.trails.conftest import READ, STEPS, check, have_signed, kernel, parts_of, staff
+from tests.stories.methods.marks.authoring import run_notebook
+from tests.stories.results.conftest import party
+from tests.verification.trails.conftest import READ, STEPS, check, have_signed, kernel, parts_of, staff
 from zkp_nb.circuits.plans import shortcuts
 
 TYPED = "raised = older.assign(pay=older.pay + 750)"

@@ -15,10 +15,10 @@ import pandas as pd
 import zkp_nb as zkp
 from tests.compatibility.generating import archiving_jobs, extract_receipts
 from tests.compatibility.method_pins import reading_of
-from tests.methods.marks.authoring import run_notebook
-from tests.parties.conftest import party
 from tests.signing.conftest import without_page
-from tests.trails.conftest import kernel
+from tests.stories.methods.marks.authoring import run_notebook
+from tests.stories.results.conftest import party
+from tests.verification.trails.conftest import kernel
 
 READ = 'doses = pd.read_excel("doses.xlsx")'
 PREPARE = f"""

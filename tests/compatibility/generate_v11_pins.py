@@ -17,9 +17,9 @@ from unittest.mock import patch
 import numpy as np
 import pandas as pd
 
+from tests.circuits.statements.plans.building import P, S, T, X, number, ordered, select, where
 from tests.compatibility import plan_features
 from tests.compatibility.generate_plan_pins import bound, statement_pin
-from tests.statements.plans.building import P, S, T, X, number, ordered, select, where
 from zkp_nb.circuits.plans.shuffle_sums import SUMMED_SHUFFLES_FORMAT
 from zkp_nb.circuits.programs.builder import Builder
 from zkp_nb.formats.plan.expressions import Column, call

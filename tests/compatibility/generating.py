@@ -9,7 +9,7 @@ from pathlib import Path
 
 import zkp_nb as zkp
 from tests.compatibility import fixtures
-from tests.parties.conftest import members_of, party
+from tests.stories.results.conftest import members_of, party
 from zkp_nb import _core, srs
 from zkp_nb.verification.trust import YOU, setup_trust, trust_contribution
 

@@ -16,7 +16,7 @@ from typing import get_args
 import numpy as np
 import pandas as pd
 
-from tests.statements.plans.building import by, joined, measure, named, number, string
+from tests.circuits.statements.plans.building import by, joined, measure, named, number, string
 from zkp_nb.formats.plan import operators as op
 from zkp_nb.formats.plan.expressions import NULL, TRUE, Column, Expr, Literal, call
 from zkp_nb.frontends.trees.ensemble import Ensemble, Input, Tree

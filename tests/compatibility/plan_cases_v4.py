@@ -3,6 +3,7 @@
 import re
 from dataclasses import replace
 
+from tests.circuits.statements.plans.building import joined, measure
 from tests.compatibility import fixtures, plan_cases
 from tests.compatibility.plan_cases import (
     PACKED,
@@ -18,7 +19,6 @@ from tests.compatibility.plan_cases import (
     split,
     where,
 )
-from tests.statements.plans.building import joined, measure
 from zkp_nb.formats.plan import operators as op
 from zkp_nb.formats.plan.guards import product, with_guards
 

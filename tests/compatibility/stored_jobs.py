@@ -7,8 +7,8 @@ from urllib.parse import urlsplit
 import pytest
 
 from tests.compatibility import fixtures
-from tests.parties.conftest import party
-from tests.register.conftest import running_node
+from tests.stories.register.conftest import running_node
+from tests.stories.results.conftest import party
 from zkp_nb.verification.register import fetching
 
 AFTER_WRITING = datetime(2027, 1, 4, 23, tzinfo=UTC)

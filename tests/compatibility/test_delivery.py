@@ -11,8 +11,8 @@ from tests.compatibility import fixtures
 from tests.compatibility.generate_delivery import FILES_OF_SPLIT, PERIOD, RECEIVE, findings_of
 from tests.compatibility.stored_jobs import files as files
 from tests.compatibility.stored_jobs import later_clock as later_clock
-from tests.parties.conftest import party
-from tests.trails.conftest import SPLIT, check, kernel, parts_of
+from tests.stories.results.conftest import party
+from tests.verification.trails.conftest import SPLIT, check, kernel, parts_of
 
 FOLDER = Path(__file__).with_name("publications") / "0.6.0"
 FILES = fixtures.archived(FOLDER / "receipts.tar.xz")

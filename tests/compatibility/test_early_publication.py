@@ -10,7 +10,7 @@ from tests.compatibility import fixtures
 from tests.compatibility.stored_jobs import files as files
 from tests.compatibility.stored_jobs import later_clock as later_clock
 from tests.compatibility.stored_jobs import linked_server as linked_server
-from tests.register.conftest import member_of
+from tests.stories.register.conftest import member_of
 from zkp_nb.cli import run
 
 FILES = fixtures.archived(Path(__file__).with_name("publications") / "0.2.0" / "receipts.tar.xz")

@@ -8,7 +8,7 @@ import pytest
 
 import zkp_nb as zkp
 from tests.compatibility import fixtures
-from tests.methods.running import zkp_in
+from tests.stories.methods.running import zkp_in
 
 FILES = fixtures.archived(Path(__file__).with_name("methods") / "handovers.tar.xz")
 OPTIONS = {"gap": [], "categories": [], "padded": ["--outputs-only", "--rule", "opensafely,dominance=90"]}

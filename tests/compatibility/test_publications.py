@@ -14,11 +14,11 @@ from tests.compatibility.method_pins import reading_of
 from tests.compatibility.stored_jobs import files as files
 from tests.compatibility.stored_jobs import later_clock as later_clock
 from tests.compatibility.stored_jobs import linked_server as linked_server
-from tests.methods.marks.authoring import READ, run_notebook
-from tests.parties.conftest import party
-from tests.questions.conftest import asked, reviewed
-from tests.register.conftest import member_of
 from tests.signing.conftest import check, have_signed, publish, without_page
+from tests.stories.methods.marks.authoring import READ, run_notebook
+from tests.stories.questions.conftest import asked, reviewed
+from tests.stories.register.conftest import member_of
+from tests.stories.results.conftest import party
 from zkp_nb.cli import run
 from zkp_nb.proving.project.publications import read_publications
 from zkp_nb.stories.publication.editions import EditionRequest

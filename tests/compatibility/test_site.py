@@ -14,9 +14,9 @@ from tests.compatibility import fixtures
 from tests.compatibility.method_pins import reading_of
 from tests.compatibility.stored_jobs import files as files
 from tests.compatibility.stored_jobs import later_clock as later_clock
-from tests.parties.conftest import party
 from tests.signing.conftest import without_page
-from tests.sites.conftest import hosting
+from tests.stories.results.conftest import party
+from tests.stories.sites.conftest import hosting
 from zkp_nb.cli import run
 from zkp_nb.formats.signed_datasets import LIST_PATH
 from zkp_nb.ledger.keys import required_signer

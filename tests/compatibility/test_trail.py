@@ -14,8 +14,8 @@ from tests.compatibility.generate_trail import QUERIES
 from tests.compatibility.method_pins import reading_of
 from tests.compatibility.stored_jobs import files as files
 from tests.compatibility.stored_jobs import later_clock as later_clock
-from tests.parties.conftest import party
-from tests.trails.conftest import READ, STEPS, check, kernel, parts_of
+from tests.stories.results.conftest import party
+from tests.verification.trails.conftest import READ, STEPS, check, kernel, parts_of
 from zkp_nb.verification.openings import Opening
 from zkp_nb.verification.verdict import read_receipt
 

@@ -8,7 +8,7 @@ import pytest
 
 import zkp_nb as zkp
 from tests.compatibility import fixtures
-from tests.methods.running import LENIENT, zkp_in
+from tests.stories.methods.running import LENIENT, zkp_in
 from zkp_nb.circuits.kinds import OPERATION_MODULE_OF
 
 FOLDER = Path(__file__).with_name("v6")

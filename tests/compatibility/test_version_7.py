@@ -10,8 +10,8 @@ import pytest
 import zkp_nb as zkp
 from tests.compatibility import fixtures
 from tests.compatibility.stored_plans_helpers import assert_whole
-from tests.methods.running import zkp_in
-from tests.parties.conftest import members_of, party, repack
+from tests.stories.methods.running import zkp_in
+from tests.stories.results.conftest import members_of, party, repack
 from zkp_nb.verification.verdict import read_receipt
 
 FOLDER = Path(__file__).with_name("v7")

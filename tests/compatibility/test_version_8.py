@@ -10,8 +10,8 @@ from tests.compatibility import fixtures
 from tests.compatibility.stored_jobs import files as files
 from tests.compatibility.stored_jobs import later_clock as later_clock
 from tests.compatibility.stored_jobs import server as server
-from tests.parties.conftest import PAYROLL, members_of, party, repack
-from tests.register.conftest import member_of
+from tests.stories.register.conftest import member_of
+from tests.stories.results.conftest import PAYROLL, members_of, party, repack
 from zkp_nb.cli import run
 from zkp_nb.verification.verdict import read_receipt
 

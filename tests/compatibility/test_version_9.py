@@ -12,8 +12,8 @@ from tests.compatibility import fixtures
 from tests.compatibility.stored_jobs import files as files
 from tests.compatibility.stored_jobs import later_clock as later_clock
 from tests.compatibility.stored_jobs import server as server
-from tests.parties.conftest import members_of, repack
-from tests.register.conftest import member_of
+from tests.stories.register.conftest import member_of
+from tests.stories.results.conftest import members_of, repack
 from zkp_nb.formats.bundles import is_encrypted
 from zkp_nb.verification.verdict import read_receipt
 

@@ -7,7 +7,7 @@ import copy
 import warnings
 from dataclasses import replace
 
-from tests.statements.frames import committed
+from tests.circuits.statements.frames import committed
 from zkp_nb.errors import StatementError
 from zkp_nb.frontends.python.slicing import Moment
 from zkp_nb.frontends.python.translation import Anchor, Code, translate

@@ -6,9 +6,9 @@ import numpy as np
 import pandas as pd
 import pytest
 
+from tests.circuits.statements.plans.checking import check
 from tests.frontends.following import Followed
 from tests.frontends.pandas_cases import FRAMES
-from tests.statements.plans.checking import check
 from zkp_nb.errors import StatementFalse
 from zkp_nb.formats.plan.operators import operators_of
 

@@ -6,9 +6,9 @@ import numpy as np
 import pandas as pd
 import pytest
 
+from tests.circuits.statements.frames import committed
 from tests.frontends.following import Followed
 from tests.frontends.statsmodels_helpers import survey
-from tests.statements.frames import committed
 from zkp_nb.circuits.plans.floats.leeway import leeway_of
 from zkp_nb.errors import StatementError
 from zkp_nb.proving.statements.plans.statement import evaluated

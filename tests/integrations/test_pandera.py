@@ -13,7 +13,7 @@ import pytest
 from pandera.errors import SchemaError, SchemaErrors
 
 import zkp_nb as zkp
-from tests.statements.frames import committed
+from tests.circuits.statements.frames import committed
 from zkp_nb.errors import StatementError, StatementFalse
 
 LOANS = pd.DataFrame(

@@ -10,11 +10,11 @@ from pathlib import Path
 import pytest
 
 import zkp_nb as zkp
-from tests.auditing.evaluations_helpers import cosign
-from tests.auditing.services import answering
 from tests.integrations.mlflow_helpers import mlflow as mlflow
 from tests.notebook.conftest import loans as loans
 from tests.notebook.conftest import notebook as notebook
+from tests.verification.auditing.evaluations_helpers import cosign
+from tests.verification.auditing.services import answering
 from zkp_nb import integrations
 from zkp_nb.cli import run
 from zkp_nb.ledger.keys import create_key

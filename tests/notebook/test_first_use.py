@@ -3,7 +3,7 @@
 import pytest
 
 import zkp_nb as zkp
-from tests.register.conftest import TOKEN, running_node
+from tests.stories.register.conftest import TOKEN, running_node
 from zkp_nb.errors import ProvingInterrupted
 from zkp_nb.notebook import session
 from zkp_nb.proving.local import LocalProver

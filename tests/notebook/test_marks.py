@@ -7,7 +7,7 @@ from queue import SimpleQueue
 
 import pytest
 
-from tests.methods.marks.authoring import READ, edit_cells, run_notebook, staff_table
+from tests.stories.methods.marks.authoring import READ, edit_cells, run_notebook, staff_table
 from zkp_nb.errors import ZkpError
 from zkp_nb.frontends.python.document import Cell
 from zkp_nb.stories.in_notebook.marks.background import BackgroundMarker

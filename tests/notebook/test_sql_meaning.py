@@ -8,7 +8,7 @@ import pyarrow as pa
 import pytest
 
 import zkp_nb as zkp
-from tests.statements.plans.checking import check
+from tests.circuits.statements.plans.checking import check
 from zkp_nb.errors import ColumnMissing, StatementError
 from zkp_nb.frontends.sql import plan_of
 from zkp_nb.frontends.sql.categories import with_category_order

@@ -3,7 +3,7 @@
 import pytest
 
 import zkp_nb as zkp
-from tests.compiler.fits_helpers import panel
+from tests.stories.compiler.fits_helpers import panel
 from zkp_nb.notebook import session
 
 pytestmark = pytest.mark.slow("circuits")

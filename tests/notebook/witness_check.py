@@ -14,7 +14,7 @@ from typing import Any
 import numpy as np
 import pytest
 
-from tests.statements.model import check
+from tests.circuits.statements.model import check
 from zkp_nb import _core
 from zkp_nb.progress import Progress
 from zkp_nb.proving import LocalProver, Task

@@ -14,8 +14,8 @@ from pathlib import Path
 import pytest
 from py_ecc.optimized_bn128 import G1, G2, neg
 
-from tests.parties.conftest import DUMMY, SCRIPT
 from tests.proving.bundled_bases import unpack_wheel_with_bases
+from tests.stories.results.conftest import DUMMY, SCRIPT
 from zkp_nb import _core, agree, create_key, srs
 from zkp_nb.cli import run
 from zkp_nb.errors import SetupError

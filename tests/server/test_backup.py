@@ -1,4 +1,4 @@
-"""The backups of a single node, and the recovery script. tests/backups has those of a cluster."""
+"""The backups of a single node, and the recovery script. tests/server/backups has those of a cluster."""
 
 from __future__ import annotations
 

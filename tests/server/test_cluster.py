@@ -12,9 +12,9 @@ from pathlib import Path
 import psycopg
 import pytest
 
-from tests.deploy.cluster import until
 from tests.server import services
 from tests.server.conftest import Join, body_of, client_of, make_record
+from tests.server.deploy.cluster import until
 from tests.server.ledger_api_helpers import problem
 from zkp_nb.errors import LedgerError, LedgerInconsistent
 from zkp_nb.formats.note import Checkpoint, NoteError
@@ -161,7 +161,7 @@ async def test_the_write_check_commits_but_adds_no_entry(join: Join, postgres: s
 
 
 async def test_a_server_that_was_replaced_is_left(join: Join, monkeypatch: pytest.MonkeyPatch) -> None:
-    """Also where a node waits for its answer; tests/deploy freezes a real one."""
+    """Also where a node waits for its answer; tests/server/deploy freezes a real one."""
     monkeypatch.setattr(database, "_LOOK_SECONDS", 0.2)
     app = join("node-0")
     pool = app.state.node.storage.release.__self__
@@ -260,7 +260,7 @@ def test_what_a_member_needs_is_named(join: Join, tmp_path: Path) -> None:
 async def test_a_promoted_database_without_marks_is_fenced_until_it_is_resumed(
     join: Join, postgres: services.Postgres, monkeypatch: pytest.MonkeyPatch
 ) -> None:
-    """tests/deploy promotes a real standby. Here the record of the last timeline is changed instead."""
+    """tests/server/deploy promotes a real standby. Here the record of the last timeline is changed instead."""
     monkeypatch.setattr(Watch, "start", lambda _: None)  # the test chooses when the node looks
     app = join("node-0")
     node = app.state.node

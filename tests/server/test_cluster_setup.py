@@ -1,4 +1,4 @@
-"""A cluster's one trusted setup, in real PostgreSQL. tests/containers/test_pods.py has it across processes."""
+"""A cluster's one trusted setup, in real PostgreSQL. tests/server/containers/test_pods.py has it across processes."""
 
 import io
 import logging
@@ -8,8 +8,8 @@ from contextlib import closing
 
 import pytest
 
-from tests.containers import stack
 from tests.server.conftest import bearer, client_of, serving, token
+from tests.server.containers import stack
 from tests.server.ledger_api_helpers import problem
 from tests.server.metrics_helpers import sample
 from tests.server.work import SEED, commit_request, loans, record_of

@@ -1,4 +1,4 @@
-"""A node that hands its jobs to a real Dask cluster on loopback. tests/containers/test_dask.py adds TLS."""
+"""A node that hands its jobs to a real Dask cluster on loopback. tests/server/containers/test_dask.py adds TLS."""
 
 import json
 import logging

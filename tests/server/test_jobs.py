@@ -11,11 +11,11 @@ import pandas as pd
 import pytest
 from fastapi import FastAPI
 
+from tests.circuits.statements.frames import committed
 from tests.server.conftest import Join, bearer, client_of, token
 from tests.server.jobs_helpers import UPLOAD, until
 from tests.server.ledger_api_helpers import problem
 from tests.server.work import SEED, Gate, commit_request, jobs_with_uploads, loans
-from tests.statements.frames import committed
 from zkp_nb.proving import LocalProver
 from zkp_nb.proving.wire import table_chunks
 from zkp_nb.server import create_app

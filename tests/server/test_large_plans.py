@@ -4,8 +4,8 @@ from contextlib import closing
 
 import pytest
 
+from tests.circuits.statements.plans import large
 from tests.server.conftest import serving, token
-from tests.statements.plans import large
 from zkp_nb.formats.plan.sharing import MAX_DEPTH
 from zkp_nb.proving.project import Project
 from zkp_nb.server import create_app

@@ -1,4 +1,4 @@
-"""A node notices changes to its own log. `tests/monitoring` follows that to Alertmanager."""
+"""A node notices changes to its own log. `tests/server/monitoring` follows that to Alertmanager."""
 
 from __future__ import annotations
 

@@ -11,8 +11,8 @@ import psycopg
 import pytest
 
 import zkp_nb as zkp
-from tests.parties.conftest import DUMMY, PAYROLL, SCRIPT
 from tests.server.conftest import body_of, client_of, make_record
+from tests.stories.results.conftest import DUMMY, PAYROLL, SCRIPT
 from zkp_nb.errors import LedgerInconsistent, ZkpError
 from zkp_nb.formats.bundles import MANIFEST
 from zkp_nb.ledger import DatasetEntry, Ledger, UnreadableEntry, fsck

@@ -5,9 +5,9 @@ from contextlib import closing
 import pandas as pd
 import pytest
 
+from tests.circuits.statements.plans.building import S, T, select
+from tests.circuits.statements.plans.shuffles_helpers import FIRST_TWO
 from tests.server.conftest import serving, token
-from tests.statements.plans.building import S, T, select
-from tests.statements.plans.shuffles_helpers import FIRST_TWO
 from zkp_nb.errors import LedgerError, StatementError
 from zkp_nb.formats.plan.expressions import call
 from zkp_nb.ledger.http import Http

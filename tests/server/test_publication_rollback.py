@@ -16,16 +16,16 @@ import pandas as pd
 import psycopg
 import pytest
 
-from tests.methods.marks.authoring import run_notebook
-from tests.parties.conftest import party
-from tests.questions.answers_helpers import run
-from tests.questions.conftest import CELLS, DAYS, asked, reviewed
-from tests.questions.tables import staff_table
-from tests.register.conftest import TOKEN
+from tests.circuits.statements.plans.shuffles_helpers import FIRST_TWO
 from tests.server import services
 from tests.server.cluster_jobs_helpers import toml
 from tests.server.conftest import JWT_SECRET, bearer
-from tests.statements.plans.shuffles_helpers import FIRST_TWO
+from tests.stories.methods.marks.authoring import run_notebook
+from tests.stories.questions.answers_helpers import run
+from tests.stories.questions.conftest import CELLS, DAYS, asked, reviewed
+from tests.stories.questions.tables import staff_table
+from tests.stories.register.conftest import TOKEN
+from tests.stories.results.conftest import party
 from zkp_nb.proving.claim import Claim
 from zkp_nb.proving.project import Project
 from zkp_nb.proving.statements.plans.statement import state_plan

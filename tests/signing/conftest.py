@@ -9,9 +9,9 @@ from unittest.mock import patch
 import pytest
 
 import zkp_nb as zkp
-from tests.methods.marks.authoring import READ, run_notebook
-from tests.parties.conftest import party
 from tests.signing.site import serving_site
+from tests.stories.methods.marks.authoring import READ, run_notebook
+from tests.stories.results.conftest import party
 from zkp_nb.stories.publication import destinations, publishing
 from zkp_nb.stories.publication.preparing import prepare
 from zkp_nb.stories.publication.requesting import write_request

@@ -14,13 +14,13 @@ import pytest
 from click.testing import CliRunner
 
 import zkp_nb as zkp
-from tests.parties.conftest import party
 from tests.signing.comparison_helpers import (
     in_folder,  # noqa: F401
     requested,
     requested_frame,
 )
 from tests.signing.conftest import STATEMENT
+from tests.stories.results.conftest import party
 from zkp_nb.cli.endorse import sign
 from zkp_nb.signing import saving, values
 from zkp_nb.table import DataFile

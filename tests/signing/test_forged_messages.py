@@ -9,10 +9,10 @@ from zipfile import ZipFile
 import pytest
 
 import zkp_nb as zkp
-from tests.methods.marks.authoring import staff_table
-from tests.parties.bases_helpers import GRID, MONOMIALS, negated, with_point
-from tests.parties.conftest import members_of, party, repack
 from tests.signing.conftest import STATEMENT
+from tests.stories.methods.marks.authoring import staff_table
+from tests.stories.results.bases_helpers import GRID, MONOMIALS, negated, with_point
+from tests.stories.results.conftest import members_of, party, repack
 from zkp_nb.formats.bundles import BASES, REPLY, REQUEST
 from zkp_nb.proving.project.source_files import ReadTable
 from zkp_nb.signing import signing

@@ -11,10 +11,10 @@ from unittest.mock import patch
 import pytest
 
 import zkp_nb as zkp
-from tests.methods.marks.authoring import run_notebook, staff_table
-from tests.parties.conftest import members_of, party, repack
 from tests.signing.conftest import CELLS, STATEMENT, check, failures_of, have_signed, publish
 from tests.signing.site import serving_site
+from tests.stories.methods.marks.authoring import run_notebook, staff_table
+from tests.stories.results.conftest import members_of, party, repack
 from zkp_nb.formats.bundles import MANIFEST, REQUEST, SEAL, write_bundle
 from zkp_nb.formats.seals import seal_of
 from zkp_nb.formats.signed_datasets import SignerList

@@ -14,12 +14,12 @@ from select import select
 import pytest
 
 import zkp_nb as zkp
-from tests.methods.marks.authoring import READ, run_notebook, staff_table
-from tests.parties.conftest import members_of, party
-from tests.parties.powers_of_two import write_ptau
-from tests.parties.publication_helpers import TWICE_THE_GENERATOR
 from tests.signing.conftest import CELLS, STATEMENT, check, failures_of, have_signed, publish, without_page
-from tests.sites.conftest import hosting
+from tests.stories.methods.marks.authoring import READ, run_notebook, staff_table
+from tests.stories.results.conftest import members_of, party
+from tests.stories.results.powers_of_two import write_ptau
+from tests.stories.results.publication_helpers import TWICE_THE_GENERATOR
+from tests.stories.sites.conftest import hosting
 from zkp_nb import cli
 from zkp_nb.ledger.keys import own_signer
 from zkp_nb.stories.publication.asking import Console, publish_after_asking

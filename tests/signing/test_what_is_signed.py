@@ -5,9 +5,9 @@ from pathlib import Path
 
 import pytest
 
-from tests.methods.marks.authoring import READ, run_notebook
-from tests.parties.conftest import party
 from tests.signing.conftest import check, have_signed, publish, without_page
+from tests.stories.methods.marks.authoring import READ, run_notebook
+from tests.stories.results.conftest import party
 from zkp_nb import cli
 from zkp_nb.stories.publication.preparing import prepare
 from zkp_nb.stories.publication.preview import preview_content

@@ -9,9 +9,9 @@ import numpy as np
 import pandas as pd
 import pytest
 
+from tests.circuits.statements.frames import committed
 from tests.soundness.search.system import R
 from tests.soundness.search.target import Target, read
-from tests.statements.frames import committed
 from zkp_nb.circuits.operations.formulas import constant
 from zkp_nb.circuits.partitions.checksums import Challenges
 from zkp_nb.circuits.partitions.parts import RowsChecksum, TotalsChecksum

@@ -71,7 +71,7 @@ def test_no_rounded_sum_is_forged(name):
 
 @pytest.mark.parametrize("part", ["constraint 1", "sum 0", "sum 1", "sum 2", "lookup 0", "lookup 6"])
 def test_a_missing_constraint_is_found(part):
-    """Those that a short search notices. tests/statements/facts/test_float_sums.py forges the remainder."""
+    """Those that a short search notices. tests/circuits/statements/facts/test_float_sums.py forges the remainder."""
     target, name = SumTarget("mean"), f"program 0, {part}"
     weaken = weakenings(target.statement.programs(target.records))[name]
     assert Search(name, 500, weaken=weaken).run(target)

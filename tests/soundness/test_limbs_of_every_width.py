@@ -8,14 +8,13 @@ from collections.abc import Iterator, Sequence
 import pandas as pd
 import pytest
 
+from tests.circuits.statements import model
+from tests.circuits.statements.frames import Case, committed, edited
 from zkp_nb.circuits import compilation
 from zkp_nb.circuits.programs.ranges import MAX_WIDTH, limb_widths
 from zkp_nb.proving import claims
 from zkp_nb.proving.bound_table import BoundTable
 from zkp_nb.verification.verifiers.reference.field import ORDER, inverse
-
-from ..statements import model
-from ..statements.frames import Case, committed, edited
 
 pytestmark = pytest.mark.slow("circuits")
 

@@ -7,8 +7,8 @@ import numpy as np
 import pandas as pd
 import pytest
 
+from tests.circuits.statements.plans.regressions import Liar, Violated, panel, plan_for, true_estimates
 from tests.conftest import DEEP
-from tests.statements.plans.regressions import Liar, Violated, panel, plan_for, true_estimates
 from zkp_nb.circuits.plans.regression import matrices, moment_fit
 from zkp_nb.circuits.plans.regression.design import Design
 from zkp_nb.circuits.plans.regression.effects import Effects

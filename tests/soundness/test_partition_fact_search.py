@@ -8,7 +8,7 @@ from itertools import count
 import numpy as np
 import pytest
 
-from tests.partitions.forgeries_helpers import unchecked
+from tests.circuits.partitions.forgeries_helpers import unchecked
 from tests.soundness.partition_fact_search_helpers import (
     few_exponents,  # noqa: F401
     limits_target,

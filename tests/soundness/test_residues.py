@@ -9,6 +9,8 @@ import numpy as np
 import pandas as pd
 import pytest
 
+from tests.circuits.statements.frames import Case, committed
+from tests.circuits.statements.model import R
 from zkp_nb.circuits.arguments import col
 from zkp_nb.circuits.decimals import RESULT_LIMIT
 from zkp_nb.circuits.groups.aggregates import Aggregate
@@ -23,9 +25,6 @@ from zkp_nb.proving import claims
 from zkp_nb.proving.bound_table import BoundTable
 from zkp_nb.proving.claim import Claim
 from zkp_nb.table import Column, ColumnType, Table
-
-from ..statements.frames import Case, committed
-from ..statements.model import R
 
 FRAME = pd.DataFrame({"k": [1, 1, 2, 2, 1], "x": [31, 17, 65, 40, 22], "w": [1, 2, 3, 4, 0]})
 

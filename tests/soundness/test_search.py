@@ -12,6 +12,8 @@ from dataclasses import replace
 
 import pytest
 
+from tests.circuits.statements import model
+from tests.circuits.statements.plans.scans.tiny import as_many_rows
 from tests.compatibility.examples import EXAMPLES, OPERATIONS, VARIANTS
 from tests.soundness.search.buckets import BalanceTarget, BucketTarget, ChecksumTarget
 from tests.soundness.search.circuit import Circuit
@@ -30,8 +32,6 @@ from tests.soundness.search_helpers import (
     target_of,
     typed_table,
 )
-from tests.statements import model
-from tests.statements.plans.scans.tiny import as_many_rows
 from zkp_nb.circuits import compilation
 from zkp_nb.circuits.plans import column_types, constraints, gates, lowering
 from zkp_nb.circuits.plans import rows as row_gadgets

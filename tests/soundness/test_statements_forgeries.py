@@ -16,6 +16,7 @@ from typing import Any, Literal
 import pandas as pd
 import pytest
 
+from tests.circuits.statements.frames import Case, committed
 from zkp_nb.circuits.arguments import col
 from zkp_nb.circuits.statement import kinds, parse
 from zkp_nb.errors import StatementError, TableError, ZkpError
@@ -24,8 +25,6 @@ from zkp_nb.proving import claims
 from zkp_nb.proving.bound_table import BoundTable
 from zkp_nb.proving.claim import Claim
 from zkp_nb.table import ColumnType
-
-from ..statements.frames import Case, committed
 
 HOSTILE = "`, and forged"
 """Goes into names and texts: no sentence may hold it as words of its own."""

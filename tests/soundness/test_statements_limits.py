@@ -6,13 +6,12 @@ from dataclasses import replace
 
 import pandas as pd
 
+from tests.circuits.statements.frames import Case, committed, edited
+from tests.circuits.statements.model import R, check
 from zkp_nb.formats.cells.encoding import ints_to_field_bytes
 from zkp_nb.legacy.columns.clip_replace_cast import Cast
 from zkp_nb.proving import claims
 from zkp_nb.table import Column, Part, Table
-
-from ..statements.frames import Case, committed, edited
-from ..statements.model import R, check
 
 
 def with_cells(table: Table, part: str, cells: list[int]) -> Table:

@@ -8,12 +8,11 @@ from typing import Any
 import pandas as pd
 import pytest
 
+from tests.circuits.statements.frames import committed, stated_case
 from zkp_nb.circuits.statement import Statement, parse
 from zkp_nb.cli.benchmark.cases import CASES
 from zkp_nb.errors import StatementError, ZkpError
 from zkp_nb.formats.records import ColumnRecord, DatasetRecord
-
-from ..statements.frames import committed, stated_case
 
 ROWS = 200
 OTHERS: dict[str, Any] = {

@@ -10,9 +10,9 @@ import numpy as np
 import pandas as pd
 import pytest
 
-from tests.statements import model
-from tests.statements.frames import committed, edited
-from tests.statements.plans.building import (
+from tests.circuits.statements import model
+from tests.circuits.statements.frames import committed, edited
+from tests.circuits.statements.plans.building import (
     J,
     K,
     S,
@@ -26,7 +26,7 @@ from tests.statements.plans.building import (
     select,
     where,
 )
-from tests.statements.plans.forger import Forger, table
+from tests.circuits.statements.plans.forger import Forger, table
 from zkp_nb.circuits.plans.circuit import SMALL
 from zkp_nb.circuits.plans.constraints import Balance, Nonnegative, Zero, cells_of
 from zkp_nb.circuits.programs.usage import Property

@@ -1,4 +1,4 @@
-//! What the fuzz targets share. Their seeds are in `tests/fuzz/inputs/`.
+//! What the fuzz targets share. Their seeds are in `tests/soundness/fuzz/inputs/`.
 
 use std::path::PathBuf;
 

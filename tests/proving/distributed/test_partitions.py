@@ -12,7 +12,7 @@ import pytest
 from distributed import Client, LocalCluster, get_worker
 
 import zkp_nb as zkp
-from tests.partitions.conftest import ROWS, in_partitions, sales_table, write_sales
+from tests.circuits.partitions.conftest import ROWS, in_partitions, sales_table, write_sales
 from zkp_nb.errors import ProvingInterrupted, StatementFalse, TableError, WorkersError
 from zkp_nb.proving import LocalProver
 from zkp_nb.proving.distributed import cluster, jobs

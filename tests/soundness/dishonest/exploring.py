@@ -9,11 +9,11 @@ from itertools import combinations, permutations, product
 from math import prod
 from typing import NamedTuple
 
+from tests.circuits.statements.frames import committed
 from tests.soundness.dishonest.draws import candidates, draw, named_rows, rows_of
 from tests.soundness.dishonest.partitions import OverTotals
 from tests.soundness.dishonest.prover import Strategy, attempt
 from tests.soundness.dishonest.reference import orders_in, true_results
-from tests.statements.frames import committed
 from zkp_nb.circuits.exactness import Chain
 from zkp_nb.circuits.freedom import Bound, Cause
 from zkp_nb.circuits.plans.circuit import WIDTHS

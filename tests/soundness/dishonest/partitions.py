@@ -5,9 +5,9 @@ from __future__ import annotations
 from fractions import Fraction
 from itertools import combinations
 
+from tests.circuits.statements.frames import committed
 from tests.soundness.dishonest.draws import named_rows, table_of
 from tests.soundness.dishonest.reference import Evaluator
-from tests.statements.frames import committed
 from zkp_nb.circuits.partitions.splitting import split
 from zkp_nb.circuits.partitions.statement import Outline, Partitioned, Proof
 from zkp_nb.errors import StatementError
@@ -21,7 +21,7 @@ FLATTERING = {"ties": (0, 1), "floats": None, "rounded": (), "total_order": True
 
 
 class OverTotals:
-    """The checksums fix the totals (see tests/partitions/test_forgeries.py), so the prover lies in the rest.
+    """The checksums fix the totals (see tests/circuits/partitions/test_forgeries.py), so the prover lies in the rest.
 
     Attributes:
         plan, table: the rest of the plan, and the true totals.

@@ -9,8 +9,8 @@ from unittest.mock import patch
 
 import numpy as np
 
+from tests.circuits.statements.plans.forger import Forger
 from tests.soundness.dishonest.reference import DECISIONS
-from tests.statements.plans.forger import Forger
 from zkp_nb.circuits.plans import integers, output, statement
 from zkp_nb.circuits.plans.circuit import WIDTHS, Circuit, TooNarrow
 from zkp_nb.circuits.plans.floats import functions

@@ -10,7 +10,7 @@ from fractions import Fraction
 import numpy as np
 import pandas as pd
 
-from tests.statements.frames import committed
+from tests.circuits.statements.frames import committed
 from zkp_nb.circuits.operations.formulas import constant
 from zkp_nb.circuits.partitions.buckets import Bucket, ExchangeChecksum
 from zkp_nb.circuits.partitions.checksums import Challenges

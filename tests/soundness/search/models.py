@@ -9,10 +9,10 @@ from statistics import mean, pvariance
 import numpy as np
 import pandas as pd
 
+from tests.circuits.statements.plans import tree_forgeries_helpers as trees
+from tests.circuits.statements.plans.float_forgeries_helpers import Liar
+from tests.circuits.statements.training_helpers import OBJECTIVE
 from tests.compatibility.examples import Frames
-from tests.statements.plans import tree_forgeries_helpers as trees
-from tests.statements.plans.float_forgeries_helpers import Liar
-from tests.statements.training_helpers import OBJECTIVE
 from zkp_nb.circuits.plans.lowering import Lowering
 from zkp_nb.circuits.plans.trees import layout
 from zkp_nb.circuits.statement import Statement

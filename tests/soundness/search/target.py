@@ -16,8 +16,8 @@ from typing import Any
 
 import numpy as np
 
+from tests.circuits.statements.frames import committed
 from tests.compatibility.examples import Frames
-from tests.statements.frames import committed
 from zkp_nb.circuits.facts.types import ColumnTypes
 from zkp_nb.circuits.kinds import OPERATION_MODULE_OF
 from zkp_nb.circuits.statement import Statement

@@ -12,11 +12,11 @@ from typing import NamedTuple
 import numpy as np
 import pandas as pd
 
+from tests.circuits.statements.plans.building import P, T, number, ordered, select
 from tests.compatibility.examples import Frames
 from tests.soundness.search.plans import claim_of_plan
 from tests.soundness.search.system import R
 from tests.soundness.search.target import Target
-from tests.statements.plans.building import P, T, number, ordered, select
 from zkp_nb.circuits.type_safety import unproven_types
 from zkp_nb.formats.plan.expressions import Column, Expr, call
 from zkp_nb.proving.statements.type_safety import type_statements

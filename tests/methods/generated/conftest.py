@@ -1,8 +1,0 @@
-import pytest
-
-from tests.methods.generated.search import Bench
-
-
-@pytest.fixture(scope="session")
-def bench(tmp_path_factory):
-    return Bench(tmp_path_factory.mktemp("tables"))

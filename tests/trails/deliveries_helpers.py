@@ -1,9 +1,0 @@
-"""What test_deliveries.py shares with other tests."""
-
-from tests.trails.conftest import check
-
-TRACK = "%zkp_track on"
-
-
-def steps_of(path, signed):
-    return "\n".join(check(path, signed.editor).lines())
