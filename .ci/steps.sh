@@ -53,16 +53,6 @@ conda_install() { # folder, packages of conda-forge
     retry "$conda" create -y -q -p "$1" -c conda-forge --override-channels "${@:2}" >/dev/null
 }
 
-link_checkout() { # environment; its Python imports this checkout, whose native module serves every version
-    local site
-    site=$("$1/bin/python" -c 'import sysconfig; print(sysconfig.get_path("purelib"))')
-    echo "$PWD" >"$site/zkp_nb.pth"
-    mkdir -p "$site/zkp_nb-0.dist-info"
-    printf 'Metadata-Version: 2.1\nName: zkp-nb\nVersion: 0\n' >"$site/zkp_nb-0.dist-info/METADATA"
-    printf '#!%s\nfrom zkp_nb.cli import main\nmain()\n' "$1/bin/python" >"$1/bin/zkp"
-    chmod +x "$1/bin/zkp"
-}
-
 apt_install() ( # Debian packages; one installation at a time
     flock 9
     retry apt-get update -qq

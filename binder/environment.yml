@@ -1,3 +1,3 @@
 name: zkp-nb
 channels: [conda-forge]
-dependencies: [python=3.14, rust>=1.100, pip]
+dependencies: [python=3.15, rust>=1.100, pip]

@@ -24,10 +24,10 @@ OUT="$work/dist" scripts/wheels.sh "$target"
 for conda in micromamba mamba conda; do
     if command -v "$conda" >/dev/null; then break; fi
 done
-"$conda" create -y -q -p "$work/python" --platform linux-aarch64 -c conda-forge --override-channels python=3.14 >/dev/null
+"$conda" create -y -q -p "$work/python" --platform linux-aarch64 -c conda-forge --override-channels python=3.15 >/dev/null
 platforms=(--platform manylinux2014_aarch64)
 for glibc in $(seq 17 28); do platforms+=(--platform "manylinux_2_${glibc}_aarch64"); done
-"$python" -m pip install -q --target "$work/packages" "${platforms[@]}" --python-version 3.14 --only-binary=:all: \
+"$python" -m pip install -q --target "$work/packages" "${platforms[@]}" --python-version 3.15 --only-binary=:all: \
     "$work"/dist/zkp_nb-*.whl
 arm() { PYTHONPATH="$work/packages" qemu-aarch64 "$work/python/bin/python" "$@"; }
 

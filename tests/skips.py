@@ -16,7 +16,6 @@ EXPECTED = (
     r"set ZKP_NB_TEST_PTAU to a genuine file",
     r"set ZKP_NB_PREVIOUS to the Python",
     r"takes minutes: set ZKP_NB_DEEP=1",
-    r"polars 1 refuses this subquery",  # in the job `lowest`
     r"these commands are for a POSIX shell",  # in the job `windows`
 )
 """Patterns that match the beginning of a reason."""

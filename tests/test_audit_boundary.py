@@ -72,7 +72,7 @@ def test_every_kind_of_statement_imports():
 @pytest.mark.parametrize(
     ("arguments", "code"),
     [
-        (("verify", "--allow-asserted", "--allow=draft", "--allow=assumed-types", "--json", *FOLDERS), 0),
+        (("verify", "--allow=asserted", "--allow=draft", "--allow=assumed-types", "--json", *FOLDERS), 0),
         (("trace", "--allow=draft", STORED / "plans"), 0),
         # The audit fails, because the stored receipts use a development setup. It still writes its report.
         (("audit", STORED / "plans", STORED / "v2", STORED / "partitions", "--report", "report.html"), 1),

@@ -166,7 +166,7 @@ def test_an_asserted_receipt_is_no_proof(here: Path, capsys: pytest.CaptureFixtu
     assert said.out.startswith("~ other.zkp: ")
     assert said.err.startswith("Not confirmed.")
     assert "--allow asserted" in said.err
-    assert run(["verify", "other.zkp", "--allow-asserted"]) == 0
+    assert run(["verify", "other.zkp", "--allow=asserted"]) == 0
     assert not capsys.readouterr().err
 
 

@@ -100,9 +100,9 @@ def test_an_asserted_step_is_no_proof(said: Said) -> None:
         "`scored` is said to have come from `loans` and `grades` by 4 steps, of which one is only asserted: "
         in out
     )
-    assert said("--allow-asserted")[0] == 0
+    assert said("--allow=asserted")[0] == 0
     assert said("--to", "scored", "--from", "test")[0] == 1
-    assert said("--to", "scored", "--from", "test", "--allow-asserted")[0] == 0
+    assert said("--to", "scored", "--from", "test", "--allow=asserted")[0] == 0
     assert said("--to", "train")[0] == 0, "the asserted step is not on its way"
 
 
@@ -146,7 +146,7 @@ def test_a_missing_step(said: Said, receipts: Path) -> None:
 def test_a_damaged_receipt_links_nothing(said: Said, receipts: Path) -> None:
     file = receipts / "rated.zkp"
     file.write_bytes(file.read_bytes().replace(b'"loans"', b'"loams"').replace(b'"adults"', b'"adulds"'))
-    code, out, err = said("--allow-asserted")
+    code, out, err = said("--allow=asserted")
     assert (code, err) == (1, "Error: Not all of this is proven: 1 receipt does not verify.\n")
     assert (
         f"✗ {Path('receipts/rated.zkp')} does not verify, and links nothing: The receipt is damaged." in out

@@ -33,7 +33,7 @@ def test_the_other_columns_are_proven(mid):
     assert b"zlib" not in mid.to_bytes()
     assert mid.verify().unproven == ("odd",)
     path = str(mid.save("mid.zkp"))
-    assert (run(["verify", path]), run(["verify", path, "--allow-asserted"])) == (1, 0)
+    assert (run(["verify", path]), run(["verify", path, "--allow=asserted"])) == (1, 0)
     trace = zkp.trace(mid)
     answer = trace.came_from("mid", "src")
     assert (trace.ok, answer.ok, answer.exact, answer.unbroken) == (False, False, False, ("k", "a", "twice"))

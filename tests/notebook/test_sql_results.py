@@ -27,8 +27,6 @@ NARROW = pl.DataFrame({
     "until": [date(2020, 1, day) for day in (2, 12, 3)],
 })  # fmt: skip
 
-POLARS_2 = pytest.mark.skipif(pl.__version__.startswith("1."), reason="polars 1 refuses this subquery")
-
 
 def assert_as_duckdb(query: str) -> None:
     wide = NARROW.with_columns(pl.col("i", "b", "u").cast(pl.Int64))  # DuckDB refuses what overflows
@@ -52,7 +50,7 @@ def assert_as_duckdb(query: str) -> None:
         "SELECT f * (b + b) AS x, d * (i + i) AS y, 6.0 / -COALESCE(t.u, u) / -(t.u) AS z FROM t WHERE u = 1",
         "SELECT * FROM t WHERE i * 2 > 0",
         "SELECT u FROM t WHERE u - 2 < 0 OR i IN (-7, 1) ORDER BY -u",
-        pytest.param("SELECT u FROM t WHERE i < (SELECT SUM(i) FROM t)", marks=POLARS_2),
+        "SELECT u FROM t WHERE i < (SELECT SUM(i) FROM t)",
         "SELECT COUNT(*) - COUNT(b) - 2 AS n FROM t",
         "SELECT EXTRACT(hour FROM ts) * 60 FROM t",
         "SELECT i * 2 AS k, SUM(f * 2) AS s, MAX(ts + INTERVAL '1 day') AS m FROM t GROUP BY i * 2 ORDER BY k",
@@ -111,7 +109,6 @@ def test_what_does_not_fit_is_refused() -> None:
         "WITH a AS (SELECT u FROM t), t AS (SELECT u FROM t WHERE u > 2) SELECT a.u FROM a JOIN t ON a.u = t.u",
         pytest.param(
             "SELECT u FROM (WITH t AS (SELECT u FROM t WHERE u > 2) FROM t) x UNION ALL SELECT u FROM t ORDER BY u",
-            marks=POLARS_2,
         ),
     ],
 )

@@ -7,7 +7,7 @@ from typing import Any
 
 import httpx
 
-UPLOAD = {"Content-Type": "application/offset+octet-stream"}
+UPLOAD = {"Content-Type": "application/offset+octet-stream", "Tus-Resumable": "1.0.0"}
 
 
 async def until(client: httpx.AsyncClient, path: str, *states: str) -> dict[str, Any]:

@@ -44,7 +44,7 @@ async def test_a_job_from_upload_to_result(app: FastAPI, gate: Gate) -> None:
         assert (made.status_code, made.json()["state"]) == (202, "waiting")
         half = len(data) // 2
         for start, end in ((0, half), (half, len(data))):
-            head = await client.head(f"{path}/uploads/0")
+            head = await client.head(f"{path}/uploads/0", headers=UPLOAD)
             assert (head.headers["upload-offset"], head.headers["upload-length"]) == (
                 str(start),
                 str(len(data)),
@@ -87,7 +87,7 @@ async def test_a_damaged_upload(app: FastAPI) -> None:
         problem(await send(data, 0, **{"Upload-Checksum": "md5 x"}), "malformed", 400)
         problem(await send(data, 5), "conflict", 409)
         problem(await send(data + b"x", 0), "conflict", 409)
-        assert (await client.head(path)).headers["upload-offset"] == "0"
+        assert (await client.head(path, headers=UPLOAD)).headers["upload-offset"] == "0"
         assert (await send(broken[:100], 0)).status_code == 204
         assert (await send(broken[100:], 100)).status_code == 204
         problem(await send(data, 0), "conflict", 409)

@@ -91,12 +91,16 @@ def test_a_huge_body(client: httpx.Client) -> None:
 def test_a_damaged_upload(client: httpx.Client) -> None:
     request, data = commit_request(loans())
     path = client.post("/api/v1/jobs", json=request).headers["location"] + "/uploads/0"
-    headers = {"Content-Type": "application/offset+octet-stream", "Upload-Offset": "0"}
+    headers = {
+        "Content-Type": "application/offset+octet-stream",
+        "Upload-Offset": "0",
+        "Tus-Resumable": "1.0.0",
+    }
     damaged = data[:-1] + bytes([data[-1] ^ 1])
     digest = base64.b64encode(bytes(32)).decode()
     piece = client.patch(path, content=data, headers=headers | {"Upload-Checksum": f"sha256 {digest}"})
     problem(piece, "checksum-mismatch", 460)
-    assert client.head(path).headers["upload-offset"] == "0"
+    assert client.head(path, headers=headers).headers["upload-offset"] == "0"
     # Of a piece without its checksum only the whole upload tells, when a worker reads it.
     assert client.patch(path, content=damaged, headers=headers).status_code == 204
     job = path.removesuffix("/uploads/0")

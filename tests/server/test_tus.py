@@ -55,12 +55,13 @@ async def test_the_mandatory_parts_of_the_protocol(gated_app: FastAPI) -> None:
         }
         damaged = await client.patch(path, content=data[1:11], headers=checked)
         problem(damaged, "checksum-mismatch", 460)
-        unversioned = await client.head(path)
-        assert unversioned.headers["upload-offset"] == "0"
+        assert (await client.head(path)).status_code == 412
+        offset = await client.head(path, headers=PIECE)
+        assert offset.headers["upload-offset"] == "0"
 
         sent = await client.post(
             path, content=data[:10], headers=checked | {"X-HTTP-Method-Override": "PATCH"}
         )
         assert (sent.status_code, sent.headers["upload-offset"]) == (204, "10")
-        for answer in (offered, refused, damaged, unversioned, sent):
+        for answer in (offered, refused, damaged, offset, sent):
             assert answer.headers["tus-resumable"] == "1.0.0"

@@ -93,9 +93,6 @@ allow_option = click.option(
 )
 
 
-_allow_asserted = click.option("--allow-asserted", is_flag=True, help="The same as --allow asserted.")
-
-
 @click.command()
 @click.argument("paths", nargs=-1, required=True, metavar="PATH...", type=data_file)
 @verifier_option
@@ -129,7 +126,6 @@ _allow_asserted = click.option("--allow-asserted", is_flag=True, help="The same 
     help="Also check that the receipt proves the SQL query in this file.",
 )
 @allow_option
-@_allow_asserted
 @click.option("--json", "as_json", is_flag=True, help="Print a JSON array.")
 def verify(
     paths: Sequence[Path],
@@ -141,7 +137,6 @@ def verify(
     pins: Mapping[str, str],
     query: str | None,
     allow: Sequence[str],
-    allow_asserted: bool,
     as_json: bool,
 ) -> int:
     """Verify receipts offline, without the data.
@@ -174,10 +169,9 @@ def verify(
     given = [each for path in paths for each in receipts_at(path).items()]
     if opening and len(paths) == 1 and bundle_kind(paths[0]):
         given = _about_table(given, opening)
-    allowed = [*allow, "asserted"] if allow_asserted else allow
     found = verify_together(
         [receipt for _, receipt in given], verifier=verifier, ledger_keys=keys, table=held, opening=opening,
-        query=query, allow=allowed,
+        query=query, allow=allow,
     )  # fmt: skip
     named = dict(zip((name for name, _ in given), with_pins(found, pins), strict=True))
     files = check_files_beside(
@@ -306,7 +300,6 @@ def _id_of_article(path: Path) -> str:
 @verifier_option
 @_ledger_keys
 @allow_option
-@_allow_asserted
 @click.option("--json", "as_json", is_flag=True, help="Print a JSON object.")
 def trace(
     receipts: Sequence[Path],
@@ -315,7 +308,6 @@ def trace(
     verifier: Verifier,
     keys: Sequence[str],
     allow: Sequence[str],
-    allow_asserted: bool,
     as_json: bool,
 ) -> int:
     """Report where tables came from, using many receipts.
@@ -331,8 +323,7 @@ def trace(
     from zkp_nb.verification.provenance import trace
     from zkp_nb.verification.provenance.words import report_lines, why_unproven
 
-    allowed = [*allow, "asserted"] if allow_asserted else allow
-    found = trace(receipts, verifier=verifier, ledger_keys=keys, allow=allowed)
+    found = trace(receipts, verifier=verifier, ledger_keys=keys, allow=allow)
     answer = None if table is None else found.came_from(table, *sources)
     if answer is None:
         trouble, reservations = why_unproven(found, allow_asserted=True), found.reservations

@@ -282,10 +282,7 @@ def open_comm(shell: Any) -> None:
     global _open
     if getattr(shell, "kernel", None) is None:
         return
-    try:
-        from comm import create_comm
-    except ImportError:  # Colab's kernel is older than this package, and has no side panel.
-        return
+    from comm import create_comm
 
     if _open is not None:
         shell.events.unregister("post_run_cell", _open.look)

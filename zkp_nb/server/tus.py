@@ -52,8 +52,8 @@ class TusMiddleware:
 
 
 async def check_version(request: Request) -> None:
-    """Refuse another version of tus. A request that names none is served: older clients of ours send `HEAD` so."""
-    if request.headers.get("tus-resumable", VERSION) != VERSION:
+    """Refuse a request that does not name our version of tus."""
+    if request.headers.get("tus-resumable") != VERSION:
         raise Problem("unsupported-version", f"This server speaks tus {VERSION}.", {"Tus-Version": VERSION})
 
 

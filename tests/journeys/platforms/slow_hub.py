@@ -13,7 +13,7 @@ from playwright.sync_api import expect
 from tests.journeys.extension.conftest import dark, page, shot, started_jupyter  # noqa: F401
 from tests.journeys.extension.graph_panel_helpers import at_work, done, opened, run_all  # noqa: F401
 
-pytestmark = pytest.mark.slow("colab")
+pytestmark = pytest.mark.slow("hub")
 
 STAFF = Path(__file__).parents[3] / "notebooks" / "staff.csv"
 PATIENCE = 180_000

@@ -22,19 +22,19 @@ if ! "${buildah[@]}" inspect --type image localhost/debian-base >/dev/null 2>&1;
     "${buildah[@]}" commit --quiet --rm "$container" localhost/debian-base
 fi
 
-# The stand-in for python:3.14-slim-trixie. It is a second image, because earlier releases build on the plain one.
-if ! "${buildah[@]}" inspect --type image localhost/python-base:3.14 >/dev/null 2>&1; then
+# The stand-in for python:3.15-slim-trixie. It is a second image, because earlier releases build on the plain one.
+if ! "${buildah[@]}" inspect --type image localhost/python-base:3.15 >/dev/null 2>&1; then
     # In a folder of its own, or Debian's programs would load conda-forge's libraries from /usr/local/lib.
     prefix=/usr/local/python
     rm -rf "$work/python"
-    conda_install "$work/python" --relocate-prefix "$prefix" --always-copy python=3.14 python-gil pip
+    conda_install "$work/python" --relocate-prefix "$prefix" --always-copy python=3.15 python-gil pip
     # Like the official one, it trusts the system's certificate authorities, and has neither bytecode nor Python's tests.
     ln -sf /etc/ssl/certs/ca-certificates.crt "$work/python/ssl/cert.pem"
-    find "$work/python/lib/python3.14" -type d \( -name __pycache__ -o -name test -o -name idle_test \) -prune -exec rm -r {} +
+    find "$work/python/lib/python3.15" -type d \( -name __pycache__ -o -name test -o -name idle_test \) -prune -exec rm -r {} +
     container=$("${buildah[@]}" from --pull-never localhost/debian-base)
     "${buildah[@]}" add --quiet "$container" "$work/python" "$prefix"
-    "${buildah[@]}" run "$container" ln -s "$prefix"/bin/{python,python3,python3.14,pip,pip3} /usr/local/bin/
-    "${buildah[@]}" commit --quiet --rm "$container" localhost/python-base:3.14
+    "${buildah[@]}" run "$container" ln -s "$prefix"/bin/{python,python3,python3.15,pip,pip3} /usr/local/bin/
+    "${buildah[@]}" commit --quiet --rm "$container" localhost/python-base:3.15
     rm -r "$work/python"
 fi
 
@@ -54,6 +54,6 @@ fi
 # buildah 1.28 skips the stage that the default of WHEEL names, unless the argument is given.
 for target in node:zkp-dataset-ledger services:zkp-dataset-ledger-services; do
     "${buildah[@]}" build --layers --pull-never --file "$PWD/Dockerfile.production" --target "${target%:*}" \
-        --tag "${target#*:}:latest" --build-arg BASE_IMAGE=localhost/python-base:3.14 --build-arg "WHEEL=${WHEEL:-source}" \
+        --tag "${target#*:}:latest" --build-arg BASE_IMAGE=localhost/python-base:3.15 --build-arg "WHEEL=${WHEEL:-source}" \
         "${toolchain[@]}" "$context"
 done

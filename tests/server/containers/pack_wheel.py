@@ -23,7 +23,7 @@ def of_extra(text, extra):
 def pack(folder):
     project = tomllib.loads((ROOT / "pyproject.toml").read_text("utf-8"))["project"]
     name = f"zkp_nb-{project['version']}"
-    tag = "cp314-abi3-" + sysconfig.get_platform().replace("-", "_")
+    tag = "cp315-abi3-" + sysconfig.get_platform().replace("-", "_")
     metadata = ["Metadata-Version: 2.1", "Name: zkp-nb", f"Version: {project['version']}"]
     metadata += [f"Requires-Dist: {each}" for each in project["dependencies"]]
     for extra, needs in project["optional-dependencies"].items():

@@ -15,8 +15,8 @@ LOCK = (ROOT / "requirements.production.txt").read_text("utf-8")
 PROJECT = tomllib.loads((ROOT / "pyproject.toml").read_text("utf-8"))["project"]
 EXTRAS = re.search(r"\.whl\)\[(.+?)\]", (ROOT / "Dockerfile.production").read_text("utf-8"))[1].split(",")
 IMAGE = {
-    "python_version": "3.14",
-    "python_full_version": "3.14.8",
+    "python_version": "3.15",
+    "python_full_version": "3.15.1",
     "sys_platform": "linux",
     "platform_system": "Linux",
 }

@@ -3,7 +3,6 @@
 import gzip
 from pathlib import Path
 
-import pandas as pd
 import pytest
 
 from tests.stories.compiler.conftest import DUMMY, HEAD
@@ -119,16 +118,15 @@ def test_fixed_widths_are_read_through_gzip(job):
 
 UNKNOWN_SERIES = "pd.DataFrame(df.copy().to_records()).pay"
 UNKNOWN_DICT = "s = df.pay * 1; box = df.sample(2).to_dict(); box['a'] = s"
-SHARES_ARRAYS = pd.__version__.startswith("2.")
 
 
 @pytest.mark.slow("methods", one_in=5)
 @pytest.mark.parametrize(
     ("change", "value", "is_in_doubt"),
     [
-        ("g = df.groupby('sex'); df.loc[df.pay > 30, 'sex'] = 'X'", "g.pay.sum()", SHARES_ARRAYS),
-        ("g = df.groupby('sex'); df.replace({'sex': {'F': 'X'}}, inplace=True)", "g.size()", SHARES_ARRAYS),
-        ("g = df.groupby('sex').pay; df['pay'] *= 2", "g.sum()", SHARES_ARRAYS),
+        ("g = df.groupby('sex'); df.loc[df.pay > 30, 'sex'] = 'X'", "g.pay.sum()", False),
+        ("g = df.groupby('sex'); df.replace({'sex': {'F': 'X'}}, inplace=True)", "g.size()", False),
+        ("g = df.groupby('sex').pay; df['pay'] *= 2", "g.sum()", False),
         ("g = df.groupby('sex'); df['sex'] = 'X'; df.loc[df.pay > 30, 'pay'] = 0", "g.pay.sum()", False),
         ("df.loc[df.pay > 30, 'sex'] = 'F'; g = df.groupby('sex')", "g.pay.sum()", False),
         (f"{UNKNOWN_DICT}; box['a'] *= 2", "s.sum()", True),

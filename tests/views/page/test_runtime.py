@@ -5,6 +5,8 @@ from __future__ import annotations
 import base64
 import io
 import re
+import subprocess
+import sys
 import tarfile
 from pathlib import Path
 
@@ -47,3 +49,20 @@ def test_a_page_is_written_from_the_bundle_and_never_from_stale_bytecode(
             f"{current}c",
             edited,
         }
+
+
+@pytest.mark.standard
+def test_the_modules_are_valid_under_the_python_of_the_browser(tmp_path):
+    version = next(part.name for part in runtime.parts() if part.name.startswith("Pyodide ")).split()[1]
+    target = f"--target-version=py{version.partition('.')[0]}"
+
+    def faults(*paths):
+        command = [sys.executable, "-m", "ruff", "check", "--isolated", "--no-cache", "--select=F821", target]
+        return subprocess.run([*command, "--quiet", *paths], capture_output=True, text=True).stdout
+
+    for code in ("lazy import json", "[*row for row in []]", "frozendict()"):
+        (tmp_path / "newer.py").write_text(code)
+        assert faults(tmp_path / "newer.py"), code
+    root = runtime.HERE.parents[2]
+    modules = [root / name.removeprefix("page/") for name in own_files() if name.endswith(".py")]
+    assert faults(*modules) == ""

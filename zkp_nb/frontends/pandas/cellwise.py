@@ -19,7 +19,7 @@ from zkp_nb.frontends.pandas.cols import Col, constant
 from zkp_nb.frontends.pandas.compound_cells import compound, parts_in
 from zkp_nb.frontends.pandas.frame import DataFrame
 from zkp_nb.frontends.pandas.numbering import as_rank
-from zkp_nb.frontends.pandas.recoding import labelled_codes, recoded_numbers
+from zkp_nb.frontends.pandas.recoding import labelled_codes
 from zkp_nb.frontends.pandas.scalars import Row, Scalar, of_cells
 from zkp_nb.frontends.pandas.series import Series
 from zkp_nb.frontends.pandas.table import Table, is_columns, listed
@@ -299,7 +299,7 @@ def replace(self: Values, to_replace: Any = _ABSENT, value: Any = _ABSENT, regex
             and may_be_recoded
             and not regex
         ):
-            result = recoded_numbers(self, col, old) or labelled_codes(self, col, old) or result
+            result = labelled_codes(self, col, old) or result
         if (
             c.is_general()
             and is_aimed

@@ -56,7 +56,6 @@ _LITERAL_KINDS: Final[dict[str, Kind]] = {
 }  # fmt: skip
 NUMERIC: Final = ("int", "float", "bool")
 TEXT: Final = ("string", "object", "mixed")
-COPY_ON_WRITE: Final = int(pd.__version__.partition(".")[0]) >= 3
 CALENDAR: Final = "calendar"
 """The `unit` of a number of days that keeps the time of day, even if the clocks change."""
 TAGGED: Final = "tagged"

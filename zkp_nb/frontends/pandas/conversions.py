@@ -58,7 +58,7 @@ def cast(col: Col, dtype: Any, errors: str = "raise") -> Col:
                 )
             )
         col = c.require_integers(col)
-        col = c.text(col) if masked or c.COPY_ON_WRITE else c.filled(c.text(col), constant("nan"))
+        col = c.text(col)
     elif kind == "bool":
         if col.kind in ("bool", "object") and not masked:  # None is false, and NaN is true.
             col = c.require_present(col)

@@ -1,4 +1,4 @@
-"""Calls of `replace` that turn all labels of a column into codes, or all codes into labels."""
+"""Calls of `replace` that turn all codes of a column into labels."""
 
 from __future__ import annotations
 
@@ -15,31 +15,6 @@ from zkp_nb.frontends.pandas.table import Table
 from zkp_nb.frontends.relations.deferred import Measured, definitions_in, underlying_names
 from zkp_nb.frontends.relations.rows import Rows
 from zkp_nb.frontends.symbolic import CONTEXT
-
-
-def recoded_numbers(table: Table, original: Col, pairs: Mapping[object, object]) -> Col | None:
-    """The result of `replace` if it leaves no string in the dummy data, which becomes a condition. Otherwise None.
-
-    Before pandas 3, such a column becomes numeric.
-    """
-    spreads = CONTEXT.get().spreads
-    is_plain = original.categories is None and original.domain is None and not original.masked
-    if c.COPY_ON_WRITE or not (spreads and is_plain) or table.group_scope:
-        return None
-    if original.kind not in ("string", "mixed") or any(isinstance(new, str) for new in pairs.values()):
-        return None
-    earlier = constant(None)
-    if original.kind == "mixed":
-        earlier = c.computed("to_number", original.number_kind, original, nullable=True)
-    is_number = c.logic(
-        "or", [c.is_null(original), arithmetic.is_in(original, [*pairs]), c.not_null(earlier)]
-    )
-    strings_left = conditions.row_count(table, c.negated(is_number))
-    with suppress(ZkpError):
-        if spreads.peek(table.rows, strings_left.expr).as_python() == 0:
-            numbers = c.mapped(original, pairs, earlier)
-            return c.require(is_number, replace(numbers, first=lambda: None))
-    return None
 
 
 def labelled_codes(table: Table, codes: Col, pairs: Mapping[object, object]) -> Col | None:

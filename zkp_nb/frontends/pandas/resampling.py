@@ -112,9 +112,9 @@ class Resampler(Symbolic):
             raise Unsupported("`interpolate` of resampled groups is not supported.")
         table, edges = self._indexed(), self._every_interval(closed_end=True)
         found = reindexed(table, edges)
-        if not c.COPY_ON_WRITE or CONTEXT.get().assumes("every time is an edge"):
+        if CONTEXT.get().assumes("every time is an edge"):
             return found.interpolate(method, limit_direction)
-        # Since version 3, pandas also interpolates from the rows between the edges.
+        # pandas also interpolates from the rows between the edges.
         between = table.kept(c.negated(table.index.isin(edges).col))
         return reindexed(concat([found, between]).sort_index().interpolate(method, limit_direction), edges)
 

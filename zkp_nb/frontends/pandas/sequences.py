@@ -45,9 +45,7 @@ def _diff(table: Table, col: Col, periods: int = 1) -> Col:
     return c.computed("!=", "bool", col, earlier) if col.kind == "bool" else a.BINARY["sub"](col, earlier)
 
 
-def _pct_change(
-    table: Table, col: Col, periods: int = 1, fill_method: Any = None if c.COPY_ON_WRITE else "pad"
-) -> Col:
+def _pct_change(table: Table, col: Col, periods: int = 1, fill_method: Any = None) -> Col:
     col = col if fill_method is None else _fill(True, table, col)
     return a.subtract(a.ratio(col, _shift(table, col, periods)), constant(1))
 

@@ -17,11 +17,7 @@ from zkp_nb.frontends.symbolic import CONTEXT
 
 
 class Series(Table):
-    """One column with an index.
-
-    Attributes:
-        taken_from: the frame and label that it was taken from. Before pandas 3, changing it changes that frame.
-    """
+    """One column with an index."""
 
     dimensions: ClassVar[float] = 1
     ndim = 1
@@ -57,12 +53,6 @@ class Series(Table):
     def called(self, name: Any) -> Self:
         """The same values under another name."""
         return self.but(columns=labels_index([name]))
-
-    def become(self, other: Values) -> None:
-        taken_from = self.taken_from
-        super().become(other)
-        if taken_from and not c.COPY_ON_WRITE and taken_from[0].rows == self.rows:
-            taken_from[0][taken_from[1]] = self
 
     def widened(self, other: Values) -> Self:
         other = (

@@ -65,7 +65,7 @@ def _test(function: str, col: Col, *args: Any, na: Any = _DEFAULT) -> Col:
     found = computed(function, "bool", _read_by(function, col, args), *args)
     if na is not _DEFAULT:
         return c.filled(found, constant(na if pd.isna(na) else bool(na)))
-    return c.definite(found) if col.kind == "string" and c.COPY_ON_WRITE else found
+    return c.definite(found) if col.kind == "string" else found
 
 
 def _contains(
@@ -193,7 +193,7 @@ def _has_case(function: str, other: str, col: Col) -> Col:
         computed("=", "bool", col, _string(function, col)),
         computed("!=", "bool", col, _string(other, col)),
     )
-    return c.definite(c.logic("and", tests)) if c.COPY_ON_WRITE else c.logic("and", tests)
+    return c.definite(c.logic("and", tests))
 
 
 def _consists_of(characters: str, col: Col) -> Col:

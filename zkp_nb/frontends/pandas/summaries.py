@@ -4,7 +4,6 @@ from __future__ import annotations
 
 from collections.abc import Callable, Mapping, Sequence
 from dataclasses import replace
-from types import FunctionType
 from typing import Any, Final
 
 import numpy as np
@@ -190,19 +189,8 @@ def name_of(function: Any) -> str:
     return function if isinstance(function, str) else getattr(function, "__name__", "<lambda>")
 
 
-def as_method_name(function: object) -> object:
-    """Before pandas 3, `agg(np.std)` means `agg("std")`, which skips nulls and has another `ddof`."""
-    if c.COPY_ON_WRITE or not isinstance(function, FunctionType):
-        return function
-    name = function.__name__.removeprefix("nan")
-    origin = getattr(vars(function).get("binding"), "function", function)
-    is_numpy = getattr(origin, "__module__", "") == "zkp_nb.frontends.numpy.api"
-    return name if is_numpy and name in ("median", "std", "var") else function
-
-
 def aggregated(series: Series, function: Any, *args: Any, **options: Any) -> Col:
     """One value of a series, by a function or its name."""
-    function = function if args or options else as_method_name(function)
     if isinstance(function, str) and function in ("size", "first", "last"):
         return c.guarded(reduced, function, series.over(), series.col)
     if not isinstance(function, str) and function in (sum, min, max):
@@ -212,7 +200,6 @@ def aggregated(series: Series, function: Any, *args: Any, **options: Any) -> Col
 
 @method(Table, names="agg aggregate")
 def agg(self: Table, func: Any = None, axis: Any = 0, *args: Any, **options: Any) -> Any:
-    func = func if args or options else as_method_name(func)
     if isinstance(self, Series):
         named = options if func is None else func if isinstance(func, Mapping) else None
         if named is None and not isinstance(func, list):

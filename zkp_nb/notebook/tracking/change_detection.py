@@ -5,7 +5,7 @@ held, a frame has not been modified if its labels are the same and its columns a
 addresses. Writes that bypass this (`series.array[0] = 1`, or a numpy array that backs a frame without a copy)
 are detected by their traces; when in doubt, the frame is hashed again.
 
-Where addresses tell nothing, as under pandas 2 or for a Series, a small frame is compared with a snapshot instead.
+Where addresses tell nothing, as for a Series, a small frame is compared with a snapshot instead.
 
 This only saves time between cells. Before a receipt is handed out for a frame, the frame is always hashed.
 """
@@ -130,8 +130,6 @@ def _memory(frame: Any) -> Any:
         return True  # immutable
     try:
         if _is(frame, "pandas"):
-            if int(sys.modules["pandas"].__version__.split(".")[0]) < 3:
-                return None  # no Copy-on-Write
             blocks = frame._mgr.blocks
             places = [block.mgr_locs.as_array.tolist() for block in blocks]
             index = frame.index

@@ -7,7 +7,7 @@ node_role: member
 requests_per_minute: 1000     # of each caller, exactly; nginx lets an address have six times as many
 election_timeout_ms: 1000     # of etcd: how long its leader may be silent; at least ten round trips between regions
 node_settings: {}             # more variables for the nodes, see docs/server.md
-node_python: "3.14"           # of the nodes: a version, which uv downloads if the machine lacks it, or a path
+node_python: "3.15"           # of the nodes: a version, which uv downloads if the machine lacks it, or a path
 upgrade: false                # whether this run also takes newer Debian packages
 together: 1                   # how many machines are changed at once; more than one only while nobody needs the cluster
 restoring: false              # whether the machines are installed for restore.yml, and so have no database yet

@@ -33,11 +33,6 @@ UNKNOWN_TYPE: Final = Doubt(
     "The method takes it for numbers.",
     "Select the columns of the groups by name.",
 )
-CHANGED_COLUMN: Final = Doubt(
-    "This cannot be compiled, and pandas 2 may pass a change of this series on to its frame.",
-    "The method leaves the frame as it was.",
-    "Work on a `.copy()`, or assign the result to the column.",
-)
 CHANGED_GROUPS: Final = Doubt(
     "The table of these groups may have changed, and pandas may use its old or its new values.",
     "The method uses the old ones.",

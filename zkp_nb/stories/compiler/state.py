@@ -8,7 +8,6 @@ from pathlib import Path
 from types import ModuleType
 from typing import TYPE_CHECKING, Literal, NamedTuple, TypeAlias
 
-from zkp_nb.formats.plan.expressions import Expr
 from zkp_nb.formats.plan.operators import Project
 from zkp_nb.frontends.python.script import Location, SourceText
 from zkp_nb.stories.compiler.compilation import Problem
@@ -175,7 +174,6 @@ class Links:
         watches: see `twins`.
         holdings: see `held_tables`.
         stored_series: see `held_tables`.
-        overwritten: tables, each with a former column; see `regrouping`.
         shadows: see `public_polars`.
     """
 
@@ -183,7 +181,6 @@ class Links:
     watches: list[Watch] = field(default_factory=list)
     holdings: list[Holding] = field(default_factory=list)
     stored_series: list[StoredSeries] = field(default_factory=list)
-    overwritten: list[tuple[object, Expr]] = field(default_factory=list)
     shadows: dict[int, tuple[Value, Value]] = field(default_factory=dict)
 
 

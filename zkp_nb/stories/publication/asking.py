@@ -6,7 +6,6 @@ from collections.abc import Callable, Iterator
 from contextlib import AbstractContextManager, contextmanager
 from dataclasses import replace
 from itertools import chain
-from pathlib import Path
 from typing import Final, NamedTuple
 
 from zkp_nb.circuits.naming import fence
@@ -43,9 +42,8 @@ class Console(NamedTuple):
     prompt: Callable[[str], str] = input
 
 
-def finish_job(publication: Publication, request: PublishRequest, console: Console) -> list[Path]:
-    """Does what a request asks for with a reviewed notebook, and returns the files to pass on."""
-    files: list[Path] = []
+def finish_job(publication: Publication, request: PublishRequest, console: Console) -> None:
+    """Does what a request asks for with a reviewed notebook."""
     lines: list[str] = []
     if request.job == "dry_run":
         lines += publication.lines(request.setup, fresh_id=request.fresh_id)
@@ -57,18 +55,15 @@ def finish_job(publication: Publication, request: PublishRequest, console: Conso
             request = replace(request, yes=console.confirm("Send those columns to the signer too?"))
         with console.progress_bar() as progress:
             for_signer = request.write_for_signer(publication, progress)
-        files.append(for_signer.path)
         lines += for_signer.lines()
     elif request.job == "propose":
         with console.progress_bar() as progress:
             proposal = propose(publication, out=request.out, progress=progress)
-        files.append(proposal.path)
         lines += proposal.lines()
-    elif published := publish_after_asking(publication, request, console):
-        files += filter(None, (published.page, published.result))
+    else:
+        publish_after_asking(publication, request, console)
     for line in lines:
         console.say(line)
-    return files
 
 
 def publish_after_asking(

@@ -56,7 +56,6 @@ def test_a_chart_has_its_labels_or_is_left_out(tmp_path, worker):
 
 
 @pytest.mark.slow("methods")
-@pytest.mark.skipif(pd.__version__ < "3", reason="pandas 2 turns the column into floats")
 def test_a_result_that_differs_after_an_error_names_it(tmp_path, worker):
     cells = [READ, "staff.loc[staff.sex == 'F', 'age'] = staff.age * 1.01", "print(staff.age.sum())"]
     marks = mark_notebook(cleared_notebook(tmp_path, cells), editing=Editing(worker)).marks

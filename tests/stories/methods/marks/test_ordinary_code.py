@@ -19,10 +19,6 @@ PROVEN = {
     "heads = banded.groupby(['sex', 'band'], observed=False).pay.count()\n"
     "heads.groupby(level='band', group_keys=False, observed=False).apply(lambda band: band / band.sum()).head(3)",
 }
-ONLY_PANDAS_2 = {
-    "float of a total": "counts = staff.groupby(['hired', 'desk'])[['pay']].count()\n"
-    "counts.groupby('hired', group_keys=False).apply(lambda part: part / float(part.sum()))",
-}
 PREPARED = {
     "summary of dates": "pd.to_datetime(staff.hired).iloc[1:].dt.as_unit('ns').describe()",
     "json": "import json\nflat = pd.json_normalize(json.loads(staff.to_json(orient='records')))\n"
@@ -33,7 +29,7 @@ PREPARED = {
     "arrow": "import pyarrow as pa, pyarrow.compute as pc\nreverse = pc.utf8_reverse(pa.array(staff.sex + 'x'))\n"
     "arrow = staff.assign(code=pd.array(reverse, pd.ArrowDtype(pa.string())))\narrow.groupby('code').pay.sum()",
 }
-CELLS = PROVEN | PREPARED | (ONLY_PANDAS_2 if pd.__version__.startswith("2.") else {})
+CELLS = PROVEN | PREPARED
 
 
 @pytest.fixture(scope="module")

@@ -108,9 +108,9 @@ def test_the_self_check_goes_on_with_the_cell_after_an_error(tmp_path):
     "change",
     ["top = df.iloc[:5]\nexec('top.iloc[0, 4] = 0')", "df['pay'].interpolate('cubic', inplace=True)"],
 )
-def test_an_unknown_change_of_a_view_reaches_its_frame_before_pandas_3(tmp_path, change):
+def test_an_unknown_change_of_a_view_does_not_reach_its_frame(tmp_path, change):
     method = make(tmp_path, "len(df)", f"{change};", "df.pay.sum()").method
-    assert confirmed_cells(method) == ([2] if pd.__version__.startswith("2.") else [2, 4])
+    assert confirmed_cells(method) == [2, 4]
 
 
 def test_a_skipped_change_of_a_frame_reaches_its_groups(tmp_path):

@@ -83,7 +83,7 @@ def _has_loop(owner: Value, options: Mapping[str, Value]) -> bool:
     ):
         return False
     if isinstance(owner, GroupBy):
-        return owner.as_index and (c.COPY_ON_WRITE or "include_groups" in options or owner.table.ndim == 1)
+        return owner.as_index
     return type(owner) is Series or (type(owner) is DataFrame and is_columns(options.get("axis")))
 
 

@@ -42,7 +42,6 @@ from zkp_nb.stories.compiler.objects.records import (
     tables_of_list,
     varies_by_row,
 )
-from zkp_nb.stories.compiler.objects.regrouping import overwriting
 from zkp_nb.stories.compiler.objects.values import (
     ABSENT,
     Bound,
@@ -255,8 +254,7 @@ def call_stand_in(
 
             return flow.distribute(call_with, *entries)
     owners = [function.owner] if isinstance(function, Bound) else []
-    with overwriting(changed):
-        result = in_library(f"`{name}`", operation, changed, [*owners, *args, *options.values()])
+    result = in_library(f"`{name}`", operation, changed, [*owners, *args, *options.values()])
     if type(result) is Foreign:
         result.is_selection = gives_selection(name, [*args, *options.values()])
     return result

@@ -10,15 +10,12 @@ from dataclasses import replace
 from functools import partial
 from typing import Final
 
-from zkp_nb.frontends.pandas.cols import COPY_ON_WRITE, opaque
-from zkp_nb.frontends.pandas.frame import DataFrame
-from zkp_nb.frontends.pandas.scalars import Scalar
 from zkp_nb.frontends.symbolic import Unknown
 from zkp_nb.stories.compiler.compilation import Problem
 from zkp_nb.stories.compiler.control_flow import flow, heap
 from zkp_nb.stories.compiler.control_flow.loops import repeat
 from zkp_nb.stories.compiler.control_flow.merging import is_scalar, note_change, spoil
-from zkp_nb.stories.compiler.doubts import CHANGED_COLUMN, HELD_TABLE, unknown_unless_assumed
+from zkp_nb.stories.compiler.doubts import HELD_TABLE, unknown_unless_assumed
 from zkp_nb.stories.compiler.objects.constant_tables import is_constant_table
 from zkp_nb.stories.compiler.objects.held_tables import hold, tables_behind
 from zkp_nb.stories.compiler.objects.values import (
@@ -123,20 +120,6 @@ def spoil_all(
             spoil(part, Foreign(current().reason(unknown.reason)))
             if isinstance(before, heap.StandInState):
                 note_change(part, before)
-                if with_frames:
-                    _spoil_column(before.fields.get("taken_from"), unknown)
-
-
-def _spoil_column(taken_from: object, unknown: Unknown) -> None:
-    """Before pandas 3, a change of a series reaches the frame that it was taken from."""
-    match taken_from:
-        case tuple([DataFrame() as frame, label]) if not COPY_ON_WRITE and label in frame.columns:
-            doubted = unknown_unless_assumed(CHANGED_COLUMN, unknown)
-            if doubted is None:
-                return
-            before = heap.read(frame)
-            frame.put(label, Scalar(opaque(doubted.reason)))
-            note_change(frame, before)
 
 
 def derive(

@@ -18,7 +18,6 @@ import pandas as pd
 
 from zkp_nb.frontends.equivalents.calls import LibraryObject
 from zkp_nb.frontends.numpy.arrays import with_item
-from zkp_nb.frontends.pandas.cols import COPY_ON_WRITE
 from zkp_nb.frontends.pandas.frame import DataFrame
 from zkp_nb.frontends.pandas.groupby import GroupBy
 from zkp_nb.frontends.pandas.indexers import Indexer
@@ -56,7 +55,7 @@ from zkp_nb.stories.compiler.objects.containers import (
 from zkp_nb.stories.compiler.objects.held_tables import StoredSeries, hold, is_container, link_stored_series
 from zkp_nb.stories.compiler.objects.operators import as_single_scalar
 from zkp_nb.stories.compiler.objects.polars_lists import list_method
-from zkp_nb.stories.compiler.objects.regrouping import overwriting, regrouped
+from zkp_nb.stories.compiler.objects.regrouping import regrouped
 from zkp_nb.stories.compiler.objects.values import (
     ABSENT,
     Bound,
@@ -159,7 +158,7 @@ def _special_attribute(owner: Value, name: str) -> Value:
     ):
         return Bound(owner, name, owner.to_dict)
     if name == "pipe":
-        is_copied = COPY_ON_WRITE and isinstance(owner, Values)
+        is_copied = isinstance(owner, Values)
         return partial(current().code.substitutes["frame_pipe"], owner.but() if is_copied else owner)
     if isinstance(owner, Table) and owner.container is list and name in _LIST_CHANGES:
         rebind(owner, entries := entries_of(owner))
@@ -347,9 +346,7 @@ def _set_cells(owner: Value, key: Value, value: Value) -> None:
             require_row(table, indexer, settle(key))
         owner[settle(key)] = value
 
-    replaces_columns = isinstance(owner, DataFrame) and is_constant(key)
-    with overwriting(None if replaces_columns else table):
-        in_library("This assignment", assign, table, [owner, key, value])
+    in_library("This assignment", assign, table, [owner, key, value])
 
 
 def delete_item(owner: Value, key: Value) -> None:

@@ -29,7 +29,6 @@ from zkp_nb.stories.compiler.objects.categories import unknown_probe
 from zkp_nb.stories.compiler.objects.constant_tables import is_constant_table
 from zkp_nb.stories.compiler.objects.containers import add_pairs, collect, entries_of, pairs_of
 from zkp_nb.stories.compiler.objects.held_tables import hold, is_container
-from zkp_nb.stories.compiler.objects.regrouping import overwriting
 from zkp_nb.stories.compiler.objects.values import (
     Choice,
     Foreign,
@@ -135,8 +134,7 @@ def augment(name: str, left: Value, right: Value) -> Value:
         if adds_items:
             hold(result, left, right)
     elif isinstance(left, Values) and left.dimensions and isinstance(result, Symbolic):
-        with overwriting(left):
-            in_library(f"The operator `{name}`", partial(_change_in_place, left, result), left)
+        in_library(f"The operator `{name}`", partial(_change_in_place, left, result), left)
         return left
     elif isinstance(left, list | set | dict | np.ndarray | pd.Series | pd.DataFrame | Table):
         rebind(left, result)

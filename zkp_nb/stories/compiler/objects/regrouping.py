@@ -10,21 +10,17 @@ groups.sum()                # is in doubt: many methods of pandas keep the colum
 
 from __future__ import annotations
 
-from collections import Counter
-from collections.abc import Iterator
-from contextlib import contextmanager
 from dataclasses import replace
 from typing import Final
 
 from pandas.api.typing import DataFrameGroupBy
 
-from zkp_nb.frontends.pandas.cols import COPY_ON_WRITE, opaque, unknown_type_reason
+from zkp_nb.frontends.pandas.cols import opaque, unknown_type_reason
 from zkp_nb.frontends.pandas.groupby import GroupBy
 from zkp_nb.frontends.pandas.resampling import Resampler
 from zkp_nb.frontends.pandas.table import Table
 from zkp_nb.frontends.symbolic import Unknown
 from zkp_nb.stories.compiler.doubts import CHANGED_GROUPS, UNKNOWN_TYPE, raise_unless_assumed
-from zkp_nb.stories.compiler.session import current
 
 _READS_ONLY_KEYS: Final = ("size", "ngroups")
 _KEEPS_NO_COLUMNS: Final = ("__getitem__", "cumcount", "ngroup")
@@ -60,8 +56,6 @@ def current_groups(groups: GroupBy, member: str) -> GroupBy:
     """The groups as one of their members sees them now. Raises `Unsupported` if that is in doubt."""
     table = groups.origin
     grouping = groups.grouping
-    if _holds_overwritten_column(groups):
-        raise_unless_assumed(CHANGED_GROUPS)
     if grouping is None or member in _READS_ONLY_KEYS:
         return groups
     if not isinstance(table, Table) or table.rows != grouping.table.rows:
@@ -96,37 +90,6 @@ def _with_assumed_types(table: Table, earlier: Table) -> Table:
             raise_unless_assumed(UNKNOWN_TYPE, Unknown(reason))
         cols.append(opaque(reason, "float") if reason else col)
     return table if cols == [*table.cols] else table.but(cols=cols)
-
-
-@contextmanager
-def overwriting(table: object) -> Iterator[None]:
-    """Notes the columns that a block changes. Before pandas 3, such a write reaches the arrays that groups hold."""
-    if COPY_ON_WRITE or not isinstance(table, Table):
-        yield
-        return
-    owner = _owner_of_arrays(table)
-    rows = table.rows
-    before = [col.expr for col in table.cols]
-    yield
-    if isinstance(table, Table) and table.rows == rows and len(table.cols) >= len(before):
-        lost = Counter(before) - Counter(col.expr for col in table.cols)
-        current().links.overwritten.extend((owner, expr) for expr in lost)
-
-
-def _owner_of_arrays(table: Table) -> object:
-    taken_from = vars(table).get("taken_from")
-    return taken_from[0] if isinstance(taken_from, tuple) else table
-
-
-def _holds_overwritten_column(groups: GroupBy) -> bool:
-    """Groups hold the arrays of their keys, and that of a single selected column."""
-    if not isinstance(groups.origin, Table):
-        return False
-    owner = _owner_of_arrays(groups.origin)
-    held = [key.col.expr for key in groups.by]
-    if groups.table.dimensions == 1:
-        held.append(groups.table.col.expr)
-    return any(table is owner and expr in held for table, expr in current().links.overwritten)
 
 
 def _may_keep_columns(table: Table, selection: object, member: str) -> bool:

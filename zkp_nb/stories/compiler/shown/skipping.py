@@ -16,7 +16,6 @@ from typing import Final
 
 import numpy as np
 
-from zkp_nb.frontends.pandas.cols import COPY_ON_WRITE
 from zkp_nb.frontends.pandas.groupby import GroupBy
 from zkp_nb.frontends.pandas.table import Table
 from zkp_nb.frontends.python.script import SourceText
@@ -162,20 +161,11 @@ def _skip(text: SourceText, statements: Sequence[ast.stmt], problem: Problem) ->
 
 
 def _views_of(changed: Sequence[object]) -> Iterator[object]:
-    """The group-bys of these tables. Before pandas 3, any table with one of their columns may share its memory."""
+    """The group-bys of these tables."""
     tables = [part for part in changed if isinstance(part, Table)]
-    columns = {key for table in tables for key in _column_keys(table) if not COPY_ON_WRITE}
     for target in flow.snapshot().targets:
         if isinstance(target, GroupBy) and any(target.origin is table for table in tables):
             yield target
-        if isinstance(target, Table) and not columns.isdisjoint(_column_keys(target)):
-            yield target
-
-
-def _column_keys(table: Table) -> list[object]:
-    """Returns what identifies each column. For an author, the namesakes in other files do not count."""
-    base = table.rows.members.lineage[-1] if current().cutter else None
-    return [(base, col.expr) for col in table.cols]
 
 
 def _forget_arrays(values: Sequence[object], reason: str) -> None:

@@ -26,8 +26,8 @@ def remember_frame(variable: str, frame: Any) -> None:
     if not variable.isidentifier():
         return
     if (pandas := imported("pandas")) and isinstance(frame, pandas.DataFrame):
-        # From version 3 on, pandas copies on write.
-        _unwritten[variable] = frame.copy(deep=pandas.__version__.startswith("2."))
+        # pandas copies on write.
+        _unwritten[variable] = frame.copy(deep=False)
     elif (polars := imported("polars")) and isinstance(frame, polars.DataFrame):
         _unwritten[variable] = frame.clone()
 

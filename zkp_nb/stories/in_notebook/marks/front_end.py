@@ -4,25 +4,10 @@ from __future__ import annotations
 
 import os
 from pathlib import Path
-from typing import Any, NamedTuple
+from typing import Any
 
 from zkp_nb.errors import ZkpError
-from zkp_nb.stories.in_notebook.marks import colab
 from zkp_nb.util.modules import imported
-
-
-class Notebook(NamedTuple):
-    """A notebook to mark or to publish.
-
-    Attributes:
-        content: its JSON, if the front end gave it. The file then need not exist.
-    """
-
-    path: Path
-    content: bytes | None = None
-
-    def __str__(self) -> str:
-        return f"{self.path.name} as last saved" if self.content is None else "the open notebook"
 
 
 def may_have_extension(shell: Any) -> bool:
@@ -36,15 +21,12 @@ def may_have_extension(shell: Any) -> bool:
     return is_jupyter and imported("comm") is not None
 
 
-def find_notebook(shell: Any, given: str | None) -> Notebook:
-    """The file that the user names, or else the notebook that Colab, VS Code or Jupyter has opened."""
+def find_notebook(shell: Any, given: str | None) -> Path:
+    """The file that the user names, or else the notebook that VS Code or Jupyter has opened."""
     if given:
-        return Notebook(Path(given).expanduser())
-    if colab.is_colab(shell):
-        name, content = colab.open_notebook()
-        return Notebook(Path(shell.starting_dir, name), content)
+        return Path(given).expanduser()
     for known in (shell.user_ns.get("__vsc_ipynb_file__"), os.environ.get("JPY_SESSION_NAME")):
         for path in (Path(known), Path(shell.starting_dir, Path(known).name)) if known else ():
             if path.suffix == ".ipynb" and path.is_file():
-                return Notebook(path)
+                return path
     raise ZkpError("The file of this notebook is not known.", todo="Save it, and add --notebook FILE.ipynb.")

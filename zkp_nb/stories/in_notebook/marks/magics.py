@@ -125,7 +125,7 @@ def zkp_marks(magics: _Magics, line: str) -> MarksTable | None:
 def zkp_publish(magics: _Magics, line: str) -> None:
     """Shows what will become public, asks, and then writes the proven result and a page for readers.
 
-    In Jupyter and without options, it opens a dialog. Otherwise it uses the notebook as last saved, or Colab's.
+    In Jupyter and without options, it opens a dialog. Otherwise it uses the notebook as last saved.
 
     Examples:
         >>> import nbformat

@@ -31,7 +31,7 @@ def _stand_in(shell: Any, command: str, output: AuthorOutput) -> None:
     if command == "off":
         return
     try:
-        path = find_notebook(shell, None).path
+        path = find_notebook(shell, None)
     except ZkpError as error:
         output.show(f"{_NO_EXTENSION} {error}")
         return

@@ -11,7 +11,6 @@ from zkp_nb.frontends.python.document import Document
 from zkp_nb.notebook import session
 from zkp_nb.progress import progress_bar
 from zkp_nb.stories.in_notebook.marks.frames import frame_files, save_variables
-from zkp_nb.stories.in_notebook.marks.front_end import Notebook
 from zkp_nb.stories.methods.marks.mark import Mark, tally
 from zkp_nb.stories.methods.marks.marking import mark_notebook
 from zkp_nb.util.text import printable
@@ -27,12 +26,10 @@ class MarksTable:
 
     path: Path
     marks: Sequence[Mark]
-    _is_saved: bool = True
 
     @property
     def _heading(self) -> str:
-        subject = f"{self.path.name}, as last saved" if self._is_saved else "Marks"
-        return f"{subject}: {tally(self.marks)}."
+        return f"{self.path.name}, as last saved: {tally(self.marks)}."
 
     def __repr__(self) -> str:
         return "\n".join(map(printable, [self._heading, *map(str, self.marks)]))
@@ -45,7 +42,7 @@ class MarksTable:
 
 
 def mark_saved_notebook(
-    notebook: Notebook, public: Sequence[str], person: Sequence[str], *, is_running: bool, quiet: bool
+    notebook: Path, public: Sequence[str], person: Sequence[str], *, is_running: bool, quiet: bool
 ) -> MarksTable:
     """Marks a notebook in this process, with the frames that this session has committed.
 
@@ -54,15 +51,14 @@ def mark_saved_notebook(
     """
     with session.lock, progress_bar(quiet) as progress:
         marked = mark_notebook(
-            notebook.path,
-            content=notebook.content,
+            notebook,
             frames=frame_files(),
             public=public,
             person=person,
             progress=progress,
             kernel_values=save_variables if is_running else None,
         )
-    return MarksTable(notebook.path, marked.marks, notebook.content is None)
+    return MarksTable(notebook, marked.marks)
 
 
 def tabulate_marks(marks: Sequence[Mark], document: Document | None = None) -> Element | None:

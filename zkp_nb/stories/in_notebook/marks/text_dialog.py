@@ -2,10 +2,7 @@
 
 from __future__ import annotations
 
-import getpass
 from argparse import Namespace
-from collections.abc import Iterable
-from datetime import UTC, datetime
 from functools import partial
 from pathlib import Path
 from typing import Any
@@ -14,9 +11,6 @@ from zkp_nb.errors import ZkpError
 from zkp_nb.notebook import session
 from zkp_nb.progress import progress_bar
 from zkp_nb.proving.project import project_folder
-from zkp_nb.signing.backup.archive import PASSPHRASE_VARIABLE, given_passphrase
-from zkp_nb.signing.backup.writing import write_backup
-from zkp_nb.stories.in_notebook.marks import colab
 from zkp_nb.stories.in_notebook.marks.author_output import AuthorOutput
 from zkp_nb.stories.in_notebook.marks.frames import frame_files, save_variables
 from zkp_nb.stories.in_notebook.marks.front_end import find_notebook
@@ -35,16 +29,15 @@ def publish_saved_notebook(shell: Any, given: Namespace) -> None:
     }
     request = read_request(options | {"project": project_folder()})
     if request.job == "withdraw":
-        _withdraw(notebook.path, request)
+        _withdraw(notebook, request)
         return
-    _say(f"This uses {notebook}.")
+    _say(f"This uses {notebook.name} as last saved.")
     with session.lock, progress_bar(given.quiet) as progress:
         publication = request.prepare(
-            notebook.path,
+            notebook,
             progress,
             can_ask=True,
             connection=session.open_connection(),
-            content=notebook.content,
             frames=frame_files(),
             # Another notebook's variables are not in this kernel.
             kernel_values=None if given.notebook else save_variables,
@@ -52,51 +45,7 @@ def publish_saved_notebook(shell: Any, given: Namespace) -> None:
     if request.job == "publish" and getattr(shell, "kernel", None) and not request.yes:
         AuthorOutput().show("The preview needs HTML.", preview_content(publication))
     with session.lock:
-        files = finish_job(publication, request, Console(_say, _confirm, partial(progress_bar, given.quiet)))
-    _offer_downloads(shell, files)
-    if files and request.job != "propose":  # A proposal has no key and no dataset.
-        _offer_backup(shell, may_ask=not request.yes)
-
-
-def _offer_downloads(shell: Any, files: Iterable[Path]) -> None:
-    """Colab deletes its files with the session."""
-    if colab.is_colab(shell):
-        for file in files:
-            colab.download(file)
-
-
-def _offer_backup(shell: Any, *, may_ask: bool) -> None:
-    """Downloads a backup in Colab, which deletes the key and the project with the session."""
-    if not colab.is_colab(shell):
-        return
-    _say("Colab deletes your key and your project with this session, and you need them to go on later.")
-    passphrase = given_passphrase(None)
-    if may_ask and not passphrase:
-        passphrase = _ask_passphrase()
-    if not passphrase:
-        _say(
-            f"No backup was made. Set {PASSPHRASE_VARIABLE}, run zkp.write_backup('backup.age'), and download it."
-        )
-        return
-    try:
-        backup = write_backup(f"backup-{datetime.now(UTC):%Y%m%d-%H%M%S}.age", passphrase=passphrase)
-    except ZkpError as error:  # The publication itself has succeeded.
-        _say(f"Warning: {error}")
-        return
-    for line in backup.lines():
-        _say(line)
-    colab.download(backup.path)
-
-
-def _ask_passphrase() -> str:
-    try:
-        while passphrase := getpass.getpass("A passphrase for a backup, or nothing to make none: "):
-            if getpass.getpass("The same passphrase again: ") == passphrase:
-                return passphrase
-            _say("The two differ.")
-    except EOFError, OSError, NotImplementedError:
-        pass
-    return ""
+        finish_job(publication, request, Console(_say, _confirm, partial(progress_bar, given.quiet)))
 
 
 def _withdraw(notebook: Path, request: PublishRequest) -> None:

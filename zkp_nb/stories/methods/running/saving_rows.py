@@ -21,8 +21,6 @@ from zkp_nb.util.lazy_polars import pl
 _MAX_BYTES: Final = 2 * 1024**3
 """Of all saved values. The survey also lists the values that follow from a cut, so the earliest matter most."""
 
-_COPIES_ON_WRITE: Final = not pd.__version__.startswith("2.")
-
 
 class RowSaver:
     """Follows the statements of one run.
@@ -110,7 +108,7 @@ def _variables() -> dict[str, object]:
 
 def _copy_of(table: object) -> object:
     if isinstance(table, pd.DataFrame | pd.Series):
-        return table.copy(deep=not _COPIES_ON_WRITE)
+        return table.copy(deep=False)
     if isinstance(table, np.ndarray):
         return table.copy()
     assert isinstance(table, pl.DataFrame | pl.Series)

@@ -91,8 +91,6 @@ def test_untidy_times_are_those_of_the_library(library, form):
         select(T, S, time=microseconds), bind_frames({"t": pd.DataFrame({"s": texts})})
     ).table
     found = dict(pl.DataFrame(result).rows())
-    if library == "pandas" and pd.__version__ < "3":  # The front end applies the range of nanoseconds.
-        found = {text: None if abs(time or 0) * 1000 >= 2**63 else time for text, time in found.items()}
     expected = dict(zip(texts, microseconds_by(library, texts, form), strict=True))
     missed = [text for text in found if found[text] != expected[text]]
     assert all(found[text] is None and is_unusual(text, form) for text in missed), missed

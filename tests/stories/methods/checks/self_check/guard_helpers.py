@@ -6,7 +6,6 @@ from contextlib import closing
 from textwrap import dedent
 
 import duckdb
-import h5py
 import pandas as pd
 import pytest
 
@@ -18,7 +17,7 @@ from zkp_nb.stories.methods.running.runs import Request, Worker
 IMPORTS = """
 import asyncio, ctypes, dbm, gzip, io, logging, mmap, multiprocessing, os, pickle, shutil, smtplib, socket, sqlite3
 import subprocess, sys, tarfile, urllib.request, zipfile
-import duckdb, h5py, httpx, numpy as np, pandas as pd, polars as pl, pyarrow as pa, sqlalchemy
+import duckdb, httpx, numpy as np, pandas as pd, polars as pl, pyarrow as pa, sqlalchemy
 import pyarrow.dataset as ds, pyarrow.parquet as pq
 from pathlib import Path
 small = pd.DataFrame({"a": [1, 2]})
@@ -53,7 +52,6 @@ PYTHON_ROUTES = [
     "ds.write_dataset(pa.table({'a': [1]}), 'HERE/parts', format='csv', existing_data_behavior='delete_matching')",
     "pl.DataFrame({'a': [1]}).write_ipc('HERE/kept.txt')",
     "pl.LazyFrame({'a': [1]}).sink_parquet('HERE/kept.txt')",
-    "h5py.File('HERE/kept.h5', 'w').close()",
     "subprocess.run(['touch', 'HERE/new.txt'])",
     "os.system('echo new > HERE/kept.txt')",
     "socket.create_connection(('127.0.0.1', PORT))",
@@ -75,7 +73,6 @@ NATIVE_ROUTES = [
     "pa.OSFile('HERE/kept.txt', 'w')",
     "pa.fs.LocalFileSystem().delete_dir('HERE/parts')",
     "pl.LazyFrame({'a': [1]}).sink_csv(pl.PartitionBy('HERE/parts', key='a'))",
-    "h5py.h5f.create(b'HERE/kept.h5')",
     "sqlite3.connect(':memory:').executescript(\"ATTACH 'HERE/kept.db' AS kept; DELETE FROM kept.t\")",
     "duckdb.connect().execute(\"ATTACH 'HERE/kept.duckdb' AS kept; DELETE FROM kept.t\")",
 ]
@@ -133,8 +130,6 @@ def author(tmp_path, tmp_path_factory):
     for database in (sqlite3.connect(tmp_path / "kept.db"), duckdb.connect(tmp_path / "kept.duckdb")):
         with closing(database):
             database.execute("CREATE TABLE t AS SELECT 7 AS a")
-    with h5py.File(tmp_path / "kept.h5", "w") as file:
-        file["a"] = [7]
     with (
         socket.create_server(("127.0.0.1", 0)) as stream,
         socket.socket(type=socket.SOCK_DGRAM) as datagram,

@@ -75,7 +75,6 @@ def test_a_child_process_inherits_the_guard(author, confined):
         "small.to_sql('t', 'sqlite:///HERE/kept.db', if_exists='append', index=False)\n"
         "assert len(pd.read_sql('SELECT * FROM t', sqlite3.connect('kept.db'))) == 3",
         "with duckdb.connect('kept.duckdb', read_only=True) as db: assert db.sql('FROM t').fetchall() == [(7,)]",
-        "with h5py.File('HERE/kept.h5', 'a') as file: file['b'] = [8]\nassert list(h5py.File('kept.h5')) == ['a', 'b']",
         "ds.write_dataset(pa.table({'a': [1]}), 'HERE/new', format='parquet')\n"
         "assert ds.dataset('new').count_rows() == len(pd.read_parquet('new')) == 1",
         "small.to_parquet('parts/new.parquet')\n"
