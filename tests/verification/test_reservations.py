@@ -25,7 +25,7 @@ from zkp_nb.verification.reservations import NAMES
 from zkp_nb.views.markup import to_html
 from zkp_nb.views.page.checking import Confirmations, check_files
 
-FORMAT_1 = Path(__file__).parent / "compatibility/v1/receipts/sum.zkp"
+FORMAT_1 = Path(__file__).parents[1] / "compatibility/v1/receipts/sum.zkp"
 LOANS = pd.DataFrame({"age": [17, 40, 65]})
 STORIES = {
     "story": "print(staff.pay.sum())",
