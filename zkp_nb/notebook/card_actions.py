@@ -3,14 +3,16 @@
 from __future__ import annotations
 
 import ast
-from collections.abc import Mapping, Sequence
+from collections.abc import Collection, Mapping, Sequence
 from contextlib import suppress
+from itertools import count
+from pathlib import Path
 from typing import Any, Final, NamedTuple
 
 import zkp_nb
 from zkp_nb.circuits.naming import fence
 from zkp_nb.circuits.wording import count_of, listed
-from zkp_nb.errors import StatementError, TableError
+from zkp_nb.errors import StatementError, TableError, ZkpError
 from zkp_nb.formats.methods.document import file_stem
 from zkp_nb.formats.trails import MAX_FILES
 from zkp_nb.frontends.python.files import statements_of
@@ -19,6 +21,7 @@ from zkp_nb.notebook import session
 from zkp_nb.notebook.code.step_code import reading_calls
 from zkp_nb.notebook.delivering import write_delivery
 from zkp_nb.notebook.noting import note_of
+from zkp_nb.notebook.replacing import earlier_delivery
 from zkp_nb.notebook.shell import cells, variables
 from zkp_nb.notebook.tracking.versions import is_followed
 from zkp_nb.notebook.trails import collect_trail, preview_of
@@ -67,7 +70,18 @@ def offer_delivery(dataset_id: str) -> DeliveryOffer:
     frames = [
         (variable, count_of(tables[variable].shape[0], "row"), variable in chosen) for variable in offered
     ]
-    return DeliveryOffer(_FOLDER, frames)
+    return DeliveryOffer(_free_folder(chosen), frames)
+
+
+def _free_folder(names: Collection[str]) -> str:
+    """Returns the first of `delivery`, `delivery-2` and so on from which delivering these frames removes no other."""
+    for number in count(1):
+        folder = _FOLDER if number == 1 else f"{_FOLDER}-{number}"
+        with suppress(ZkpError):
+            earlier = earlier_delivery(Path(folder))
+            if earlier is None or all(file.name in names for file in earlier.files):
+                break
+    return folder
 
 
 def deliver_variables(folder: str, names: Sequence[str]) -> Element:

@@ -2,16 +2,18 @@
 
 from __future__ import annotations
 
-from collections.abc import Iterable, Mapping
+from collections.abc import Iterable, Iterator, Mapping
+from contextlib import contextmanager
 from os import PathLike
 from pathlib import Path
 
 from zkp_nb.circuits.naming import fence
-from zkp_nb.circuits.wording import first_few, listed
+from zkp_nb.circuits.wording import listed
 from zkp_nb.errors import ReceiptError, TableError
 from zkp_nb.formats.records import DatasetRecord
 from zkp_nb.formats.trails import DATA_SUFFIX, MAX_FILES, SETUP_FILE, TRAIL_FILE, is_frame_name
 from zkp_nb.notebook import session
+from zkp_nb.notebook.replacing import earlier_delivery, replaced_files
 from zkp_nb.notebook.trails import SavedTrail, collect_trail, record_of
 from zkp_nb.proving.project.signatures import signers_setups_folder
 from zkp_nb.proving.project.step import prove_row_order
@@ -20,10 +22,9 @@ from zkp_nb.table.delivered import parquet_of
 from zkp_nb.util.git import keep_from_git
 from zkp_nb.util.scratch import confidential_folder
 from zkp_nb.util.shared_work import sharing_work
-from zkp_nb.util.swapping import change_files, current_folder
+from zkp_nb.util.swapping import change_files, reserving
 from zkp_nb.verification.openings import SUFFIX as OPENING_SUFFIX
-from zkp_nb.verification.trails.chain import read_chain
-from zkp_nb.verification.trails.delivery import files_of, is_document, other_files, with_folder
+from zkp_nb.verification.trails.delivery import with_folder
 from zkp_nb.verification.trails.verdict import TrailAudit
 from zkp_nb.views.page.trail_page import trail_page
 
@@ -38,13 +39,14 @@ def deliver(
     the trail. The trail discloses what `df.zkp.save_trail` does.
 
     Args:
-        folder: a new or empty folder, or an earlier delivery, which is replaced.
+        folder: a new or empty folder, or an earlier delivery of this project, which is replaced.
         with_setup: add the public part of a signer's trusted setup. A colleague needs it, and a reader does not.
         quiet: hide the progress bar.
         frames: up to 100 frames or Series of pandas or polars, or arrays that tracking has seen, by name.
 
     Raises:
-        ZkpError: a frame cannot be committed or written, or the folder holds other files. Nothing is changed then.
+        ZkpError: a frame cannot be committed or written, or the folder holds other files, somebody else's delivery
+            or a file that your code reads. Nothing is changed then.
 
     Examples:
         >>> loans = pd.DataFrame({"age": [17, 40, 65]})
@@ -64,7 +66,9 @@ def write_delivery(
     """Does what `deliver` does. The frames may also have the names of its options."""
     _check_frames(frames)
     target = _folder_path(folder)
-    replaced = _replaced_files(target)
+    if target.exists():
+        with _reserved(target):
+            earlier_delivery(target)  # It refuses a folder before anything is proven.
     if session.tracking is not None and session.tracking.on:
         session.tracking.expect_orders(frames.values())
     files = {name + DATA_SUFFIX: _parquet(name, frame) for name, frame in frames.items()}
@@ -76,16 +80,8 @@ def write_delivery(
     trail = _checked(trail, files)
     if with_setup:
         files |= _setup(next(iter(records.values())).srs_id)
-    keep_from_git(target)
-    try:
-        change_files(target, dict.fromkeys(replaced) | files, session.project().folder)
-    except OSError as error:
-        raise ReceiptError(
-            f"The delivery cannot be written to {target}.",
-            why=f"{error.strerror}.",
-            todo="Choose another place.",
-        ) from None
-    return SavedTrail.of(target, trail)
+    replaced = _write(target, files, trail)
+    return SavedTrail.of(target, trail, _replacement_sentence(replaced, files))
 
 
 def _check_frames(frames: Mapping[str, object]) -> None:
@@ -117,22 +113,42 @@ def _folder_path(folder: object) -> Path:
     return target
 
 
-def _replaced_files(folder: Path) -> list[str]:
-    """Returns the files of an earlier delivery. Raises `ReceiptError` if the folder holds any other data."""
-    folder = current_folder(folder)
-    if not folder.exists():
-        return []
-    if not folder.is_dir():
-        raise ReceiptError(f"{folder} is a file.", todo="Name a folder that is new or empty.")
-    chain = read_chain(folder)
-    own = files_of(chain.last) if chain else []
-    if others := [fence(path.name) for path in other_files(folder, own) if not is_document(path)]:
+def _write(folder: Path, files: Mapping[str, bytes], trail: TrailAudit) -> list[str]:
+    """Writes the files in place of an earlier delivery, and returns the names of that one's files."""
+    with _reserved(folder):
+        # Another notebook may have written to the folder while this one was proving.
+        replaced = replaced_files(folder, files, trail.trace.records)
+        keep_from_git(folder)
+        change_files(folder, dict.fromkeys(replaced) | dict(files), session.project().folder)
+    return replaced
+
+
+@contextmanager
+def _reserved(folder: Path) -> Iterator[None]:
+    """Keeps other writers from the folder, and explains a failure to write it."""
+    try:
+        # The session comes first, so that no other notebook waits for a proof of this one.
+        with session.lock, reserving(folder):
+            yield
+    except OSError as error:
         raise ReceiptError(
-            f"{folder} holds {listed(first_few(others, 4))}, so nothing was written.",
-            why="A delivery replaces only an earlier one, and its reader takes every file for a part of it.",
-            todo="Name another folder, or move those files away.",
-        )
-    return own
+            f"The delivery cannot be written to {folder}.",
+            why=f"{error.strerror or 'One of its files cannot be copied'}.",
+            todo="Choose another place.",
+        ) from None
+
+
+def _replacement_sentence(replaced: Iterable[str], files: Mapping[str, bytes]) -> str:
+    """Says which data files of an earlier delivery are replaced, and which are gone."""
+    data_files = [name for name in replaced if name.endswith(DATA_SUFFIX)]
+    rewritten = [fence(name) for name in data_files if name in files]
+    deleted = [fence(name) for name in data_files if name not in files]
+    actions = []
+    if rewritten:
+        actions.append(f"replaced {listed(rewritten)}")
+    if deleted:
+        actions.append(f"deleted {listed(deleted)}")
+    return f"That {', and '.join(actions)} of your earlier delivery." if actions else ""
 
 
 def _parquet(name: str, frame: object) -> bytes:

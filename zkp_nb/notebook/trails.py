@@ -55,12 +55,13 @@ class SavedTrail(Report):
     _preview: TrailPreview
 
     @classmethod
-    def of(cls, path: Path, trail: TrailAudit) -> Self:
-        """Describes the file or the folder of a trail."""
+    def of(cls, path: Path, trail: TrailAudit, remark: str = "") -> Self:
+        """Describes the file or the folder of a trail. A remark follows the sentence that names it."""
         signers = dict.fromkeys(statement.domain or statement.key for statement in trail.chain.statements)
         options = [word for signer in signers for word in ("--signer", signer)]
         command = shell_command("zkp", "check", path.name, *options)
-        return cls(path, trail, _preview=preview_of(trail, f"Wrote {path}.", f"A reader runs: {command}"))
+        lead = f"Wrote {path}. {remark}".rstrip()
+        return cls(path, trail, _preview=preview_of(trail, lead, f"A reader runs: {command}"))
 
     def __repr__(self) -> str:
         return "\n".join(self._preview.lines())

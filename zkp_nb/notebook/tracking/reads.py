@@ -79,6 +79,9 @@ def is_lazy(value: object) -> bool:
     return is_of(value, "polars", "LazyFrame")
 
 
+files_read: Final[set[Path]] = set()
+"""All that the cells of this session were seen to read. `zkp.deliver` changes none of them."""
+
 _reads: list[Read] | None = None
 _local: Final = threading.local()
 
@@ -114,6 +117,8 @@ def watching(site: str) -> Callable[[Value], Value]:
             assert reads is not None
             argument = _local.argument
             file = Path(argument).absolute() if os.path.isfile(argument) else None
+            if file:
+                files_read.add(file)
             reads.append(Read(site, line, copy_of(value), argument, file))
         return value
 

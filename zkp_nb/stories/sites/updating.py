@@ -19,7 +19,7 @@ from zkp_nb.stories.sites.log import REGISTER
 from zkp_nb.stories.sites.register import SiteRegister, result_name
 from zkp_nb.util.files import data_folder, write_atomically
 from zkp_nb.util.locks import file_lock
-from zkp_nb.util.swapping import change_files
+from zkp_nb.util.swapping import change_files, reserving
 from zkp_nb.verification.auditing import Audit
 from zkp_nb.verification.register.rules import agreement_event, edition_event
 from zkp_nb.views.page.site_pages import forwarding_page
@@ -77,8 +77,8 @@ def delete_results(site: Site, editions: Sequence[Method]) -> None:
 @contextmanager
 def _locked(site: Site) -> Iterator[SiteRegister]:
     try:
-        # In the data folder, since a host would serve a lock file in the site.
-        with file_lock(data_folder() / "sites" / "update"):
+        # The first lock is for the user's records of sites, and the second holds against other users.
+        with file_lock(data_folder() / "sites" / "update"), reserving(site.folder / REGISTER):
             yield SiteRegister(site)
     except OSError as error:
         raise LedgerError(
