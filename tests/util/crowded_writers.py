@@ -11,6 +11,7 @@ import os
 import random
 import signal
 import sys
+import traceback
 from pathlib import Path
 
 from zkp_nb.util import swapping
@@ -58,10 +59,10 @@ def start_writer(folder, writer, project, last_event):
     sys.addaudithook(count)
     try:
         update(folder, writer, project)
-    except BaseException as error:
-        print(repr(error), file=sys.stderr, flush=True)
+        os._exit(0)
+    finally:
+        traceback.print_exc()
         os._exit(1)
-    os._exit(0)
 
 
 def run_round(number):

@@ -38,7 +38,8 @@ folder, private = Path("site/register"), Path("private")
 
 def content():
     current = swapping.current_folder(folder)
-    return {path.relative_to(current).as_posix(): path.read_text() for path in current.rglob("*") if path.is_file()}
+    files = {path.relative_to(current).as_posix(): path for path in current.rglob("*") if path.is_file()}
+    return {name: path.read_text() for name, path in files.items() if not name.startswith(".zkp-update/")}
 
 def update(last_event):
     events = 0
@@ -61,7 +62,7 @@ for last_event in range(1, 1000):
     is_killed = os.waitpid(child, 0)[1] != 0
     outcome = {"left": content(), "served": os.listdir("site")}
     swapping.change_files(folder, changes, private)
-    outcomes.append(outcome | {"repeated": content(), "tidy": os.listdir("site")})
+    outcomes.append(outcome | {"repeated": content(), "tidy": os.listdir("site") + [*map(str, folder.glob(".*"))]})
     if not is_killed:
         break
 print(json.dumps(outcomes))

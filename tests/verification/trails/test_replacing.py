@@ -7,13 +7,12 @@ from pathlib import Path
 import pytest
 
 import zkp_nb as zkp
-from tests.parties.conftest import party
-from tests.trails.conftest import READ, check, kernel
+from tests.stories.results.conftest import party
+from tests.verification.trails.conftest import READ, check, kernel
+from tests.verification.trails.deliveries_helpers import TRACK
 from zkp_nb.notebook import session
 from zkp_nb.notebook.card_actions import offer_delivery
 from zkp_nb.signing.encryption import identity_path
-
-TRACK = "%zkp_track on"
 
 
 def contents(folder):
