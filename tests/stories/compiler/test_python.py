@@ -12,6 +12,11 @@ column = df.hours + 0
 same = column
 same += 1
 out = df.pay.sum() + column.sum()
+## unpacking_in_comprehensions
+lazy import math
+names = [*pair for pair in (["pay"], ["hours", "pay"])]
+weights = {**part for part in ({"pay": 1, "hours": 2}, {"pay": 3})}
+out = sum(df[name].sum() * weights[name] for name in names) + math.floor(1.5)
 ## decorators
 import functools, time, logging
 def timed(function):

@@ -234,11 +234,16 @@ class Evaluator:
                     it for key, value in pairs for it in ([(of(key), value)] if key else value.items())
                 )
             case ast.ListComp(elt=item) | ast.GeneratorExp(elt=item) | ast.SetComp(elt=item):
-                found = self._comprehension(node.generators, scope, lambda inner: self.value(item, inner))
-                return _called(set, [found], {}) if isinstance(node, ast.SetComp) else found
-            case ast.DictComp(key=key, value=item, generators=loops):
                 found = self._comprehension(
-                    loops, scope, lambda it: (self.value(key, it), self.value(item, it))
+                    node.generators, scope, lambda inner: [*self._spread([item], inner)]
+                )
+                return _called(set, [found], {}) if isinstance(node, ast.SetComp) else found
+            case ast.DictComp(key=mapping, value=None, generators=loops):
+                pairs = self._comprehension(loops, scope, lambda inner: [*self.value(mapping, inner).items()])
+                return _called(dict, [pairs], {})
+            case ast.DictComp(key=key, value=ast.expr() as item, generators=loops):
+                found = self._comprehension(
+                    loops, scope, lambda it: [(self.value(key, it), self.value(item, it))]
                 )
                 return _called(dict, [found], {})
             case ast.Lambda(args=spec, body=body):
@@ -308,16 +313,16 @@ class Evaluator:
                 yield self.value(node, scope)
 
     def _comprehension(
-        self, loops: Sequence[ast.comprehension], scope: Scope, element: Callable[[Scope], Any]
+        self, loops: Sequence[ast.comprehension], scope: Scope, entries: Callable[[Scope], list[Any]]
     ) -> Any:
         if not loops:
-            return [element(scope)]
+            return entries(scope)
         source, inner = self.value(loops[0].iter, scope), Scope(scope)
 
         def turn(item: Any) -> Any:
             self.assign(loops[0].target, item, inner)
             is_taken = all(self.value(each, inner) for each in loops[0].ifs)
-            return self._comprehension(loops[1:], inner, element) if is_taken else []
+            return self._comprehension(loops[1:], inner, entries) if is_taken else []
 
         if isinstance(source, Symbolic) and source.is_over_rows():
             return source.for_each(lambda item: [turn(item)], ())[0]

@@ -60,7 +60,7 @@ def _chosen(value: ast.expr) -> set[str]:
             return {name}
         case ast.Subscript(value=frame) | ast.Attribute(value=frame):
             frames = [frame]
-        case ast.ListComp(elt=frame) | ast.DictComp(value=frame):
+        case ast.ListComp(elt=frame) | ast.DictComp(value=ast.expr() as frame):
             frames = [frame]
         case ast.List(elts=frames) | ast.Tuple(elts=frames) | ast.Dict(values=frames):
             pass

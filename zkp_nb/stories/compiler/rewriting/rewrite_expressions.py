@@ -157,7 +157,11 @@ class ExpressionRewriter:
             case ast.ListComp() | ast.SetComp() | ast.GeneratorExp():
                 kind = {ast.ListComp: "list", ast.SetComp: "set", ast.GeneratorExp: "generator"}[type(node)]
                 return hook("collect", kind, self._comprehension(node.generators, node.elt))
-            case ast.DictComp(key=key, value=value, generators=loops):
+            case ast.DictComp(key=mapping, value=None, generators=loops):
+                items = ast.Call(ast.Attribute(mapping, "items", ast.Load()), [], [])
+                unpacked = ast.fix_missing_locations(ast.copy_location(ast.Starred(items, ast.Load()), node))
+                return hook("collect", "dict", self._comprehension(loops, unpacked))
+            case ast.DictComp(key=key, value=ast.expr() as value, generators=loops):
                 pair = ast.copy_location(ast.Tuple([key, value], ast.Load()), node)
                 return hook("collect", "dict", self._comprehension(loops, pair))
             case ast.Lambda(args=signature, body=body):
