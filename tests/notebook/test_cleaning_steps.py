@@ -212,11 +212,11 @@ def test_the_remedy_for_an_open_order_works(notebook):
 def test_steps_on_a_mixed_column_are_exact(notebook):
     start(
         notebook,
-        "phones = pd.DataFrame({'phone': [f'5-{row}' if row % 3 else row for row in range(24)], 'row': range(24)})",
-        "digits = phones.assign(phone=phones.phone.str.replace('-', ''))",
-        "short = digits.assign(phone=digits.phone.str[:2])",
-        "texts = phones[phones.row % 3 > 0]",
-        "filled = texts.assign(phone=texts.phone.replace('5-1', 'none'))",
+        "books = pd.DataFrame({'shelf': [f'5-{row}' if row % 3 else row for row in range(24)], 'row': range(24)})",
+        "digits = books.assign(shelf=books.shelf.str.replace('-', ''))",
+        "short = digits.assign(shelf=digits.shelf.str[:2])",
+        "texts = books[books.row % 3 > 0]",
+        "filled = texts.assign(shelf=texts.shelf.replace('5-1', 'none'))",
     )
     assert all(notebook.run(f"{name}.zkp.prove()").exact for name in ("digits", "short", "texts", "filled"))
 

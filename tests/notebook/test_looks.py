@@ -8,6 +8,7 @@ import pytest
 from zkp_nb.errors import ZkpError
 from zkp_nb.notebook import session
 from zkp_nb.notebook.tracking.tracker import current
+from zkp_nb.proving.project.weakness import why_weak
 
 STAFF = pd.DataFrame(
     {
@@ -69,14 +70,16 @@ def test_displayed_results_about_many_are_logged(tracked):
 
 
 def test_a_look_is_logged_on_request(tracked):
-    assert tracked.run("staff[staff.number == 7042].zkp.prove()").status == "proven"
+    with pytest.raises(ZkpError, match="names a few people by `number`"):
+        tracked.run("staff[staff.number == 7042].zkp.prove()")
+    assert tracked.run("staff[staff.number > 7118].zkp.prove()").status == "proven"
     settled(tracked, "%zkp_track on --log-all", "staff[staff.number == 7043]")
     assert "7043" in logged()
 
 
 def test_a_variable_about_a_few_people_waits_with_its_descendants(tracked, capsys):
     cells = (
-        "one = staff[staff.number == 7042]",
+        "one = staff[staff.number > 7119]",
         "rest = staff[~staff.number.isin(one.number)]",
         "theirs = orders[orders.customer_id == 7042][['amount']]",
         "total = staff[staff.number == 7042].groupby('team', as_index=False).pay.sum()",
@@ -108,7 +111,8 @@ def test_asking_for_another_frame_does_not_log_a_look(tracked):
 
 NAMING = [
     ("out.loc[out.name == 'Person 7', 'pay'] = 41234", "names a few people by `name`"),
-    ("out = out[out.employee_id != 7042]", "names a few people by `employee_id`"),
+    ("out = out[out.employee_id == 7042][['pay']]", "names a few people by `employee_id`"),
+    ("out['employee_id'] = out.employee_id.replace({7042: 7142})", "by `employee_id`"),
     ("out['ill'] = out.ill.where(out.employee_id.isin([7003, 7004]), 0)", "by `employee_id`"),
     ("out['name'] = out.name.replace({'Person 7': 'Person Seven'})", "by `name`"),
     ("out.iloc[6, 2] = 41234", "corrects cells by their position"),
@@ -125,6 +129,23 @@ def test_a_step_that_names_people_needs_consent(notebook, cell, finding):
         notebook.run("out.zkp.prove()")
     assert not re.search("41234|7042|Person", str(raised.value))
     assert session.project().ledger.size == 1
+
+
+@pytest.mark.parametrize(
+    "cell",
+    [
+        "out = people[people.employee_id != 7042]",
+        "out = people[~people.name.isin(['Person 7', 'Person 8'])].reset_index(drop=True)",
+        "out = people.query('name != \"Person 7\"')[['team', 'pay']]",
+    ],
+)
+def test_an_erasure_keeps_its_key_private(notebook, cell):
+    notebook.set(people=PEOPLE.copy())
+    notebook.run(f"%zkp_commit people\n{cell}")
+    receipt = notebook.run("out.zkp.prove()")
+    assert (receipt.status, receipt.file.entry.statement["kind"]) == ("proven", "rows-of")
+    assert not re.search(r"\b7042\b|Person \d", receipt.to_bytes().decode())
+    assert "private key" in why_weak(session.project().workspace, receipt).cause
 
 
 def test_thresholds_and_categories_never_ask(notebook):
@@ -154,7 +175,7 @@ def test_a_correction_is_logged_only_on_request_and_with_consent(tracked):
 
 
 def test_a_frame_with_the_rows_of_an_earlier_one_has_its_own_step(tracked):
-    settled(tracked, "but_one = staff[staff.number != 7120]", "early = staff[staff.number < 7120]")
+    settled(tracked, "but_one = staff[staff.number <= 7119]", "early = staff[staff.number < 7120]")
     assert tracked.run("early.zkp.prove()").sentence.startswith(
         "`early` is exactly the rows of `staff` with `number` <"
     )

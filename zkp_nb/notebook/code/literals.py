@@ -118,7 +118,7 @@ def read_written(
     Args:
         cells: the code that ran, oldest first, as the user wrote it: queries are not translated.
         parents: committed frames; how they were made is not looked at.
-        typed: further literals, such as the arguments of a script.
+        typed: the arguments of a script.
     """
     cells = with_stored_tables(cells)
     placed = [(number, each) for number, cell in enumerate(cells, 1) for each in _statements(cell)]
@@ -370,7 +370,7 @@ class _Reader:
         calculated += (
             leaf for each in imported_literals(self._nodes, self._variables) for leaf in _leaves(each)
         )
-        found = Written.of([*literals, *typed, *(part for each in typed for part in each.split("=")[1:])])
+        found = Written.of(literals)
         identifiers = {
             name
             for each in self._nodes
@@ -386,7 +386,7 @@ class _Reader:
         computed = [name for name in self._names - self._pure.keys() if self._may_hold_data(name)]
         extremes = frozenset(self._extremes(used))
         reads_data = used & (_AGGREGATES | _EXTREMES | _CELLS)
-        return replace(
+        written = replace(
             found,
             values=found.values | Written.of(calculated).values,
             words=found.words | identifiers,
@@ -404,6 +404,7 @@ class _Reader:
                 self._variables[name] for name in sorted(self._names - {variable}) if self._is_source(name)
             ),
         )
+        return written.with_arguments(typed)
 
     def _formats_data(self, node: ast.AST) -> bool:
         """Whether an expression turns a value into a string, and that value is not made from literals alone."""

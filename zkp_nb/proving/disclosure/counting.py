@@ -71,27 +71,27 @@ def _ordered(column: Column) -> npt.NDArray[Any]:
     return cells if column.null is None else cells[~column.null]
 
 
-def rows_beside(column: Column, value: object) -> int:
-    """The rows at or below a value that the column holds, or those at or above it: whichever are fewer."""
-    cells, at = _ordered(column), holding(column, value)
-    if not len(cells) or not at.any():
-        return 0
-    cell = column.data[0][at.argmax()]
-    return int(min(np.count_nonzero(cells <= cell), np.count_nonzero(cells >= cell)))
+def _present(column: Column) -> Mask:
+    return np.ones(column.rows, np.bool_) if column.null is None else ~column.null
 
 
-def is_extreme(column: Column, value: object) -> bool:
-    """Whether a value is the minimum or the maximum of a column."""
-    cells, at = _ordered(column), holding(column, value)
-    return bool(len(cells) and at.any() and column.data[0][at.argmax()] in (cells.min(), cells.max()))
+def rows_beside(column: Column, value: object) -> list[Mask]:
+    """The rows at or below a value that the column holds, and those at or above it. Without an order, no rows."""
+    at = holding(column, value)
+    if not len(_ordered(column)) or not at.any():
+        return [np.zeros_like(at)]
+    cells = column.data[0]
+    return [
+        (cells <= cells[at.argmax()]) & _present(column),
+        (cells >= cells[at.argmax()]) & _present(column),
+    ]
 
 
-def rows_at_extremes(column: Column) -> int | None:
-    """The rows that hold the minimum, or the maximum: whichever are fewer. None if there is no order."""
+def rows_at_extremes(column: Column) -> list[Mask]:
+    """The rows that hold the minimum, and those that hold the maximum. The list is empty if there is no order."""
     cells = _ordered(column)
-    return (
-        min(int(np.count_nonzero(cells == end)) for end in (cells.min(), cells.max())) if len(cells) else None
-    )
+    ends = (cells.min(), cells.max()) if len(cells) else ()
+    return [(column.data[0] == end) & _present(column) for end in ends]
 
 
 def is_numeric(column: Column) -> bool:

@@ -7,7 +7,8 @@ import secrets
 from collections.abc import Callable, Collection, Container, Iterable, Iterator, Mapping, Sequence
 from contextlib import contextmanager, suppress
 from dataclasses import asdict, replace
-from typing import TYPE_CHECKING, Any
+from functools import cache, partial
+from typing import TYPE_CHECKING, Any, Final
 
 from zkp_nb.circuits.exactness import parts_of
 from zkp_nb.circuits.lineage import strings_in
@@ -41,9 +42,10 @@ from zkp_nb.proving.disclosure.source import (
     shape,
     source_hash,
 )
-from zkp_nb.proving.disclosure.written import Written
+from zkp_nb.proving.disclosure.written import Written, keys_of
 from zkp_nb.proving.vault import Vault
 from zkp_nb.table import Table
+from zkp_nb.util.graphs import reachable
 from zkp_nb.verification.disclosure.constants import constants_of
 from zkp_nb.verification.disclosure.report import Basis, Notes, constant_key
 from zkp_nb.verification.disclosure.small_groups import aggregate_table_ids
@@ -51,6 +53,9 @@ from zkp_nb.verification.disclosure.small_groups import aggregate_table_ids
 if TYPE_CHECKING:
     from zkp_nb.formats.plan.expressions import Literal
     from zkp_nb.proving.planner.fitting import Planned
+
+_INPUTS: Final = "inputs of "
+"""Begins the key of the note with the inputs of the first step that made a table."""
 
 
 class Gate:
@@ -61,13 +66,16 @@ class Gate:
 
     Attributes:
         policy: the user's settings.
+        parents_in_code: gives the ids of the tables that the session's code has made a table from.
         label_lists: those in the plans that were let through, such as the names of bins. Later steps may repeat them.
     """
 
     def __init__(self, vault: Vault, policy: Policy, at_hand: Callable[[], Sequence[BoundTable]]) -> None:
         self.policy = policy
         self.label_lists: set[tuple[str, ...]] = set()
+        self.parents_in_code: Callable[[str], Iterable[str]] = lambda dataset_id: ()
         self._vault, self._at_hand = vault, at_hand
+        self._published: set[str] = set()
         self._claimed: set[str] = set()
         self._cleared: dict[str, Notes] = {}
         self._namings: dict[tuple[str, ...], Naming] = {}
@@ -77,14 +85,48 @@ class Gate:
         """The gate of a dry run. It decides the same, but allows single steps, to show what they would disclose."""
         other = Gate(vault, replace(self.policy, outputs_only=False), at_hand)
         other._claimed, other.label_lists = {*self._claimed}, {*self.label_lists}
+        other._published = {*self._published}
         return other
 
     def screen(self, written: Written, parents: Sequence[BoundTable], *others: str) -> Screen:
         """The rule for one step; `others` are the ids of the tables that it makes."""
         ids = [*(each.dataset_id for each in parents), *others]
         hidden = [name for each in ids for name in self.naming_of(each).hidden]
-        at_hand = [each.table for each in self._at_hand() if each.dataset_id not in others]
-        return Screen(self.policy, written, [each.table for each in parents], at_hand, hidden, self._claimed)
+        tables = [parent.table for parent in parents]
+        lineage = partial(self._lineage, parents, others)
+        return Screen(self.policy, written, tables, lineage, hidden, self._claimed, self._published)
+
+    def _lineage(self, parents: Sequence[BoundTable], skipped: Collection[str]) -> dict[Table, list[Table]]:
+        """The parents of a step and all other loaded tables, each with its loaded ancestors."""
+        tables = {
+            bound.dataset_id: bound.table for bound in self._at_hand() if bound.dataset_id not in skipped
+        }
+        tables |= {parent.dataset_id: parent.table for parent in parents}
+
+        @cache
+        def parents_of(dataset_id: str) -> list[str]:
+            logged = self._vault.note(_INPUTS + dataset_id)
+            return logged.split() if logged else [*self.parents_in_code(dataset_id)]
+
+        reached = {dataset_id: reachable([dataset_id], parents_of) for dataset_id in tables}
+        # A step can lead back to an earlier table, as a second sort does. Neither is then the other's ancestor.
+        return {
+            table: [tables[other] for other in tables if other in reached[own] and own not in reached[other]]
+            for own, table in tables.items()
+        }
+
+    def without_private_arguments(self, written: Written, parents: Sequence[BoundTable]) -> Written:
+        """The code of a step, in which the script's arguments that are private strings of its tables are withheld."""
+        if "values" in self.policy.publish or not written.arguments:
+            return written
+        screen = self.screen(written, parents)
+        texts = (value for value in written.arguments if isinstance(value, str) and len(keys_of(value)) == 1)
+        private = [
+            text
+            for text in texts
+            if text not in screen.public and screen.is_rare(screen.rows_of_string(text))
+        ]
+        return written.withholding(private)
 
     # -- names --------------------------------------------------------------------------------
 
@@ -245,6 +287,7 @@ class Gate:
     def _clear(self, statement: Statement, judged: Judged, withheld: Sequence[str] = ()) -> None:
         bases = {constant_key(statement.kind, use.columns, use.value): basis or "" for use, basis in judged}
         self._cleared[sha256_hex(statement.canonical())] = Notes(bases, tuple(withheld))
+        self._published.update(str(use.value) for use, _ in judged)
 
     # -- asserted steps -----------------------------------------------------------------------
 
@@ -278,8 +321,17 @@ class Gate:
                 return False
             if text[:1].isdigit() and len(text) < 3:
                 return False  # a limit or a count in the advice
-            rare = any(screen.is_rare(counting.rows_with(each, text)) for each in numbers)
-            return rare or text in suggested or text in written or strict.holds_private(text)
+            rare = any(
+                counting.rows_with(each, text) and screen.is_rare(screen.rows_with(each, text) or 1)
+                for each in numbers
+            )
+            return (
+                rare
+                or text in suggested
+                or text in written
+                or written.withholds(text)
+                or strict.holds_private(text)
+            )
 
         def is_private_word(word: str) -> bool:
             return word not in public and (
@@ -370,6 +422,9 @@ class Gate:
                     self.keep_naming(record.id, chosen)
                 continue
             named = entry.named()
+            for output in named["outputs"] if named["inputs"] else ():
+                if not self._vault.note(_INPUTS + output):
+                    self._vault.put_note(_INPUTS + output, output, " ".join(named["inputs"]))
             for key, notes in self._decisions(entry):
                 if notes.bases or notes.withheld:
                     self._vault.put_note(

@@ -72,6 +72,8 @@ class PlanConstants:
 
         def is_public(literal: Literal) -> bool:
             text = literal.value
+            if screen.written.withholds(text):
+                return False
             if literal in ranks or literal in codes:
                 return literal in ranks
             if literal.type in ("bool", "null") or literal in settings:
@@ -121,7 +123,7 @@ class PlanConstants:
 
     @cached_property
     def _labels(self) -> set[str]:
-        """The constants that many rows hold: strings anywhere, others in a column that is tested for them."""
+        """The constants that many people hold: strings anywhere, others in a column that is tested for them."""
         from zkp_nb.formats.plan.expressions import Call, Column, Literal
 
         screen, least = self._screen, self._screen.policy.label_rows

@@ -28,7 +28,7 @@ class Policy:
     """What a project may publish beyond the user's own literals and claims.
 
     Attributes:
-        label_rows: a value that at least this many rows share is a label, and may be shown.
+        label_rows: a value that at least this many people share is a label, and may be shown.
         publish: "code" logs the full source of asserted steps. "values" lets private cell values appear in
             statements and names. "rows" leaves sources unpadded under `outputs_only`, and "properties" accepts
             the properties of the data that a proof cannot withhold there. "class-sizes" makes stratified splits exact.

@@ -50,6 +50,8 @@ class Provenance:
         """Whether a column name, a `Literal` or the `Use` of another constant is independent."""
         if isinstance(item, str):
             return unnumbered(item) in self._names
+        if isinstance(item, Literal | Use) and self._written.withholds(item.value):
+            return False
         return (_key(item) if isinstance(item, Use) else item) in self._constants
 
     @cached_property

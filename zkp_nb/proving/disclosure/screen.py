@@ -1,26 +1,29 @@
 """The rule that decides whether a constant or a name of one step may be public (docs/specification/public-values.md).
 
-In this order, a value is: chosen by the user, a label that enough rows share, a private cell value, or an aggregate.
-What the code says can only make the decision stricter, except for its literals.
+A value is public if the user chose it, if it is a category that enough people share, or if it is shown to be a
+statistic of enough people. `Population` counts them. What the code says can only make the decision stricter, except
+for its literals.
 """
 
 from __future__ import annotations
 
 import re
-from collections.abc import Collection, Sequence
+from collections.abc import Callable, Collection, Container, Mapping, Sequence
 from contextlib import suppress
 from decimal import Decimal
 from functools import cached_property
-from itertools import chain
-from string import punctuation
 from typing import Final
+
+import numpy as np
 
 from zkp_nb.circuits.expressions.literals import literal
 from zkp_nb.circuits.statement import Statement
 from zkp_nb.errors import StatementError, TableError, ZkpError
 from zkp_nb.formats.cells.columns import Column
+from zkp_nb.formats.cells.vectors import Mask
 from zkp_nb.proving.disclosure import arguments, counting
 from zkp_nb.proving.disclosure.policy import Policy
+from zkp_nb.proving.disclosure.population import Lineage, Population, is_null_marker
 from zkp_nb.proving.disclosure.written import Written, keys_of
 from zkp_nb.table import Table, from_frame
 from zkp_nb.verification.disclosure.constants import Use, constants_of
@@ -33,10 +36,11 @@ LIBRARY_WORDS: Final = frozenset(
 )
 """What pandas, polars and SQL put into column names by themselves."""
 
-_COMPUTED_BIN: Final = re.compile(r"\((-?\d+\.\d+), (-?\d+\.\d+)\]")
+_EDGE: Final = r"-?(?:inf|\d[-+\d.:eT ]*)"
+_BIN: Final = re.compile(rf"[(\[]({_EDGE}), ({_EDGE})[)\]]")
+"""The label of a bin of numbers or times, as pandas and polars write it."""
 _FORMATTED: Final = re.compile(r"(?:\d{1,3}(?:[,_]\d{3})+(?!\d)|\d+)(?:\.\d+)?(?:e[-+]\d{1,3}|%)?", re.ASCII)
 """A number as Python's format specifications write it, without its sign."""
-_NULL_MARKERS: Final = ("", "na", "n/a", "nan", "null", "none", "nil", "unknown", "missing")
 
 Judged = Sequence[tuple[Use, Basis | None]]
 """Each constant of a statement, with why it may be public; None if it is private."""
@@ -48,9 +52,10 @@ class Screen:
     Args:
         written: the step's code.
         parents: the committed tables that the step starts from, or may start from.
-        at_hand: all committed tables of the session.
+        tables: gives the loaded tables of the session, each with its ancestors among them.
         hidden: real names of columns that are hidden.
         claimed: `claim_key` of the constants that the user passed to explicit claims.
+        published: the constants of the session's earlier statements, as text.
     """
 
     def __init__(
@@ -58,15 +63,41 @@ class Screen:
         policy: Policy,
         written: Written,
         parents: Sequence[Table],
-        at_hand: Sequence[Table] = (),
+        tables: Callable[[], Mapping[Table, Collection[Table]]] = dict,
         hidden: Collection[str] = (),
         claimed: Collection[str] = (),
+        published: Container[str] = (),
     ) -> None:
         self.policy, self.written, self.parents = policy, written, parents
         self.hidden = {*hidden}
         self.public = {name for table in parents for name in table.names}
-        self._at_hand, self._claimed = at_hand, claimed
-        self._strings: dict[Column, counting.Strings] = {}
+        self._find_tables = tables
+        self._claimed = claimed
+        self._published = published
+        self.population = Population(self._lineage, self._other_sources, policy.label_rows)
+
+    @cached_property
+    def _tables(self) -> Mapping[Table, Collection[Table]]:
+        return self._find_tables()
+
+    def _lineage(self) -> Lineage:
+        """The sources with their ancestors. A frame that is committed stands under its committed table."""
+        starts = [*self.parents]
+        for frame in self.sources[len(self.parents) :]:
+            # Hidden names and rounding change the digest, so the shape has to do.
+            shape = frame.n_rows, len(frame.columns)
+            if not any((parent.n_rows, len(parent.columns)) == shape for parent in self.parents):
+                alike = (
+                    table
+                    for table in self._tables
+                    if (table.n_rows, table.names) == (frame.n_rows, frame.names)
+                )
+                starts += [*alike] or [frame]
+        ancestors = (ancestor for table in starts for ancestor in self._tables.get(table, ()))
+        return {table: self._tables.get(table, ()) for table in (*starts, *ancestors)}
+
+    def _other_sources(self) -> list[Table]:
+        return [table for table, ancestors in self._tables.items() if not ancestors]
 
     @cached_property
     def sources(self) -> list[Table]:
@@ -77,9 +108,9 @@ class Screen:
                 found.append(from_frame(frame))
         return found
 
-    def is_rare(self, rows: int) -> bool:
-        """Whether a value that so many rows hold is in the data, and is not a label."""
-        return 0 < rows < self.policy.label_rows
+    def is_rare(self, people: int) -> bool:
+        """Whether a value that so many people hold is in the data, and is not a label."""
+        return 0 < people < self.policy.label_rows
 
     # -- constants ----------------------------------------------------------------------------
 
@@ -95,6 +126,8 @@ class Screen:
         ]
         if claim_key(use) in self._claimed:
             return "claim"
+        if self.written.withholds(value):
+            return None
         if use.role is Role.ARGUMENT:
             is_written = self.written.closed or arguments.is_written(use, self.written, [inputs[0].n_rows])
             return "literal" if is_written else None
@@ -105,12 +138,10 @@ class Screen:
         if isinstance(value, bool):
             return "label"
         if use.role is Role.LABEL:
-            marker = (
-                use.key == "Parsed.missing" and value.strip(" \t" + punctuation).casefold() in _NULL_MARKERS
-            )
+            marker = use.key == "Parsed.missing" and is_null_marker(value)
             return "label" if marker or self._is_label(value, related) else None
         if (isinstance(value, str) and len(keys_of(value)) == 1) or _only_strings(value, outputs):
-            return self._string(value, related, outputs)
+            return self._string(value, related)
         return self._number(use, related, inputs)
 
     def _is_written(self, value: object, related: Sequence[Column]) -> bool:
@@ -125,30 +156,25 @@ class Screen:
         return False
 
     def _is_label(self, value: object, related: Sequence[Column]) -> bool:
-        if isinstance(value, str) and self._tells_an_extreme(value):
-            return False
-        return any(self.rows_with(each, value) >= self.policy.label_rows for each in related)
+        return any(self.rows_with(column, value) >= self.policy.label_rows for column in related)
 
     def rows_with(self, column: Column, value: object) -> int:
-        """The rows that hold a value in a column; if they are few, the most in any column of that name.
+        """The people who are shown to share a value of a column. See `Population.people_with`."""
+        return self._people_with(value, column.name)
 
-        A table of groups has one row for a label that many rows of its source share.
-        """
-        rows = self._count(column, value)
-        tables = chain(self._at_hand, self.sources) if rows < self.policy.label_rows else ()
-        others = (each for table in tables for each in table.columns if each.name == column.name)
-        return max([rows, *(self._count(each, value) for each in others)])
+    def _people_with(self, value: object, name: str | None) -> int:
+        people = self.population.people_with(value, name)
+        return 1 if people and isinstance(value, str) and self._has_computed_bin(value) else people
 
-    def _string(self, value: str, related: Sequence[Column], outputs: Sequence[Table]) -> Basis | None:
-        """A string that is written into the output. Many rows hold it there, wherever it came from."""
+    def _string(self, value: str, related: Sequence[Column]) -> Basis | None:
+        """A string that is written into the output. That many rows hold it there shows nothing."""
         if value in self.public or self._is_label(value, related):
             return "label"
         if self.holds_private(value):
             return None
         if self.written.closed:
             return "literal"
-        columns = (each for table in outputs for each in table.columns if each.type.kind == "text")
-        return "label" if any(not self.is_rare(self._count(each, value) or 1) for each in columns) else None
+        return "label" if self.rows_of_string(value) >= self.policy.label_rows else None
 
     def _number(self, use: Use, related: Sequence[Column], inputs: Sequence[Table]) -> Basis | None:
         """A number or a time that the code calculates."""
@@ -172,33 +198,45 @@ class Screen:
             (column, each)
             for column in columns
             for each in signed
-            if self.is_rare(counting.rows_with(column, each))
+            if self.population.rows_with(column, each) and self.is_rare(self.rows_with(column, each))
         ]
-        if any(counting.is_statistic(each, value, median=not cells) for each in columns):
+        if any(
+            counting.is_statistic(each, value, median=not cells) and self._is_of_many(each)
+            for each in columns
+        ):
             return "aggregate"
         if written.picks or written.foreign:
             return None
         if cells:
-            # A quantile is somebody's value, but it does not say whose while many rows lie on both sides of it.
-            inner = (counting.rows_beside(*each) >= self.policy.label_rows for each in cells)
+            # A quantile is somebody's value, but it does not say whose while many people lie on both sides of it.
+            inner = (self._are_many(column, counting.rows_beside(column, cell)) for column, cell in cells)
             return "aggregate" if written.quantiles and any(inner) else None
+        if written.known and not written.quantiles:
+            return None  # The code may have made it from any cell.
         extremes = [each for each in every if each.name in written.extremes]
         extremes += related if "" in written.extremes else []
+        are_shared = (self._are_many(column, counting.rows_at_extremes(column)) for column in extremes)
+        return "aggregate" if all(are_shared) else None
+
+    def _is_of_many(self, column: Column) -> bool:
         return (
-            None
-            if any(self.is_rare(counting.rows_at_extremes(each) or 0) for each in extremes)
-            else "aggregate"
+            self._are_many(column, [np.ones(column.rows, np.bool_)]) or column.rows < self.policy.label_rows
         )
+
+    def _are_many(self, column: Column, sets: Sequence[Mask]) -> bool:
+        """Whether each set of a column's rows is about enough people."""
+        counts = (self.population.people_in(column, rows) for rows in sets)
+        return all(people >= self.policy.label_rows for people in counts)
 
     # -- strings and names --------------------------------------------------------------------
 
     def holds_private(self, text: str, siblings: Collection[str] = ()) -> bool:
-        """Whether a string is, or contains, a value that few rows hold and that the user did not write.
+        """Whether a string is, or contains, a value that few people hold and that the user did not write.
 
         Args:
             siblings: for a name, the other names of its table.
         """
-        if text in self.hidden or self._tells_an_extreme(text) or self._has_private_number(text, siblings):
+        if text in self.hidden or self._has_computed_bin(text) or self._has_private_number(text, siblings):
             return True
         rare, allowed = [], []
         for start, end in counting.pieces(text):
@@ -249,41 +287,36 @@ class Screen:
     def is_chosen(self, text: str) -> bool:
         """Whether a string is in the user's code, is a public column name, or is a library's word."""
         words = self.written.words
+        if self.written.withholds(text) and text not in self.public:
+            return False
         return text in self.public or text in self.written or text in words or text.lower() in LIBRARY_WORDS
 
     def rows_of_string(self, text: str) -> int:
-        """The most rows that hold a string in any one column of the sources."""
-        columns = (each for table in self.sources for each in table.columns if each.type.is_hashed)
-        return max((self.rows_with(each, text) for each in columns if self._count(each, text)), default=0)
+        """The people who are shown to share a string in any column of the sources."""
+        return self._people_with(text, None)
 
-    def _count(self, column: Column, value: object) -> int:
-        if column.type.kind != "text" or not isinstance(value, str):
-            return counting.rows_with(column, value)
-        if column not in self._strings:
-            self._strings[column] = counting.Strings(column)
-        return self._strings[column].rows_with(value)
+    def _has_computed_bin(self, text: str) -> bool:
+        """Whether a string names a bin whose edges may come from the data, as those of `qcut` do.
 
-    def _tells_an_extreme(self, text: str) -> bool:
-        """Whether a string names an outer bin whose edge pandas took from the data, as in `(500.0, 987654.0]`."""
-        columns = [each for table in self.sources for each in table.columns] if "]" in text else []
-        for low, high in _COMPUTED_BIN.findall(text):
-            # pandas lowers the first edge by 0.001, so that the bin holds the minimum.
-            edges = [
-                each for each in (high, str(Decimal(low) + Decimal("0.001"))) if each not in self.written
-            ]
-            if any(
-                self.is_rare(counting.rows_beside(column, edge))
-                for column in columns
-                for edge in edges
-                if counting.is_extreme(column, edge)
-            ):
+        Inner edges count too, since the extremes follow from those of bins of equal width.
+        """
+        for label in _BIN.finditer(text):
+            is_known = label[0] in self._published or label[0] in self.written
+            if not (is_known or all(map(self._is_chosen_edge, label.groups()))):
                 return True
         return False
 
+    def _is_chosen_edge(self, edge: str) -> bool:
+        forms = [edge]
+        with suppress(ArithmeticError):
+            # pandas lowers the first edge by 0.001, so that the bin holds it.
+            forms += [f"{Decimal(edge).normalize():f}", f"{(Decimal(edge) + Decimal('0.001')).normalize():f}"]
+        return "inf" in edge or any(form in self.written or form in self._published for form in forms)
+
     def without_code(self) -> Screen:
         """The same, with no exception for what the user wrote."""
-        other = Screen(self.policy, Written(), self.sources, self._at_hand, self.hidden)
-        other.public, other._strings = self.public, self._strings
+        other = Screen(self.policy, Written(), self.sources, self._find_tables, self.hidden)
+        other.public, other.population = self.public, self.population
         return other
 
 

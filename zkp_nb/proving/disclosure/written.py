@@ -3,7 +3,7 @@
 from __future__ import annotations
 
 import re
-from collections.abc import Iterable, Iterator
+from collections.abc import Collection, Iterable, Iterator
 from contextlib import suppress
 from dataclasses import dataclass, field, replace
 from datetime import date, datetime, timedelta
@@ -44,6 +44,8 @@ class Written:
         header: the column names are the header of a file, or were typed in.
         frames: those that it reads, by variable; they need not be committed.
         statements: the digest of each statement.
+        arguments, argument_words: the `values` and the `words` that only the command line gives.
+        withheld: `keys_of` the values that stay private although the user gave them, such as an erased person's key.
     """
 
     values: frozenset[object] = field(default=frozenset(), repr=False)
@@ -61,6 +63,9 @@ class Written:
     foreign: bool = False
     indexes_cells: bool = False
     statements: frozenset[str] = field(default=frozenset(), repr=False, compare=False)
+    arguments: frozenset[object] = field(default=frozenset(), repr=False)
+    argument_words: frozenset[str] = field(default=frozenset(), repr=False)
+    withheld: frozenset[object] = field(default=frozenset(), repr=False)
 
     @classmethod
     def of(cls, literals: Iterable[object]) -> Written:
@@ -84,12 +89,44 @@ class Written:
         """The same, as if the code had these literals too."""
         return replace(self, values=self.values.union(*map(keys_of, values)))
 
+    def with_arguments(self, arguments: Iterable[str]) -> Written:
+        """The same, with the words of a command line. `--from=2027` also gives 2027."""
+        given = Written.of(part for word in arguments for part in (word, *word.split("=")[1:]))
+        return replace(
+            self,
+            values=self.values | given.values,
+            words=self.words | given.words,
+            arguments=given.values - self.values,
+            argument_words=given.words - self.words,
+        )
+
+    def withholding(self, values: Collection[object]) -> Written:
+        """The same, with some values that are private wherever they occur."""
+        keys = frozenset().union(*map(keys_of, values))
+        words = Written.of(values).words & self.argument_words
+        return replace(
+            self, values=self.values - keys, words=self.words - words, withheld=self.withheld | keys
+        )
+
+    def is_argument(self, value: object) -> bool:
+        """Whether a value comes from the command line, or is a string that has a word from there."""
+        if not self.arguments.isdisjoint(keys_of(value)):
+            return True
+        is_built = isinstance(value, str) and value not in self
+        return is_built and not self.argument_words.isdisjoint(Written.of([value]).words)
+
+    def withholds(self, value: object) -> bool:
+        """Whether a value must stay private."""
+        return bool(self.withheld) and not self.withheld.isdisjoint(keys_of(value))
+
     def with_code_of(self, called: Written) -> Written:
         """The same, as if the code held the body of a function that it calls."""
         return replace(
             self,
             values=self.values | called.values,
             words=self.words | called.words,
+            arguments=self.arguments - called.values,
+            argument_words=self.argument_words - called.words,
             closed=self.closed and called.closed,
             outside=self.outside or called.outside,
             foreign=self.foreign or called.foreign,

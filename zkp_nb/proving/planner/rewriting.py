@@ -144,7 +144,7 @@ def with_ranked_flags(plan: Plan, private: Collection[Literal], schemas: Schemas
                 tests[flags[value]] = call("=", Column(name=name), Literal(type="number", value=str(rank)))
     if not ranks:
         return plan
-    rows = _before_sort(plan.input, lambda rows: op.Window(input=rows, measures=tuple(ranks)))
+    rows = before_sort(plan.input, lambda rows: op.Window(input=rows, measures=tuple(ranks)))
     return with_inputs(map_expressions(plan, partial(substitute, new=tests)), [rows])
 
 
@@ -158,7 +158,7 @@ def column_names(plan: Plan) -> Iterator[str]:
             yield operator.position
 
 
-def _before_sort(rows: Plan, extend: Callable[[Plan], Plan]) -> Plan:
+def before_sort(rows: Plan, extend: Callable[[Plan], Plan]) -> Plan:
     """Adds columns to the rows. Only a final sort proves their order, so it stays last."""
     return with_inputs(rows, [extend(rows.input)]) if isinstance(rows, op.Sort) else extend(rows)
 

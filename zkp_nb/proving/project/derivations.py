@@ -25,6 +25,7 @@ from zkp_nb.proving.bound_table import BoundTable, uncommitted
 from zkp_nb.proving.claim import Claim, resolved
 from zkp_nb.proving.disclosure.gate import Gate
 from zkp_nb.proving.disclosure.provenance import Masked, Provenance
+from zkp_nb.proving.disclosure.ranks import with_ranked_codes
 from zkp_nb.proving.disclosure.written import Written
 from zkp_nb.proving.planner.composition import Composition
 from zkp_nb.proving.planner.fitting import Planned
@@ -480,12 +481,13 @@ class Planning:
             planned = replace(planned, plan=with_sorted_lists(planned.plan, self.written.__contains__))
         if not private:
             return planned
+        schemas = {name: bound.data_names for name, bound in planned.tables.items()}
+        ranked = replace(planned, plan=with_ranked_codes(planned.plan, private, schemas))
         if self.written.spreads:
-            schemas = {name: bound.data_names for name, bound in planned.tables.items()}
-            ranked = replace(planned, plan=with_ranked_flags(planned.plan, private, schemas))
-            with suppress(StatementError):
-                if {*private}.isdisjoint(ranked.literals):
-                    return ranked.fitted(table)
+            ranked = replace(ranked, plan=with_ranked_flags(ranked.plan, private, schemas))
+        with suppress(StatementError):
+            if {*private}.isdisjoint(ranked.literals):
+                return ranked.fitted(table)
         if not name or len(private) > MAX_CONSTANTS:
             self.needs_constants = True
             raise _Private("The statement that proves this step would publish a private cell value.")

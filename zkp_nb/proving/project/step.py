@@ -2,13 +2,14 @@
 
 from __future__ import annotations
 
-from collections.abc import Callable, Collection, Sequence
+from collections.abc import Callable, Collection, Iterator, Sequence
 from contextlib import suppress
 from dataclasses import replace
 from functools import cache, partial
 from itertools import chain
 from typing import TYPE_CHECKING, Final, TypeAlias
 
+from zkp_nb.circuits.naming import fence
 from zkp_nb.circuits.statement import Statement
 from zkp_nb.errors import EntryTooLarge, OutOfMemory, ReceiptError, StatementError, TableError
 from zkp_nb.formats.records import MAX_LEAF_BYTES, AssertedEntry, ProofEntry
@@ -16,7 +17,13 @@ from zkp_nb.progress import Progress
 from zkp_nb.proving.bound_table import BoundTable, KnownStrings
 from zkp_nb.proving.claim import Claim
 from zkp_nb.proving.claims.predicting import predictions
-from zkp_nb.proving.disclosure.people import ConsentNeeded, about_people
+from zkp_nb.proving.disclosure.people import (
+    ConsentNeeded,
+    correction_in,
+    drops_people,
+    named_people,
+    private_arguments,
+)
 from zkp_nb.proving.disclosure.search import Found
 from zkp_nb.proving.disclosure.written import Written
 from zkp_nb.proving.inference.empty import check_provable
@@ -31,10 +38,11 @@ from zkp_nb.proving.statements.sentences import stated
 from zkp_nb.receipt import Dataset, Receipt
 from zkp_nb.table.frames import at_hand
 from zkp_nb.util.interruption import interruptible
-from zkp_nb.util.reasons import as_reason
+from zkp_nb.util.reasons import Reason, as_reason
 from zkp_nb.verification.verdict import output_ids
 
 if TYPE_CHECKING:
+    from zkp_nb.proving.disclosure.screen import Screen
     from zkp_nb.proving.planner.search import Fit
     from zkp_nb.proving.project.derivations import Deferred, Derivation, Planning
     from zkp_nb.proving.project.workspace import Workspace
@@ -44,6 +52,11 @@ Chosen: TypeAlias = Collection[str] | Callable[[], Collection[str]] | None
 
 _MAX_REASON: Final = 2_000
 """Characters of the longest reason that an asserted entry keeps if it is too large."""
+
+_ERASURE: Final = Reason(
+    "It drops rows by a private key, so a reader learns only that you chose the rows.",
+    "That is right for an erasure. To drop rows by a public rule, compare a column with a threshold or a category.",
+)
 
 
 class Step:
@@ -104,7 +117,11 @@ class Step:
                 else workspace.code_literals(self._variable, frame)
             )
         self._written = written
+        if written.arguments:
+            loaded = [*map(self._tables.bound_table, self._sources)]
+            self._written = self._gate.without_private_arguments(written, loaded)
         self._code: tuple[Derivation, Planning] | None = None
+        self._chosen: Chosen = None
 
     def prove_claims(self) -> Receipt:
         """Proves the claims in one receipt. What made an intermediate table has an entry of its own."""
@@ -134,7 +151,11 @@ class Step:
         """Proves as much as can be of how the frame was derived, or else asserts it."""
         receipt = self._prove_or_assert(derivation, chosen, code)
         planning = self._code_planning(derivation)
-        if planning and (why := planning.weakness) and not receipt.exact:
+        is_erasure = (
+            self._written.withheld and getattr(receipt.file.entry, "statement", {}).get("kind") == "rows-of"
+        )
+        why = _ERASURE if is_erasure else planning and planning.weakness
+        if why and not receipt.exact:
             for dataset_id in output_ids(receipt.file.entry):
                 note_weakness(self._workspace, dataset_id, why)
         return receipt
@@ -188,6 +209,7 @@ class Step:
     def _collect_evidence(
         self, subject: BoundTable, origins: Sequence[str], code: Planning | None, chosen: Chosen
     ) -> Evidence:
+        self._chosen = chosen
         return Evidence(
             self._workspace,
             subject,
@@ -204,22 +226,70 @@ class Step:
 
     def _prove_origin(self, evidence: Evidence) -> Receipt | Found:
         """The receipt of the first strategy that holds, or else the search's result with the reasons."""
-        if isinstance(outcome := first_proposal(evidence), Proposal):
-            return self._prove_new_proposal(outcome, evidence.subject)
+        outcome = first_proposal(evidence)
+        while isinstance(outcome, Proposal) and (keys := self._private_arguments(outcome)):
+            evidence = self._withholding(keys, evidence)
+            outcome = first_proposal(evidence)
+        if isinstance(outcome, Proposal):
+            return self._prove_new_proposal(self._as_erasure(outcome, evidence) or outcome, evidence.subject)
         search = evidence.search()
         if outcome:
             is_general = as_reason(search.why).code == "no-statement"
             search.why = outcome if is_general else f"{outcome} {search.why}".strip()
         return search
 
+    def _screens_of(self, proposal: Proposal) -> Iterator[tuple[Statement, Screen]]:
+        """Yields each statement of a proposal, with the rule for those of its inputs whose rows may be people."""
+        for statement in filter(None, (*proposal.earlier, proposal.statement)):
+            groups = self._gate.aggregates_among(statement.inputs)
+            inputs = [self._tables.bound_table(table) for table in statement.inputs if table not in groups]
+            yield statement, self._gate.screen(self._written, inputs, *statement.outputs)
+
+    def _private_arguments(self, proposal: Proposal) -> list[object]:
+        """The script's arguments that a proposal would publish, although they may be somebody's key."""
+        if "values" in self._gate.policy.publish or not self._written.arguments:
+            return []
+        keys = (
+            key
+            for statement, screen in self._screens_of(proposal)
+            for key in private_arguments(statement, screen)
+        )
+        return [key for key in keys if not self._written.withholds(key)]
+
+    def _withholding(self, keys: Collection[object], evidence: Evidence) -> Evidence:
+        """Makes some values private for the rest of this step, and returns its evidence without them."""
+        self._written = self._written.withholding(keys)
+        derivation, self._code = self._code and self._code[0], None
+        planning = self._code_planning(derivation)
+        return self._collect_evidence(
+            evidence.subject, evidence.origins, evidence.code and planning, self._chosen
+        )
+
+    def _as_erasure(self, proposal: Proposal, evidence: Evidence) -> Proposal | None:
+        """For a step that only drops the rows of people whom its code names, a proposal that names nobody."""
+        if self._workspace.names_people or self._gate.policy.names_people:
+            return None
+        named = {}
+        for statement, screen in self._screens_of(proposal):
+            named |= named_people(statement, screen)
+        subject = evidence.subject
+        if not (named and drops_people(subject, named)):
+            return None
+        written, code = self._written, self._code
+        statement = self._withholding(named, evidence).search().statement
+        if statement and statement.kind == "rows-of":
+            return Proposal(statement)
+        self._written, self._code = written, code
+        return None
+
     def _prove_new_proposal(self, proposal: Proposal, subject: BoundTable) -> Receipt:
         """Proves the step's own proposal. Raises `ConsentNeeded` if it tells of a few people, and may not."""
         may_name = self._workspace.names_people
         if not (self._recorder.is_dry or (self._gate.policy.names_people if may_name is None else may_name)):
-            for statement in filter(None, (*proposal.earlier, proposal.statement)):
-                groups = self._gate.aggregates_among(statement.inputs)
-                inputs = [self._tables[table].table for table in statement.inputs if table not in groups]
-                if finding := about_people(statement, inputs, subject.table, self._written):
+            for statement, screen in self._screens_of(proposal):
+                for key in named_people(statement, screen).values():
+                    raise ConsentNeeded(subject.name, f"names a few people by {fence(key)}")
+                if finding := correction_in(statement, subject.table, screen):
                     raise ConsentNeeded(subject.name, finding)
         return self._prove_with_order(proposal, subject) or self._prove_proposal(proposal, subject)
 

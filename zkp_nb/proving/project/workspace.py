@@ -64,6 +64,15 @@ class Workspace:
 
     def __post_init__(self) -> None:
         self.tables.copy_of = Copies(self).copy_of
+        self.gate.parents_in_code = self._parents_in_code
+
+    def _parents_in_code(self, dataset_id: str) -> Sequence[str]:
+        """The tables that one was made from, also if it is committed without its step."""
+        if dataset_id not in self.tables:
+            return ()
+        variables = sorted(self.tables.variables(dataset_id))[:1]
+        tracked = self.parentage.tracked(dataset_id).parents
+        return tracked or [parent for at in variables for parent in self.parentage.parents_in_code(at)]
 
     def variable_of(self, frame: object) -> VariableAt | None:
         """The variable that holds a frame, if any."""

@@ -17,9 +17,8 @@ from __future__ import annotations
 import re
 from collections.abc import Collection, Iterable, Iterator, Mapping, Sequence
 from dataclasses import dataclass, field
-from functools import cached_property
 from itertools import combinations
-from typing import Final, cast
+from typing import Final
 
 import numpy as np
 
@@ -27,13 +26,11 @@ from zkp_nb.circuits.naming import fence
 from zkp_nb.circuits.plans.integers import Places, ranks
 from zkp_nb.circuits.wording import first_few, listed
 from zkp_nb.errors import MethodError
-from zkp_nb.formats.cells.columns import Column
-from zkp_nb.formats.cells.vectors import Mask
+from zkp_nb.proving.disclosure.identifiers import identifiers_of
+from zkp_nb.proving.disclosure.profiles import EMAIL, MIN_PEOPLE, Profile, is_majority
 from zkp_nb.table import Table
-from zkp_nb.table.cell_texts import cell_texts
 from zkp_nb.util.headings import (
     Heading,
-    classify_heading,
     is_label,
     is_pay,
     is_post,
@@ -43,18 +40,9 @@ from zkp_nb.util.headings import (
 EACH_ROW: Final = "each-row"
 NO_PEOPLE: Final = "none"
 
-_MIN_PEOPLE: Final = 4
-"""A column with fewer values, such as `student` with yes and no, is a category."""
-
 _MIN_PANEL: Final = 10
 _MIN_ROWS_PER_GROUP: Final = 10
 _MAX_CODE_BOOK_COLUMNS: Final = 3
-_SAMPLE: Final = 50
-_EMAIL: Final = re.compile(r"[^@\s]+@[^@\s]+\.\w+")
-_PLACEHOLDER: Final = re.compile(
-    r"(?i)\W*(name )?(redacted|withheld|suppressed|anonymous|confidential|unknown|not (given|provided))\W*"
-)
-_DATE: Final = re.compile(r"\d{4}[-/]\d\d([-/]\d\d([T ].*)?)?|\d\d?[-/.]\d\d?[-/.]\d{2,4}( .*)?")
 _FULL_NAME: Final = re.compile(r"[^\W\d][^\s\d]*( [^\s\d]+){1,4}")
 _DATE_OR_AMOUNT: Final = re.compile(r"\d{1,4}[-/.]\d\d?([-/.]\d{1,4})?([T ].*)?|[-$£€]?\d+[.,:][\d.,:]+%?")
 
@@ -86,87 +74,6 @@ class People:
     original_rows: Places | None = field(default=None, repr=False)
 
 
-class _Profile:
-    """The distinct values of a column."""
-
-    def __init__(self, column: Column) -> None:
-        self.column = column
-        self.heading = classify_heading(column.name)
-        self.is_text = column.type.kind == "text"
-        self.is_code = self.is_text or column.type.kind in ("int", "decimal")
-
-    @cached_property
-    def codes(self) -> Places:
-        """The number of each row's value, or -1 for null."""
-        cells = self.column.parts[0].cells
-        is_present = np.ones(len(cells), np.bool_) if self.column.null is None else ~self.column.null
-        words = cells.view(np.uint64).T if cells.ndim > 1 else [cells]
-        codes = np.full(len(cells), -1)
-        present_words = [word[is_present] for word in words]
-        codes[is_present] = ranks(present_words, int(is_present.sum()))
-        return codes
-
-    @cached_property
-    def count(self) -> int:
-        return int(self.codes.max(initial=-1)) + 1
-
-    @cached_property
-    def texts(self) -> list[str]:
-        """The text of each value, by its number."""
-        return self._first_texts(self.count)
-
-    @cached_property
-    def sample(self) -> list[str]:
-        return self._first_texts(min(self.count, _SAMPLE))
-
-    @cached_property
-    def is_placeholder(self) -> Mask:
-        """The rows with a word such as REDACTED, if they are far too many for one person."""
-        sizes = np.bincount(self.codes + 1)[1:]
-        if self.is_text and len(sizes) > 1 and sizes.max() > _MIN_ROWS_PER_GROUP * np.sort(sizes)[-2]:
-            is_commonest: Mask = self.codes == sizes.argmax()
-            (text,) = cell_texts(self.column.take(np.flatnonzero(is_commonest)[:1]))
-            if _PLACEHOLDER.fullmatch(text or ""):
-                return is_commonest
-        return np.zeros(len(self.codes), np.bool_)
-
-    @cached_property
-    def is_missing(self) -> Mask:
-        return np.asarray((self.codes < 0) | self.is_placeholder)
-
-    def has_dates(self) -> bool:
-        if not self.is_text:
-            return self.column.type.kind in ("date", "timestamp")
-        first_rows = self.column.take(np.arange(min(self.column.rows, _SAMPLE)))
-        return _is_majority([bool(_DATE.fullmatch(text)) for text in cell_texts(first_rows) if text])
-
-    def looks_like(self, pattern: re.Pattern[str]) -> bool:
-        return self.is_text and _is_majority([bool(pattern.fullmatch(text)) for text in self.sample])
-
-    def refers_to(self, other: _Profile) -> bool:
-        """Whether it holds values of the other column. Small numbers are everywhere, so those need a heading too."""
-        if not (self.is_code and other.is_code) or self.is_text != other.is_text:
-            return False
-        if not self.is_text and self.column.name.casefold() != other.column.name.casefold():
-            return False
-        return _is_majority([*map(other._has, self.sample)])
-
-    def _has(self, text: str) -> bool:
-        if not self.is_text:
-            return text in self.texts
-        # Encoding a few strings takes far less time than decoding a million.
-        type_ = self.column.type
-        if type_.length and len(text.encode()) > type_.length:
-            return False
-        head, *_ = cast("tuple[int, ...]", type_.encode_scalar(text))
-        return bool((self.column.parts[0].cells == np.uint64(head)).any())
-
-    def _first_texts(self, count: int) -> list[str]:
-        rows = np.zeros(self.count + 1, np.int64)
-        rows[self.codes] = np.arange(len(self.codes))
-        return [text or "" for text in cell_texts(self.column.take(rows[:count]))]
-
-
 def find_people(
     tables: Mapping[str, Table], person: str | Iterable[str] = (), lookups: Collection[str] = ()
 ) -> dict[str, People]:
@@ -180,10 +87,10 @@ def find_people(
         MethodError: `person` names no column.
     """
     profiles = {
-        name: {column.name: _Profile(column) for column in table.columns} for name, table in tables.items()
+        name: {column.name: Profile(column) for column in table.columns} for name, table in tables.items()
     }
     given = dict.fromkeys(lookups, NO_PEOPLE) | _parse_person(person, tables)
-    keys: dict[str, _Profile] = {}
+    keys: dict[str, Profile] = {}
     for name, columns in profiles.items():
         if key := columns.get(given[name]) if name in given else _person_column([*columns.values()]):
             keys[name] = key
@@ -195,7 +102,7 @@ def find_people(
         ):
             keys[name] = key
 
-    in_charge: dict[str, _Profile] = {}
+    in_charge: dict[str, Profile] = {}
     for name, columns in profiles.items():
         if (
             name not in (*given, *keys, *code_books)
@@ -236,6 +143,7 @@ def find_people(
         else:
             clause = f"each row of {fence(name)} is a person"
         names, parts = _naming_columns([*profiles[name].values()], key)
+        parts |= _unheaded_names(table)
         sentence = f"{'Given' if name in given else 'Assumed'}: {clause}."
         people[name] = People(
             key.column.name if key else "",
@@ -270,23 +178,19 @@ def _parse_person(person: str | Iterable[str], tables: Mapping[str, Table]) -> d
     return given
 
 
-def _is_majority(flags: Sequence[bool]) -> bool:
-    return 2 * sum(flags) > len(flags)
-
-
-def _identifiers(columns: Iterable[_Profile]) -> list[_Profile]:
+def _identifiers(columns: Iterable[Profile]) -> list[Profile]:
     return [
         profile
         for profile in columns
-        if (profile.heading is Heading.PERSON or profile.looks_like(_EMAIL))
-        and profile.count >= min(_MIN_PEOPLE, profile.column.rows)
+        if (profile.heading is Heading.PERSON or profile.looks_like(EMAIL))
+        and profile.count >= min(MIN_PEOPLE, profile.column.rows)
     ]
 
 
-def _person_column(columns: Sequence[_Profile]) -> _Profile | None:
+def _person_column(columns: Sequence[Profile]) -> Profile | None:
     """The candidate that gives the fewest people, since a column such as `id` may only number the rows."""
 
-    def count_people(profile: _Profile) -> int:
+    def count_people(profile: Profile) -> int:
         return profile.count + int(profile.is_missing.sum())
 
     candidates = _identifiers(columns)
@@ -295,7 +199,7 @@ def _person_column(columns: Sequence[_Profile]) -> _Profile | None:
     return min(candidates, key=count_people, default=None)
 
 
-def _panel_keys(columns: Sequence[_Profile]) -> Iterator[_Profile]:
+def _panel_keys(columns: Sequence[Profile]) -> Iterator[Profile]:
     """Yields the columns of which each value has one row in most periods, the strings first."""
     periods = [
         profile
@@ -315,7 +219,7 @@ def _panel_keys(columns: Sequence[_Profile]) -> Iterator[_Profile]:
             yield key
 
 
-def _is_panel(key: _Profile, period: Sequence[_Profile]) -> bool:
+def _is_panel(key: Profile, period: Sequence[Profile]) -> bool:
     rows = key.column.rows
     periods = ranks([profile.codes for profile in period], rows)
     if not 0.95 * rows <= key.count * (periods.max() + 1) <= 3 * rows:
@@ -324,11 +228,11 @@ def _is_panel(key: _Profile, period: Sequence[_Profile]) -> bool:
     return bool(ranks([key.codes, periods], rows).max() + 1 >= 0.95 * rows)
 
 
-def _reference_to(keys: Collection[_Profile], columns: Iterable[_Profile]) -> _Profile | None:
+def _reference_to(keys: Collection[Profile], columns: Iterable[Profile]) -> Profile | None:
     return next((profile for profile in columns if any(map(profile.refers_to, keys))), None)
 
 
-def _lists_groups(name: str, profiles: Mapping[str, Mapping[str, _Profile]]) -> bool:
+def _lists_groups(name: str, profiles: Mapping[str, Mapping[str, Profile]]) -> bool:
     """Whether a table has a row for each of some places or classes."""
     columns = [*profiles[name].values()]
     if any(profile.heading is Heading.NAME_PART for profile in columns):
@@ -338,12 +242,12 @@ def _lists_groups(name: str, profiles: Mapping[str, Mapping[str, _Profile]]) -> 
         if key.heading is not Heading.GROUP or key.count < key.column.rows:
             continue
         larger = (other for other in others if other.column.rows >= _MIN_ROWS_PER_GROUP * key.count)
-        if (key is columns[0] and key.count >= _MIN_PEOPLE) or any(other.refers_to(key) for other in larger):
+        if (key is columns[0] and key.count >= MIN_PEOPLE) or any(other.refers_to(key) for other in larger):
             return True
     return False
 
 
-def _lists_posts(columns: Mapping[str, _Profile]) -> bool:
+def _lists_posts(columns: Mapping[str, Profile]) -> bool:
     """Whether a list of groups has a row for each post, with its pay."""
     has_posts = any(
         is_post(name) and profile.count == profile.column.rows for name, profile in columns.items()
@@ -352,7 +256,7 @@ def _lists_posts(columns: Mapping[str, _Profile]) -> bool:
 
 
 def _is_code_book(
-    name: str, profiles: Mapping[str, Mapping[str, _Profile]], keys: Mapping[str, _Profile]
+    name: str, profiles: Mapping[str, Mapping[str, Profile]], keys: Mapping[str, Profile]
 ) -> bool:
     """Whether a table only has a label for each code that many rows of another table have.
 
@@ -380,23 +284,23 @@ def _is_code_book(
     return False
 
 
-def _may_name_people(profile: _Profile) -> bool:
+def _may_name_people(profile: Profile) -> bool:
     """Whether its heading or its values suggest people. The headings `id` and `name` fit anything."""
     heading = profile.column.name
     if heading.casefold() not in ("id", "name"):
         stem = re.sub(r"(?i)[\W_]*(id|code|no|number)$", "", heading)
         if profile.heading in (Heading.PERSON, Heading.NAME_PART) or is_role(stem):
             return True
-    has_full_names = profile.looks_like(_FULL_NAME) and _is_majority(
+    has_full_names = profile.looks_like(_FULL_NAME) and is_majority(
         [text.istitle() for text in profile.sample]
     )
-    return profile.looks_like(_EMAIL) or (has_full_names and not is_label(heading))
+    return profile.looks_like(EMAIL) or (has_full_names and not is_label(heading))
 
 
-def _person_in_charge(columns: Iterable[_Profile]) -> _Profile | None:
+def _person_in_charge(columns: Iterable[Profile]) -> Profile | None:
     """The column of a list of groups that has full names under a heading such as `manager`."""
     for profile in columns:
-        if is_role(profile.column.name) and profile.count >= _MIN_PEOPLE and profile.looks_like(_FULL_NAME):
+        if is_role(profile.column.name) and profile.count >= MIN_PEOPLE and profile.looks_like(_FULL_NAME):
             return profile
     return None
 
@@ -420,7 +324,7 @@ def _have_same_rows(first: Table, second: Table) -> bool:
     return bool(comparable) and all(np.array_equal(one.cells, other.cells) for one, other in comparable)
 
 
-def _person_numbers(key: _Profile, row_numbers: Places, known: dict[str, int] | None) -> Places:
+def _person_numbers(key: Profile, row_numbers: Places, known: dict[str, int] | None) -> Places:
     """Each person gets the number of one of their rows. A row without a key is a person of its own."""
     by_code = np.zeros(key.count + 1, np.int64)
     by_code[key.codes] = row_numbers
@@ -429,9 +333,7 @@ def _person_numbers(key: _Profile, row_numbers: Places, known: dict[str, int] | 
     return np.where(key.is_missing, row_numbers, by_code[key.codes])
 
 
-def _naming_columns(
-    columns: Sequence[_Profile], key: _Profile | None
-) -> tuple[frozenset[str], frozenset[str]]:
+def _naming_columns(columns: Sequence[Profile], key: Profile | None) -> tuple[frozenset[str], frozenset[str]]:
     names = [*_identifiers(columns), *filter(None, [key])]
     others = [profile for profile in columns if profile.is_text and profile not in names]
     # Such as the name of each person's manager.
@@ -442,7 +344,7 @@ def _naming_columns(
         if profile.heading is Heading.NAME_PART
         or (
             profile.heading is Heading.OTHER
-            and profile.count >= _MIN_PEOPLE
+            and profile.count >= MIN_PEOPLE
             and 2 * profile.count > (key.count if key else profile.column.rows)
             and not profile.looks_like(_DATE_OR_AMOUNT)
         )
@@ -451,3 +353,10 @@ def _naming_columns(
         frozenset(profile.column.name for profile in names),
         frozenset(profile.column.name for profile in parts),
     )
+
+
+def _unheaded_names(table: Table) -> set[str]:
+    """The columns of text that identify people by the rule for a step's constants, whatever their headings."""
+    identifiers = identifiers_of(table)
+    texts = (column.name for column in table.columns if column.type.kind == "text")
+    return {name for name in texts if identifiers.names_people(name)}
