@@ -17,9 +17,11 @@ interface IReview {
   readonly author: string;
   /** The results that have a warning. */
   readonly flagged: readonly string[];
+  /** The warnings, each of which needs a tick. */
+  readonly findings: readonly string[];
   /** What is left out. */
   readonly without: readonly string[];
-  /** The results that the earlier edition serves, and this one lacks. */
+  /** The results that the earlier edition serves, and this one lacks or changes after a warning. */
   readonly removed: readonly string[];
   readonly setups: readonly (readonly [value: string, label: string])[];
   /** The story's tables, and whether a signer usually gets each. */
@@ -60,6 +62,7 @@ export class PublishDialog {
   private readonly _title = add(this._node, 'h2');
   private readonly _body = add(this._node, 'div', undefined, 'zkp-publish-body');
   private readonly _choices = add(this._node, 'fieldset');
+  private readonly _findings = add(this._node, 'fieldset', undefined, 'zkp-publish-findings');
   private readonly _status = add(this._node, 'p');
   private readonly _footer = add(this._node, 'footer');
   private readonly _actions = add(this._footer, 'fieldset');
@@ -176,6 +179,7 @@ export class PublishDialog {
 
   private _setEnabled(isEnabled: boolean): void {
     this._choices.disabled = !isEnabled;
+    this._findings.disabled = !isEnabled;
     this._actions.disabled = !isEnabled;
     this._withdrawal.disabled = !isEnabled;
     this._body.querySelectorAll('input').forEach(input => (input.disabled = !isEnabled));
@@ -219,7 +223,7 @@ export class PublishDialog {
   }
 
   private _showCard(card: Markup): void {
-    for (const part of [this._body, this._choices, this._status, this._actions]) {
+    for (const part of [this._body, this._choices, this._findings, this._status, this._actions]) {
       part.replaceChildren();
     }
     build(this._body, card);
@@ -235,10 +239,15 @@ export class PublishDialog {
     const choices = this._addNameAndSetup(review);
     const site = this._addSiteChoice(review);
     const reason = this._earlier ? this._addEditionChoice() : null;
-    const figures = reason && review.removed.length > 0 ? this._addFiguresChoice(review.removed) : null;
+    const figures = reason && this._isFiled ? this._addFiguresChoice(review.removed) : null;
+    const consents = review.findings.map(finding => this._addConsent(finding));
     button(this._actions, 'Publish', () => {
-      const options = { ...choices(), folder: site[0], url: site[1] };
-      if (reason === null || reason.disabled) {
+      const options = { ...choices(), folder: site[0], url: site[1], accepted: [...review.findings] };
+      const unticked = consents.find(box => !box.checked);
+      if (unticked) {
+        this._update({ error: 'Nothing was published. Tick each warning, or leave its results out.' });
+        unticked.focus();
+      } else if (reason === null || reason.disabled) {
         void this._call('publish', () => options);
       } else if (reason.reportValidity() && (figures?.reportValidity() ?? true)) {
         const edition = { reason: reason.value, earlier_figures: figures?.value ?? null };
@@ -251,6 +260,14 @@ export class PublishDialog {
     }
     button(this._actions, 'Ask a signer…', () => this._showRequest(review, choices()));
     button(this._actions, 'Write a proposal instead', () => void this._call('propose', () => ({})));
+  }
+
+  /** Returns the box of a warning. It stands beside the buttons, since the preview may have scrolled away. */
+  private _addConsent(finding: string): HTMLInputElement {
+    const label = add(this._findings, 'label');
+    const box = Object.assign(add(label, 'input'), { type: 'checkbox' });
+    addProse(add(label, 'span'), `Publish in spite of this: ${finding}`);
+    return box;
   }
 
   private _showRequest(review: IReview, choices: JSONObject): void {
@@ -317,16 +334,15 @@ export class PublishDialog {
     return reason;
   }
 
-  /** Returns the field for what becomes of the earlier figures. It has no default, since both choices have a cost. */
+  /** Returns the field for what becomes of the earlier figures. It has no default if some were removed. */
   private _addFiguresChoice(removed: readonly string[]): HTMLSelectElement {
-    const field = add(
-      add(this._choices, 'label', `The earlier edition still has ${removed.join(', ')}`),
-      'select'
-    );
+    const hasRemoved = removed.length > 0;
+    const label = hasRemoved ? `The earlier edition still has ${removed.join(', ')}` : 'The earlier figures';
+    const field = add(add(this._choices, 'label', label), 'select');
     field.add(new Option('Choose…', ''));
     field.add(new Option('Delete the earlier figures', 'delete'));
     field.add(new Option('Keep them public', 'keep'));
-    return Object.assign(field, { required: true });
+    return Object.assign(field, { required: true, value: hasRemoved ? '' : 'keep' });
   }
 
   private _addReason(label: string): HTMLInputElement {

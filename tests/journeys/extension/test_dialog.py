@@ -97,3 +97,23 @@ def test_a_story_outlasts_a_new_name_and_a_copy_and_is_known_as_withdrawn(page, 
     expect(dialog).to_contain_text("You have withdrawn")
     expect(button(dialog, "Withdraw…")).to_have_count(0)
     shot("dialog-withdrawn")
+
+
+def test_the_first_click_publishes_no_small_group(page, jupyter, shot):
+    STAFF.assign(desk=["legal"] * 3 + ["news"] * (len(STAFF) - 3)).to_csv(
+        jupyter.folder / "desks.csv", index=False
+    )
+    cells = (CELLS[0].replace("staff.csv", "desks.csv"), "staff.groupby('desk').pay.mean().round()")
+    opened(page, jupyter, written(jupyter.folder / "small.ipynb", cells))
+    dialog = open_dialog(page)
+    button(dialog, "Publish").click()
+    expect(dialog.locator(".zkp-publish-error")).to_contain_text("Nothing was published")
+    consent = dialog.get_by_label(re.compile("Publish in spite of this: .* about 3 people"))
+    expect(consent).to_be_in_viewport()
+    expect(consent).to_be_focused()
+    shot("dialog-finding")
+    assert not [*jupyter.folder.glob("small.result*")]
+
+    consent.check()
+    publish(dialog)
+    assert (jupyter.folder / "small.result").exists()

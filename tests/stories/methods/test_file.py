@@ -23,7 +23,7 @@ def test_edits_and_damage_are_refused(analyst):
         text.replace('"2500"', '"2501"'): "was edited",
         text.replace("2500", "2501"): "was edited",
         text.replace('"kind"', '"steps": {}, "kind"'): "not a method file",
-        text.replace(f'"version": {method.version}', '"version": 9'): "Upgrade",
+        text.replace(f'"version": {method.version}', '"version": 99'): "Upgrade",
         text.replace('"table":"staff"', '"table":"other"'): "not the tables",
         text[:-20]: "damaged",
         "[" * 100_000: "not a method file",

@@ -11,7 +11,10 @@ from tests.stories.register.conftest import member_of, running_node
 from tests.stories.results.conftest import members_of, party
 from zkp_nb import cli
 from zkp_nb.errors import MethodError
+from zkp_nb.proving.project import project_folder
 from zkp_nb.stories.publication.choices import Choices
+from zkp_nb.stories.publication.dialog import Dialog, Session
+from zkp_nb.util.connection import Connection
 
 STAFF = staff_table()
 TOTAL, TOP = "print(staff.pay.sum())", "print(staff.age.sum())"
@@ -118,15 +121,89 @@ def test_an_edition_leaves_out_what_its_author_left_out_even_if_its_cell_has_mov
     ("cells", "patterns"),
     [
         (["a = 1", "new", "print(x)\nprint(pay)"], ("cell_3_2",)),
-        (["print(y)\nprint(pay)", "a = 1"], ("cell_1_2",)),
-        (["a = 1", "print(x)\nprint(z)\nprint(pay)"], ("cell_2", "cell_2_*")),
+        (["# Never publish the pay\n\nprint( x )\nprint(pay)  # of three", "a = 1"], ("cell_1_2",)),
+        (["print(y)\nprint(pay)", "a = 1"], ()),
         (["a = 1", "something_else()"], ()),
     ],
-    ids=["moved", "corrected", "grown", "deleted"],
+    ids=["moved", "commented", "corrected", "deleted"],
 )
-def test_a_result_that_was_left_out_is_found_again(cells, patterns):
+def test_a_result_that_was_left_out_is_found_again_only_by_its_code(cells, patterns):
     choices = Choices(cells=("a = 1", "print(x)\nprint(pay)"), left_out=("cell_2_2",))
     assert choices.moved_to(cells) == patterns
+    assert choices.unplaced_in(cells) == ([] if patterns else ["cell_2_2"])
+
+
+def test_a_choice_that_cannot_be_placed_stops_the_edition_and_is_kept():
+    first = members_of(published(TOTAL, TOP, without="cell_3").result)
+    moved = [TOTAL, "ages = staff.age.sum()", "print(ages)"]
+    with pytest.raises(MethodError, match=r"may now be cell_4.*--without cell_4"):
+        published(*moved, edition="Tidied", accept_warnings=True)
+    assert members_of("pay.result") == first
+
+    review = reviewed_in_dialog(Dialog(), run_notebook(Path.cwd(), [READ, *moved]))
+    assert review["without"] == ["cell_4"]
+    assert "may now be cell_4" in str(review["card"])
+
+    published(TOTAL, edition="Without the cell")
+    assert not tells(published(TOTAL, TOP, edition="With the cell again").result, STAFF.age.sum())
+
+
+def reviewed_in_dialog(dialog, notebook):
+    arguments = {"notebook": str(notebook), "content": notebook.read_text(), "without": None, "frames": {}}
+    return in_dialog(dialog, "review", arguments)["review"]
+
+
+def in_dialog(dialog, action, arguments):
+    updates = []
+    dialog.act(action, arguments, Session(Connection(), project_folder(), lambda _: {}, updates.append))
+    return updates[-1]
+
+
+def test_the_dialog_publishes_only_with_a_yes_to_each_finding():
+    with_small_desk()
+    dialog = Dialog()
+    cells = [READ, "print(staff.pay.max())", "print(staff[staff.desk == 'legal'].age.sum())"]
+    notebook = run_notebook(Path.cwd(), cells)
+    findings = reviewed_in_dialog(dialog, notebook)["findings"]
+    assert len(findings) == 2
+    choices = {"author": "Desk", "setup": "draft"}
+    for accepted in ([], findings[:1]):
+        assert "have not accepted" in in_dialog(dialog, "publish", choices | {"accepted": accepted})["error"]
+    assert not Path("pay.result").exists()
+    assert "outcome" in in_dialog(dialog, "publish", choices | {"accepted": findings})
+
+
+def with_small_desk():
+    desks = ["legal" if row < 3 else ("news", "arts")[row % 2] for row in range(len(STAFF))]
+    STAFF.assign(desk=desks).to_csv("staff.csv", index=False)
+
+
+def test_a_small_group_that_follows_by_subtraction_is_a_finding():
+    with_small_desk()
+    others = "staff[staff.desk != 'legal'].groupby('desk').pay.agg(['count', 'sum'])"
+    with pytest.raises(
+        MethodError, match="`cell_3` has a figure that differs from those in `cell_2` by fewer"
+    ):
+        published(others, TOTAL)
+
+
+@pytest.mark.slow("methods")
+def test_what_changed_repeats_no_figure_that_had_a_finding(tmp_path):
+    with_small_desk()
+    by_desk = "staff{}.groupby('desk').pay.sum()"
+    with running_node(tmp_path / "node") as server, member_of(server, "author"):
+        server.client.put("/api/v1/register", json={"public": True}).raise_for_status()
+        published(by_desk.format(""), "print(len(staff[staff.age > 30]))", accept_warnings=True)
+        cells = by_desk.format("[staff.desk != 'legal']"), "print(len(staff[staff.age > 45]))"
+        with pytest.raises(MethodError, match=r"changes cell_2.*--earlier-figures delete"):
+            published(*cells, edition="Drops a desk", accept_warnings=True)
+        second = published(*cells, edition="Drops a desk", accept_warnings=True, earlier_figures="keep")
+        changes = zkp.check_result(second.result, second.method.agreement_id).changes
+    told = f"{list(changes.sentences())} {changes.to_json()}"
+    assert "1 figure moved. The author has asked not to repeat" in told
+    assert str(STAFF.pay[:3].sum()) not in told
+    assert "legal" not in told
+    assert f"from `{sum(STAFF.age > 30)}` to `{sum(STAFF.age > 45)}`" in told
 
 
 @pytest.mark.slow("methods")
@@ -134,7 +211,7 @@ def test_an_edition_that_removes_a_result_must_say_what_becomes_of_the_earlier_f
     site = {"site": "site", "url": "https://news.example.org"}
     published(TOTAL, TOP, **site)
     (earlier,) = Path("site").rglob("*.result")
-    with pytest.raises(MethodError, match=r"removes cell_3.*--earlier-figures delete"):
+    with pytest.raises(MethodError, match=r"removes or changes cell_3.*--earlier-figures delete"):
         published(TOTAL, edition="Removes the ages")
     published(TOTAL, edition="Removes the ages", earlier_figures="delete")
     (newest,) = Path("site").rglob("*.result")

@@ -126,7 +126,8 @@ def test_an_inference_needs_consent_like_any_warning(tmp_path):
     publication = prepare(run_notebook(tmp_path, [READ, *cells]), is_attended=False)
     with pytest.raises(MethodError, match="nobody has accepted"):
         ask(publication, None)
-    published, said = ask(publication, lambda question: question == "Publish it?")
+    assert ask(publication, lambda question: question == "Publish it?")[0] is None
+    published, said = ask(publication, lambda question: question.startswith("Publish"))
     assert any(line.startswith("! `cell_2` has a rate") for line in said)
     assert any("`cell_4` has a figure that differs" in line for line in said)
     assert list(published.method.outputs) == ["cell_2", "cell_3"]

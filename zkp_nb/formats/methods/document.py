@@ -57,7 +57,7 @@ from zkp_nb.util.shared_work import shared_by
 from zkp_nb.util.text import printable
 
 SUFFIX: Final = ".method"
-VERSION: Final = 8
+VERSION: Final = 9
 MAX_BYTES: Final = 16 * 1024 * 1024
 MAX_OUTPUTS: Final = 10_000
 MAX_PLANS_BYTES: Final = 3 * 1024 * 1024
@@ -74,8 +74,11 @@ _VERSION_4_FIELDS: Final = ("author_vouches",)
 _Name: TypeAlias = Annotated[str, Field(min_length=1, max_length=180)]
 
 
-def least_version(fields: Mapping[str, object]) -> Literal[2, 3, 4, 5, 6, 7, 8]:
+def least_version(fields: Mapping[str, object]) -> Literal[2, 3, 4, 5, 6, 7, 8, 9]:
     """The earliest version from 2 on that has these fields of a method."""
+    editions = fields.get("replaces")
+    if isinstance(editions, Sequence) and any(edition.unrepeated for edition in editions):
+        return 9
     outputs = fields.get("outputs")
     templates = outputs.values() if isinstance(outputs, Mapping) else ()
     nodes = distinct_nodes([plan for template in templates for plan in template.plans])
@@ -250,7 +253,7 @@ class Method(Document):
     """
 
     kind: Literal["method"] = "method"
-    version: Literal[1, 2, 3, 4, 5, 6, 7, 8] = 2
+    version: Literal[1, 2, 3, 4, 5, 6, 7, 8, 9] = 2
     name: _Name
     organisation: Label = Field(default="", exclude_if=lambda text: not text)
     period: Label = Field(default="", exclude_if=lambda text: not text)
@@ -327,7 +330,7 @@ class Method(Document):
         return self
 
     def _check_later_fields(self) -> None:
-        """What versions 3 to 8 added appears only where it is allowed."""
+        """What versions 3 to 9 added appears only where it is allowed."""
         for field in _VERSION_3_FIELDS:
             if self.version < 3 and getattr(self, field):
                 raise MethodError(f"A method of version {self.version} has no field `{field}`.")

@@ -19,7 +19,11 @@ class EarlierEdition(Frozen):
     Attributes:
         reference: the reference of its method.
         reason: why the next edition replaced it, in the author's words.
+        unrepeated: its results whose figures a list of changes does not repeat. From version 9 on.
     """
 
     reference: Reference
     reason: Annotated[Reason, Field(min_length=1)]
+    unrepeated: tuple[Annotated[str, Field(min_length=1, max_length=200)], ...] = Field(
+        default=(), max_length=10_000, exclude_if=lambda names: not names
+    )

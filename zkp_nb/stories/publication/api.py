@@ -66,7 +66,7 @@ def publish_notebook(
         site: the folder of your site, which any web host can serve. It is remembered for the notebook; False ends that.
         url: the permanent address at which readers will find that folder. A new site needs it.
         earlier_figures: whether a site or a register goes on serving the results of earlier editions. An edition
-            that removes a result needs it.
+            needs it if it removes a result, or changes the steps of one that had a finding.
         include: results to publish although the notebook's last publication left them out, or "row-counts".
         accept_warnings: publish in spite of the warnings of the review.
         out: the result; by default beside the notebook. The page has its name with `.html` added.
@@ -110,6 +110,7 @@ def publish_notebook(
         publication = request.prepare(
             Path(path), progress, can_ask=False, connection=session.open_connection()
         )
+        publication.check_decided()
         if publication.warnings and not accept_warnings:
             raise MethodError(
                 "Nothing was published, because nobody has accepted these warnings.",

@@ -2,7 +2,7 @@
 
 from __future__ import annotations
 
-from collections.abc import Callable, Iterator
+from collections.abc import Callable, Iterator, Sequence
 from contextlib import AbstractContextManager, contextmanager
 from dataclasses import replace
 from itertools import chain
@@ -82,10 +82,11 @@ def publish_after_asking(
         publication.lines(request.setup, fresh_id=request.fresh_id), _term_warnings(publication, request)
     ):
         say(line)
+    publication.check_decided()
     ask = None if request.yes else console.confirm
     signed_setup = None if request.fresh_id else publication.signed_setup
     say(_byline_sentence(publication, request, signed_setup))
-    if ask and not ask("Publish it?"):
+    if ask and not (ask("Publish it?") and _accepts_each(publication.findings, say, ask)):
         say("Nothing was published.")
         return None
     if publication.warnings and not (ask or request.yes):
@@ -100,17 +101,25 @@ def publish_after_asking(
         ask
         and request.edition is not None
         and request.earlier_figures is None
-        and publication.removed_results
+        and publication.is_earlier_served
     ):
-        say(
-            f"This edition removes {listed(publication.removed_results)}, which the earlier one still serves."
-        )
+        if removed := publication.removed_results:
+            say(f"This edition removes or changes {listed(removed)}, which the earlier one still serves.")
         request = replace(request, earlier_figures="delete" if ask("Delete the earlier figures?") else "keep")
     with _saying_notes(say), console.progress_bar() as progress:
         published = request.publish(publication, progress)
     for line in published.lines():
         say(line)
     return published
+
+
+def _accepts_each(findings: Sequence[str], say: Callable[[str], object], ask: Callable[[str], bool]) -> bool:
+    """Shows each finding again with its own question, since the review may have scrolled it away."""
+    for finding in findings:
+        say(f"! {finding}")
+        if not ask("Publish in spite of this?"):
+            return False
+    return True
 
 
 def _byline_sentence(

@@ -6,17 +6,20 @@ import os
 from collections.abc import Callable, Mapping, Sequence
 from contextlib import suppress
 from dataclasses import replace
+from functools import partial
 from math import ceil
 from pathlib import Path
 from typing import Any, Final, NamedTuple
 
 from zkp_nb.circuits.naming import fence
+from zkp_nb.circuits.wording import count_of
 from zkp_nb.errors import LedgerError, ProvingInterrupted, ZkpError
 from zkp_nb.formats.methods.document import Method
 from zkp_nb.formats.methods.headline import headline_of
 from zkp_nb.progress import PageProgress
+from zkp_nb.stories.methods.assembly.assembling import ScriptRefused
 from zkp_nb.stories.methods.marks.marking import Editing, KernelValues
-from zkp_nb.stories.publication.choices import ROW_COUNTS
+from zkp_nb.stories.publication.choices import ROW_COUNTS, Choices
 from zkp_nb.stories.publication.dialog_words import for_dialog
 from zkp_nb.stories.publication.editions import replaceable_publication
 from zkp_nb.stories.publication.preparing import (
@@ -84,6 +87,7 @@ class Dialog:
         self._withdrawal_notice = ""
         self._unread_warning = ""
         self._site: Site | None = None
+        self._choices: Choices | None = None
 
     def act(self, action: str, arguments: Mapping[str, Any], session: Session) -> None:
         """Does one of the actions. An error becomes its last update."""
@@ -112,35 +116,39 @@ class Dialog:
         content: str,
         without: Sequence[str] | None,
         frames: Mapping[str, str],
+        resumes: bool = False,
     ) -> dict[str, object]:
-        """Without a list of what to leave out, it starts from the choices of the last publication."""
+        """Without a list of what to leave out, it starts from the choices of the last publication.
+
+        Args:
+            resumes: it starts from those of the last review instead, after which the notebook may have been edited.
+        """
         self._publication = None
         self._unread_warning = ""
-        keeps_choices = without is None
-        without = without or ()
+        if without is not None:
+            choices: Choices | None = Choices()
+        else:
+            choices = self._choices if resumes else None
+            without = [name for name in self._without if resumes and name == _PRIVATE_CODE]
         # It is sent first, so that a notebook whose review fails can still be withdrawn.
         self._announce_earlier(
             Path(notebook), chosen_site(SiteRequest(), Path(notebook), session.project), session
         )
-        options = {
-            "with_code": _PRIVATE_CODE in without,
-            "no_row_counts": ROW_COUNTS in without,
-            "without": [name for name in without if name not in _OPTIONS],
-            "project": session.project,
-        }
-        self._publication = read_request(options).prepare(
-            Path(notebook),
-            PageProgress(session.send),
-            can_ask=True,
-            connection=session.connection,
-            content=content.encode(),
-            frames={variable: Path(file) for variable, file in frames.items()},
-            kernel_values=session.kernel_values,
-            editing=session.editing,
-            keeps_choices=keeps_choices,
-        )
-        self._without = [*without, *self._publication.kept_out]
-        return self._review_update()
+        prepare = partial(_prepare, session, Path(notebook), content, frames)
+        publication = prepare(without, choices)
+        without = [*without, *publication.kept_out]
+        notice = ""
+        if publication.undecided:
+            notice = f"{publication.undecided_sentence} Each stays out until you switch it on."
+            without += publication.undecided
+            # Where no result would be left, the author could switch none on.
+            with suppress(ScriptRefused):
+                publication = prepare(without, Choices())
+            without = [name for name in without if name not in publication.undecided]
+        self._publication = publication
+        self._choices = publication.choices
+        self._without = without
+        return self._review_update("" if publication.undecided else notice)
 
     def _review_update(self, notice: str = "") -> dict[str, object]:
         publication = self._reviewed()
@@ -153,6 +161,7 @@ class Dialog:
             "setups": _setup_choices(publication),
             "tables": [(name, name in usual_tables(publication)) for name in publication.method.sources],
             "site": _site_fields(publication),
+            "findings": _findings_of(publication),
             "flagged": sorted(names & {finding.result for finding in publication.review.findings}),
         }
         return {"review": review}
@@ -196,6 +205,7 @@ class Dialog:
         folder: str = "",
         url: str = "",
         earlier_figures: str | None = None,
+        accepted: Sequence[str] = (),
     ) -> dict[str, object]:
         progress = PageProgress(session.send)
         reviewed = self._reviewed()
@@ -214,7 +224,13 @@ class Dialog:
             if has_earlier or publication.uncompared != reviewed.uncompared:
                 self._publication = publication
                 return self._review_update(_OTHER_SITE)
+        if unaccepted := [finding for finding in _findings_of(publication) if finding not in accepted]:
+            raise ZkpError(
+                f"Nothing was published, because you have not accepted {count_of(len(unaccepted), 'warning')}.",
+                todo="Tick each warning above the buttons, or leave its results out.",
+            )
         progress("Building the circuit", 0, 0)
+        publication = replace(publication, undecided=())
         published = request.publish(with_exact_size(publication), progress)
         # A site's link leads nowhere until its folder is uploaded.
         link = "" if published.site else published.link
@@ -266,6 +282,40 @@ class Dialog:
         self._publication = None
         card = _card(element("p", prose(for_dialog(line.replace(f" {folder}", " ")))) for line in lines)
         return {"outcome": {"card": card, "page": page_name, "link": link}}
+
+
+def _prepare(
+    session: Session,
+    notebook: Path,
+    content: str,
+    frames: Mapping[str, str],
+    without: Sequence[str],
+    choices: Choices | None,
+) -> Publication:
+    """Reviews a notebook with some of the dialog's switches off."""
+    options = {
+        "with_code": _PRIVATE_CODE in without,
+        "no_row_counts": ROW_COUNTS in without,
+        "without": [name for name in without if name not in _OPTIONS],
+        "project": session.project,
+    }
+    return read_request(options).prepare(
+        notebook,
+        PageProgress(session.send),
+        can_ask=True,
+        connection=session.connection,
+        content=content.encode(),
+        frames={variable: Path(file) for variable, file in frames.items()},
+        kernel_values=session.kernel_values,
+        editing=session.editing,
+        choices=choices,
+    )
+
+
+def _findings_of(publication: Publication) -> list[str]:
+    """The warnings that the author must tick."""
+    undecided = [publication.undecided_sentence] if publication.undecided else []
+    return [*undecided, *publication.findings]
 
 
 def _site_fields(publication: Publication) -> tuple[str, str]:

@@ -13,7 +13,9 @@ from typing import Final
 
 from zkp_nb.circuits.naming import fence
 from zkp_nb.circuits.wording import listed
+from zkp_nb.errors import MethodError
 from zkp_nb.formats.methods.document import Method
+from zkp_nb.formats.methods.left_out import outputs_by_result
 from zkp_nb.frontends.python.document import read_document
 from zkp_nb.frontends.python.script import ShownOptions
 from zkp_nb.progress import Progress
@@ -45,6 +47,8 @@ from zkp_nb.stories.publication.choices import (
     changed_results,
     earlier_choices,
     previous_publication,
+    results_with_new_steps,
+    retracted_results,
 )
 from zkp_nb.stories.publication.datasets import DatasetPlan, plan_datasets
 from zkp_nb.stories.publication.disclosure import disclosed_sentences
@@ -83,6 +87,7 @@ class Publication:
         choices: what is left out of it.
         previous: the last publication of the notebook, or the one that it replaces.
         kept_out: what is left out only because that publication left it out.
+        undecided: new results, any of which may be one that was left out of a cell that has changed since.
     """
 
     notebook: Path
@@ -104,6 +109,7 @@ class Publication:
     choices: Choices = field(default_factory=Choices)
     previous: Method | None = None
     kept_out: Sequence[str] = ()
+    undecided: Sequence[str] = ()
 
     def in_site(self, site: Site) -> Publication:
         """The publication for a site, which takes the place of any server."""
@@ -187,12 +193,18 @@ class Publication:
         return list(disclosed_sentences(self.method, self.marked))
 
     @cached_property
-    def warnings(self) -> list[str]:
-        """What the author accepts by publishing."""
+    def findings(self) -> list[str]:
+        """The warnings on the data and the figures. Where the author can be asked, each needs its own yes."""
         sentences = [finding.summary() for findings in self.file_findings.values() for finding in findings]
         sentences += warning_sentences(self.review.findings)
         sentences += self.content_warnings
         sentences += self.uncompared
+        return sentences
+
+    @cached_property
+    def warnings(self) -> list[str]:
+        """What the author accepts by publishing."""
+        sentences = list(self.findings)
         if self.server:
             sentences.append(
                 f"It is filed at {self.server}. You can withdraw its figures, but its text and steps stay there."
@@ -227,10 +239,33 @@ class Publication:
         )
 
     @property
+    def is_earlier_served(self) -> bool:
+        """Whether a site or a register serves the figures of the previous publication."""
+        return self.previous is not None and self.previous.ledger is not None
+
+    @property
     def removed_results(self) -> list[str]:
-        """The results that a site or a register serves with the previous publication, and that this one lacks."""
-        is_served = self.previous is not None and self.previous.ledger is not None
-        return changed_results(self.previous, self.method).removed if self.previous and is_served else []
+        """The results that are served with the previous publication, and that its author may want off the web."""
+        if not (self.previous and self.is_earlier_served):
+            return []
+        return retracted_results(self.previous, self.method, self.project)
+
+    @property
+    def undecided_sentence(self) -> str:
+        """Why the author must decide on the `undecided` results."""
+        return (
+            "You left a result out of your last publication, and its cell has changed. "
+            f"It may now be {listed(self.undecided, 'or')}."
+        )
+
+    def check_decided(self) -> None:
+        """Raises `MethodError` if a result that was left out may be published again."""
+        if self.undecided:
+            raise MethodError(
+                f"Nothing was published. {self.undecided_sentence}",
+                todo=f"Add --without {self.undecided[0]} or --include {self.undecided[0]} (without= or include= in "
+                "Python), for each result that is named.",
+            )
 
     def edition_sentences(self) -> Iterator[str]:
         """Yields how its results differ from those of the previous publication."""
@@ -250,6 +285,8 @@ class Publication:
         yield from self.edition_sentences()
         if self.kept_out:
             yield f"To publish one of them, add --include {self.kept_out[0]}."
+        if self.undecided:
+            yield f"{self.undecided_sentence} Publishing needs --without or --include for each."
         yield "This becomes public:"
         yield from (f"  - {sentence}" for sentence in self.disclosed)
         yield "Datasets:"
@@ -285,7 +322,7 @@ def prepare(
     site: SiteRequest | None = None,
     edition: EditionRequest | None = None,
     include: Collection[str] = (),
-    keeps_choices: bool = True,
+    choices: Choices | None = None,
 ) -> Publication:
     """Runs a notebook again on its real files, and reviews its results.
 
@@ -296,7 +333,8 @@ def prepare(
         site: by default the one that the project remembers for the notebook.
         edition: what it will replace, so that the review can warn of editions that it lacks.
         include: what to publish although the previous publication left it out.
-        keeps_choices: False if the caller has shown the author those earlier choices, and passes them all.
+        choices: those that count in place of the previous publication's. They are empty if the caller has shown the
+            author the earlier ones, and passes them all.
         connection: by default that of the environment. The other arguments are those of `mark_notebook`.
 
     Raises:
@@ -313,9 +351,10 @@ def prepare(
     shown = shown or ShownOptions(is_on=True)
     asked_out = {*shown.without, *([] if row_counts else [ROW_COUNTS])}
     cells = tuple(cell.source for cell in read_document(notebook, content).code_cells.values())
-    if previous and keeps_choices:
-        earlier = earlier_choices(previous, registers.project).moved_to(cells)
-        shown = shown._replace(kept_out=earlier, included=(*include, *shown.with_rows))
+    recorded = earlier_choices(previous, registers.project) if previous else Choices()
+    earlier = recorded if choices is None else choices
+    if kept_out := earlier.moved_to(cells):
+        shown = shown._replace(kept_out=kept_out, included=(*include, *shown.with_rows))
         row_counts = row_counts and not shown.leaves_out(ROW_COUNTS)
 
     mark = partial(
@@ -335,11 +374,20 @@ def prepare(
     marked = mark(purpose, progress=progress, kernel_values=kernel_values, editing=editing)
     names = dict.fromkeys(result.name for result in marked.marks)
     left_out = [*filter(shown.leaves_out, names), *([] if row_counts else [ROW_COUNTS])]
-    choices = Choices(cells=cells, left_out=tuple(left_out))
     source = ArticleSource(notebook, marked, required_method(notebook, marked), started, registers, edition)
     with using_connection(connection):
         draft = make(source, ARTICLE, progress)
     assert marked.footprint
+    findings = draft.review.findings
+    flagged = {name for finding in findings for name in (finding.result, *finding.others)}
+    results = outputs_by_result(draft.method)
+    # A finding without a result concerns them all.
+    flagged_names = tuple(name for name in results if name in flagged or "" in flagged)
+    absent = recorded.absent_from(cells)
+    undecided = []
+    if earlier.unplaced_in(cells):
+        new = results_with_new_steps(draft.method, previous) if previous else list(results)
+        undecided = [name for name in new if name in names and name not in (*include, *shown.with_rows)]
     return Publication(
         notebook=notebook,
         marked=marked,
@@ -357,9 +405,10 @@ def prepare(
         site=chosen,
         uncompared=draft.uncompared,
         content_warnings=draft.content_warnings,
-        choices=choices,
+        choices=Choices(cells=cells, left_out=tuple(left_out), absent=absent, flagged=flagged_names),
         previous=previous,
-        kept_out=[name for name in choices.left_out if name not in asked_out],
+        kept_out=[name for name in left_out if name not in asked_out],
+        undecided=undecided,
     )
 
 

@@ -13,11 +13,12 @@ from zkp_nb.circuits.wording import listed
 from zkp_nb.errors import MethodError, ZkpError
 from zkp_nb.formats.bundles import bundle_path
 from zkp_nb.formats.methods.document import Method
+from zkp_nb.formats.methods.editions import EarlierEdition
 from zkp_nb.ledger.keys import key_path
 from zkp_nb.progress import Progress
 from zkp_nb.signing.author import ensure_key
 from zkp_nb.signing.setups import SetupChoice, check_choice
-from zkp_nb.stories.publication.choices import changed_results, keep_choices
+from zkp_nb.stories.publication.choices import flagged_results, keep_choices, retracted_results
 from zkp_nb.stories.publication.datasets import DatasetPlan, with_datasets
 from zkp_nb.stories.publication.earlier import reviewing_again
 from zkp_nb.stories.publication.editions import EditionPlan, EditionRequest, plan_edition
@@ -55,6 +56,7 @@ def publish(
         fresh_id: give each source a new id, which no other publication shares.
         edition: replace an earlier publication at its link. Without it, this is a separate publication.
     """
+    publication.check_decided()
     author = (by or "").strip() or publication.author
     target = bundle_path(out or publication.notebook.with_suffix(".result"), "result")
     check_choice(setup)
@@ -86,7 +88,7 @@ def publish(
             target=target,
             setup=plan.setup or setup,
             setup_rows=publication.setup_rows,
-            replaces=earlier.replaces if earlier else (),
+            replaces=_with_unrepeated(earlier, publication.project) if earlier else (),
             link=earlier.link if earlier else "",
         )
     with reviewing_again(publication.review, publication.footprint, publication.project):
@@ -110,6 +112,14 @@ def public_name(publication: Publication, by: str | None, plan: DatasetPlan, rep
     return signed_organisation or author
 
 
+def _with_unrepeated(plan: EditionPlan, project: Path) -> tuple[EarlierEdition, ...]:
+    """Returns the replaced editions. The last names the results whose figures "What changed" must not repeat."""
+    *older, last = plan.replaces
+    # Without a ledger, no reader fetches the earlier figures.
+    unrepeated = flagged_results(plan.previous, project) if plan.previous.ledger else []
+    return (*older, last.model_copy(update={"unrepeated": tuple(unrepeated)}))
+
+
 def _editions_to_delete(
     method: Method, plan: EditionPlan, request: EditionRequest, registers: Registers
 ) -> list[Method]:
@@ -118,9 +128,10 @@ def _editions_to_delete(
         return []
     if request.earlier_figures == "delete":
         return [registers.method(plan.previous, edition.reference) for edition in plan.replaces]
-    if removed := changed_results(plan.previous, method).removed:
+    if removed := retracted_results(plan.previous, method, registers.project):
         raise MethodError(
-            f"Nothing was published. This edition removes {listed(removed)}, which the earlier one still serves.",
+            f"Nothing was published. This edition removes or changes {listed(removed)}, "
+            "which the earlier one still serves.",
             todo="Add --earlier-figures delete, or --earlier-figures keep (earlier_figures= in Python).",
         )
     return []

@@ -16,6 +16,7 @@ from zkp_nb.signing.encryption import parse_recipients
 from zkp_nb.signing.requesting import SignatureRequest
 from zkp_nb.signing.setups import SetupChoice, check_choice
 from zkp_nb.stories.methods.marks.marking import Editing, KernelValues
+from zkp_nb.stories.publication.choices import Choices
 from zkp_nb.stories.publication.editions import EarlierFigures, EditionRequest, edition_request
 from zkp_nb.stories.publication.preparing import Publication, prepare, project_of
 from zkp_nb.stories.publication.published import Published
@@ -121,7 +122,7 @@ class PublishRequest:
         frames: Mapping[str, Path] | None = None,
         kernel_values: KernelValues | None = None,
         editing: Editing | None = None,
-        keeps_choices: bool = True,
+        choices: Choices | None = None,
     ) -> Publication:
         """Runs a notebook and reviews its results. The other arguments are those of the function `prepare`.
 
@@ -147,7 +148,7 @@ class PublishRequest:
             site=self.site_request(),
             edition=self.edition_request(),
             include=self.include,
-            keeps_choices=keeps_choices,
+            choices=choices,
         )
 
     def publish(self, publication: Publication, progress: Progress | None) -> Published:

@@ -51,12 +51,14 @@ class ResultChange(NamedTuple):
     Attributes:
         moves: None if the figures could not be compared.
         number: its number in the article; 0 if it has none.
+        unlisted_moves: how many figures differ, if the author has asked not to repeat the earlier ones.
     """
 
     name: str
     steps: Literal["same", "changed", "added", "removed"]
     moves: tuple[Move, ...] | None = None
     number: int = 0
+    unlisted_moves: int = 0
 
 
 @dataclass(frozen=True)
@@ -91,7 +93,7 @@ class Changes:
     def _is_only_signed(self) -> bool:
         """Whether new signatures explain all new dataset ids. A signer's setup gives the same values another id."""
         changed = [source for source in self.sources if source.state != "same"]
-        has_moved = any(result.moves and result.steps == "same" for result in self.results)
+        has_moved = any(not _is_unchanged(result) and result.steps == "same" for result in self.results)
         return bool(changed) and all(source.is_newly_signed for source in changed) and not has_moved
 
     @property
@@ -140,6 +142,7 @@ class Changes:
                 "steps": result.steps,
                 "moves": None if result.moves is None else [move._asdict() for move in result.moves],
             }
+            | ({"unlisted_moves": result.unlisted_moves} if result.unlisted_moves else {})
             for result in self.results
         ]
         return {
@@ -159,7 +162,7 @@ class Changes:
 
 
 def _is_unchanged(result: ResultChange) -> bool:
-    return result.steps == "same" and not result.moves
+    return result.steps == "same" and not (result.moves or result.unlisted_moves)
 
 
 def _source_sentence(source: SourceChange) -> str:
@@ -195,6 +198,9 @@ def _result_sentence(result: ResultChange) -> str:
     if result.steps == "added":
         return f"{name} was added."
     steps = f"{name} has {'the same' if result.steps == 'same' else 'changed'} steps"
+    if result.unlisted_moves:
+        moved = count_of(result.unlisted_moves, "figure")
+        return f"{steps}, and {moved} moved. The author has asked not to repeat the earlier ones."
     if not result.moves:
         return f"{steps}." if result.moves is None else f"{steps}, and the same figures."
     moves = [_move_text(move) for move in result.moves[:_MAX_LISTED_MOVES]]

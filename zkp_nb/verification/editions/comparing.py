@@ -121,6 +121,7 @@ def compare_editions(earlier: Edition, later: Edition, gap: str = "") -> Changes
         (earlier_steps, later_steps),
         (str, str),
     )
+    unrepeated = later.method.replaces[-1].unrepeated if later.method.replaces else ()
     results = []
     for name in later.results:
         number = later.numbers.get(name, 0)
@@ -129,7 +130,10 @@ def compare_editions(earlier: Edition, later: Edition, gap: str = "") -> Changes
             continue
         moves = _moves(earlier.blocks.get(partner), later.blocks.get(name))
         is_same = earlier_steps(partner) == later_steps(name)
-        results.append(ResultChange(name, "same" if is_same else "changed", moves, number))
+        change = ResultChange(name, "same" if is_same else "changed", moves, number)
+        if moves and partner in unrepeated:
+            change = change._replace(moves=None, unlisted_moves=len(moves))
+        results.append(change)
     paired = set(partners.values())
     results += (ResultChange(name, "removed") for name in earlier.results if name not in paired)
 

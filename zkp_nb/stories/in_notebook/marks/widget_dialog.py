@@ -24,6 +24,7 @@ from zkp_nb.views.markup import Element, element, prose, to_html
 
 _VIEW_TYPE: Final = "application/vnd.jupyter.widget-view+json"
 _FIELD: Final = {"style": {"description_width": "10em"}, "layout": {"width": "36em", "max_width": "95%"}}
+_FIGURES: Final = (("Choose…", ""), ("Delete the earlier figures", "delete"), ("Keep them public", "keep"))
 
 
 class WidgetDialog:
@@ -40,11 +41,15 @@ class WidgetDialog:
         self._content = ""
         self._without: list[str] = []
         self._earlier = ""
+        self._is_filed = False
         self._is_working = False
+        self._has_reviewed = False
+        self._consents: dict[str, Any] = {}
         self._name = widgets.Text(description="Your public name", **_FIELD)
         self._setup = widgets.Dropdown(description="Trusted setup", **_FIELD)
         self._edition = widgets.Dropdown(description="Publish as", **_FIELD)
         self._reason = widgets.Text(description="What changed", placeholder="Readers see this", **_FIELD)
+        self._figures = widgets.Dropdown(description="Earlier figures", options=_FIGURES, **_FIELD)
         self._folder = widgets.Text(
             description="Site folder", placeholder="Optional, for any web host", **_FIELD
         )
@@ -71,6 +76,7 @@ class WidgetDialog:
             self._show_progress(*update["progress"])
         elif "earlier" in update:
             self._earlier = update["earlier"]
+            self._is_filed = update["isFiled"]
         elif "review" in update:
             self._show_review(update["review"])
         elif "outcome" in update:
@@ -90,15 +96,17 @@ class WidgetDialog:
         except OSError, UnicodeDecodeError:
             self._show_error(f"`{self._path.name}` cannot be read. Save it under that name, and try again.")
             return
-        self._review(self._without)
+        self._review(None)
 
-    def _review(self, without: Sequence[str]) -> None:
-        self._without = list(without)
+    def _review(self, without: Sequence[str] | None) -> None:
+        """Without a list, the kernel finds again what the last review or publication left out."""
         self._earlier = ""
         # If this review fails, the earlier one must not be published.
         self._choices.children = ()
         self._offer({"Review": self._review_saved})
-        self._call("review", name=self._path.name, content=self._content, without=self._without)
+        self._call(
+            "review", name=self._path.name, content=self._content, without=without, resumes=self._has_reviewed
+        )
 
     def _switch(self, results: Sequence[str], change: Mapping[str, Any]) -> None:
         others = [name for name in self._without if name not in results]
@@ -109,7 +117,10 @@ class WidgetDialog:
         choices |= {"folder": self._folder.value, "url": self._url.value}
         if self._earlier and self._edition.index == 0:
             choices["reason"] = self._reason.value
-        self._call("publish", **choices)
+            if self._is_filed:
+                choices["earlier_figures"] = self._figures.value or None
+        accepted = [finding for finding, box in self._consents.items() if box.value]
+        self._call("publish", **choices, accepted=accepted)
 
     def _ask_signer(self) -> None:
         self._call("request", author=self._name.value, setup=self._setup.value)
@@ -155,6 +166,8 @@ class WidgetDialog:
         self._status.value = card(element("div", warnings([error]), role="alert"))
 
     def _show_review(self, review: Mapping[str, Any]) -> None:
+        self._without = list(review["without"])
+        self._has_reviewed = True
         switches: dict[str, Mapping[str, str]] = {}
         self._body.value = f"<style>{style()}</style>{to_html(_without_switches(review['card'], switches))}"
         self._name.value = self._name.value or review["author"]
@@ -171,6 +184,14 @@ class WidgetDialog:
             self._edition.options = (f"A new edition of “{self._earlier}”", "A separate publication")
             self._edition.index = self._edition.index or 0
             fields += [self._edition, self._reason]
+        if self._earlier and self._is_filed:
+            self._figures.value = "" if review["removed"] else self._figures.value or "keep"
+            fields.append(self._figures)
+        self._consents = {}
+        for finding in review["findings"]:
+            # A checkbox cuts a long description short.
+            self._consents[finding] = widgets.Checkbox(description="Publish in spite of this", indent=False)
+            fields += [widgets.HTML(card(warnings([finding]))), self._consents[finding]]
         self._choices.children = [*(self._checkbox(*switch) for switch in switches.items()), *fields]
         actions = {"Publish": self._publish}
         if review["flagged"]:

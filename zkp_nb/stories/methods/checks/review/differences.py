@@ -1,4 +1,4 @@
-"""Finds pairs of figures that measure the same columns, and that differ only by one person."""
+"""Finds pairs of figures that measure the same columns, and that differ only by one person or a few."""
 
 from __future__ import annotations
 
@@ -10,6 +10,7 @@ from typing import NamedTuple
 
 import numpy as np
 
+from zkp_nb.circuits.plans.integers import Places
 from zkp_nb.stories.methods.checks.review.figures import Figures
 from zkp_nb.stories.methods.checks.review.influence import Total
 from zkp_nb.stories.methods.checks.review.origins import COLUMN_BITS, COUNT, is_statistic
@@ -77,6 +78,55 @@ def close_figures(
                 for pair in map(frozenset, product(holders[topic, number], holders[topic, near[other]])):
                     pairs.setdefault(pair, set()).add(subtraction)
     return pairs
+
+
+def small_remainders(
+    outputs: Mapping[str, Figures], sets: RowSets, threshold: int
+) -> dict[frozenset[str], set[Subtraction]]:
+    """As `close_figures`, for a figure whose rows are those of another and of a small group.
+
+    The mean of all staff and the means of all desks but one give the mean of that desk. Counts are left to
+    `Inferences`, and a group whose own figure is shown has its finding already.
+    """
+    identify = cache(sets.in_originals)
+    holders: dict[int, dict[int, set[str]]] = defaultdict(lambda: defaultdict(set))
+    shown: dict[int, list[int]] = defaultdict(list)
+    for name, figures in outputs.items():
+        for topic, number in _statistics(figures, sets, threshold):
+            if topic != COUNT:
+                holders[topic][identify(number)].add(name)
+        is_small = figures.small_cells(threshold)
+        origins = figures.origins
+        for topic, number in zip(
+            origins.topics[is_small].tolist(), origins.sets[is_small].tolist(), strict=True
+        ):
+            shown[topic].append(identify(number))
+
+    pairs: dict[frozenset[str], set[Subtraction]] = {}
+    for topic, names in holders.items():
+        shown_rows = np.concatenate([np.zeros(0, np.int64), *map(sets.rows_in, shown[topic])])
+        for whole, part, rest in _nested_sets(np.array([*names], np.int64), sets, threshold):
+            if 1 < sets.count_people_in(rest) < threshold and not np.isin(rest, shown_rows).all():
+                for pair in map(frozenset, product(names[whole], names[part])):
+                    pairs.setdefault(pair, set()).add(Subtraction(topic, frozenset([whole, part])))
+    return pairs
+
+
+def _nested_sets(numbers: Places, sets: RowSets, threshold: int) -> Iterator[tuple[int, int, Places]]:
+    """Yields each large set that holds another and has few more people, with that one and the rest of its rows."""
+    numbers = numbers[sets.count_people(numbers) >= threshold]
+    sizes = sets.count_people(numbers)
+    first_rows = sets.first_rows(numbers)
+    for whole, size in zip(numbers.tolist(), sizes.tolist(), strict=True):
+        rows = sets.rows_in(whole)
+        is_near = (sizes <= size) & (sizes > size - threshold) & (numbers != whole)
+        if not is_near.any():
+            continue
+        for part in numbers[is_near][np.isin(first_rows[is_near], rows)].tolist():
+            part_rows = sets.rows_in(part)
+            rest = rows[~np.isin(rows, part_rows)]
+            if len(rest) == len(rows) - len(part_rows):
+                yield whole, part, rest
 
 
 def close_totals(outputs: Mapping[str, Figures], sets: RowSets, threshold: int) -> set[frozenset[str]]:

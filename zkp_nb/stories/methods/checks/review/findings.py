@@ -140,6 +140,17 @@ def difference_finding(result: str, others: Sequence[str], *, is_advisory: bool 
     return ReviewFinding("difference", result, sentence, others=tuple(others), _is_advisory=is_advisory)
 
 
+def remainder_finding(result: str, others: Sequence[str], threshold: int) -> ReviewFinding:
+    """The finding on the later of two results from whose figures that of a small group follows."""
+    names = [fence(name) for name in others if name != result]
+    other = f"those in {listed(first_few(names, 3), 'or')}" if names else "others of its own"
+    sentence = (
+        f"{fence(result)} has a figure that differs from {other} by fewer than {threshold} people, "
+        "whose own figure subtraction reveals."
+    )
+    return ReviewFinding("difference", result, sentence, others=tuple(others))
+
+
 def unreviewed_finding(result: str, missing: Sequence[str], *, is_suspect: bool) -> ReviewFinding:
     """The finding on a result whose people cannot be counted, perhaps for lack of these sources."""
     cause = (

@@ -22,6 +22,7 @@ from zkp_nb.stories.methods.checks.review.differences import (
     close_figures,
     close_totals,
     shifted_totals,
+    small_remainders,
 )
 from zkp_nb.stories.methods.checks.review.figures import Figures, SmallFigure, trace_figures
 from zkp_nb.stories.methods.checks.review.findings import (
@@ -30,6 +31,7 @@ from zkp_nb.stories.methods.checks.review.findings import (
     figure_findings,
     inference_finding,
     listing_finding,
+    remainder_finding,
     unreviewed_finding,
 )
 from zkp_nb.stories.methods.checks.review.inferences import Inferences
@@ -131,6 +133,8 @@ class Reviewer:
             further_pairs.update(find_pairs(across_readings=True).keys() - all_close.keys())
         all_pairs = further_pairs.union(pairs)
         shifted = shifted_totals(traced, sets, self._threshold)
+        # An output rule proves its own condition on overlaps.
+        remainders = {} if self._method.rule else small_remainders(traced, sets, self._threshold)
         inferences = Inferences(traced, sets, self._threshold, has_rule=bool(self._method.rule))
         shown = self._method.notebook.results() if self._method.notebook else ()
         suspects = {result.name for result in shown if result.needs_review}
@@ -167,6 +171,12 @@ class Reviewer:
                     paired = (pairs.get(frozenset(pair), ()) for pair in product(outputs, theirs))
                     finding = with_subtractions(finding, set().union(*paired), sets)
                 findings.append(finding)
+            elif others := _paired_results(outputs, compared, remainders):
+                theirs = [name for other in others for name in compared[other]]
+                paired = (remainders.get(frozenset(pair), ()) for pair in product(outputs, theirs))
+                finding = remainder_finding(result, others, self._threshold)
+                finding = replace(finding, _is_advisory=self._lists_groups(outputs))
+                findings.append(with_subtractions(finding, set().union(*paired), sets))
             earlier[result] = outputs
         return Review(
             tuple(findings),
