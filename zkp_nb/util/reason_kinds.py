@@ -37,6 +37,7 @@ ReasonCode: TypeAlias = Literal[
     "skipped-content",
     "tolerance",
     "unfit-test",
+    "unknown-fields",
     "unlabelled-bins",
     "unsupported-argument",
     "unsupported-call",

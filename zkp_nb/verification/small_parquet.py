@@ -5,7 +5,7 @@ from __future__ import annotations
 from collections.abc import Sequence
 from io import BytesIO
 from pathlib import Path
-from typing import Any, Final
+from typing import Any, Final, TypeAlias
 
 from zkp_nb.circuits.programs.sources import Source
 from zkp_nb.circuits.wording import listed, quoted
@@ -13,13 +13,14 @@ from zkp_nb.errors import ProofRejected
 from zkp_nb.formats.cells.hidden_names import HIDDEN_NAME
 from zkp_nb.formats.cells.types import ColumnType
 from zkp_nb.formats.records import ColumnRecord, DatasetRecord
-from zkp_nb.verification.loading.notes import FileMatch
+from zkp_nb.verification.loading.notes import UNKNOWN_FIELDS, FileMatch
 from zkp_nb.verification.loading.pandas_metadata import pandas_view
-from zkp_nb.verification.loading.parquet import Chunk, ParquetLayout, read_layout
+from zkp_nb.verification.loading.parquet import ParquetLayout, RowGroup, read_layout
 from zkp_nb.verification.loading.parquet_values import Decoder, NotReadable, read_chunk
 from zkp_nb.verification.loading.schemas import EXTENSION, StoredField, StoredType
-from zkp_nb.verification.loading.statistics import Extremes, check_statistics
+from zkp_nb.verification.loading.statistics import GroupCheck, is_all_checked
 from zkp_nb.verification.loading.stored_cells import cells_of
+from zkp_nb.verification.loading.stored_values import ListedValues
 from zkp_nb.verification.loading.typed_files import EXACT_FLOATS, Contents, row_number_names, typed_notes
 from zkp_nb.verification.openings import Opening, check_row_count
 from zkp_nb.verification.published import check_cells
@@ -31,6 +32,9 @@ decoder: Decoder | None = None
 """The page sets it. Without it, no file is read."""
 
 _OTHER_VALUES: Final = "At least one value differs, or stands in another row."
+
+_ReadChunk: TypeAlias = tuple[list[Any], list[Any]]
+"""The values of a chunk, and its dictionary."""
 
 
 def match_small_parquet(
@@ -56,11 +60,10 @@ def match_small_parquet(
     names = _table_names(layout, row_numbers)
     sources = _in_recorded_order(names, record)
 
+    groups = [_read_group(data, group, decoder) for group in layout.groups]
     contents, columns = Contents(), {}
     for number, field in enumerate(fields):
-        values = _read_column(
-            data, [group.chunks[number] for group in layout.groups], field, contents, decoder
-        )
+        values = _column([chunks[number] for chunks in groups], field, contents)
         if field.name in row_numbers:
             contents.row_numbers[field.name] = values == list(range(record.n_rows))
         else:
@@ -75,7 +78,8 @@ def match_small_parquet(
         opening.check_seal(check_cells(cells, record, opening.seed, opening.proof, key, verifier))
     except ProofRejected:
         raise ProofRejected(_OTHER_VALUES) from None
-    return FileMatch.of(typed_notes(layout.schema, contents, record, record.n_rows), names, record)
+    notes = [] if is_all_checked(layout) else [UNKNOWN_FIELDS]
+    return FileMatch.of([*notes, *typed_notes(layout.schema, contents, record, record.n_rows)], names, record)
 
 
 def _is_simple(field: StoredField) -> bool:
@@ -115,22 +119,27 @@ def _in_recorded_order(names: Sequence[str], record: DatasetRecord) -> list[str]
     return [own_names.get(name, name) for name in recorded]
 
 
-def _read_column(
-    data: bytes, chunks: Sequence[Chunk], field: StoredField, contents: Contents, decode: Decoder
-) -> list[Any]:
-    """Returns the values of a column with None for NaN, checks its statistics, and adds to the contents."""
+def _read_group(data: bytes, group: RowGroup, decode: Decoder) -> list[_ReadChunk]:
+    """Reads the chunks of a row group, and checks its statistics."""
+    chunks = [read_chunk(data, chunk, decode) for chunk in group.chunks]
+    check = GroupCheck(group)
+    check.add([ListedValues(values) for values, _ in chunks])
+    check.finish()
+    return chunks
+
+
+def _column(chunks: Sequence[_ReadChunk], field: StoredField, contents: Contents) -> list[Any]:
+    """Returns the values of a column with None for NaN, and adds to the contents."""
     column: list[Any] = []
-    for chunk in chunks:
-        values, dictionary = read_chunk(data, chunk, decode)
-        n_nulls = values.count(None)
+    for stored, dictionary in chunks:
+        values = stored
         if field.type.kind == "float":
-            values = [value if value == value else None for value in values]
-            if values.count(None) > n_nulls:
+            values = [value if value == value else None for value in stored]
+            if values.count(None) > stored.count(None):
                 contents.with_nan[field.name] = None
         distinct = {*values} - {None}
         if distinct and field.type.kind == "null":
             raise NotReadable
-        check_statistics(chunk, Extremes(min(distinct, default=None), max(distinct, default=None), n_nulls))
         if field.is_categorical and field.type.kind == "text":
             contents.categories.setdefault(field.name, set()).update(_texts(dictionary))
             contents.used_categories.setdefault(field.name, set()).update(_texts(distinct))

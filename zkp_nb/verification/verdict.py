@@ -458,6 +458,8 @@ def _check_table(
         if is_derived and not (note == READ_AS_BEFORE and document.version < STRICT_VERSION):
             raise ProofRejected(f"Your file may load with other values than those of {name}.", why=note)
         claim = f"Your file may load with other values, but one way of reading it gives {name}"
+    if as_reason(note).code == "unknown-fields":
+        claim = f"Your file is not all checked, but its values are those of {name}"
     return f"{claim}: {shape_of(record)}.{rounding_note(record)} {note}".rstrip()
 
 

@@ -39,6 +39,9 @@ VISITS = PATIENTS.assign(
 )
 
 
+CSV_DIALECT = """header=true, delim=',', quote='"'"""
+
+
 class Committed(NamedTuple):
     record: DatasetRecord
     receipt: Receipt
@@ -108,13 +111,15 @@ def columns_of(frame):
 
 
 def loaded_columns(path):
-    """What each library loads with its defaults, or the error that it raises."""
+    """What each library loads with its defaults, or the error that it raises. DuckDB is told the dialect of CSV."""
     is_csv = path.suffix.lower() == ".csv"
     loaders = {
         "pandas": lambda: pd.read_csv(path) if is_csv else pd.read_parquet(path),
         "polars": lambda: (pl.read_csv(path) if is_csv else pl.read_parquet(path)).to_arrow(),
         "pyarrow": lambda: pyarrow.csv.read_csv(path) if is_csv else pq.read_table(path),
-        "DuckDB": lambda: pa.table(duckdb.sql(f"FROM '{path}'")),
+        "DuckDB": lambda: pa.table(
+            duckdb.sql(f"FROM read_csv('{path}', {CSV_DIALECT})" if is_csv else f"FROM '{path}'")
+        ),
     }
     loaded = {}
     for library, load in loaders.items():

@@ -15,6 +15,7 @@ from tests.verification.loading.conftest import (
     columns_of,
     loaded_columns,
 )
+from zkp_nb.verification.loading.csv_files import DUCKDB_GUESSES
 
 
 def write_changed_csv(path, draw):
@@ -55,7 +56,7 @@ def check_changes(committed, frame, path, write, seeds):
         write(path, random.Random(seed))
         comparison = committed.compare(path)
         # Without the Arrow schema, a file has only the instants, which are what is compared here.
-        notes = [note for note in comparison.notes if "zone `UTC`" not in note]
+        notes = [note for note in comparison.notes if "zone `UTC`" not in note and note != DUCKDB_GUESSES]
         outcomes["noted" if notes else comparison.outcome] += 1
         if comparison.outcome == "matches" and not notes:
             for library, loaded in loaded_columns(path).items():
@@ -109,7 +110,7 @@ def test_default_csv_files_of_generated_frames(commit, tmp_path, seeds):
         frame = draw_frame(random.Random(seed))
         frame.to_csv(path, index=False)
         comparison = commit(frame).compare(path)
-        if comparison.outcome == "matches" and not comparison.notes:
+        if comparison.outcome == "matches" and comparison.notes == (DUCKDB_GUESSES,):
             n_plain += 1
             for library, loaded in loaded_columns(path).items():
                 if not isinstance(loaded, BaseException) and loaded != columns_of(frame):

@@ -2,11 +2,13 @@
 
 import csv
 
+import duckdb
 import pandas as pd
 import polars as pl
 import pytest
 
 from tests.verification.loading.conftest import PATIENTS, ROWS, VISITS, columns_of, loaded_columns
+from zkp_nb.verification.loading.csv_files import DUCKDB_GUESSES
 
 TEXT = PATIENTS.to_csv(index=False, lineterminator="\n")
 HEADER, *LINES = TEXT.splitlines()
@@ -22,10 +24,14 @@ def path(tmp_path):
     [TEXT, TEXT.replace("\n", "\r\n"), f"\ufeff{TEXT}", pl.from_pandas(PATIENTS).write_csv()],
     ids=["pandas", "Windows", "byte-order mark", "polars"],
 )
-def test_a_plain_file_needs_no_note(patients, path, text):
+def test_a_plain_file_needs_only_the_note_on_duckdb(patients, path, text):
     path.write_bytes(text.encode())
     comparison = patients.compare(path)
-    assert (comparison.outcome, comparison.notes, comparison.loads_in_order) == ("matches", (), True)
+    assert (comparison.outcome, comparison.notes, comparison.loads_in_order) == (
+        "matches",
+        (DUCKDB_GUESSES,),
+        True,
+    )
     assert list(loaded_columns(path).values()) == [columns_of(PATIENTS)] * 4
 
 
@@ -61,7 +67,7 @@ def test_a_file_that_silently_loads_otherwise_is_not_the_table(patients, path, t
 def test_a_difference_is_named(patients, path, data, note, is_in_order):
     path.write_bytes(data)
     comparison = patients.compare(path)
-    (sentence,) = comparison.notes
+    sentence, _ = comparison.notes
     assert note in sentence
     assert comparison.loads_in_order is is_in_order
 
@@ -72,31 +78,42 @@ def test_the_columns_whose_types_a_library_guesses(visits, path):
 
 
 @pytest.mark.parametrize(
-    ("columns", "library", "note", "is_in_order"),
+    ("columns", "library", "note"),
     [
-        ({"2023": [5, 6], "2024": [7, 8]}, "DuckDB", "`header=true`", False),
-        ({"town": ["Ulm", "Bonn"], "2024": [7, 8]}, "DuckDB", "`header=true`", False),
-        ({"tags": ["a;b", "c;d", "e;f"]}, "DuckDB", "take the semicolon", False),
-        ({"age": [5, 6], "x|y|z": ["d|e|g", "h|i|j"]}, "DuckDB", "take the bar", False),
-        ({"Pay": [5, 6], "pay": [7, 8]}, "DuckDB", "renames some of `Pay` and `pay`", True),
-        ({"age": [5, 6], "card": pd.array([2**53 + 1, None], object)}, "pandas", "values of `card`", True),
+        ({"Pay": [5, 6], "pay": [7, 8]}, "DuckDB", "renames some of `Pay` and `pay`"),
+        ({"age": [5, 6], "card": pd.array([2**53 + 1, None], object)}, "pandas", "values of `card`"),
     ],
-    ids=["years", "text and a year", "semicolons", "bars", "case", "16 digits"],
+    ids=["case", "16 digits"],
 )
-def test_a_default_file_that_one_library_misreads(commit, path, columns, library, note, is_in_order):
+def test_a_default_file_that_one_library_misreads(commit, path, columns, library, note):
     frame = pd.DataFrame(columns)
     frame.to_csv(path, index=False)
     assert loaded_columns(path)[library] != columns_of(frame)
-    comparison = commit(frame).compare(path)
-    (sentence,) = comparison.notes
+    sentence, _ = commit(frame).compare(path).notes
     assert note in sentence
-    assert comparison.loads_in_order is is_in_order
+
+
+@pytest.mark.parametrize(
+    "columns",
+    [
+        {"2023": [5, 6], "2024": [7, 8]},
+        {"tags": ["a;b", "c;d", "e;f"]},
+        {"age": [5, 6], "x|y|z": ["d|e|g", "h|i|j"]},
+    ],
+    ids=["years", "semicolons", "bars"],
+)
+def test_duckdb_loads_the_frame_if_it_is_told_what_the_note_says(commit, path, columns):
+    frame = pd.DataFrame(columns)
+    frame.to_csv(path, index=False)
+    assert commit(frame).compare(path).notes == (DUCKDB_GUESSES,)
+    assert duckdb.sql(f"FROM '{path}'").df().to_dict("list") != columns
+    assert loaded_columns(path)["DuckDB"] == columns_of(frame)
 
 
 def test_points_that_separate_thousands_are_named(commit, path):
     path.write_text("pay;rate\n75.506;1,5\n41.234;2,25\n")
     comparison = commit(pd.DataFrame({"pay": [75506, 41234], "rate": [1.5, 2.25]})).compare(path)
-    assert "Column 'pay' was read with a decimal comma" in comparison.notes[-1]
+    assert "Column 'pay' was read with a decimal comma" in " ".join(comparison.notes)
 
 
 def test_another_code_page_is_named_as_the_cause(commit, path):
@@ -118,4 +135,5 @@ def test_a_header_of_several_rows(commit, path):
     comparison = commit(frame).compare(path)
     assert comparison.notes == (
         "Its first line is not its whole header, so a library needs options to load it.",
+        DUCKDB_GUESSES,
     )

@@ -212,3 +212,10 @@ def test_honest_files_that_cannot_match_have_their_cause_named(patients, visits,
     assert "only 15 digits" in commit(ratios).compare(tmp_path / "train.xlsx").cause
     ratios.to_json(tmp_path / "train.jsonl", orient="records", lines=True)
     assert "only 10 decimals" in commit(ratios).compare(tmp_path / "train.jsonl").cause
+
+
+def test_names_that_differ_only_in_case_are_noted(commit, path):
+    frame = PATIENTS.assign(Age=ROWS)
+    frame.to_parquet(path)
+    assert "Age" not in duckdb.sql(f"FROM '{path}'").columns
+    assert said(commit(frame).compare(path)).endswith("renames some of `age` and `Age`.")

@@ -240,6 +240,9 @@ class FileCheck:
                 if is_refused
                 else Finding("unchecked", True, detail, reservation=UNCHECKED_FILES)
             )
+        if as_reason(note).code == "unknown-fields":
+            detail = f"{file} has the values of {called}, but is not all checked. {note}"
+            return Finding("unchecked", True, detail, reservation=UNCHECKED_FILES)
         is_opaque = bool(versions) and self._agreed is not None and not is_plain_csv(file)
         must_be_plain = outputs and (is_opaque or table in outputs.hiding or table in outputs.strict)
         if outputs and must_be_plain and not outputs.is_plain_unpublished(file, table):

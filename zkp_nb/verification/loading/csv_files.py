@@ -6,7 +6,6 @@ import codecs
 import csv
 import io
 import re
-from collections import Counter
 from collections.abc import Iterator, Sequence
 from itertools import islice
 from typing import Final, NamedTuple
@@ -16,16 +15,13 @@ from zkp_nb.formats.cells.hidden_names import HIDDEN_NAME
 from zkp_nb.formats.records import DatasetRecord
 from zkp_nb.util.csv_fields import long_fields
 from zkp_nb.util.reasons import Reason
-from zkp_nb.verification.loading.notes import FileMatch, names_text, row_numbers_note
+from zkp_nb.verification.loading.notes import FileMatch, case_note, names_text, row_numbers_note
 
 _DELIMITERS: Final = {",": "comma", ";": "semicolon", "\t": "tab", "|": "bar"}
 _HEAD_ROWS: Final = 200
 _BLOCK_ROWS: Final = 16_384
 _SAMPLE_ROWS: Final = 100
 """The rows from which polars infers a type."""
-
-_DIALECT_ROWS: Final = 20_480
-"""The rows from which DuckDB infers the delimiter."""
 
 _USUAL_SPELLING: Final = {
     # Libraries round the digits of a number after the fifteenth in different ways.
@@ -46,6 +42,9 @@ _NOT_TEXT: Final = re.compile(
 """A string that a library takes for a number, a time or a boolean, if the others in its column are such too."""
 
 _QUOTED_VALUE: Final = re.compile(rb'(?i)[,;|\t\n]"(?:[-+.\de]*|-?inf|true|false)"(?![^,;|\t\r\n])')
+
+DUCKDB_GUESSES: Final = "DuckDB guesses the header, delimiter and quote of a CSV file, so give it all three."
+"""Every CSV file gets this note, since those guesses change between its releases."""
 
 _NO_PLAIN_HEADER: Final = Reason(
     "Its first line is not its whole header, so a library needs options to load it.", code="other-order"
@@ -71,11 +70,11 @@ def csv_match(data: bytes, text: bytes, record: DatasetRecord, n_rows: int) -> F
         data, text: its content as it is stored, and as UTF-8 without a byte-order mark.
         n_rows: of the table, without padding.
     """
-    notes = list(_text_notes(data, text))
+    notes = [*_text_notes(data, text)]
     with long_fields():
         header = _find_header(text, record)
         if header is None:
-            return FileMatch((*notes, _NO_PLAIN_HEADER))
+            return FileMatch((*notes, _NO_PLAIN_HEADER, DUCKDB_GUESSES))
         if header.position:
             notes.append(_NO_PLAIN_HEADER)
         if header.delimiter != ",":
@@ -83,10 +82,10 @@ def csv_match(data: bytes, text: bytes, record: DatasetRecord, n_rows: int) -> F
         names = _column_names(header.cells, record)
         kinds = _column_kinds(names, record)
         notes += _header_notes(header.cells, names)
-        notes += _duckdb_notes(text, header, kinds)
+        notes.append(case_note(header.cells))
         rows = islice(_rows(text, header.delimiter), header.position + 1, None)
         notes += _body_notes(rows, names, kinds, n_rows)
-    return FileMatch.of(notes, [name for name in names if name], record)
+    return FileMatch.of([*notes, DUCKDB_GUESSES], [name for name in names if name], record)
 
 
 def _rows(text: bytes, delimiter: str) -> Iterator[list[str]]:
@@ -146,44 +145,6 @@ def _header_notes(cells: Sequence[str], names: Sequence[str]) -> Iterator[str]:
         yield f"Its header does not spell {names_text(renamed)} as the table does."
     if "" in names[1:]:
         yield "It has further columns without a name, which a library loads too."
-
-
-def _duckdb_notes(text: bytes, header: _Header, kinds: Sequence[str]) -> Iterator[str]:
-    """DuckDB alone guesses the header, the delimiter and the quote. A wrong guess can add or skip rows."""
-    headings = [cell.strip() for cell in header.cells]
-    typed_headings = [heading for heading, kind in zip(headings, kinds, strict=True) if kind != "text"]
-    if typed_headings and all(_NOT_TEXT.fullmatch(heading) or not heading for heading in typed_headings):
-        yield Reason(
-            "Its header looks like values, so DuckDB may load it as a row.",
-            "Give DuckDB `header=true`.",
-            code="other-order",
-        )
-    if rival := _rival_delimiter(text, header):
-        yield Reason(
-            f"DuckDB may take the {_DELIMITERS[rival]} in its cells for the delimiter.",
-            f"Tell it that the delimiter is the {_DELIMITERS[header.delimiter]}.",
-            code="other-order",
-        )
-    if quoted := [heading for heading in headings if heading.startswith("'")]:
-        yield Reason(
-            f"DuckDB may take the apostrophe in {names_text(quoted)} for a quote.",
-            "Tell it that the file uses double quotes.",
-            code="other-order",
-        )
-    uses = Counter(heading.lower() for heading in headings)
-    if clashing := [heading for heading in headings if heading and uses[heading.lower()] > 1]:
-        yield f"DuckDB ignores case in names, so it renames some of {names_text(clashing)}."
-
-
-def _rival_delimiter(text: bytes, header: _Header) -> str:
-    """Returns another delimiter that gives some row as many fields as the header has, or ""."""
-    width = max(len(header.cells), 2)
-    for delimiter in _DELIMITERS:
-        if delimiter != header.delimiter and delimiter.encode() in text:
-            rows = islice(_rows(text, delimiter), _DIALECT_ROWS)
-            if any(len(row) >= width for row in rows):
-                return delimiter
-    return ""
 
 
 def _body_notes(

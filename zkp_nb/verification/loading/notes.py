@@ -2,6 +2,7 @@
 
 from __future__ import annotations
 
+from collections import Counter
 from collections.abc import Iterable, Sequence
 from typing import Final, NamedTuple
 
@@ -13,7 +14,12 @@ from zkp_nb.util.reason_kinds import join_sentences
 from zkp_nb.util.reasons import Reason, as_reason
 
 _MAX_NAMES: Final = 6
-_GRAVEST_FIRST: Final = ("skipped-content", "loads-otherwise", "row-numbers", "other-order")
+_GRAVEST_FIRST: Final = ("skipped-content", "loads-otherwise", "unknown-fields", "row-numbers", "other-order")
+
+UNKNOWN_FIELDS: Final = Reason(
+    "Its footer has a field that this release cannot verify, and by which a library may answer a query wrongly.",
+    code="unknown-fields",
+)
 
 
 class FileMatch(NamedTuple):
@@ -22,7 +28,8 @@ class FileMatch(NamedTuple):
     Attributes:
         notes: what else it holds, and how it loads. Each is a `Reason`, whose code says how much that matters:
             "skipped-content" if it holds more rows or text; "loads-otherwise" if a library may load other values
-            without an error; "row-numbers" or "other-order" if its rows may be paired wrongly with another file's.
+            without an error; "unknown-fields" if that cannot be ruled out; "row-numbers" or "other-order" if its
+            rows may be paired wrongly with another file's.
         own_names: what it calls the columns whose names the record hides.
     """
 
@@ -57,6 +64,13 @@ def _rank(note: str) -> int:
 def names_text(names: Iterable[str]) -> str:
     """Returns the first few column names, for a sentence."""
     return listed(first_few([fence(name) for name in names], _MAX_NAMES))
+
+
+def case_note(names: Sequence[str]) -> str:
+    """Returns the note on column names that differ only in case, or ""."""
+    uses = Counter(name.strip().lower() for name in names)
+    clashing = [name for name in names if name and uses[name.strip().lower()] > 1]
+    return f"DuckDB ignores case in names, so it renames some of {names_text(clashing)}." if clashing else ""
 
 
 def contradiction(cause: str) -> ProofRejected:

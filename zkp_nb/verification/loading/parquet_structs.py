@@ -48,11 +48,12 @@ _ROW_GROUP: Final = Definition(
     sorting_columns=[_SORTING], file_offset=I64,
     total_compressed_size=I64, ordinal=I16,
 )  # fmt: skip
+_COLUMN_ORDER: Final = Definition(type_order=EMPTY, total_order=EMPTY, int96_order=EMPTY)
 
 FILE_METADATA: Final = Definition(
     "version schema num_rows row_groups",
     version=I32, schema=[_SCHEMA_ELEMENT], num_rows=I64, row_groups=[_ROW_GROUP], key_value_metadata=[_KEY_VALUE],
-    created_by=BINARY, column_orders=[Definition(type_order=EMPTY, total_order=EMPTY)], encryption_algorithm=EMPTY,
+    created_by=BINARY, column_orders=[_COLUMN_ORDER], encryption_algorithm=EMPTY,
     footer_signing_key_metadata=BINARY,
 )  # fmt: skip
 
@@ -72,4 +73,19 @@ PAGE_HEADER: Final = Definition(
     type=I32, uncompressed_page_size=I32, compressed_page_size=I32, crc=I32, data_page_header=_DATA_PAGE,
     index_page_header=EMPTY, dictionary_page_header=Definition(num_values=I32, encoding=I32, is_sorted=BOOL),
     data_page_header_v2=_DATA_PAGE_V2,
+)  # fmt: skip
+
+COLUMN_INDEX: Final = Definition(
+    "null_pages min_values max_values boundary_order",
+    null_pages=[BOOL], min_values=[BINARY], max_values=[BINARY], boundary_order=I32, null_counts=[I64],
+    repetitions=[I64], definitions=[I64], nan_counts=[I64],
+)  # fmt: skip
+
+_PAGE_LOCATION: Final = Definition("offset size first_row", offset=I64, size=I32, first_row=I64)
+OFFSET_INDEX: Final = Definition("page_locations", page_locations=[_PAGE_LOCATION], data_bytes=[I64])
+
+BLOOM_FILTER_HEADER: Final = Definition(
+    "n_bytes algorithm hash compression",
+    n_bytes=I32, algorithm=Definition(block=EMPTY), hash=Definition(xxhash=EMPTY),
+    compression=Definition(uncompressed=EMPTY),
 )  # fmt: skip

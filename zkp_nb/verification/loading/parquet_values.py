@@ -46,7 +46,7 @@ class NotReadable(Exception):
 
 
 def read_chunk(data: bytes, chunk: Chunk, decode: Decoder) -> tuple[list[Any], list[Any]]:
-    """Returns a chunk's values and its dictionary, as `statistics.Extremes` has them, and with None for null.
+    """Returns a chunk's values and its dictionary, as `stored_values` has them, and with None for null.
 
     Args:
         data: the whole file.

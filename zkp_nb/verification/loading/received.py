@@ -6,7 +6,6 @@ import os
 from collections.abc import Iterator
 from contextlib import suppress
 from dataclasses import replace
-from decimal import Context, Decimal
 from pathlib import Path
 from typing import Any, Final
 
@@ -16,9 +15,9 @@ import pyarrow.compute as pc
 import pyarrow.parquet as pq
 
 from zkp_nb.circuits.naming import fence
-from zkp_nb.formats.cells.types import UNITS, ColumnType
+from zkp_nb.formats.cells.types import ColumnType
 from zkp_nb.formats.records import DatasetRecord
-from zkp_nb.table.arrow import is_binary, is_text, plain
+from zkp_nb.table.arrow import is_text
 from zkp_nb.table.files import format_of, has_types, list_files, read, reading_errors
 from zkp_nb.table.readers.columnar import ipc_row_count, ipc_schema
 from zkp_nb.table.readers.encoding import decompressed_content, utf8_content
@@ -31,12 +30,13 @@ from zkp_nb.table.sources.stores import Store
 from zkp_nb.util.reason_kinds import ReasonCode
 from zkp_nb.util.reasons import Reason, as_reason
 from zkp_nb.verification.loading.arrow_schema import parse_arrow_schema
+from zkp_nb.verification.loading.arrow_values import check_statistics
 from zkp_nb.verification.loading.csv_files import csv_match
-from zkp_nb.verification.loading.notes import FileMatch, contradiction, names_text
-from zkp_nb.verification.loading.parquet import Chunk, ParquetLayout, read_layout
+from zkp_nb.verification.loading.notes import UNKNOWN_FIELDS, FileMatch, names_text
+from zkp_nb.verification.loading.parquet import read_layout
 from zkp_nb.verification.loading.schemas import StoredSchema
 from zkp_nb.verification.loading.shards import numeric_order, shard_notes
-from zkp_nb.verification.loading.statistics import Extremes, check_statistics
+from zkp_nb.verification.loading.statistics import is_all_checked
 from zkp_nb.verification.loading.typed_files import EXACT_FLOATS, Contents, row_number_names, typed_notes
 
 _OWN_RULES: Final = (
@@ -50,7 +50,6 @@ _LOST_DIGITS: Final = {
     "JSON": "JSON is often written with only 10 decimals, and with times as numbers, which may be the cause. "
     "Ask for the table as Parquet.",
 }
-_ALL_DIGITS: Final = Context(prec=80)
 
 
 def candidate_readings(file: DataFile, record: DatasetRecord) -> list[Reading]:
@@ -185,9 +184,11 @@ class ReceivedFile:
         for shard in listing.files:
             with shard.open(shard.path) as source:
                 layout = read_layout(source)
-                _check_all_statistics(layout, pq.ParquetFile(source))
+                check_statistics(layout, pq.ParquetFile(source))
                 yield from _folder_key_notes(file, shard, pq.ParquetFile(source))
             schemas.append(layout.schema)
+            if not is_all_checked(layout):
+                yield UNKNOWN_FIELDS
             yield from typed_notes(layout.schema, self._contents, self._record, self._n_rows)
         store = Store(file, file.storage_options)
         if store.is_folder:
@@ -245,7 +246,7 @@ def _folder_key_notes(file: DataFile, shard: StoredFile, parquet: pq.ParquetFile
         for name in parquet.schema_arrow.names:
             if name.lower() == key.lower() and not _is_constant(parquet.read([name]).column(name), value):
                 sentence = f"DuckDB loads {fence(name)} from the name of a folder in its path, which has another value."
-                yield Reason(sentence, code="loads-otherwise")
+                yield Reason(sentence, "Give that folder a name without `=`.", code="loads-otherwise")
 
 
 def _is_constant(column: Any, text: str) -> bool:
@@ -255,52 +256,6 @@ def _is_constant(column: Any, text: str) -> bool:
         values = column.cast(column.type.value_type) if pa.types.is_dictionary(column.type) else column
         return values.unique().to_pylist() in ([], pa.array([text]).cast(values.type).to_pylist())
     return False
-
-
-def _check_all_statistics(layout: ParquetLayout, parquet: pq.ParquetFile) -> None:
-    """A row group may be larger than memory, so it is read in batches."""
-    for number, group in enumerate(layout.groups):
-        chunks = {chunk.column.path[0]: chunk for chunk in group.chunks if chunk.column.is_flat}
-        parts: dict[str, list[Extremes]] = {name: [] for name in chunks}
-        n_rows = 0
-        for batch in parquet.iter_batches(row_groups=[number]) if group.n_rows else ():
-            n_rows += batch.num_rows
-            for name, chunk in chunks.items():
-                parts[name].append(_extremes(batch.column(name), chunk))
-        if n_rows != group.n_rows:
-            raise contradiction("A row group has another number of rows than its footer says.")
-        for name, chunk in chunks.items():
-            ordered = [part for part in parts[name] if part.least is not None]
-            least = min((part.least for part in ordered), default=None)
-            greatest = max((part.greatest for part in ordered), default=None)
-            check_statistics(chunk, Extremes(least, greatest, sum(part.n_nulls for part in parts[name])))
-
-
-def _extremes(array: Any, chunk: Chunk) -> Extremes:
-    stored = chunk.column.type
-    array = array.storage if isinstance(array, pa.ExtensionArray) else array
-    values: Any = plain("", pa.chunked_array([array]))
-    if pa.types.is_dictionary(values.type):
-        values = values.cast(pa.large_binary())
-    has_no_order = stored.kind in ("null", "other") or (stored.kind, stored.bits) == ("float", 16)
-    if has_no_order or (stored.kind == "timestamp" and not stored.unit):
-        return Extremes(None, None, values.null_count)
-    unit = getattr(values.type, "unit", "") if stored.unit else ""
-    if is_text(values.type) or is_binary(values.type):
-        values = values.cast(pa.large_binary())
-    elif pa.types.is_temporal(values.type):
-        values = values.cast(pa.date32()) if stored.kind == "date" else values
-        values = values.cast(pa.int32() if values.type.bit_width == 32 else pa.int64())
-    elif pa.types.is_decimal(values.type):
-        values = values.cast(pa.decimal256(76, values.type.scale))
-    ends = _least_and_greatest(values)
-    if ends[0] is None or ends[0] != ends[0]:  # Nothing but nulls and NaN.
-        return Extremes(None, None, values.null_count)
-    if isinstance(ends[0], Decimal):
-        ends = [int(end.scaleb(stored.scale, _ALL_DIGITS)) for end in ends]
-    elif unit:
-        ends = [end * UNITS[stored.unit] // UNITS[unit] for end in ends]
-    return Extremes(ends[0], ends[1], values.null_count)
 
 
 def _least_and_greatest(values: Any) -> list[Any]:

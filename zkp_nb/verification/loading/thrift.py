@@ -69,6 +69,8 @@ def _read_value(source: BinaryIO, wire_type: int, field_type: FieldType | None, 
     _check_type(wire_type, field_type)
     if depth > _MAX_DEPTH:
         raise ValueError("structs are nested too deeply")
+    if wire_type in (BOOL, _FALSE):  # An item of a list.
+        return _boolean(_take(source, 1)[0])
     if wire_type == I8:
         return _take(source, 1)[0]
     if wire_type in (I16, I32, I64):
@@ -88,6 +90,19 @@ def _read_value(source: BinaryIO, wire_type: int, field_type: FieldType | None, 
         raise ValueError("a list has items of an unknown type")
     item_type = field_type[0] if isinstance(field_type, list) else None
     return [_read_value(source, item_wire_type, item_type, depth + 1) for _ in range(count)]
+
+
+def _boolean(byte: int) -> bool:
+    if byte not in (0, BOOL, _FALSE):
+        raise ValueError("libraries read such a boolean differently")
+    return byte == BOOL
+
+
+def has_unknown_field(value: object) -> bool:
+    """Whether a struct or a list, or any that it holds, has a field that its definition lacks."""
+    if isinstance(value, dict):
+        return any(not name.isidentifier() or has_unknown_field(item) for name, item in value.items())
+    return isinstance(value, list) and any(map(has_unknown_field, value))
 
 
 def _take(source: BinaryIO, size: int) -> bytes:

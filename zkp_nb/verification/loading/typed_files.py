@@ -9,7 +9,7 @@ from typing import Final
 from zkp_nb.circuits.naming import fence
 from zkp_nb.formats.cells.zones import zone_rules
 from zkp_nb.formats.records import ColumnRecord, DatasetRecord
-from zkp_nb.verification.loading.notes import contradiction, names_text, row_numbers_note
+from zkp_nb.verification.loading.notes import case_note, contradiction, names_text, row_numbers_note
 from zkp_nb.verification.loading.pandas_metadata import UNNAMED_LEVEL, PandasView, pandas_view
 from zkp_nb.verification.loading.schemas import EXTENSION, StoredField, StoredSchema
 
@@ -58,6 +58,8 @@ def typed_notes(
     yield from _zone_notes(schema, view, record)
     yield from _category_notes(schema, contents)
     yield from _type_notes(schema, record)
+    if clash := case_note([stored.name for stored in schema.fields]):
+        yield clash
     if raw := [stored.name for stored in schema.fields if _loads_raw(stored)]:
         yield f"DuckDB or polars may load the raw values of {names_text(raw)}, without the type that pandas gives them."
     if fine := [column.name for column in record.data_columns if _has_zoned_nanoseconds(column)]:

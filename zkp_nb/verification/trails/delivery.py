@@ -110,9 +110,7 @@ def _with_comparison(
         verifier=verifier,
     )
     if comparison.outcome == "unchecked":
-        missing = Unconfirmed(
-            f"the file {file.name}", "Check it with `zkp check` of the full zkp-nb package."
-        )
+        missing = Unconfirmed(f"the file {file.name}", comparison.remedy)
         detail = f"{fence(file.name)} was not checked. {comparison.cause}"
         return trail.with_findings(
             Finding("file", False, detail, unconfirmed=missing, reservation=UNCHECKED_FILES)

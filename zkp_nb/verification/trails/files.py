@@ -12,7 +12,7 @@ from zkp_nb.errors import ProofRejected, TableError, ZkpError
 from zkp_nb.formats.records import DatasetRecord
 from zkp_nb.util.reason_kinds import join_sentences
 from zkp_nb.util.reasons import as_reason
-from zkp_nb.verification.loading.notes import FileMatch
+from zkp_nb.verification.loading.notes import UNKNOWN_FIELDS, FileMatch
 from zkp_nb.verification.openings import AnyOpening, Opening
 from zkp_nb.verification.small_parquet import MAX_CELLS
 from zkp_nb.verification.table_files import match_file
@@ -23,6 +23,8 @@ _READ_HERE: Final = (
     "Without the data libraries, only small CSV files can be read, and in a browser also Parquet files with flat "
     f"columns and up to {MAX_CELLS:,} cells."
 )
+_USE_FULL_PACKAGE: Final = "Check it with `zkp check` of the full zkp-nb package."
+_UPGRADE: Final = "Upgrade zkp-nb, or load the whole file with pandas and save it again."
 _ASK_FOR_PARQUET: Final = "Ask for the frame as one Parquet file."
 
 
@@ -31,17 +33,19 @@ class FileComparison:
     """The result of comparing a file with a frame.
 
     Attributes:
-        outcome: "unchecked" if the file needs a library that is not installed.
+        outcome: "unchecked" if the file needs a library that is not installed, or has a field that is not known.
         cause: why the file differs or was not checked, in whole sentences.
         notes: for the verdict on a file that matches: what else it holds, or how it must be loaded.
         loads_in_order: the file matches, and a library's default call gives its rows in the frame's order, without
             other row numbers. Only then may it be called paired with another file.
+        remedy: how the reader can have an unchecked file checked.
     """
 
     outcome: Literal["matches", "differs", "unchecked"]
     cause: str = ""
     notes: tuple[str, ...] = ()
     loads_in_order: bool = False
+    remedy: str = ""
 
 
 def compare_file(
@@ -70,7 +74,7 @@ def compare_file(
             )
         match = match_file(file, record, parsed, verification_key, verifier)
     except ImportError:
-        return FileComparison("unchecked", _READ_HERE)
+        return FileComparison("unchecked", _READ_HERE, remedy=_USE_FULL_PACKAGE)
     except ProofRejected as error:
         return FileComparison("differs", error.why or error.what)
     except TableError as error:  # Its advice is on reading options, which the check of a trail does not take.
@@ -79,6 +83,8 @@ def compare_file(
         return FileComparison("differs", str(error))
     if cause := _refusal(match, known_names):
         return FileComparison("differs", cause)
+    if UNKNOWN_FIELDS in match.notes:
+        return FileComparison("unchecked", UNKNOWN_FIELDS, remedy=_UPGRADE)
     notes = [*match.notes, rounding_note(record).strip()]
     is_in_order = not any(as_reason(note).code in ("row-numbers", "other-order") for note in match.notes)
     return FileComparison("matches", notes=tuple(filter(None, notes)), loads_in_order=is_in_order)
@@ -90,7 +96,7 @@ def _refusal(match: FileMatch, known_names: Collection[str]) -> str:
         if note.code == "skipped-content":
             return f"It holds more than that table. {note}"
         if note.code == "loads-otherwise":
-            return f"{note} {_ASK_FOR_PARQUET}"
+            return str(note) if note.rewrite else f"{note} {_ASK_FOR_PARQUET}"
     # DuckDB ignores case, and a person overlooks spaces.
     taken = {name.strip().casefold() for name in known_names}
     for name in match.own_names:
