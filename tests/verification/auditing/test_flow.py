@@ -10,9 +10,9 @@ from zkp_nb.circuits.kinds import OPERATION_MODULE_OF
 from zkp_nb.circuits.statement import kinds, parse
 from zkp_nb.formats.records import ProofEntry
 from zkp_nb.legacy.flows import RETIRED_RULES
-from zkp_nb.verification.auditing.flow.catalogue import RULES, catalogue_flow
-from zkp_nb.verification.auditing.flow.model import union
-from zkp_nb.verification.auditing.flow.plans import plan_flow
+from zkp_nb.verification.flow.catalogue import RULES, catalogue_flow
+from zkp_nb.verification.flow.model import union
+from zkp_nb.verification.flow.plans import plan_flow
 from zkp_nb.verification.verdict import read_receipt
 
 pytestmark = pytest.mark.slow("workflows")

@@ -8,8 +8,8 @@ from hypothesis import given, settings
 from hypothesis import strategies as st
 
 from zkp_nb.formats.plan.expressions import Literal
-from zkp_nb.verification.auditing.flow.row_sets import are_disjoint, contains, copied_column, may_repeat
-from zkp_nb.verification.auditing.flow.symbols import NO, Kind, Rows, Symbol, literal_of, number_of
+from zkp_nb.verification.flow.row_sets import are_disjoint, contains, copied_column, may_repeat
+from zkp_nb.verification.flow.symbols import NO, Kind, Rows, Symbol, literal_of, number_of
 
 ALL = Rows(Symbol(Kind.SOURCE, table="table"))
 A, B = (Symbol(Kind.COLUMN, name=name, rows=ALL) for name in "ab")

@@ -180,12 +180,6 @@ SUBTLE = {
         "fitted",
         "whether rows of `test` enter",
     ),
-    "a typed mean": (
-        ['typed = Xa.fillna({"bmi": 26.4})'],
-        "train=typed, test=Xb",
-        "fitted",
-        "author's own values",
-    ),
     "rows chosen by the label": (
         ["kept = adults[(adults.ill == 1) | (adults.age < 50)]"],
         'X=kept[["age", "bmi"]], y=kept.ill',

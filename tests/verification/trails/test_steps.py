@@ -14,6 +14,7 @@ from tests.stories.results.conftest import party
 from tests.verification.trails.conftest import STATEMENT, check, kernel, parts_of, write_trail
 from zkp_nb.cli import run
 from zkp_nb.errors import MethodError
+from zkp_nb.verification.trails.steps import steps_of_trail
 
 START = [
     "%zkp_track on",
@@ -138,13 +139,44 @@ def test_a_changed_step_cannot_be_passed_off_under_the_earlier_id(months, tmp_pa
 
 
 @pytest.mark.slow("workflows")
-def test_weak_steps_have_no_id(months):
+def test_the_id_says_where_the_author_chose_rows(months):
     deliver(months.notebook, "weak", ", random_state=0", "")
-    audit = check("weak", months.editor, steps="january", allow="asserted")
-    assert audit.status == "failed"
-    assert "is weak" in audit.first_line
-    with pytest.raises(MethodError, match="have no id"):
-        check("february", months.editor, steps="weak")
+    assert check("weak", months.editor, steps="january", allow="asserted").status == "failed"
+    assert check("february", months.editor, steps="weak").status == "failed"
+    deliver(months.notebook, "other", "0.25, random_state=0", "0.4")
+    audit = check("other", months.editor, steps="weak", allow="asserted")
+    assert audit.status == "confirmed"
+    assert "the author's choice of rows" in "\n".join(audit.verdict_lines())
+
+
+@pytest.mark.slow("workflows")
+def test_the_steps_around_an_unproven_column_are_compared(months):
+    unproven = (
+        "import zlib\nXc = Xa.assign(code=Xa.hour.map(lambda hour: zlib.crc32(str(hour).encode()) % 7))"
+    )
+    last = CODE.splitlines()[-1]
+    deliver(months.notebook, "coded", last, unproven)
+    deliver(months.notebook, "recoded", last, unproven.replace("% 7", "% 5"))
+    audit = check("recoded", months.editor, steps="coded", allow="asserted")
+    assert audit.status == "confirmed"
+    assert "does not cover the values of `code`" in "\n".join(audit.verdict_lines())
+    deliver(months.notebook, "fewer", last, unproven.replace("Xa.assign", "Xa[['hour']].assign"))
+    assert "`distance` is gone" in check("fewer", months.editor, steps="coded", allow="asserted").first_line
+
+
+@pytest.mark.slow("workflows")
+def test_the_keys_of_a_sort_with_ties_are_in_the_id(months):
+    with party("author"):
+        for folder, key in (("by_hour", "hour"), ("by_late", "late")):
+            months.notebook.run("flags = trips.assign(hour=trips.hour > 12, late=trips.delay > 15)")
+            months.notebook.run(
+                f"ordered = flags.sort_values({key!r})\nzkp.deliver({folder!r}, trips=ordered)"
+            )
+    assert "In the order of `trips`" in check("by_late", months.editor, steps="by_hour").first_line
+    trail = check("by_late", months.editor)
+    lost = steps_of_trail(trail.course, trail.chain.last, trail.chain.signed_tables, keeps_sort_keys=False).id
+    for folder in ("by_hour", "by_late"):
+        assert "without the keys of a sort with ties" in check(folder, months.editor, steps=lost).first_line
 
 
 @pytest.mark.parametrize("steps", ["missing.html", "trips.csv", "ab12", ""])

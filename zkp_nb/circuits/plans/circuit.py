@@ -8,7 +8,7 @@ from __future__ import annotations
 
 from collections.abc import Callable, Collection, Hashable, Iterable, Iterator, Mapping, Sequence
 from contextlib import contextmanager
-from enum import Enum, auto
+from enum import Enum, IntEnum, auto
 from functools import partial
 from math import prod
 from typing import TYPE_CHECKING, Any, Final, Literal, TypeAlias, TypeVar, cast
@@ -65,6 +65,16 @@ _FIELD: Final = ColumnType.decimal(0, 128)
 _WORD: Final = ColumnType.integer()
 
 T = TypeVar("T")
+
+
+class Repetition(IntEnum):
+    """Whose rows the joins of a plan may repeat, as the strategies of its proof show."""
+
+    RIGHT = auto()
+    """Only those of the right sides: no left row has two partners."""
+    ONE_SIDE = auto()
+    """In each join, those of one side."""
+    BOTH_SIDES = auto()
 
 
 class Subject(Enum):
@@ -144,6 +154,9 @@ class Circuit:
         """The numbers of the operators whose ties it proves not to matter."""
         self.has_total_order = False
         """Whether it proves that no two rows of the output are tied in its order."""
+        self.has_distinct_keys = False
+        """The same, and not even rows that are equal in all columns."""
+        self.repetition = Repetition.RIGHT
         self.hides_groups = False
         """The prover sizes the spaces of groups as if it hid magnitudes. It serves to foresee the size of a proof."""
         self.scans: Scans = "all"

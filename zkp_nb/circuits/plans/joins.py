@@ -14,7 +14,7 @@ from itertools import permutations
 from typing import Final
 
 from zkp_nb.circuits.plans import integers
-from zkp_nb.circuits.plans.circuit import SMALL, Subject
+from zkp_nb.circuits.plans.circuit import SMALL, Repetition, Subject
 from zkp_nb.circuits.plans.integers import Places
 from zkp_nb.circuits.plans.keys import (
     Groups,
@@ -268,17 +268,30 @@ def inner_join(inputs: Sequence[Relation], conditions: Sequence[Expr], needed: C
     for relation in inputs:
         relation, conditions = _apply_own_conditions(relation, conditions)
         relations.append(Relation(relation.rows, relation.columns))  # Equal inputs must be two objects.
+    first_inputs = {id(relation): place for place, relation in enumerate(relations)}
     while len(relations) > 1:
         join, strategy = _next_join(relations, conditions)
+        probing, looked_up = first_inputs[id(join.left)], first_inputs[id(join.right)]
+        _note_repetition(join, strategy, is_converse=probing > looked_up)
         wanted = {*needed, *columns_of(*join.rest)}
         joined, conditions = _apply_own_conditions(
             join.look_up(strategy, wanted) if strategy else join.pairs(wanted)[0], join.rest
         )
+        first_inputs[id(joined)] = min(probing, looked_up)
         relations = [
             joined,
             *(each for each in relations if each is not join.left and each is not join.right),
         ]
     return relations[0]
+
+
+def _note_repetition(join: Equijoin, strategy: int, *, is_converse: bool) -> None:
+    """Records whose rows a join may repeat. With `is_converse`, the right rows look up the left ones."""
+    circuit = join.probe.circuit
+    if not strategy:
+        circuit.repetition = Repetition.BOTH_SIDES
+    elif is_converse and not join.is_aligned:
+        circuit.repetition = max(circuit.repetition, Repetition.ONE_SIDE)
 
 
 def _next_join(relations: Sequence[Relation], conditions: Sequence[Expr]) -> tuple[Equijoin, Strategy]:
@@ -338,6 +351,8 @@ def outer_join(
         allows=lambda: only_counts or usual.strategy(),
     )
     is_converse, strategy = divmod(chosen, len(Strategy))
+    if how == "left":
+        _note_repetition(join, strategy, is_converse=bool(is_converse))
     if strategy and not is_converse:
         wanted = {*needed, *columns_of(*join.rest)}
         joined = _apply_own_conditions(join.look_up(Strategy(strategy), wanted), join.rest)[0]

@@ -157,6 +157,9 @@ class Lowering:
             self._circuit.run_deferred()
             self._types.close()
             self._circuit.has_total_order = bool(labels or (order.values and not placement.site.is_open))
+            self._circuit.has_distinct_keys = (
+                self._circuit.has_total_order and not placement.site.has_equal_rows
+            )
             settled = (plan for plan, site in self._sites.items() if not site.is_open)
             numbers = number_tie_sites(self._bundle)
             self._circuit.settled_ties = tuple(sorted(numbers[plan] for plan in settled if plan in numbers))

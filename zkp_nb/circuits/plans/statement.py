@@ -6,7 +6,7 @@ from collections.abc import Collection, Iterable, Iterator, Mapping, Sequence
 from dataclasses import replace
 from functools import lru_cache, partial
 from itertools import groupby
-from typing import Annotated, Any, ClassVar, Final, Self
+from typing import Annotated, Any, ClassVar, Final, NamedTuple, Self
 
 from pydantic import (
     Field,
@@ -21,7 +21,7 @@ from zkp_nb.circuits.compilation import Source as StatementSource
 from zkp_nb.circuits.conjunctions import MAX_CLAIMS
 from zkp_nb.circuits.decimals import ROUNDING_REACH, reach_text
 from zkp_nb.circuits.freedom import Bound, Cause, Freedom, half_unit
-from zkp_nb.circuits.plans.circuit import WIDTHS, Circuit, Scans, Version
+from zkp_nb.circuits.plans.circuit import WIDTHS, Circuit, Repetition, Scans, Version
 from zkp_nb.circuits.plans.constraints import (
     Compiler,
     Constraint,
@@ -76,6 +76,17 @@ from zkp_nb.util.shared_work import shared_by
 
 _MAX_PLAIN: Final = 128
 """Plain columns that one constraint reads as operands of their own. With many more it would fit no proof."""
+
+
+class ProvenKeys(NamedTuple):
+    """What the choices in a plan's proof show about its keys.
+
+    Attributes:
+        has_distinct_sort_keys: no two rows of the output agree in the keys that it is ordered by.
+    """
+
+    repetition: Repetition = Repetition.BOTH_SIDES
+    has_distinct_sort_keys: bool = False
 
 
 class Lowered(Statement):
@@ -306,6 +317,13 @@ class PlanStatement(Lowered):
         is_total &= not sites or {number_tie_sites(self.plan)[site] for site in sites} <= {*self.ties}
         return content, order if is_total else None
 
+    def proven_keys(self, records: Records) -> ProvenKeys:
+        """Returns what its proof shows about the keys of its joins and of its top sort."""
+        # The claim of a proof over partitions has no circuit of its own.
+        if self.is_legacy or any(records[table].partitions for table in (*self.inputs, *self.outputs)):
+            return ProvenKeys()
+        return _proven_keys_of(self._circuit_source(Builder(records)))
+
     @property
     def samples_rows(self) -> bool:
         return self.version > 1 and is_plain_split(self.plan)
@@ -487,6 +505,12 @@ def _circuit_of(source: StatementSource) -> Circuit:
 def _fill_gaps_of(source: StatementSource) -> Mapping[str, FillGap]:
     """What the fills of a statement leave unproven. Only its circuit tells, and a step is graded many times."""
     return leeway_of(_circuit_of(source)).fill_gaps
+
+
+@lru_cache(maxsize=256)
+def _proven_keys_of(source: StatementSource) -> ProvenKeys:
+    circuit = _circuit_of(source)
+    return ProvenKeys(circuit.repetition, circuit.has_distinct_keys)
 
 
 def sized_tasks(

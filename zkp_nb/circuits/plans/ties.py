@@ -39,6 +39,7 @@ class Site:
         values: the columns that are read of its rows.
         default: what a prover that withholds its choices proves, if the operator allows it.
         is_open: some of its ties are left to the prover.
+        has_equal_rows: it may have ties between rows that are equal.
     """
 
     circuit: Circuit
@@ -46,6 +47,7 @@ class Site:
     values: Sequence[Value] = ()
     default: Ties = Ties.EQUAL
     is_open: bool = field(default=False, init=False)
+    has_equal_rows: bool = field(default=False, init=False)
 
     def choose(self, find_ties: Callable[[], Ties], *, allows_equal: bool) -> Ties:
         """The prover's choice. The caller adds the constraints."""
@@ -58,6 +60,7 @@ class Site:
             allows=lambda: find_ties() is Ties.NONE,
         )
         self.is_open |= chosen == Ties.OPEN
+        self.has_equal_rows |= chosen == Ties.EQUAL
         return Ties(chosen)
 
 

@@ -11,7 +11,7 @@ from zkp_nb.verification.flow.influence import Reading, readings_of
 from zkp_nb.verification.flow.lookups import columns_behind, lookups_in
 from zkp_nb.verification.flow.operators import Relation
 from zkp_nb.verification.flow.row_sets import are_disjoint, contains, own_sources, sources_of
-from zkp_nb.verification.flow.symbols import Kind, Rows, walk
+from zkp_nb.verification.flow.symbols import Kind, Rows, Symbol, walk, window_of
 
 Contact: TypeAlias = Literal["reads", "may read", "avoids"]
 
@@ -74,8 +74,7 @@ def statistics_text(readings: Iterable[Reading]) -> str:
     columns_by_measure: dict[str, dict[str, None]] = {}
     for reading in readings:
         symbol = reading.symbol.args[0] if reading.symbol.kind == Kind.JOINED else reading.symbol
-        is_measure = symbol.kind in (Kind.STATISTIC, Kind.TOTAL) and symbol.name in _MEASURES
-        measure = _MEASURES[symbol.name] if is_measure else "a function"
+        measure = _measure_text(symbol)
         behind = columns_behind(symbol)
         if not behind and symbol.kind == Kind.STATISTIC:
             behind = {column for keys in symbol.args[1:] for column in columns_behind(keys)}
@@ -89,3 +88,11 @@ def statistics_text(readings: Iterable[Reading]) -> str:
         for columns, measures in measures_by_columns.items()
     ]
     return ", and ".join(first_few(phrases, _MAX_NAMED))
+
+
+def _measure_text(symbol: Symbol) -> str:
+    if symbol.kind not in (Kind.STATISTIC, Kind.TOTAL):
+        return "a function"
+    if symbol.name == "lag":
+        return "a later value" if window_of(symbol).offset < 0 else "an earlier value"
+    return _MEASURES.get(symbol.name, "a function")

@@ -9,16 +9,15 @@ from __future__ import annotations
 from collections.abc import Iterable
 
 from zkp_nb.circuits.naming import fence
+from zkp_nb.circuits.plans.circuit import Repetition
 from zkp_nb.circuits.wording import listed
 from zkp_nb.verification.flow.influence import missing_value_test
 from zkp_nb.verification.flow.lookups import lookups_in
 from zkp_nb.verification.flow.operators import join_keys
 from zkp_nb.verification.flow.relations import Relations
-from zkp_nb.verification.flow.row_sets import copied_column, is_keyed, sources_of
+from zkp_nb.verification.flow.row_sets import copied_column, is_keyed
 from zkp_nb.verification.flow.symbols import (
-    SINGLE,
     Kind,
-    Rows,
     Symbol,
     formula_text,
     walk,
@@ -49,12 +48,6 @@ def join_keys_text(value: Symbol) -> str:
     return listed(map(fence, keys)) if keys else ""
 
 
-def outgrows_its_sources(rows: Rows, count: int, relations: Relations) -> bool:
-    """Whether so many rows of a join are more than any of its sources has."""
-    sizes = (relations.records[source.table].n_rows for source in sources_of(rows))
-    return bool(rows.links) and count > max(sizes, default=0)
-
-
 def _is_plain_lookup(lookup: Symbol, relations: Relations) -> bool:
     value, link = lookup.args
     right = link.rows
@@ -64,12 +57,13 @@ def _is_plain_lookup(lookup: Symbol, relations: Relations) -> bool:
     for ours, theirs in filter(None, join_keys(link.args[0])):
         if theirs == value and formula_text(ours) != formula_text(theirs):
             return False
-    if link.name == SINGLE or link in relations.single_links:
-        return True
-    for table, relation in relations.tables.items():
-        rows = relation.rows
-        if link in rows.links and not outgrows_its_sources(rows, relations.records[table].n_rows, relations):
-            picking = (test for test in rows.conditions if _may_pick_partners([test]))
+    repetition = relations.repetition(link)
+    if repetition is not Repetition.ONE_SIDE:
+        return repetition is Repetition.RIGHT
+    # A row may have several partners, so a filter on their values could pick one.
+    for relation in relations.tables.values():
+        if link in relation.rows.links:
+            picking = (test for test in relation.rows.conditions if _may_pick_partners([test]))
             if link not in walk(picking):
                 return True
     return False

@@ -2,22 +2,36 @@
 
 from __future__ import annotations
 
-from collections.abc import Iterable, Iterator, Mapping, Sequence, Set
+from collections.abc import Iterable, Iterator, Sequence, Set
+from functools import cache
 from typing import Final, NamedTuple
 
 from zkp_nb.circuits.statement import Records
 from zkp_nb.formats.plan.generators import class_ranges
-from zkp_nb.verification.flow.lookups import lookups_in
 from zkp_nb.verification.flow.row_sets import (
+    are_disjoint,
+    branches_of,
     is_keyed,
     own_sources,
     places_tested,
     places_where,
     shuffle_of,
 )
-from zkp_nb.verification.flow.symbols import ONE, Kind, Rows, Symbol, value_parts, walk
+from zkp_nb.verification.flow.symbols import (
+    ONE,
+    Kind,
+    Rows,
+    Symbol,
+    is_present,
+    reached_by,
+    value_parts,
+    walk,
+    window_of,
+)
 
 _ORDERS: Final = (Kind.POSITION, Kind.CHOSEN, Kind.TIE, "shuffled")
+_KEEPING_GAPS: Final = ("lag", "count", "sum", "avg", "min", "max", "first", "last", "var_samp", "quantile")
+"""The measures that are missing only where the values that they read are."""
 
 
 def missing_value_test(condition: Symbol) -> Symbol | None:
@@ -79,10 +93,16 @@ class Influence:
 
     Those are dropping rows in which it is missing, dropping rows that are equal in all columns of their source, and
     stratifying a split by it.
+
+    Args:
+        rows: those of the table that is examined.
+        with_gaps: the columns that may be missing in these rows. A label that is 1 or empty is given away by its gaps,
+            so dropping them counts, except among other rows.
     """
 
-    def __init__(self, records: Records) -> None:
-        self._records = records
+    def __init__(self, records: Records, rows: Rows, with_gaps: Set[Symbol] = frozenset()) -> None:
+        self._records, self._rows, self._with_gaps = records, rows, with_gaps
+        self._parts: dict[Symbol, Sequence[Symbol]] = {}
 
     def on(self, symbols: Iterable[Symbol]) -> set[Symbol]:
         """Returns some symbols, and all that can influence them."""
@@ -92,18 +112,16 @@ class Influence:
         """Returns all that can influence an order."""
         return self.on(self._order_parts(order))
 
-    def columns_reached(self, columns: Mapping[str, Symbol], causes: Set[Symbol]) -> list[str]:
-        """Returns the names of the columns that any of the causes can influence."""
-        reached = {*causes}
-        for symbol in walk(columns.values(), self._parts_of):
-            if not reached.isdisjoint(self._parts_of(symbol)):
-                reached.add(symbol)
-        return [name for name, value in columns.items() if value in reached]
+    def reached(self, values: Iterable[Symbol], causes: Set[Symbol]) -> set[Symbol]:
+        """Returns those of some values and their parts that any of the causes can influence."""
+        return reached_by(values, causes.__contains__, self._parts_of)
 
-    def _parts_of(self, symbol: Symbol) -> Iterable[Symbol]:
-        if symbol.kind == Kind.ROWS and symbol.rows:
-            return (symbol.rows.unit, *symbol.rows.links, *self._condition_parts(symbol.rows))
-        return symbol.parts
+    def _parts_of(self, symbol: Symbol) -> Sequence[Symbol]:
+        if symbol.kind != Kind.ROWS or symbol.rows is None:
+            return symbol.parts
+        if symbol not in self._parts:
+            self._parts[symbol] = (symbol.rows.unit, *symbol.rows.links, *self._condition_parts(symbol.rows))
+        return self._parts[symbol]
 
     def _condition_parts(self, rows: Rows) -> Iterator[Symbol]:
         by_place: dict[Symbol, list[Symbol]] = {}
@@ -111,14 +129,13 @@ class Influence:
             place = places_tested(condition)
             if place and place.kind == "shuffled":
                 by_place.setdefault(place, []).append(condition)
-            elif not self._is_neutral(condition):
-                yield condition
-            elif duplicate_keys(condition):
+            elif value := missing_value_test(condition):
+                yield from self._gap_parts(value, rows)
+            elif self._drops_equal_rows(condition):
                 window = condition.args[0]
                 yield from window.parts[2:]  # its order and its rows
             else:
-                # A joined value is also missing wherever the right side lacks a row.
-                yield from (lookup.args[1] for lookup in lookups_in([condition]))
+                yield condition
         for place, conditions in by_place.items():
             strata = strata_of(place)
             if strata is None:
@@ -129,11 +146,22 @@ class Influence:
             else:
                 yield place
 
-    def _is_neutral(self, condition: Symbol) -> bool:
-        if value := missing_value_test(condition):
-            while value.kind == Kind.JOINED and is_keyed(value.args[1]):
-                value = value.args[0]
-            return value.kind == Kind.COLUMN
+    def _gap_parts(self, value: Symbol, rows: Rows) -> Iterator[Symbol]:
+        """Yields what decides in which of some rows a value is missing, apart from the gaps of columns."""
+        for part in walk([value], _gap_operands):
+            if part.kind == Kind.COLUMN:
+                is_own = part == value and rows.unit == self._rows.unit
+                if part in self._with_gaps and not (is_own and are_disjoint(rows, self._rows)):
+                    yield part
+            elif part.kind == "case":
+                yield from (test for test in part.args[:-1:2] if not _counted_window(test))
+            elif _gap_operands(part):
+                # A value of another row is also missing wherever there is no such row.
+                yield from part.parts[len(value_parts(part)) :]
+            else:
+                yield part
+
+    def _drops_equal_rows(self, condition: Symbol) -> bool:
         keys = {*duplicate_keys(condition)}
         for source in {key.rows for key in keys if key.kind == Kind.COLUMN and key.rows}:
             width = len(self._records[source.unit.table].data_columns)
@@ -155,6 +183,57 @@ class Influence:
                 yield from key.args[0].parts[-1:]
             else:
                 yield key
+
+
+def _gap_operands(value: Symbol) -> Sequence[Symbol]:
+    """Returns the operands of which only the gaps decide where a value is missing."""
+    if value.kind == "case":
+        # A rolling statistic is missing where its window has too few values.
+        counts = filter(None, map(_counted_window, value.args[:-1:2]))
+        return (*value.args[1::2], value.args[-1], *counts)
+    is_measure = value.kind == Kind.STATISTIC and value.name in _KEEPING_GAPS
+    return value_parts(value) if is_measure or value.kind in ("+", "-", Kind.JOINED, Kind.ROUNDED) else ()
+
+
+def _counted_window(test: Symbol) -> Symbol | None:
+    """Returns the count that a test compares with a constant, if it does nothing else."""
+    match test:
+        case Symbol(
+            ">=" | ">" | "<" | "=", (Symbol(Kind.STATISTIC, name="count") as count, Symbol(Kind.LITERAL))
+        ):
+            return None if window_of(count).distinct else count
+    return None
+
+
+def columns_with_gaps(value: Symbol, rows: Rows) -> frozenset[Symbol]:
+    """Returns the columns of sources that may be missing where a value of these rows reads them."""
+
+    @cache
+    def gaps_in(part: Symbol, among: Rows) -> frozenset[Symbol]:
+        if is_present(part) in among.conditions and _is_copy(part):
+            return frozenset()
+        operands: Iterable[tuple[Symbol, Rows | None]] = ((operand, among) for operand in value_parts(part))
+        match part:
+            case Symbol(Kind.COLUMN):
+                return frozenset({part} if part.is_nullable else ())
+            case Symbol(Kind.JOINED, (looked_up, link)):
+                is_matched = Symbol(Kind.MATCHED, (link,)) in among.conditions
+                operands = [(looked_up, link.rows if is_matched else None)]
+            case Symbol(Kind.STATISTIC | Kind.TOTAL, (measured, *_)):
+                operands = [(measured, part.rows)]
+            case Symbol(Kind.STACKED, rows=Rows() as union):
+                operands = zip(part.args, branches_of(union), strict=True)
+        return frozenset[Symbol]().union(
+            *(gaps_in(operand, read or Rows(among.unit)) for operand, read in operands)
+        )
+
+    return gaps_in(value, rows)
+
+
+def _is_copy(value: Symbol) -> bool:
+    kinds = (Kind.COLUMN, Kind.JOINED, Kind.STACKED, Kind.ROUNDED)
+    parts = walk([value], value_parts)
+    return all(part.kind in kinds or (part.kind, part.name) == (Kind.STATISTIC, "lag") for part in parts)
 
 
 class Reading(NamedTuple):

@@ -3,14 +3,14 @@
 from __future__ import annotations
 
 import json
-from collections.abc import Iterable, Mapping, Sequence
+from collections.abc import Callable, Container, Iterable, Mapping, Sequence
 from dataclasses import replace
+from itertools import count
 from typing import Final, NamedTuple
 
 from zkp_nb.formats.plan import expressions
 from zkp_nb.formats.plan import operators as op
 from zkp_nb.formats.plan.expressions import Call, Column, Expr, Literal
-from zkp_nb.formats.plan.positions import top_sort
 from zkp_nb.verification.flow.symbols import (
     NO,
     NOTHING,
@@ -43,27 +43,61 @@ class Relation(NamedTuple):
     order: tuple[Symbol, ...] = ()
 
 
-def plan_relation(
-    plan: op.Plan, tables: Mapping[str, Relation], output: str
-) -> tuple[Relation, Relation | None]:
-    """Returns the result of a plan, and that of its top sort. `output` is the id of the table that holds the result."""
+class Choices(NamedTuple):
+    """What one step leaves to its prover.
 
-    def step(operator: op.Plan, inputs: list[Relation]) -> Relation:
+    Attributes:
+        id_of: given the name of a choice, returns what tells it from the same choice in other steps.
+        operators: those whose ties or margins may decide their results.
+    """
+
+    id_of: Callable[[str], str]
+    operators: Container[op.Plan] = ()
+
+
+def plan_relations(
+    plan: op.Plan, tables: Mapping[str, Relation], choices: Choices
+) -> Mapping[op.Plan, Relation]:
+    """Returns the result of each operator of a plan."""
+    numbers = count()
+
+    def exact_result(operator: op.Plan, inputs: list[Relation]) -> Relation:
         match operator:
             case op.Scan():
                 return _scanned(tables[operator.table], operator.position)
             case op.Predict():
                 return _predicted(operator, inputs[0], tables[operator.model])
             case op.Project():
-                return _projected(operator, inputs[0], output)
+                return _projected(operator, inputs[0], choices)
             case op.Join():
                 return joined(inputs[0], inputs[1], operator.how, operator.on)
             case op.Union():
                 return _stacked(inputs)
         return _unary(operator, inputs[0])
 
-    relations, sort = op.fold(plan, step), top_sort(plan)
-    return relations[plan], relations[sort] if sort else None
+    def result(operator: op.Plan, inputs: list[Relation]) -> Relation:
+        relation = exact_result(operator, inputs)
+        if operator not in choices.operators or isinstance(operator, op.Scan | op.Union):
+            return relation
+        choice = Symbol(Kind.PICKED, name=str(next(numbers)), table=choices.id_of(Kind.PICKED))
+        return _with_choice(relation, inputs, choice)
+
+    return op.fold(plan, result)
+
+
+def _with_choice(relation: Relation, inputs: Sequence[Relation], choice: Symbol) -> Relation:
+    """Returns the result of an operator in which the prover could influence all that it calculates or decides."""
+    copied = {value for source in inputs for value in source.columns.values()}
+    columns = {
+        name: value if value in copied else replace(choice, args=(value,))
+        for name, value in relation.columns.items()
+    }
+    before, rows = inputs[0].rows, relation.rows
+    if rows == before or rows.is_scalar:
+        return Relation(rows, columns)
+    kept = before.conditions & rows.conditions
+    decided = replace(choice, args=tuple(test for test in rows.sorted_conditions if test not in kept))
+    return Relation(Rows(rows.unit, rows.links, kept | {decided}), columns)
 
 
 def symbol_of(expr: Expr, columns: Columns) -> Symbol:
@@ -171,11 +205,11 @@ def _scanned(table: Relation, position: str | None) -> Relation:
     return Relation(table.rows, {**table.columns, position: _row_number(table.order, table.rows)})
 
 
-def _projected(project: op.Project, source: Relation, output: str) -> Relation:
+def _projected(project: op.Project, source: Relation, choices: Choices) -> Relation:
     columns = {}
     for column in project.columns:
         if isinstance(column.expr, expressions.Opaque):
-            columns[column.name] = Symbol(Kind.UNPROVEN, name=column.name, table=output)
+            columns[column.name] = Symbol(Kind.UNPROVEN, name=column.name, table=choices.id_of(column.name))
         else:
             columns[column.name] = symbol_of(column.expr, source.columns)
     return Relation(source.rows, columns)

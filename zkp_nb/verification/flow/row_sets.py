@@ -56,8 +56,8 @@ def sources_of(rows: Rows) -> set[Symbol]:
 
 def own_sources(rows: Rows) -> set[Symbol]:
     """Returns the sources that these rows are made of, without any that was joined to them."""
-    made_of = walk([rows.unit], lambda unit: [branch.unit for branch in branches_of(Rows(unit))])
-    return {unit for unit in made_of if unit.kind == Kind.SOURCE}
+    units = walk([rows.unit], lambda unit: [branch.unit for branch in branches_of(Rows(unit))])
+    return {unit for unit in units if unit.kind == Kind.SOURCE}
 
 
 def _partner_links(rows: Rows) -> list[Symbol]:
@@ -98,23 +98,28 @@ def are_disjoint(one: Rows, other: Rows) -> bool:
             earlier, later = sorted((first, second), key=lambda rows: rows.unit.depth)
             if later.unit.kind not in (Kind.GROUPS, Kind.UNION):
                 return False
-            made_of = [*branches_of(later), *(link.rows for link in _partner_links(later) if link.rows)]
-            further = {(rows, earlier) for rows in made_of} - seen
+            parts = [*branches_of(later), *(link.rows for link in _partner_links(later) if link.rows)]
+            further = {(rows, earlier) for rows in parts} - seen
             pairs += further
             seen |= further
     return True
 
 
-def may_repeat(rows: Rows) -> bool:
-    """Whether the steps stack a row twice, join a table with itself, or make rows in a way that is not followed."""
+def made_of(rows: Rows) -> list[Rows]:
+    """Returns these rows, and all that were stacked, grouped or joined to make them."""
 
     def parts_of(symbol: Symbol) -> list[Symbol]:
-        made_of = (
-            (*branches_of(symbol.rows), *(link.rows for link in symbol.rows.links)) if symbol.rows else ()
-        )
-        return [inner.symbol for inner in made_of if inner]
+        if symbol.rows is None:
+            return []
+        partners = (link.rows for link in symbol.rows.links)
+        return [inner.symbol for inner in (*branches_of(symbol.rows), *partners) if inner]
 
-    made = [symbol.rows for symbol in walk([rows.symbol], parts_of) if symbol.rows]
+    return [symbol.rows for symbol in walk([rows.symbol], parts_of) if symbol.rows]
+
+
+def may_repeat(rows: Rows) -> bool:
+    """Whether the steps stack a row twice, join a table with itself, or make rows in a way that is not followed."""
+    made = made_of(rows)
     pairs = sum(comb(len(branches_of(inner)), 2) for inner in made)
     return pairs > _MAX_PAIRS or any(map(_repeats_in_last_step, made))
 

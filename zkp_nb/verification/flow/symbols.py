@@ -16,7 +16,7 @@ from collections.abc import Callable, Iterable, Sequence
 from dataclasses import dataclass, field, replace
 from enum import StrEnum
 from functools import cached_property
-from typing import Final
+from typing import Final, NamedTuple
 
 from zkp_nb.formats.plan.expression_text import Sql, identifier, to_sql
 from zkp_nb.formats.plan.expressions import NULL, TRUE, Column, Literal, call
@@ -62,6 +62,9 @@ class Kind(StrEnum):
     COMPUTED = "<computed>"
     """A value that a step computes from its arguments. With `rows`, it may read any of those."""
     UNPROVEN = "<unproven>"
+    """A column that a step only asserts. Among the arguments of a `STEP`, it says that the whole step is unproven."""
+    PICKED = "<picked>"
+    """What the prover could choose in one step: whether a row is kept, or its argument where ties or margins allow."""
     WITHOUT = "<without>"
     """Whether any of its arguments is false or null."""
     COMPLETE = "<complete>"
@@ -73,7 +76,7 @@ class Kind(StrEnum):
     POSITION = "<position>"
     """The number of a row in its source."""
     CHOSEN = "<chosen>"
-    """The number of a row in a table whose order no plan states."""
+    """The number of a row in a table whose order no plan fixes. Its arguments are the keys that it is sorted by."""
     TIE = "<tie>"
     """Any fixed order, where a step has proven that the order of ties does not matter."""
     DESCENDING = "<descending>"
@@ -195,6 +198,11 @@ def list_of(symbols: Iterable[Symbol]) -> Symbol:
     return Symbol(Kind.LIST, tuple(symbols))
 
 
+def is_present(value: Symbol) -> Symbol:
+    """Returns the test that a value is not null."""
+    return Symbol("not", (Symbol("is_null", (value,)),))
+
+
 YES: Final = literal_of(TRUE)
 NO: Final = literal_of(Literal(type="bool", value="false"))
 NOTHING: Final = literal_of(NULL)
@@ -215,11 +223,43 @@ def walk(
     return sorted(queue, key=lambda symbol: symbol.depth)
 
 
+def reached_by(
+    symbols: Iterable[Symbol],
+    is_cause: Callable[[Symbol], bool],
+    parts_of: Callable[[Symbol], Iterable[Symbol]] = lambda symbol: symbol.parts,
+) -> set[Symbol]:
+    """Returns those of some symbols and their parts that are a cause, or have one among their parts."""
+    reached: set[Symbol] = set()
+    for symbol in walk(symbols, parts_of):
+        if is_cause(symbol) or not reached.isdisjoint(parts_of(symbol)):
+            reached.add(symbol)
+    return reached
+
+
+def is_unproven(symbol: Symbol) -> bool:
+    """Returns whether a step or a column without a proof has any part in a symbol."""
+    return any(part.kind == Kind.UNPROVEN for part in walk([symbol]))
+
+
 def value_parts(symbol: Symbol) -> Sequence[Symbol]:
     """Returns the symbols from which a value is calculated, without those that only decide which rows are read."""
     if symbol.kind in (Kind.STATISTIC, Kind.TOTAL, Kind.JOINED, Kind.GROUP_KEY):
         return symbol.args[:1]
     return symbol.args
+
+
+class Window(NamedTuple):
+    """The `settings` of a `STATISTIC`, as in the `Measure` of a plan."""
+
+    distinct: bool
+    fraction: str
+    offset: int
+    frame: Sequence[int | None]
+
+
+def window_of(statistic: Symbol) -> Window:
+    """Returns the settings of a `STATISTIC` or a `TOTAL`."""
+    return Window(*json.loads(statistic.settings))
 
 
 def formula_text(symbol: Symbol) -> str:
@@ -245,6 +285,10 @@ def _sql_of(symbol: Symbol, optional_args: Sequence[Sql | None]) -> Sql | None:
     match symbol.kind:
         case Kind.COLUMN:
             return Sql(identifier(symbol.name))
+        case Kind.STATISTIC if symbol.name == "lag":
+            offset = window_of(symbol).offset
+            distance = "" if abs(offset) == 1 else f", {abs(offset)}"
+            return Sql(f"{'lead' if offset < 0 else 'lag'}({args[0].text}{distance})")
         case Kind.STATISTIC | Kind.TOTAL:
             return Sql(f"{symbol.name}({'' if symbol.args[0] == NOTHING else args[0].text})")
         case Kind.JOINED if symbol.args[0].kind == Kind.LITERAL:

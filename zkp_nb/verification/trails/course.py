@@ -15,9 +15,9 @@ from zkp_nb.circuits.wording import listed, rows_text, steps_text
 from zkp_nb.verification.actions.labels import NOT_PROVEN, step_labels
 from zkp_nb.verification.auditing.precision import strings_in_fact
 from zkp_nb.verification.edges import ProvenanceEdge
-from zkp_nb.verification.flow.copies import join_keys_text, outgrows_its_sources, unchanged_columns
+from zkp_nb.verification.flow.copies import join_keys_text, unchanged_columns
+from zkp_nb.verification.flow.joins import carriers_of
 from zkp_nb.verification.flow.relations import Relations
-from zkp_nb.verification.flow.row_sets import may_repeat
 from zkp_nb.verification.flow.symbols import Kind
 from zkp_nb.verification.provenance import Table, Trace
 from zkp_nb.verification.published import PublishedTable
@@ -258,7 +258,7 @@ def _facts_of(tables: Sequence[Table]) -> list[ProvenanceEdge]:
 
 def _changed_columns(relations: Relations, frame: str) -> list[str]:
     rows, columns, _ = relations.of(frame)
-    if may_repeat(rows) or outgrows_its_sources(rows, relations.records[frame].n_rows, relations):
+    if carriers_of(rows, relations) is None:
         return [*columns]
     unchanged = unchanged_columns(frame, relations)
     return [name for name in columns if name not in unchanged]

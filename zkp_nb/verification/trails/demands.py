@@ -12,12 +12,16 @@ from zkp_nb.circuits.naming import fence
 from zkp_nb.errors import MethodError, ZkpError
 from zkp_nb.verification.auditing.findings import Finding
 from zkp_nb.verification.trails.checking import read_trail
-from zkp_nb.verification.trails.steps import Steps
+from zkp_nb.verification.trails.steps import Steps, steps_of_trail
 from zkp_nb.verification.trails.verdict import TrailAudit
 from zkp_nb.verification.verdict import Verifier
 
 _GIVE_STEPS: Final = (
     "Give --steps a trail or a folder that you have accepted, or all 64 digits of the id of its steps."
+)
+_LOST_SORT_KEYS: Final = (
+    "An earlier release computed that id without the keys of a sort with ties, so it fits a sort by any column. "
+    "Give --steps the earlier trail or folder, and note the id that the check then prints."
 )
 
 
@@ -55,15 +59,27 @@ def _check_steps(trail: TrailAudit, earlier: Steps | None) -> Iterator[Finding]:
         return
     if steps.id == required:
         yield Finding("required", True, "The steps are those that you gave.")
+        if steps.uncompared:
+            yield Finding("unchecked", True, steps.uncompared)
         return
     if steps.fault:
         causes = [steps.fault]
     elif earlier:
         causes = steps.differences_from(earlier)
+    elif required == _id_without_sort_keys(trail):
+        causes = [_LOST_SORT_KEYS]
     else:
         causes = [f"Their id is {steps.id}. To see what differs, give --steps the earlier trail or folder."]
     yield Finding(
         "required", False, " ".join(["The steps are not shown to be those that you gave.", *causes])
+    )
+
+
+def _id_without_sort_keys(trail: TrailAudit) -> str | None:
+    chain = trail.chain
+    return (
+        trail.course
+        and steps_of_trail(trail.course, chain.last, chain.signed_tables, keeps_sort_keys=False).id
     )
 
 

@@ -15,16 +15,17 @@ from dataclasses import dataclass, field
 from typing import Final
 
 from zkp_nb.circuits.naming import fence
-from zkp_nb.circuits.wording import listed
+from zkp_nb.circuits.wording import first_few, listed
 from zkp_nb.formats.trails import TrailManifest
 from zkp_nb.verification.auditing.versions import split_version
 from zkp_nb.verification.flow.operators import Relation
 from zkp_nb.verification.flow.relations import Relations
-from zkp_nb.verification.flow.symbols import Kind, Symbol, formula_text, list_of
+from zkp_nb.verification.flow.symbols import Kind, Symbol, formula_text, list_of, reached_by
 from zkp_nb.verification.provenance import Table
 from zkp_nb.verification.trails.course import Course
 
 _MAX_DIFFERENCES: Final = 3
+_MAX_NAMED: Final = 8
 _MAX_FORMULA: Final = 160
 # A share or a shuffle is a text such as "ceil 0.25 of rows DIGEST" or "all of rows DIGEST, seed 0, RandomState".
 _DRAW_SETTINGS: Final = {
@@ -41,15 +42,17 @@ class Steps:
         frames: by the name of each delivered file. The one frame of a trail has the name "".
         sequences: the groups of those names whose frames have the same rows in the same order.
         fault: a sentence on why the steps have no id, or "".
+        uncompared: a sentence on what the author could change without changing the id, or "".
     """
 
     frames: Mapping[str, Relation] = field(default_factory=dict)
     sequences: Sequence[Sequence[str]] = ()
     fault: str = ""
+    uncompared: str = ""
 
     @property
     def id(self) -> str | None:
-        """64 hexadecimal digits, or None if the steps leave the author choices that they do not show."""
+        """64 hexadecimal digits, or None if the steps rest on something that they do not show."""
         if self.fault:
             return None
         frames = {
@@ -76,28 +79,63 @@ class Steps:
         return sentences[:_MAX_DIFFERENCES] or ["Other files share their order."]
 
 
-def steps_of_trail(course: Course, manifest: TrailManifest, signed: Collection[str]) -> Steps:
-    """Returns the steps of a verified trail. `signed` are the ids of the sources that have a signature."""
+def steps_of_trail(
+    course: Course, manifest: TrailManifest, signed: Collection[str], *, keeps_sort_keys: bool = True
+) -> Steps:
+    """Returns the steps of a verified trail.
+
+    Args:
+        signed: the ids of the sources that have a signature.
+        keeps_sort_keys: false gives the id of earlier releases, which lacks the keys of a sort with ties.
+    """
     if fault := _fault_of(course, signed):
         return Steps(fault=fault)
     datasets = {file.name: file.dataset for file in manifest.files} or {"": manifest.frames[0]}
-    records = course.relations.records
-    general = Relations(course.grade.steps, course.facts, records, source_names=_names_of(course.sources))
+    general = Relations(
+        course.grade.steps,
+        course.facts,
+        course.relations.records,
+        source_names=_names_of(course.sources),
+        keeps_sort_keys=keeps_sort_keys,
+    )
     # An order that no plan states has no formula, so the id says which frames share one.
     sequences: dict[object, list[str]] = {}
     for name in sorted(datasets):
         frame = course.relations.of(datasets[name])
         if any(key.kind == Kind.CHOSEN for key in frame.order):
             sequences.setdefault((frame.rows, frame.order), []).append(name)
-    return Steps({name: general.of(dataset) for name, dataset in datasets.items()}, [*sequences.values()])
+    frames = {name: general.of(dataset) for name, dataset in datasets.items()}
+    return Steps(frames, [*sequences.values()], uncompared=_uncompared_sentence(course))
+
+
+def _uncompared_sentence(course: Course) -> str:
+    """The id says where the author had a choice, and not what they chose."""
+    relations, flaws = course.relations, course.grade.flaws.values()
+
+    def is_open(symbol: Symbol) -> bool:
+        return symbol.kind == Kind.UNPROVEN or relations.is_free(symbol)
+
+    frames = [relations.of(frame.id) for frame in course.frames]
+    columns = [column for frame in frames for column in frame.columns.items()]
+    rows, orders = [frame.rows.symbol for frame in frames], [list_of(frame.order) for frame in frames]
+    reached = reached_by([*rows, *orders, *(value for _, value in columns)], is_open)
+    names = [name for name, value in columns if value in reached]
+    names += (name for flaw in flaws for name in flaw.columns)
+    gaps = []
+    if names:
+        gaps.append(f"the values of {listed(first_few([*map(fence, dict.fromkeys(names))], _MAX_NAMED))}")
+    if reached.intersection(rows) or any(flaw.kind == "rounding" and flaw.opens_rows for flaw in flaws):
+        gaps.append("the author's choice of rows")
+    elif reached.intersection(orders):
+        gaps.append("the order of the rows")
+    return f"The comparison of the steps does not cover {listed(gaps)}, which no proof fixes." if gaps else ""
 
 
 def _fault_of(course: Course, signed: Collection[str]) -> str:
-    if flaw := course.grade.first_flaw:
-        name = next(table.name for table in course.tables if table.id == flaw.table)
-        return f"The step to {fence(name)} is {'weak' if flaw.grade == 'weak' else 'not proven'}."
-    if course.gap:
-        return course.gap
+    for table in course.tables:
+        flaw = course.grade.flaws.get(table.id)
+        if flaw and flaw.kind in ("unproven", "grows"):
+            return f"The step to {fence(table.name)} is {'weak' if flaw.grade == 'weak' else 'not proven'}."
     if course.typed_rows:
         return f"Rows that the author typed enter {fence(course.typed_rows)}."
     for source in course.sources:

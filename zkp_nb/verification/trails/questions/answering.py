@@ -5,12 +5,13 @@ from __future__ import annotations
 from collections.abc import Callable, Collection, Mapping
 from typing import Final
 
+from zkp_nb.circuits.freedom import UNLIMITED
 from zkp_nb.verification.auditing.policy import Question
 from zkp_nb.verification.provenance import Trace
 from zkp_nb.verification.trails.course import Course
 from zkp_nb.verification.trails.questions.answers import Answer, Answers, Line, Mark
 from zkp_nb.verification.trails.questions.columns import answer_columns
-from zkp_nb.verification.trails.questions.delivered import Delivered, File
+from zkp_nb.verification.trails.questions.delivered import Delivered, File, with_labels
 from zkp_nb.verification.trails.questions.fitted import answer_fitting
 from zkp_nb.verification.trails.questions.label import answer_label
 from zkp_nb.verification.trails.questions.overlap import answer_overlap
@@ -33,6 +34,7 @@ def answer_questions(
     *,
     signed: Collection[str] = (),
     out_of_order: Collection[str] = (),
+    named_label: str | None = None,
 ) -> Answers:
     """Returns what the verified steps show about some files.
 
@@ -40,7 +42,10 @@ def answer_questions(
         datasets: the id of each file's frame, by the file's name.
         signed: the ids of the sources for which a signer of the reader's vouches.
         out_of_order: the names of the files that do not load in the order of their frames.
+        named_label: the name of the column that the author calls the label.
     """
+    # After any other flaw, no column has a bound, although each may be a copy.
+    has_bounds = all(flaw.columns for flaw in course.grade.flaws.values())
     files = [
         File(
             name,
@@ -48,12 +53,25 @@ def answer_questions(
             trace.records[dataset].n_rows,
             course.relations.of(dataset),
             typed=course.columns[dataset].typed,
+            unbounded=[
+                column
+                for column, bound in course.grade.bounds[dataset].items()
+                if has_bounds and bound == UNLIMITED
+            ],
             loads_in_order=name not in out_of_order,
         )
         for name, dataset in datasets.items()
     ]
-    has_picked_rows = course.picks_rows or any(flaw.opens_rows for flaw in course.grade.flaws.values())
-    delivered = Delivered(files, course.relations, trace, course.facts, signed, has_picked_rows)
+    rounds_rows = any(flaw.kind == "rounding" and flaw.opens_rows for flaw in course.grade.flaws.values())
+    delivered = Delivered(
+        with_labels(files, named_label),
+        course.relations,
+        trace,
+        course.facts,
+        signed,
+        has_picked_rows=course.picks_rows or rounds_rows,
+        named_label=named_label,
+    )
     answers = {}
     for question, answer in _QUESTIONS.items():
         try:

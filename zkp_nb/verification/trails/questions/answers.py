@@ -15,6 +15,7 @@ class Mark(StrEnum):
 
     WARNING = "!"
     UNKNOWN = "?"
+    PARTLY = "◐"
     FINE = "✓"
     REMARK = " "
 
@@ -31,30 +32,40 @@ class Line(NamedTuple):
 
 @dataclass(frozen=True)
 class Answer:
-    """The answer to one question. `details` are its facts as JSON values."""
+    """The answer to one question.
+
+    Attributes:
+        details: its facts as JSON values.
+        apart_from: the delivered columns that it does not cover, since they are unproven or the author's numbers.
+    """
 
     lines: tuple[Line, ...] = ()
     details: Mapping[str, object] = field(default_factory=dict)
+    apart_from: tuple[str, ...] = ()
 
     @property
-    def outcome(self) -> Literal["fine", "warning", "not known", "does not apply"]:
+    def outcome(self) -> Literal["fine", "fine apart from columns", "warning", "not known", "does not apply"]:
         """That of its gravest line."""
         marks = {line.mark for line in self.lines}
         if Mark.WARNING in marks:
             return "warning"
         if Mark.UNKNOWN in marks:
             return "not known"
+        if Mark.PARTLY in marks:
+            return "fine apart from columns"
         return "fine" if Mark.FINE in marks else "does not apply"
 
     @property
     def doubt(self) -> str:
         """The sentence that keeps it from being fine."""
-        doubts = (line.sentence for line in self.lines if line.mark in (Mark.WARNING, Mark.UNKNOWN))
+        marks = (Mark.WARNING, Mark.UNKNOWN, Mark.PARTLY)
+        doubts = (line.sentence for mark in marks for line in self.lines if line.mark == mark)
         return next(doubts, "That question does not apply to these files.")
 
     def to_json(self) -> dict[str, object]:
         """Returns it as JSON values."""
-        return {"outcome": self.outcome, "lines": [line.sentence for line in self.lines], **self.details}
+        lines = [line.sentence for line in self.lines]
+        return {"outcome": self.outcome, "lines": lines, "apart_from": [*self.apart_from], **self.details}
 
 
 @dataclass(frozen=True)

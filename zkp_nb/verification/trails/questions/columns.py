@@ -25,9 +25,8 @@ def answer_columns(delivered: Delivered) -> Answer:
     }
     files_by_label: dict[tuple[str, Symbol], list[File]] = {}
     for file in delivered.files:
-        if file.label:
-            (name,) = file.relation.columns
-            files_by_label.setdefault((name, file.label), []).append(file)
+        if file.label and file.label_name is not None:
+            files_by_label.setdefault((file.label_name, file.label), []).append(file)
     lines = [
         _label_line(delivered, name, value, files, is_taken=name in source_names)
         for (name, value), files in files_by_label.items()
@@ -56,7 +55,7 @@ def _label_line(delivered: Delivered, name: str, value: Symbol, files: list[File
         joined = f", and joined from {source} on {keys}" if keys else ""
         renamed = "" if column.name == name else f" {fence(column.name)}"
         return Line(Mark.FINE, f"{subject} is {origin}{renamed}, unchanged{joined}.")
-    if not all(file.is_proven for file in files):
+    if any(name in file.unproven for file in files):
         return Line(Mark.UNKNOWN, f"It is not known where {subject} came from: a step has no proof.")
     formula = formula_text(value)
     is_shown = 0 < len(formula) <= _MAX_FORMULA and formula != name
@@ -69,23 +68,19 @@ def _label_line(delivered: Delivered, name: str, value: Symbol, files: list[File
 
 
 def _feature_lines(delivered: Delivered, *, is_whole_answer: bool) -> Iterator[Line]:
-    files = [file for file in delivered.files if file.label is None]
+    files = [file for file in delivered.files if file.features]
     unchanged = {file: {*_unchanged(delivered, file)} for file in files}
-    changed = [name for file in files for name in file.relation.columns if name not in unchanged[file]]
-    kept = [name for file in files for name in file.relation.columns if name not in changed]
-    is_signed = all(
-        _is_signed(delivered, value)
-        for file in files
-        for name, value in file.relation.columns.items()
-        if name in kept
-    )
-    origin = "signed" if is_signed else "in the source"
+    unproven = [name for file in files for name in file.features if name in file.unproven]
+    changed = [name for file in files for name in file.features if name not in unchanged[file]]
+    kept = {name: value for file in files for name, value in file.features.items() if name not in changed}
     if files and not changed:
-        mark = Mark.FINE if is_whole_answer else Mark.REMARK
-        yield Line(mark, f"All columns of {files_text(files)} are as {origin}.")
+        is_signed = all(_is_signed(delivered, value) for file in files for value in file.features.values())
+        columns = "All other columns" if any(file.label for file in files) else "All columns"
+        sentence = f"{columns} of {files_text(files)} are as {'signed' if is_signed else 'in the source'}."
+        yield Line(Mark.FINE if is_whole_answer else Mark.REMARK, sentence)
     elif files:
+        calculated = [name for name in changed if name not in unproven]
+        clauses = [f"the steps calculate or rename {names_text(calculated)}"] if calculated else []
+        clauses += [f"no proof covers {names_text(unproven)}"] if unproven else []
         as_signed = f" Unchanged: {names_text(kept)}." if kept else ""
-        yield Line(
-            Mark.REMARK,
-            f"In {files_text(files)}, the steps calculate or rename {names_text(changed)}.{as_signed}",
-        )
+        yield Line(Mark.REMARK, f"In {files_text(files)}, {', and '.join(clauses)}.{as_signed}")

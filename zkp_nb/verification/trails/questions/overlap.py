@@ -3,31 +3,33 @@
 from __future__ import annotations
 
 from collections.abc import Iterator, Sequence
+from dataclasses import replace
 from itertools import combinations
 from typing import Final, NamedTuple
 
 from zkp_nb.circuits.naming import fence
 from zkp_nb.circuits.wording import count_of, first_few, listed
-from zkp_nb.verification.flow.copies import outgrows_its_sources
 from zkp_nb.verification.flow.influence import duplicate_keys, missing_value_test
+from zkp_nb.verification.flow.joins import carriers_of, routes_of
 from zkp_nb.verification.flow.lookups import finds_own_rows, is_code, lookups_in, sources_behind
 from zkp_nb.verification.flow.row_sets import (
     are_disjoint,
     contains,
     count_shared,
     is_keyed,
-    may_repeat,
+    made_of,
     own_sources,
     places_tested,
     shuffle_of,
     sources_of,
 )
-from zkp_nb.verification.flow.symbols import Kind, Rows, Symbol, formula_text, list_of, value_parts
+from zkp_nb.verification.flow.symbols import Kind, Rows, Symbol, formula_text, list_of, value_parts, walk
 from zkp_nb.verification.trails.questions.answers import Answer, Line, Mark
 from zkp_nb.verification.trails.questions.delivered import Delivered, File, Part
 
 _MAX_LINES: Final = 3
 _MAX_CONDITION: Final = 60
+_OF_ONE_ROW: Final = (Kind.COLUMN, Kind.LITERAL, Kind.JOINED)
 _OF_A_JOIN: Final = Line(Mark.REMARK, "Those are rows of a join, which may give one row of a source several.")
 
 
@@ -43,7 +45,7 @@ def answer_overlap(delivered: Delivered) -> Answer:
     """Returns whether the parts share a row, and whether together they hold all rows that were split."""
     parts = delivered.parts
     details: dict[str, object] = {"files": [[file.name for file in part.files] for part in parts]}
-    doubts = [line for part in parts if (line := _twice_line(part))]
+    doubts = [line for part in parts if part.count and (line := _twice_line(part))]
     doubts += [line for pair in combinations(parts, 2) if (line := _overlap_line(delivered, *pair))]
     if doubts:
         doubts.sort(key=lambda line: line.mark != Mark.WARNING)
@@ -62,7 +64,8 @@ def answer_overlap(delivered: Delivered) -> Answer:
     else:
         line = Line(Mark.FINE, f"{apart}, and together they hold all {whole.words}.")
     remarks = [_OF_A_JOIN] if whole.rows.links else _dropped_lines(delivered, whole.rows, whole.size)
-    return Answer((line, *remarks), details)
+    empty = (Line(Mark.REMARK, f"{part.name} has no rows.") for part in parts if not part.count)
+    return Answer((line, *empty, *remarks), details)
 
 
 def _twice_line(part: Part) -> Line | None:
@@ -121,10 +124,12 @@ def _overlap_line(delivered: Delivered, one: Part, other: Part) -> Line | None:
     """None if the parts are shown to have no row in common."""
     both = f"both {one.name} and {other.name}"
     unknown = f"It is not known whether any row is in {both}"
-    if not all(file.is_proven for part in (one, other) for file in part.files):
+    if not (one.count and other.count):
+        return None
+    if not all(any(file.has_proven_rows for file in part.files) for part in (one, other)):
         return Line(Mark.UNKNOWN, f"{unknown}: a step has no proof.")
     for borrower, lender in ((one, other), (other, one)):
-        if _may_borrow(borrower, lender):
+        if _may_borrow(borrower, lender) or _joins_otherwise(delivered, borrower, lender):
             return Line(Mark.UNKNOWN, f"{unknown}: a join may give {borrower.name} the values of the other.")
     if _have_disjoint_keys(delivered, one.rows, other.rows):
         return None
@@ -133,7 +138,7 @@ def _overlap_line(delivered: Delivered, one: Part, other: Part) -> Line | None:
     if shared is None and whole:
         shared = count_shared(one.rows, other.rows, whole.rows, whole.size)
     if shared == 0:
-        if _may_hold_copies(delivered, one.rows, other.rows):
+        if _may_hold_copies(delivered, one, other):
             return Line(Mark.UNKNOWN, f"{unknown}: before the split, the steps may have repeated rows.")
         return None
     if shared:
@@ -165,6 +170,19 @@ def _may_borrow(borrower: Part, lender: Part) -> bool:
     return False
 
 
+def _joins_otherwise(delivered: Delivered, borrower: Part, lender: Part) -> bool:
+    """Whether both have values of a source, and the borrower by a join on other keys than the lender."""
+    borrowed, lent = (routes_of([_values_of(part)], delivered.relations) for part in (borrower, lender))
+    if borrowed is None or lent is None:
+        return True
+    ways = {(route.source, route.keys) for route in lent if route.links}
+    sources = {source for source, _ in ways}
+    return any(
+        route.links and route.source in sources and (route.source, route.keys) not in ways
+        for route in borrowed
+    )
+
+
 def _values_of(part: Part) -> Symbol:
     return list_of(value for file in part.files for value in file.relation.columns.values())
 
@@ -174,21 +192,53 @@ def _copied_parts(value: Symbol) -> Sequence[Symbol]:
     return () if value.kind == Kind.STATISTIC else value_parts(value)
 
 
-def _may_hold_copies(delivered: Delivered, one: Rows, other: Rows) -> bool:
+def _may_hold_copies(delivered: Delivered, one: Part, other: Part) -> bool:
     """Whether different rows of the table that was split may be copies of one row of a source."""
-    if sources_of(one).isdisjoint(sources_of(other)):
+    first, second = one.rows, other.rows
+    if sources_of(first).isdisjoint(sources_of(second)):
         return False
-    if (
-        one.unit != other.unit
-    ):  # A part was stacked or grouped after the split, so the earlier unit was split.
-        one = other = min(one, other, key=lambda rows: rows.unit.depth)
-    split = Rows(one.unit, tuple(link for link in one.links if link in other.links))
-    joins = ((table, relation.rows) for table, relation in delivered.relations.tables.items())
-    return may_repeat(split) or any(
-        outgrows_its_sources(rows, delivered.trace.records[table].n_rows, delivered.relations)
-        for table, rows in joins
-        if (rows.unit, rows.links) == (split.unit, split.links)
+    if first.unit != second.unit:
+        # A part was stacked or grouped after the split, so the earlier unit was split.
+        first = second = min(first, second, key=lambda rows: rows.unit.depth)
+    split = Rows(first.unit, tuple(link for link in first.links if link in second.links))
+    carriers = carriers_of(split, delivered.relations)
+    if carriers is None:
+        return True
+    shown = _sources_shown(delivered, [_values_of(one)]) & _sources_shown(delivered, [_values_of(other)])
+    undivided = {source for source in shown if not _divides(source, one.rows, other.rows)}
+    # Rows that differ only in a source that no file shows look like copies.
+    has_joins = bool(lookups_in([_values_of(one)])) or any(rows.links for rows in made_of(split))
+    if has_joins and undivided and undivided == shown and not carriers <= shown:
+        return True
+    labels = [file.label for file in one.files if file.label]
+    sizes = (
+        delivered.trace.records[source.table].n_rows
+        for source in _sources_shown(delivered, labels) & undivided
     )
+    return (
+        has_joins and split.unit.kind != Kind.UNION and any(size < one.count + other.count for size in sizes)
+    )
+
+
+def _sources_shown(delivered: Delivered, values: Sequence[Symbol]) -> set[Symbol]:
+    routes = routes_of(values, delivered.relations) or ()
+    return {route.source for route in routes if not delivered.is_supplied(route.source)}
+
+
+def _divides(source: Symbol, one: Rows, other: Rows) -> bool:
+    """Whether two disjoint sets of joined rows are shown to have different rows of a source."""
+
+    def is_of_source(condition: Symbol) -> bool:
+        if source == one.unit:
+            return {*one.links, *other.links}.isdisjoint(walk([condition]))
+        parts = walk([condition], value_parts)
+        is_row_wise = all(part.kind in _OF_ONE_ROW or not isinstance(part.kind, Kind) for part in parts)
+        return is_row_wise and sources_behind(condition) == {source}
+
+    first, second = (
+        replace(rows, conditions=frozenset(filter(is_of_source, rows.conditions))) for rows in (one, other)
+    )
+    return one.unit == other.unit and are_disjoint(first, second)
 
 
 def _have_disjoint_keys(delivered: Delivered, one: Rows, other: Rows) -> bool:
@@ -231,6 +281,8 @@ def _reason_for(condition: Symbol) -> str:
         return "rows with missing values"
     if place := places_tested(condition):
         return "rows outside a seeded sample" if place.kind == "shuffled" else "rows at some positions"
+    if condition.kind == Kind.PICKED:
+        return "rows of the author's choice"
     if condition.kind == Kind.MATCHED:
         return "rows without a partner in a join"
     text = formula_text(condition)

@@ -1,0 +1,76 @@
+"""What the answers on fitting and on the label cannot cover, since the steps do not derive it from the sources."""
+
+from __future__ import annotations
+
+from collections.abc import Iterable, Sequence
+from typing import Final
+
+from zkp_nb.verification.flow.symbols import (
+    NO,
+    NOTHING,
+    ONE,
+    YES,
+    Kind,
+    Symbol,
+    number_of,
+    reached_by,
+    value_parts,
+)
+from zkp_nb.verification.trails.questions.answers import Line, Mark
+from zkp_nb.verification.trails.questions.delivered import Delivered, File, names_text
+from zkp_nb.verification.trails.typed import is_typed_list
+
+_OF_FLAGS: Final = (YES, NO, NOTHING, ONE, number_of(0))
+_NUMBERINGS: Final = ("shuffled", Kind.NUMBER)
+
+
+def uncovered_columns(delivered: Delivered, file: File) -> list[str]:
+    """Returns the columns that may hold anything, as they are unproven, typed or chosen by the prover."""
+    relations, values = delivered.relations, file.relation.columns
+
+    def is_open(symbol: Symbol) -> bool:
+        if symbol.kind == Kind.UNPROVEN or delivered.is_supplied(symbol):
+            return True
+        # A choice of the delivered rows is judged once, and not again for each statistic of those rows.
+        return relations.is_free(symbol) and symbol not in delivered.row_symbols
+
+    reached = reached_by(values.values(), is_open)
+    named = (*file.typed, *file.unbounded)
+    return [
+        name for name, value in values.items() if value in reached or name in named or is_typed_list(value)
+    ]
+
+
+def has_new_rows(files: Iterable[File]) -> list[File]:
+    """Returns the files that rest on a proven step whose rows are not followed, such as a full join."""
+    return [file for file in files if any(map(_is_proven_step, file.symbols))]
+
+
+def _is_proven_step(symbol: Symbol) -> bool:
+    return symbol.kind == Kind.STEP and all(arg.kind != Kind.UNPROVEN for arg in symbol.args)
+
+
+def covering_line(sentence: str, uncovered: Sequence[str], with_constants: Sequence[str]) -> Line:
+    """Returns a tick that names what it does not cover. `sentence` begins in lower case."""
+    constants = f" Typed constants enter {names_text(with_constants)}." if with_constants else ""
+    if uncovered:
+        return Line(Mark.PARTLY, f"Apart from {names_text(uncovered)}, {sentence}{constants}")
+    return Line(Mark.FINE, f"{sentence[0].upper()}{sentence[1:]}{constants}")
+
+
+def columns_with_constants(columns: Iterable[tuple[str, Symbol]], uncovered: Sequence[str]) -> list[str]:
+    """Returns the names of the other columns that hold a typed constant, which could be a statistic or an encoding."""
+    values = [(name, value) for name, value in columns if name not in uncovered]
+    reached = reached_by((value for _, value in values), _has_constant, _calculated_parts)
+    return [*dict.fromkeys(name for name, value in values if value in reached)]
+
+
+def _has_constant(value: Symbol) -> bool:
+    """The 0 and 1 of a flag or a count are no choice, but those that fill gaps are."""
+    if value.kind == "coalesce" and any(fill.literal and fill.settings != "bool" for fill in value.args):
+        return True
+    return value.kind == Kind.LITERAL and value not in _OF_FLAGS
+
+
+def _calculated_parts(value: Symbol) -> Sequence[Symbol]:
+    return () if value.kind in _NUMBERINGS else value_parts(value)
