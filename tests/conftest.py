@@ -7,6 +7,7 @@ import os
 import shutil
 import sys
 from collections.abc import Iterator
+from contextlib import suppress
 from functools import cache
 from pathlib import Path
 from typing import TYPE_CHECKING
@@ -85,6 +86,10 @@ def one_set_up(own_folders: None) -> Iterator[None]:
 def new_servers(own_folders: None) -> None:
     """Servers of one test are strangers to the next: the system gives out their addresses again."""
     Path(os.environ["ZKP_NB_DATA"], "servers.json").unlink(missing_ok=True)
+    # A server of the tests proves under the run's development setup, which would count as a team's from then on.
+    with suppress(OSError):
+        own_setup = srs.srs_id_of((srs.cache_folder() / srs.DEVELOPMENT_FOLDER / "vk").read_bytes())
+        Path(os.environ["ZKP_NB_DATA"], "own-setups", own_setup).unlink()
 
 
 @pytest.fixture(autouse=True)

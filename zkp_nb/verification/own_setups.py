@@ -1,18 +1,25 @@
-"""Which trusted setups are the reader's own.
+"""Which trusted setups and which drafts are the reader's own.
 
 Only the user's folders can say so. A project may have come with the sender's files, a configured server may be
 anybody's, and an installed setup was made by somebody else.
+
+A server proves for a whole team under one setup. Under such a *shared* setup, a draft is the user's own only if they
+logged each of its entries.
 """
 
 from __future__ import annotations
 
+from collections.abc import Iterable
 from contextlib import suppress
 from pathlib import Path
-from typing import Final
+from typing import Final, TypeAlias
 
+from zkp_nb.formats.records import AssertedEntry, DatasetEntry, ProofEntry, sha256_hex
 from zkp_nb.srs import DEVELOPMENT_FOLDER, cache_folder, srs_id_of
 from zkp_nb.util.files import data_folder
 from zkp_nb.verification.trust import YOU, Trust
+
+Entry: TypeAlias = DatasetEntry | ProofEntry | AssertedEntry
 
 DRAFT_CONTRIBUTOR: Final = "the author"
 """The name in a setup for drafts. It outlives its publication, and the next one may appear under another name."""
@@ -39,8 +46,26 @@ def is_own_setup(srs_id: str, trust: Trust | None = None) -> bool:
     return False
 
 
+def is_own_work(srs_id: str, entries: Iterable[Entry], trust: Trust | None = None) -> bool:
+    """Whether some entries under a setup are a draft that nobody but the user can have made."""
+    if not is_own_setup(srs_id, trust):
+        return False
+    with suppress(OSError):
+        return not _marker(srs_id).exists() or all(_entry_marker(entry).exists() for entry in entries)
+    return False
+
+
+def remember_entries(setups: Iterable[str], entries: Iterable[Entry]) -> None:
+    """Records that the user has made some entries, if any of their setups is shared."""
+    with suppress(OSError):  # The entries are still good. Their check then needs `--allow draft`.
+        if any(_marker(srs_id).exists() for srs_id in setups):
+            for marker in map(_entry_marker, entries):
+                marker.parent.mkdir(parents=True, exist_ok=True)
+                marker.touch()
+
+
 def remember_servers_setup(srs_id: str) -> None:
-    """Records that a server has worked for this user under its own setup."""
+    """Records that a server has worked under its own setup, for this user or under their account."""
     with suppress(OSError):  # The proof is still good. Its check then needs `--allow draft`.
         _marker(srs_id).parent.mkdir(parents=True, exist_ok=True)
         _marker(srs_id).touch()
@@ -48,3 +73,8 @@ def remember_servers_setup(srs_id: str) -> None:
 
 def _marker(srs_id: str) -> Path:
     return data_folder() / "own-setups" / srs_id
+
+
+def _entry_marker(entry: Entry) -> Path:
+    digest = sha256_hex(entry.canonical())
+    return data_folder() / "own-entries" / digest[:2] / digest

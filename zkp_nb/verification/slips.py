@@ -16,14 +16,14 @@ from zkp_nb.formats.datasets import PRESENT
 from zkp_nb.formats.endorsements import TableSignature
 from zkp_nb.formats.handovers import HandoverStatement
 from zkp_nb.formats.note import VerifierKey, decode_base64
-from zkp_nb.formats.records import DatasetRecord
+from zkp_nb.formats.records import DatasetEntry, DatasetRecord
 from zkp_nb.formats.slips import CONTEXT, SlipFile
 from zkp_nb.util.text import printable
 from zkp_nb.verification.auditing.findings import Unconfirmed
 from zkp_nb.verification.auditing.setups import unconfirmed_setup
 from zkp_nb.verification.entries import verify_entry
 from zkp_nb.verification.handovers import PLAIN_SIGNATURE, handover_sentence, newest_first
-from zkp_nb.verification.own_setups import is_own_setup
+from zkp_nb.verification.own_setups import is_own_work
 from zkp_nb.verification.provenance import Trace, trace
 from zkp_nb.verification.reservations import (
     Allow,
@@ -167,7 +167,8 @@ def check_slip(
     except UNFORESEEN:
         raise ReceiptError("The slip is malformed.", todo=_ASK_AGAIN) from None
     results = others = tuple[str, ...]()
-    reservations = [] if trust.origin in TRUSTED else [draft(is_own=is_own_setup(record.srs_id))]
+    is_own = is_own_work(record.srs_id, [DatasetEntry(record=record)])
+    reservations = [] if trust.origin in TRUSTED else [draft(is_own=is_own)]
     if receipts is not None:
         traced = receipts if isinstance(receipts, Trace) else trace(receipts, verifier=verifier)
         results = _checked_result_names(record, traced)

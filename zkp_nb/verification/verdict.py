@@ -30,7 +30,7 @@ from zkp_nb.verification.edges import asserted_sentence
 from zkp_nb.verification.entries import check_ranges, verify_entry, verify_steps
 from zkp_nb.verification.known import Head, KnownLogs, forked
 from zkp_nb.verification.outcome import VERSION_CHECK, Check, Status, Verdict
-from zkp_nb.verification.own_setups import is_own_setup
+from zkp_nb.verification.own_setups import is_own_work
 from zkp_nb.verification.pins import check_pins
 from zkp_nb.verification.reservations import ASSERTED, ASSUMED_TYPES, Allow, Reservation, draft, read_allow
 from zkp_nb.verification.results import Results
@@ -275,7 +275,7 @@ def _verify_alone(
 def _reservations(verdict: Verdict, document: ReceiptFile) -> Iterator[Reservation]:
     """Yields what a valid receipt leaves to trust."""
     if verdict.relies_on_setup and verdict.origin not in TRUSTED:
-        yield draft(is_own=all(map(is_own_setup, document.setups)))
+        yield draft(is_own=all(is_own_work(setup, document.entries) for setup in document.setups))
     if verdict.assumptions:
         yield ASSUMED_TYPES
     if verdict.status == "asserted" or verdict.unproven:

@@ -35,6 +35,7 @@ from zkp_nb.util.interruption import interruptible, uninterruptible
 from zkp_nb.util.version import package_version
 from zkp_nb.verification.entries import assumes_types, entry_version
 from zkp_nb.verification.known import KnownLogs
+from zkp_nb.verification.own_setups import remember_entries
 from zkp_nb.verification.verdict import verify_entry
 
 if TYPE_CHECKING:
@@ -166,6 +167,11 @@ class Recorder:
         extend = partial(self._ledger.extend, entries, verifier=self.verify)
         *_, index = extend() if self.is_dry else self.endorser.signing(entries, extend)
         self._tables.mark_logged(entries)
+        if not self.is_dry:
+            records = (
+                [last.record] if isinstance(last, DatasetEntry) else map(self._dataset_record, named[:1])
+            )
+            remember_entries((record.srs_id for record in records), entries)
         if not isinstance(last, DatasetEntry) and last.named()["outputs"]:
             self._gate.note_aggregates(last, {table: self._dataset_record(table) for table in named})
         if not self.is_dry and isinstance(self._ledger, Ledger):  # a remote one has done so itself

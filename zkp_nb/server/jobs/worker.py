@@ -39,6 +39,7 @@ from zkp_nb.server.logs import describe, log
 from zkp_nb.server.problems import of_error
 from zkp_nb.server.spans import note, span
 from zkp_nb.srs import srs_id_of
+from zkp_nb.verification.own_setups import remember_servers_setup
 
 if TYPE_CHECKING:
     from zkp_nb.formats.records import DatasetRecord
@@ -352,6 +353,8 @@ class Workers:
         points = prover.commit(table, request.depth, seed, report)
         commitments = [{part: point.hex() for part, point in column.items()} for column in points]
         srs_id = srs_id_of(prover.verification_key())
+        if request.srs_id is None:
+            remember_servers_setup(srs_id)  # It may be the development setup of whoever runs the server.
         return {"commitments": commitments, "srs_id": srs_id}
 
     def _prove(

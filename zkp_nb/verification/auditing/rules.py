@@ -472,7 +472,10 @@ class _Auditor:
                 keys[setup] = keys.get(setup) or file.verification_key
         for setup, key in keys.items():
             finding = check_setup(setup, key, self._policy.trust, self._verifier, self._policy.method)
-            finding = with_draft(finding, setup, key, self._verifier, self._policy.method)
+            entries = (
+                entry for file in self._files.values() if setup in file.setups for entry in file.entries
+            )
+            finding = with_draft(finding, setup, key, self._verifier, self._policy.method, entries)
             if "draft" in self._policy.allow.reservations and not finding.ok:
                 finding = replace(finding, ok=True, waived=True, unconfirmed=None)
             elif finding.reservation and finding.reservation.is_own and finding.unconfirmed:

@@ -3,6 +3,7 @@
 from __future__ import annotations
 
 import base64
+from collections.abc import Iterable
 from dataclasses import replace
 from typing import Final
 
@@ -16,7 +17,7 @@ from zkp_nb.verification.agreed_setup import accepts_setup
 from zkp_nb.verification.auditing.conclusions import is_authors_draft
 from zkp_nb.verification.auditing.findings import Audit, Finding, Unconfirmed
 from zkp_nb.verification.auditing.policy import PUBLIC, MethodRule, Trusted
-from zkp_nb.verification.own_setups import is_own_setup
+from zkp_nb.verification.own_setups import Entry, is_own_work
 from zkp_nb.verification.reservations import draft
 from zkp_nb.verification.trust import TRUSTED, Trust, setup_trust
 from zkp_nb.verification.verdict import Verifier
@@ -99,7 +100,12 @@ def check_setup(
 
 
 def with_draft(
-    finding: Finding, setup: str, key: str | None, verifier: Verifier, agreed: MethodRule | None
+    finding: Finding,
+    setup: str,
+    key: str | None,
+    verifier: Verifier,
+    agreed: MethodRule | None,
+    entries: Iterable[Entry],
 ) -> Finding:
     """Adds the reservation `draft` to the finding on a valid setup, if its maker could have forged the proofs."""
     if finding.status == "failed" or key is None or as_reason(finding.detail).code == _BY_POLICY:
@@ -109,7 +115,7 @@ def with_draft(
     if finding.ok and not is_authors:
         return finding
     trust = setup_trust(base64.b64decode(key), verifier)
-    is_own = is_own_setup(setup, trust)
+    is_own = is_own_work(setup, entries, trust)
     if trust.known and not is_own:
         return finding
     return replace(finding, reservation=draft(is_own=is_own))
