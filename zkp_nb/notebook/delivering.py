@@ -13,6 +13,7 @@ from zkp_nb.errors import ReceiptError, TableError
 from zkp_nb.formats.records import DatasetRecord
 from zkp_nb.formats.trails import DATA_SUFFIX, MAX_FILES, SETUP_FILE, TRAIL_FILE, is_frame_name
 from zkp_nb.notebook import session
+from zkp_nb.notebook.delivery_review import review_delivery
 from zkp_nb.notebook.replacing import earlier_delivery, replaced_files
 from zkp_nb.notebook.trails import SavedTrail, collect_trail, record_of
 from zkp_nb.proving.project.signatures import signers_setups_folder
@@ -46,7 +47,8 @@ def deliver(
 
     Raises:
         ZkpError: a frame cannot be committed or written, or the folder holds other files, somebody else's delivery
-            or a file that your code reads. Nothing is changed then.
+            or a file that your code reads, or the files and the trail together tell what the files withhold.
+            Nothing is changed then.
 
     Examples:
         >>> loans = pd.DataFrame({"age": [17, 40, 65]})
@@ -75,13 +77,15 @@ def write_delivery(
     records = {name: record_of(frame, name, quiet=quiet) for name, frame in frames.items()}
     _prove_row_orders(records.values(), quiet=quiet)
     trail = collect_trail(records)
+    with session.lock:
+        warnings = review_delivery(session.project().workspace.gate, trail.trace, records, files)
     files |= _openings(records, quiet=quiet)
     files[TRAIL_FILE] = trail_page(trail)
     trail = _checked(trail, files)
     if with_setup:
         files |= _setup(next(iter(records.values())).srs_id)
     replaced = _write(target, files, trail)
-    return SavedTrail.of(target, trail, _replacement_sentence(replaced, files))
+    return SavedTrail.of(target, trail, _replacement_sentence(replaced, files), warnings)
 
 
 def _check_frames(frames: Mapping[str, object]) -> None:

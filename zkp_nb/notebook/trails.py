@@ -25,7 +25,7 @@ from zkp_nb.notebook.unnamed import as_variable, expression_of_frame, was_proven
 from zkp_nb.proving.project.read_back import is_result_of_a_step
 from zkp_nb.proving.vault.recipes import Recipe
 from zkp_nb.receipt import Dataset
-from zkp_nb.signing.author import default_author, ensure_key
+from zkp_nb.signing.author import ensure_key, unasked_author
 from zkp_nb.util.commands import shell_command
 from zkp_nb.util.files import save
 from zkp_nb.util.shared_work import sharing_work
@@ -55,13 +55,18 @@ class SavedTrail(Report):
     _preview: TrailPreview
 
     @classmethod
-    def of(cls, path: Path, trail: TrailAudit, remark: str = "") -> Self:
-        """Describes the file or the folder of a trail. A remark follows the sentence that names it."""
+    def of(cls, path: Path, trail: TrailAudit, remark: str = "", on_files: Sequence[str] = ()) -> Self:
+        """Describes the file or the folder of a trail. A remark follows the sentence that names it.
+
+        Args:
+            on_files: the privacy warnings on a delivery's files.
+        """
         signers = dict.fromkeys(statement.domain or statement.key for statement in trail.chain.statements)
         options = [word for signer in signers for word in ("--signer", signer)]
         command = shell_command("zkp", "check", path.name, *options)
         lead = f"Wrote {path}. {remark}".rstrip()
-        return cls(path, trail, _preview=preview_of(trail, lead, f"A reader runs: {command}"))
+        preview = preview_of(trail, lead, f"A reader runs: {command}")
+        return cls(path, trail, _preview=replace(preview, on_files=on_files))
 
     def __repr__(self) -> str:
         return "\n".join(self._preview.lines())
@@ -121,7 +126,7 @@ def collect_trail(frames: DatasetRecord | Mapping[str, DatasetRecord]) -> TrailA
     files = ids[0] if isinstance(frames, DatasetRecord) else dict(zip(named, ids, strict=True))
     manifest = TrailManifest.of(files, own, (trail.chain.last for trail in earlier))
     if statements or earlier:
-        ensure_key(default_author())
+        ensure_key(unasked_author())
         manifest = manifest.sealed(statements, required_signer())
     chain = Chain.of(manifest, (trail.chain for trail in earlier))
     if vouched.issuperset(sources):

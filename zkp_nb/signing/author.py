@@ -28,6 +28,11 @@ def default_author() -> str:
         return "author"
 
 
+def unasked_author() -> str:
+    """The name for a key that is made without showing it first. That of the account would become public."""
+    return default_author() if own_signer() else "author"
+
+
 def ensure_key(author: str) -> str:
     """Returns the user's public key. If they have none, one is created with a name like the author's.
 

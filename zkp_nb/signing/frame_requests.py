@@ -25,7 +25,7 @@ from zkp_nb.proving.project import project_folder
 from zkp_nb.proving.project.kept_datasets import KeptDataset, find_datasets
 from zkp_nb.proving.project.source_files import ReadTable
 from zkp_nb.proving.vault.step_notes import StepNote
-from zkp_nb.signing.author import default_author
+from zkp_nb.signing.author import unasked_author
 from zkp_nb.signing.plain_records import record_fault
 from zkp_nb.signing.requesting import RequestTerms, SignatureRequest, TableToSign, send_request
 from zkp_nb.signing.setups import (
@@ -76,7 +76,7 @@ def write_frame_request(
     datasets = find_datasets(folder, table.digest)
     name = _public_name(variable, names, datasets)
     target = bundle_path(out or Path(f"{file_stem(name)}.request"), "request")
-    author = (by or "").strip() or default_author()
+    author = (by or "").strip() or unasked_author()
     terms = RequestTerms.read(target, to, author, organisation, period)
     replaces_another = target.exists()
     with confidential_folder() as scratch:

@@ -2,11 +2,13 @@
 
 from __future__ import annotations
 
+import re
 from collections.abc import Iterator, Sequence
 from dataclasses import dataclass, replace
 from functools import cached_property
 from typing import Final
 
+from zkp_nb.circuits.naming import fence
 from zkp_nb.util.text import printable
 from zkp_nb.verification.disclosure.constants import constants_of
 from zkp_nb.verification.disclosure.plain_list import disclosure_of
@@ -17,8 +19,11 @@ from zkp_nb.verification.trails.verdict import TrailAudit
 from zkp_nb.views.cards import quiet, warnings
 from zkp_nb.views.markup import Element, element, folded, prose, table
 
-_SHOWN_AT_ONCE: Final = ("constants", "result", "published", "code")
-"""The rows of a disclosure that can hold values. The others name tables, columns and kinds of steps."""
+_SHOWN_AT_ONCE: Final = ("constants", "result", "published", "code", "reason")
+"""The rows of a disclosure that can hold values. The others name tables, columns, properties and kinds of steps."""
+
+_PLACE: Final = re.compile(r"^`[^`]*`: | in `[^`]*`")
+"""The step and the table in a property. Without them, a column's range is listed once for the whole trail."""
 
 _TRIVIAL: Final = frozenset({"0", "1", "true", "false"})
 
@@ -31,12 +36,14 @@ class TrailPreview:
 
     Attributes:
         lead, next_step: sentences that stand before and after the rest; they may be empty.
+        on_files: the privacy warnings on the files of a delivery.
     """
 
     trail: TrailAudit
     remedies: Sequence[str]
     lead: str = ""
     next_step: str = ""
+    on_files: Sequence[str] = ()
 
     @cached_property
     def _disclosure(self) -> Disclosure:
@@ -59,7 +66,19 @@ class TrailPreview:
         outside_plans = tuple(use for use in self._disclosure.constants if use.kind != "plan")
         rows = replace(self._disclosure, constants=outside_plans).rows()
         steps = (("step", line) for line in dict.fromkeys(_plans_with_constants(self.trail.trace)))
-        return [*steps, *(row for row in rows if row[0] in _SHOWN_AT_ONCE)]
+        authors = (
+            stretch.author.partition("+")[0] for stretch in self.trail.chain.stretches if stretch.author
+        )
+        seals = (
+            ("author", f"{fence(name)}, the name in the key that seals it") for name in dict.fromkeys(authors)
+        )
+        return [*seals, *steps, *(row for row in rows if row[0] in _SHOWN_AT_ONCE), *self._rough_facts]
+
+    @property
+    def _rough_facts(self) -> list[tuple[str, str]]:
+        """What the proofs tell of magnitudes, keys and groups, in one row."""
+        facts = dict.fromkeys(_PLACE.sub("", line) for line in self._disclosure.properties)
+        return [("rough facts", "; ".join(facts))] if facts else []
 
     @property
     def _disclosed(self) -> str:
@@ -67,7 +86,7 @@ class TrailPreview:
 
     @property
     def _privacy(self) -> list[str]:
-        return [f"Privacy: {warning}" for warning in self._disclosure.warnings]
+        return [f"Privacy: {warning}" for warning in (*self._disclosure.warnings, *self.on_files)]
 
     def lines(self) -> Iterator[str]:
         """Yields it as plain text."""

@@ -10,7 +10,7 @@ from typing import Final
 from zkp_nb.circuits.naming import fence
 from zkp_nb.errors import TableError, ZkpError
 
-_CHOICES: Final = ("code", "values", "people", "rows", "properties", "class-sizes")
+_CHOICES: Final = ("code", "values", "people", "rows", "properties", "class-sizes", "labels")
 _SWITCH: Final = {"": False, "0": False, "false": False, "off": False, "1": True, "true": True, "on": True}
 
 STEPS_DISCLOSE: Final = (
@@ -33,6 +33,7 @@ class Policy:
             statements and names. "rows" leaves sources unpadded under `outputs_only`, and "properties" accepts
             the properties of the data that a proof cannot withhold there. "class-sizes" makes stratified splits exact.
             "people" lets a step that you ask for name a few people, or correct their cells; "values" includes it.
+            "labels" lets a delivery's trail give away the labels of a stratified split that its files withhold.
         outputs_only: only sources and outputs are logged; see docs/disclosure.md#safe-outputs.
 
     Raises:
@@ -59,8 +60,8 @@ class Policy:
             if each not in _CHOICES:
                 raise ZkpError(
                     f"{each!r} is not something that can be published.",
-                    todo='Set publish, or ZKP_NB_PUBLISH, to any of "code", "values", "people", "rows", "properties" '
-                    'and "class-sizes".',
+                    todo='Set publish, or ZKP_NB_PUBLISH, to any of "code", "values", "people", "rows", "properties", '
+                    '"class-sizes" and "labels".',
                 )
         object.__setattr__(self, "publish", tuple(each for each in _CHOICES if each in named))
 
