@@ -28,7 +28,7 @@ Basis = Literal["claim", "literal", "label", "aggregate", "setting", ""]
 _BASES: Final[Mapping[Basis, str]] = {
     "claim": "from your claim",
     "literal": "written in your code",
-    "label": "label that many rows share",
+    "label": "label that many people share",
     "aggregate": "computed from the data",
     "setting": "private value, published by your setting",
 }

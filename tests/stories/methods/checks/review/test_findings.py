@@ -81,14 +81,15 @@ def test_data_that_are_not_about_people_have_no_findings(method):
     assert review_method(method, {"staff": payroll(1)}, person="none").findings == ()
 
 
-def test_one_missing_month_of_one_person_is_a_difference(tmp_path):
+def test_a_missing_month_of_a_few_people_is_a_difference(tmp_path):
     method = make(tmp_path, "df.pay.sum()", "df[df.pay < 10**6].groupby('sex').pay.sum()").method
     real = payroll(3)
     for rows, names in (
         ([], []),
         ([3], ["difference:cell_3"]),
         ([3, 143], ["difference:cell_3"]),
-        ([3, 4], []),
+        ([3, 4], ["difference:cell_3"]),
+        (range(3, 13), []),
     ):
         table = real.assign(pay=real.pay.mask(real.index.isin(rows), 10**6))
         assert [finding.name for finding in review_method(method, {"staff": table}).findings] == names
