@@ -261,7 +261,9 @@ def _sign_beside_file(
 
 @click.command()
 @click.argument("file", type=table_source)
-@_custodian_option
+@click.option(
+    "--custodian", "--signer", metavar="KEY", help="The public key that must have signed the table."
+)
 @file_options
 @project_option
 def adopt(file: Source, custodian: str | None, reading: FileOptions, folder: Path) -> None:

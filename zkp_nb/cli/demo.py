@@ -138,10 +138,15 @@ def _have_signed(departures: pd.DataFrame) -> str:
         )
     say("  The reporter sent the table to the editor, in one private file. Nothing is public yet.")
 
-    _heading("2. Sign", f'zkp sign {request.path.name} --statement "...", and zkp adopt departures.signed')
+    _heading("2. Sign", f'zkp sign {request.path.name} --compare FILE --statement "...", and zkp adopt')
     with _acting_as("editor"):
         editor = zkp.create_key("editor@example.org")
-        reply = zkp.sign_request(request, _STATEMENT)
+        own_file = Path("editors-departures.parquet")
+        departures.to_parquet(own_file)
+        inspected = zkp.inspect_request(request)
+        inspected.tables["departures"].compare(own_file)
+        own_file.unlink()
+        reply = zkp.sign_request(inspected, _STATEMENT)
     with _acting_as("reporter"):
         zkp.adopt_signatures(reply)
     say("  The editor signed the table once, for all frames and stories that come from it.")

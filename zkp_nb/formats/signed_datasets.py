@@ -87,6 +87,8 @@ class SignerStatement(Document):
         contribution: the id of the signer's contribution, if they made the setup; "" under the public setup.
         text: what the signer did, in their own words.
         domain: where the signer says that their key is listed, or "".
+        comparison: of the table with a file of the signer's: "matched", "differed" or "none". It is "" in a statement
+            from before this was recorded.
         key, signature: the signer's vkey, and Ed25519 in base64.
     """
 
@@ -98,6 +100,9 @@ class SignerStatement(Document):
     contribution: Annotated[str, Field(pattern="^([0-9a-f]{64})?$")]
     text: Annotated[Reason, Field(min_length=1)]
     domain: Annotated[str, AfterValidator(_check_domain)]
+    comparison: Literal["", "matched", "differed", "none"] = Field(
+        default="", exclude_if=lambda outcome: not outcome
+    )
     key: Key
     signature: Annotated[str, Field(max_length=100)]
 

@@ -8,7 +8,8 @@ from __future__ import annotations
 
 import base64
 import os
-from collections.abc import Iterator, Mapping
+from collections.abc import Iterable, Iterator, Mapping
+from contextlib import suppress
 from dataclasses import dataclass
 from pathlib import Path
 
@@ -24,7 +25,7 @@ from zkp_nb.progress import Progress, stage, with_progress_bar
 from zkp_nb.proving import LocalProver, ceremony
 from zkp_nb.proving.project import project_folder
 from zkp_nb.proving.project.committing import has_commitments
-from zkp_nb.proving.project.kept_datasets import KeptDataset, keep_dataset
+from zkp_nb.proving.project.kept_datasets import KeptDataset, find_datasets, keep_dataset
 from zkp_nb.proving.project.signatures import KeptSignature, request_folder, signers_setups_folder
 from zkp_nb.proving.project.source_files import ReadTable
 from zkp_nb.proving.setup_headers import held_lanes, holds_bases, key_of_bases
@@ -91,6 +92,8 @@ def adopt_signatures(
 ) -> AdoptedSignatures:
     """Checks a signer's reply, and keeps its signatures. Later stories and trails on those values carry them.
 
+    The copy of a frame that the project kept for this check is then deleted.
+
     Args:
         reply: the file of `sign_request`.
         signer: the public key that must have signed.
@@ -120,10 +123,15 @@ def adopt_signatures(
             key = _checked_setup(bases, bundle.name, progress)
         else:
             key = base64.b64decode(pending.request.verification_key)
+        copies = [folder / file for file in pending.files.values()]
         for table in message.tables:
             _check_statement(table, pending, key, bundle.name)
+            if bases and _is_adopted(table, requested[table.name], folder):
+                continue  # Its copy in the project is gone.
             if bases:
-                values = _read_again(requested[table.name], folder / pending.files[table.name])
+                file = _values_file(table.name, pending, folder)
+                copies.append(file)
+                values = _read_again(requested[table.name], file)
                 _check_commitment(table, values, pending, bases, bundle.name, progress)
             elif not _is_offered(table, requested[table.name]):
                 raise damaged(
@@ -131,6 +139,7 @@ def adopt_signatures(
                 )
         if not dry_run:
             _keep(message, pending, bases, folder)
+            _delete_copies(copies, folder)
     statements = {table.name: table.statement for table in message.tables}
     return AdoptedSignatures(
         statements, tuple(name for name in requested if name not in statements), not dry_run
@@ -153,7 +162,8 @@ def _find_request(reply: Reply, path: Path, given: Path | None) -> tuple[Path, P
             ) from None
     raise MethodError(
         f"{path} answers a request that the project {usual} does not have.",
-        todo="Put it beside the notebook, or name the notebook's project with --project.",
+        todo="Put it beside the notebook, or name the notebook's project with --project. If that project was "
+        "deleted, as by `git clean -X`, restore it with `zkp key restore FILE`, or write a new request.",
     )
 
 
@@ -188,6 +198,43 @@ def _check_statement(table: SignedTable, pending: PendingRequest, key: bytes, na
 def _is_offered(table: SignedTable, requested: RequestedTable) -> bool:
     offered = requested.dataset
     return offered is not None and (offered.record.id, offered.opening.seed) == (table.record.id, table.seed)
+
+
+def _is_adopted(table: SignedTable, requested: RequestedTable, project: Path) -> bool:
+    """Whether the project already keeps this dataset for the requested values."""
+    kept = find_datasets(project, bytes.fromhex(requested.digest))
+    return any((dataset.record, dataset.seed.hex()) == (table.record, table.seed) for dataset in kept)
+
+
+def _values_file(name: str, pending: PendingRequest, project: Path) -> Path:
+    """The file of a requested table. Once an earlier reply has deleted its copy, that of a later request serves."""
+    file = project / pending.files[name]
+    if file.exists() or not _is_copy(file, project):
+        return file
+    digest = next(table.digest for table in pending.request.tables if table.name == name)
+    for path in project.glob(f"{request_folder(Path(), '*').as_posix()}/{PENDING_FILE}"):
+        with suppress(OSError, ValidationError, ZkpError):
+            other = PendingRequest.model_validate_json(path.read_bytes())
+            for table in other.request.tables:
+                if table.digest == digest and (project / other.files[table.name]).exists():
+                    return project / other.files[table.name]
+    raise TableError(
+        f"The project's copy of {fence(name)} was deleted when another reply to this request was adopted.",
+        todo="Write a request for the same values again, which you need not send. Then adopt this reply.",
+    )
+
+
+def _is_copy(file: Path, project: Path) -> bool:
+    """Whether a file is one that the project keeps for a request, and none of the user's."""
+    requests = request_folder(project, "")
+    return Path(os.path.normpath(file)).is_relative_to(os.path.normpath(requests))
+
+
+def _delete_copies(files: Iterable[Path], project: Path) -> None:
+    for file in files:
+        if _is_copy(file, project):
+            with suppress(OSError):  # The signatures are kept, and adopting the reply again tries once more.
+                file.unlink()
 
 
 def _read_again(requested: RequestedTable, file: Path) -> ReadTable:

@@ -4,7 +4,7 @@ from __future__ import annotations
 
 import os
 from collections.abc import Iterator, Mapping, Sequence
-from dataclasses import dataclass
+from dataclasses import dataclass, field
 from functools import cached_property
 from pathlib import Path
 from typing import Final
@@ -48,6 +48,7 @@ class InspectedTable:
     _file_name: str
     _read: ReadTable
     _file_warnings: Sequence[str] = ()
+    _matches: list[bool] = field(default_factory=list, compare=False)
 
     @property
     def name(self) -> str:
@@ -69,13 +70,24 @@ class InspectedTable:
     def compare(self, file: str | os.PathLike[str]) -> TableComparison:
         """Compares its values with your own file, which is read without the request's help.
 
+        If you then sign this inspected request, readers are told the outcome.
+
         Args:
             file: a path, or a `DataFile` if it needs reading options.
 
         Raises:
             TableError: the file cannot be read, or is ambiguous.
         """
-        return compare_table(self.name, self._values, data_file(file))
+        comparison = compare_table(self.name, self._values, data_file(file))
+        self._matches.append(comparison.matches)
+        return comparison
+
+    @property
+    def _comparison(self) -> str:
+        """The outcome of the last comparison, as a signature records it."""
+        if not self._matches:
+            return "none"
+        return "matched" if self._matches[-1] else "differed"
 
     def _not_compared(self) -> str:
         return f"No comparison of {fence(self.name)} with a file of yours was made."

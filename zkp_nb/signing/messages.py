@@ -136,8 +136,8 @@ def write_message(
     tables: Sequence[str] = (),
 ) -> None:
     """Writes a request or a reply, encrypted if there are recipients."""
+    keep_from_git(target)
     if not recipients:
-        keep_from_git(target)
         write_bundle(target, kind, members, tables)
         return
     with confidential_folder() as scratch:

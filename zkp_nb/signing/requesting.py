@@ -146,7 +146,9 @@ class SignatureRequest:
                 f"It does not hold {listed(map(fence, self.left_out))}. Prepared data may stay unsigned, "
                 "but for a reader who names a signer, a story with an unsigned file fails."
             )
-        command = shell_command("zkp", "sign", self.path.name, "--statement", "TEXT")
+        files = ["FILE"] if len(self.tables) == 1 else [f"{table}=FILE" for table in self.tables]
+        comparisons = [word for file in files for word in ("--compare", file)]
+        command = shell_command("zkp", "sign", self.path.name, *comparisons, "--statement", "TEXT")
         yield f"Send it to your signer, who opens it in JupyterLab or runs: {command}"
         reply = self.path.with_suffix(".signed").name
         yield f"Open their reply in JupyterLab, or run: {shell_command('zkp', 'adopt', reply)}"

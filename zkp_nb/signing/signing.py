@@ -103,6 +103,8 @@ def sign_request(
     """Signs the tables in an author's request, and returns the confidential reply for them.
 
     Every story that this author publishes from those tables will show your signature and your statement.
+    Readers also learn whether you compared each table with a file of your own. For that, pass what
+    `inspect_request` has returned, after calling `compare` on its tables.
 
     Args:
         request: the file, or what `inspect_request` has returned for it.
@@ -118,7 +120,10 @@ def sign_request(
         ZkpError: you have no key, the request is damaged, or a dataset in it does not hold the values that it shows.
 
     Examples:
-        >>> zkp.sign_request("pay.request", "Compared with the payroll export of 3 May").path.name
+        >>> request = zkp.inspect_request("pay.request")
+        >>> request.tables["staff"].compare("staff.csv").matches
+        True
+        >>> zkp.sign_request(request, "Compared with the payroll export of 3 May").path.name
         'pay.signed'
     """
     inspected = (
@@ -157,8 +162,9 @@ def sign_request(
     signed = []
     for table_name, dataset in committed.datasets.items():
         record = dataset.record
+        comparison = inspected.tables[table_name]._comparison
         signature = SignerStatement.sign(
-            signer, dataset=record.id, contribution=committed.contribution, **fields
+            signer, dataset=record.id, contribution=committed.contribution, comparison=comparison, **fields
         )
         OwnSignature(statement=signature, digest=inspected.tables[table_name]._requested.digest).save()
         signed.append(

@@ -1,4 +1,4 @@
-"""Keeps secret files out of a git repository that they lie in."""
+"""Keeps secret files out of a git repository that they lie in, now or later."""
 
 from __future__ import annotations
 
@@ -17,14 +17,14 @@ _PATIENCE_SECONDS: Final = 10
 def keep_from_git(path: Path) -> None:
     """Lists a secret file in the `.gitignore` beside it. Call it before the file is written.
 
-    Outside a repository, only the data folder gets one. A failure is ignored, since the file itself matters more.
+    It does so outside a repository too, since one may be created later. A delivery gets none, as its reader checks
+    every file in it. A failure is ignored, since the file itself matters more.
     """
     folder = Path(os.path.abspath(path.parent))
-    is_data_folder = folder == Path(os.path.abspath(data_folder()))
     with suppress(OSError):
-        if is_data_folder and not folder.exists():
+        if folder == Path(os.path.abspath(data_folder())) and not folder.exists():
             _add_rule(folder, "*")
-        elif (is_data_folder or _is_in_repository(folder)) and not _is_ignored(folder, path.name):
+        elif not (_is_delivery(folder) or _is_ignored(folder, path.name)):
             _add_rule(folder, "/" + re.sub(r"[\\*?\[ ]", r"\\\g<0>", path.name))
 
 
@@ -42,6 +42,13 @@ def would_commit(path: Path) -> bool:
     folder = next(parent for parent in (path, *path.parents) if parent.is_dir())
     pathspec = f":({'literal' if path.exists() else 'glob'}){path.relative_to(folder).as_posix()}"
     return bool(_ask_git(folder, "ls-files", "--cached", "--others", "--exclude-standard", "--", pathspec))
+
+
+def _is_delivery(folder: Path) -> bool:
+    """Whether a folder has only what `zkp.deliver` writes. An author's working folder may have a trail too."""
+    if not (folder / "trail.html").exists():
+        return False
+    return all(path.suffix in (".html", ".parquet", ".opening", ".bases") for path in folder.iterdir())
 
 
 def _is_in_repository(folder: Path) -> bool:

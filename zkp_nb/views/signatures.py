@@ -43,7 +43,7 @@ def _statement(signature: DatasetSignature) -> Content:
     if signature.withdrawal:
         return element("p", prose(signature.sentence))
     words = element("q", without_ticks(signature.statement.text), dir="auto")
-    return element("p", prose(f"{signature.subject}: "), words)
+    return element("p", prose(f"{signature.subject}: "), words, f" {signature.comparison}")
 
 
 def _request(domains: list[str], *, is_said: bool) -> Content:

@@ -9,6 +9,7 @@ import pytest
 
 import zkp_nb as zkp
 from tests.stories.results.conftest import PAYROLL, party
+from tests.verification.trails.conftest import kernel
 from zkp_nb.stories.publication.preparing import prepare
 from zkp_nb.stories.publication.preview import write_preview
 from zkp_nb.stories.publication.requesting import write_request
@@ -57,12 +58,24 @@ def test_the_users_rules_stay_and_only_that_file_is_added(name):
 
 
 def test_nothing_is_written_without_need():
-    keep_from_git(Path("pay.handover"))
-    assert not Path(".gitignore").exists()
     git("init")
     Path(".git/info/exclude").write_text("*.handover\n")
     keep_from_git(Path("pay.handover"))
     assert not Path(".gitignore").exists()
+
+
+def test_a_later_repository_takes_no_request_reply_or_opening():
+    with party("author"):
+        request = zkp.request_signature(PAYROLL, tables="pay")
+        with kernel("pay = pd.DataFrame({'pay': range(24)})", "%zkp_commit pay") as notebook:
+            notebook.run("zkp.deliver('out', pay=pay)")
+    with party("editor"):
+        reply = zkp.sign_request(request, "Seen", name="editor")
+    keep_from_git(Path("out/pay.opening"))
+    assert all(map(os.path.exists, (request, reply, "out/pay.opening")))
+    git("init")
+    assert not [name for name in staged() if name.endswith((".request", ".signed", ".opening", ".key"))]
+    assert not Path("out/.gitignore").exists()
 
 
 def test_a_readable_handover_and_its_opening(job):

@@ -79,6 +79,10 @@ def least_version(fields: Mapping[str, object]) -> Literal[2, 3, 4, 5, 6, 7, 8, 
     editions = fields.get("replaces")
     if isinstance(editions, Sequence) and any(edition.unrepeated for edition in editions):
         return 9
+    sources = fields.get("sources")
+    signed = sources.values() if isinstance(sources, Mapping) else ()
+    if any(statement.comparison for source in signed for statement in source.signatures):
+        return 9
     outputs = fields.get("outputs")
     templates = outputs.values() if isinstance(outputs, Mapping) else ()
     nodes = distinct_nodes([plan for template in templates for plan in template.plans])
@@ -88,7 +92,6 @@ def least_version(fields: Mapping[str, object]) -> Literal[2, 3, 4, 5, 6, 7, 8, 
     notebook = fields.get("notebook")
     if isinstance(notebook, Notebook) and any(result.is_markdown for result in notebook.results()):
         return 7
-    sources = fields.get("sources")
     if isinstance(sources, Mapping) and any(source.signatures for source in sources.values()):
         return 6
     if isinstance(notebook, Notebook) and notebook._has_explored_tables:

@@ -3,7 +3,7 @@
 signatures/DATASET.KEY.json     a `KeptSignature`; a hash of its period, if it has one, follows the key
 signatures/ID.use               an empty file, by which the user lets frames use that setup
 signatures/setups/ID.bases      a trusted setup that a signer made
-signatures/requests/ID/         a request that was written, with the rows of any prepared table
+signatures/requests/ID/         a request that was written, with the rows of any frame until a reply is adopted
 """
 
 from __future__ import annotations

@@ -13,6 +13,12 @@ from zkp_nb.formats.signed_datasets import SignerStatement, WithdrawnSignature
 SCOPE: Final = "A signer vouches for a table, and not for the story, its steps or its text."
 
 _MAX_NAMES: Final = 4
+_COMPARISONS: Final = {
+    "matched": "It matched a file of their own.",
+    "differed": "It did not match the file that they compared it with.",
+    "none": "They compared it with no file of their own.",
+    "": "Whether they compared it with a file of their own is not recorded.",
+}
 
 
 class DatasetSignature(NamedTuple):
@@ -48,10 +54,15 @@ class DatasetSignature(NamedTuple):
         return f"{fence(self.signer)} signed the table {fence(self.source)} on {statement.date[:10]}{scope}"
 
     @property
+    def comparison(self) -> str:
+        """Whether the signer compared the table with a file of their own, as a sentence."""
+        return _COMPARISONS[self.statement.comparison]
+
+    @property
     def sentence(self) -> str:
         """What a reader who knows the signer is told."""
         if self.withdrawal is None:
-            return f"{self.subject}: {safe_repr(self.statement.text)}."
+            return f"{self.subject}: {safe_repr(self.statement.text)}. {self.comparison}"
         return (
             f"{fence(self.signer)} withdrew its signature on the table {fence(self.source)} "
             f"on {self.withdrawal.date[:10]}: {safe_repr(self.withdrawal.reason)}."
