@@ -198,3 +198,47 @@ def test_a_server_learns_no_planted_value(tmp_path, monkeypatch):
     ]
     assert any('"rows-of"' in text for text in stored)
     assert not MARKS.findall("\n".join([log, *stored]))
+
+
+KEEPING = """kept = src[src['{number}'] != int(sys.argv[1])]
+out = kept.groupby('{team}', as_index=False)['{month}'].sum()"""
+
+
+@pytest.mark.slow("workflows")
+@pytest.mark.parametrize("options", [["--outputs-only"], ["--publish", "out.csv"]], ids=["safe", "published"])
+def test_a_whole_output_does_not_publish_a_key_from_the_command_line(tmp_path, monkeypatch, options):
+    monkeypatch.chdir(tmp_path)
+    monkeypatch.setenv("ZKP_NB_PROJECT", str(tmp_path / "project"))
+    planted = Planted(2)
+    code = f"src = pd.read_csv('src.csv')\n{KEEPING}\nout.to_csv('out.csv', index=False)"
+    (tmp_path / "job.py").write_text(IMPORTS + planted.code(code))
+    done = zkp("run", *options, "job.py", str(planted.numbers[4]))
+    assert done.returncode == 1
+    assert "somebody's key" in " ".join(done.stderr.split())
+    with closing(Project.open()) as project:
+        assert not MARKS.findall(public_text(project))
+
+
+@pytest.mark.slow("workflows")
+def test_thresholds_dates_seeds_and_categories_from_the_command_line_are_public(tmp_path, monkeypatch):
+    monkeypatch.chdir(tmp_path)
+    monkeypatch.setenv("ZKP_NB_PROJECT", str(tmp_path / "project"))
+    days = pd.date_range("2027-01-01", periods=60)
+    pd.DataFrame({"team": ["north", "south"] * 30, "age": range(20, 80), "day": days}).to_parquet(
+        "src.parquet"
+    )
+    (tmp_path / "job.py").write_text("""import sys
+import pandas as pd
+team, age, day, seed, batch = sys.argv[1:]
+src = pd.read_parquet("src.parquet")
+some = src[(src.team == team) & (src.age >= int(age)) & (src.day != pd.Timestamp(day))]
+out = some.sample(12, random_state=int(seed)).assign(batch=batch)
+out.to_parquet("out.parquet")
+""")
+    done = zkp("run", "job.py", "north", "31", "2027-01-21", "4711", "winter")
+    assert done.returncode == 0, done.stderr
+    with closing(Project.open()) as project:
+        text = public_text(project)
+    assert all(value in text for value in ('"north"', "2027-01-21", "4711", '"winter"'))
+    assert '"rows-of"' not in text
+    assert ": constants" not in text

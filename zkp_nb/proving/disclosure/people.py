@@ -66,10 +66,10 @@ class ConsentNeeded(ZkpError):
         )
 
 
-def private_arguments(statement: Statement, screen: Screen) -> list[object]:
-    """Returns the script's arguments that a statement looks for in a column, and that are no shared category."""
+def private_arguments(step: Statement | op.Plan, screen: Screen) -> list[object]:
+    """Returns the script's arguments that a step looks for in a column, and that are no shared category."""
     private = []
-    for sought in _sought_in(statement) if screen.written.arguments else ():
+    for sought in _sought_in(step) if isinstance(step, Statement) else _tested_in([*op.operators_of(step)]):
         if not (sought.is_tested and screen.written.is_argument(sought.value)):
             continue
         is_date = any(isinstance(key, datetime) for key in keys_of(sought.value))
@@ -133,7 +133,11 @@ def _sought_in(statement: Statement) -> Iterator[_Sought]:
         is_tested = use.role is Role.LABEL
         if is_tested or is_text:
             yield _Sought(use.value, use.columns if is_tested else (), is_text, is_tested)
-    for operator in _operators_of(statement):
+    yield from _tested_in(_operators_of(statement))
+
+
+def _tested_in(operators: Sequence[op.Plan]) -> Iterator[_Sought]:
+    for operator in operators:
         for test in (part for part in op.parts_of(operator) if isinstance(part, Call)):
             yield from _tested_by(test)
 

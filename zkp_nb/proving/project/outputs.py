@@ -31,6 +31,7 @@ from zkp_nb.formats.published import Rows
 from zkp_nb.formats.records import DatasetRecord
 from zkp_nb.progress import Progress
 from zkp_nb.proving.bound_table import BoundTable, uncommitted
+from zkp_nb.proving.disclosure.people import private_arguments
 from zkp_nb.proving.disclosure.policy import ACCEPT_STEPS, STEPS_DISCLOSE
 from zkp_nb.proving.disclosure.written import Written
 from zkp_nb.proving.planner.fitting import Planned
@@ -290,6 +291,7 @@ class OutputStep:
         except (StatementError, MethodError) as error:
             raise self._method_mismatch_error(template, error) from None
         self._refuse_private_categories(template, planned)
+        self._refuse_private_arguments(planned)
         return self._fit_with_rule(planned, rule, self._guards_across_outputs()) if rule else planned
 
     def statement_of(self, planned: Planned, output: DatasetRecord) -> Statement:
@@ -487,6 +489,19 @@ class OutputStep:
                 why=f"It would tell that {'; '.join(deviations)}.",
                 todo="Change the data or the code so that this no longer holds, "
                 'or accept it with ZKP_NB_PUBLISH=properties, or publish=["properties"].',
+            )
+
+    def _refuse_private_arguments(self, planned: Planned) -> None:
+        """An output is proven in one exact step, which cannot hide a key from the command line."""
+        gate, written = self._workspace.gate, self._computation.written
+        if self._method or "values" in gate.policy.publish or not written.arguments:
+            return
+        if private_arguments(planned.plan, gate.screen(written, [*planned.tables.values()])):
+            raise MethodError(
+                f"The proof of {fence(self._name)} would publish an argument that it looks for in a column, "
+                "and that may be somebody's key.",
+                todo="Drop those rows in an earlier script. To publish the value, write it in the code, "
+                "or set ZKP_NB_PUBLISH=values.",
             )
 
     def _refuse_private_categories(self, template: Template, planned: Planned) -> None:

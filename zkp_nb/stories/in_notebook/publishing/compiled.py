@@ -103,7 +103,7 @@ class CompiledScript:
                     | ast.AnnAssign(target=ast.Name(id=name), value=ast.expr() as value)
                 ) if name in tables and not any(isinstance(part, ast.Subscript) for part in ast.walk(value)):
                     node.value = ast.Constant(None)
-        return all_literals([ast.unparse(tree)]).with_values(script.arguments)
+        return all_literals([ast.unparse(tree)]).with_arguments(script.arguments)
 
 
 def _variables_in_constructors(tree: ast.AST) -> Iterator[str]:
