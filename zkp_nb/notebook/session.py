@@ -168,11 +168,12 @@ def set_disclosure(
     `label_rows` and `publish` return to their defaults if they are left out. See docs/disclosure.md.
 
     Args:
-        label_rows: a value that occurs in at least this many rows counts as a label and may be published.
+        label_rows: a value that at least this many people share counts as a label and may be published.
         publish: "code" logs the full source of asserted steps; "values" allows private cell values in statements and
             names; "rows" leaves sources unpadded under `outputs_only`, and "properties" accepts the properties of
             the data that a proof cannot withhold there; "class-sizes" makes stratified splits exact;
-            "people" lets a step that you ask for name a few people, or correct their cells.
+            "people" lets a step that you ask for name a few people, or correct their cells; "labels" lets a
+            delivery withhold labels that follow from its trail.
         outputs_only: log only padded sources and whole outputs; see docs/disclosure.md. By default it stays as it is.
 
     Examples:
