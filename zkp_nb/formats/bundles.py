@@ -139,6 +139,11 @@ class Bundle:
             with self._archive.open(member) as file:
                 return file.read(limit)
 
+    def peek(self, member: str, length: int) -> tuple[bytes, int]:
+        """Returns the first bytes of a member, and its size."""
+        with _reading(self.name), self._archive.open(member) as file:
+            return file.read(length), self._archive.getinfo(member).file_size
+
     def digest_of(self, member: str) -> str:
         """The SHA-256 of a member, in hexadecimal."""
         digest = hashlib.sha256()

@@ -8,12 +8,14 @@ from __future__ import annotations
 
 import base64
 import hashlib
+import hmac
 import operator
 import re
 import secrets
-from collections.abc import Iterable, Mapping, Sequence
+from collections.abc import Iterable, Sequence
 from functools import cached_property
-from typing import TYPE_CHECKING, Annotated, Final, Literal, Self, TypeAlias
+from pathlib import PurePosixPath
+from typing import TYPE_CHECKING, Annotated, BinaryIO, Final, Literal, NamedTuple, Self, TypeAlias
 
 from pydantic import AfterValidator, Field, ValidationError, model_validator
 
@@ -21,7 +23,7 @@ from zkp_nb.errors import ReceiptError, ZkpError
 from zkp_nb.formats.canonical import canonical_json
 from zkp_nb.formats.cells.encoding import FIELD_MODULUS, big_endian_elements, row_blocks
 from zkp_nb.formats.documents import Document, Frozen, first_error_text, sha256_hex
-from zkp_nb.formats.file_names import is_plain_name
+from zkp_nb.formats.file_names import is_plain_name, normal_name
 from zkp_nb.formats.note import NoteError, Signer, VerifierKey, decode_base64
 from zkp_nb.formats.receipt import ReceiptFile
 from zkp_nb.formats.signed_datasets import Key, SignerStatement
@@ -35,10 +37,17 @@ DATA_SUFFIX: Final = ".parquet"
 """A delivery has its trail, a data file and an opening for each frame, and perhaps the public part of its setup."""
 
 MAX_FILES: Final = 100
+MAX_ATTACHMENT_BYTES: Final = 2**26
 MAX_STRETCHES: Final = 64
 MAX_STATEMENTS: Final = 1024
 _MAX_NAME: Final = 100
 _MAX_BYTES: Final = 2**24
+
+TABLE_SUFFIXES: Final = frozenset({
+    DATA_SUFFIX, ".pq", ".csv", ".tsv", ".arrow", ".feather", ".ipc", ".jsonl", ".ndjson", ".npy", ".npz", ".pkl",
+    ".xls", ".xlsx", ".ods",
+})  # fmt: skip
+"""A reader would take a file with one of these for a delivered frame."""
 
 _Hex32: TypeAlias = Annotated[str, Field(pattern="^[0-9a-f]{64}$")]
 _Signature: TypeAlias = Annotated[str, Field(max_length=100)]
@@ -56,11 +65,73 @@ def _check_name(name: str) -> str:
     return name
 
 
+def is_attachment_name(name: str) -> bool:
+    """Whether a further file of a delivery may have this name. It must not pass for a frame, or a part of the trail."""
+    is_own = name.casefold() in (TRAIL_FILE, SETUP_FILE)
+    is_data = PurePosixPath(name).suffix.lower() in (*TABLE_SUFFIXES, ".opening")
+    is_portable = (
+        is_plain_name(name) and name.isprintable() and "`" not in name and not name.endswith((".", " "))
+    )
+    return len(name) <= _MAX_NAME and is_portable and not (is_own or is_data)
+
+
+def _check_attachment_name(name: str) -> str:
+    if not is_attachment_name(name):
+        raise ValueError("an attachment has the name of a table, or one that is not portable")
+    return name
+
+
 class DeliveredFile(Frozen):
-    """A frame of a delivery: the name of its files without their suffixes, and the id of its dataset."""
+    """A frame of a delivery.
+
+    The digests are keyed with the seed of the frame's opening. A trail travels without its files too, and a plain
+    hash would let its reader test guesses about them.
+
+    Attributes:
+        name: of its files, without their suffixes.
+        dataset: the id of its dataset.
+        content, columns: the digests of its Parquet file and of the column names in that file; None before version 3.
+    """
 
     name: Annotated[str, AfterValidator(_check_name)]
     dataset: _Hex32
+    content: _Hex32 | None = Field(default=None, exclude_if=operator.not_)
+    columns: _Hex32 | None = Field(default=None, exclude_if=operator.not_)
+
+
+def content_digest(seed: str, file: BinaryIO) -> str:
+    """Returns the `content` of a `DeliveredFile`, given the seed of its opening."""
+    digest = hmac.new(bytes.fromhex(seed), b"zkp-nb/file/v1\n", "sha256")
+    while block := file.read(2**20):
+        digest.update(block)
+    return digest.hexdigest()
+
+
+def columns_digest(seed: str, names: Sequence[str]) -> str:
+    """Returns the `columns` of a `DeliveredFile`, given the seed of its opening."""
+    return hmac.new(
+        bytes.fromhex(seed), b"zkp-nb/columns/v1\n" + canonical_json([*names]), "sha256"
+    ).hexdigest()
+
+
+class Attachment(Frozen):
+    """A file such as a README, which the author has sealed with a delivery. No proof covers what it says."""
+
+    name: Annotated[str, AfterValidator(_check_attachment_name)]
+    sha256: _Hex32
+
+    @classmethod
+    def of(cls, name: str, content: bytes) -> Attachment:
+        """Describes a file. The line endings of a text do not count, since git and mail convert them."""
+        is_text = b"\0" not in content
+        return cls(name=name, sha256=sha256_hex(content.replace(b"\r\n", b"\n") if is_text else content))
+
+
+class DeliveryContents(NamedTuple):
+    """What the manifest of a delivery says beside its receipts."""
+
+    files: tuple[DeliveredFile, ...]
+    attachments: tuple[Attachment, ...] = ()
 
 
 class TrailManifest(Document):
@@ -69,9 +140,10 @@ class TrailManifest(Document):
     A *stretch* is the part of a trail that one author has proven. A trail that nobody has continued has only one.
 
     Attributes:
-        version: 2 if it has `files` or `continues`.
+        version: 3 if its `files` have digests, or else 2 if it has `files` or `continues`.
         frame: the id of its one dataset; None in a delivery.
         files: the frames of a delivery.
+        attachments: the further files of a delivery, in version 3.
         receipts: the SHA-256 of each receipt, in ascending order.
         statements: what signers have said to this author of its sources.
         continues: the `digest` of each earlier stretch from whose frames it goes on, in ascending order.
@@ -79,9 +151,10 @@ class TrailManifest(Document):
     """
 
     kind: Literal["trail"] = "trail"
-    version: Literal[1, 2] = 1
+    version: Literal[1, 2, 3] = 1
     frame: _Hex32 | None = Field(default=None, exclude_if=lambda frame: frame is None)
     files: tuple[DeliveredFile, ...] = Field(default=(), max_length=MAX_FILES, exclude_if=operator.not_)
+    attachments: tuple[Attachment, ...] = Field(default=(), max_length=MAX_FILES, exclude_if=operator.not_)
     receipts: tuple[_Hex32, ...]
     statements: Annotated[tuple[SignerStatement, ...], Field(max_length=MAX_STATEMENTS)] = ()
     continues: tuple[_Hex32, ...] = Field(default=(), max_length=MAX_STRETCHES, exclude_if=operator.not_)
@@ -94,8 +167,15 @@ class TrailManifest(Document):
             raise ValueError("only a trail with signed sources has a seal")
         if (self.frame is None) != bool(self.files):
             raise ValueError("a trail has either one frame or files")
-        if (self.version == 2) != bool(self.files or self.continues):
-            raise ValueError("a trail has version 2 if and only if it has files or continues another")
+        if (self.version >= 2) != bool(self.files or self.continues):
+            raise ValueError("a trail has version 1 if and only if it has no files and continues no other")
+        has_digests = {digest is not None for file in self.files for digest in (file.content, file.columns)}
+        if (has_digests or {False}) != {self.version == 3} or (self.attachments and self.version < 3):
+            raise ValueError("a delivery has digests of its files if and only if it has version 3")
+        if len({normal_name(attachment.name).casefold() for attachment in self.attachments}) < len(
+            self.attachments
+        ):
+            raise ValueError("two attachments have the same name")
         if len({file.name.casefold() for file in self.files}) < len(self.files):
             raise ValueError("two files have the same name")
         return self
@@ -103,17 +183,18 @@ class TrailManifest(Document):
     @classmethod
     def of(
         cls,
-        frames: str | Mapping[str, str],
+        frames: str | DeliveryContents,
         receipts: Iterable[ReceiptFile],
         continues: Iterable[TrailManifest] = (),
     ) -> TrailManifest:
-        """Returns a manifest without a seal, given the id of one frame, or the id for each name of a delivery."""
+        """Returns a manifest without a seal, given the id of one frame, or the contents of a delivery."""
         earlier = tuple(sorted({stretch.digest for stretch in continues}))
         digests = receipt_digests(receipts)
         if isinstance(frames, str):
             return cls(version=2 if earlier else 1, frame=frames, receipts=digests, continues=earlier)
-        files = tuple(DeliveredFile(name=name, dataset=dataset) for name, dataset in frames.items())
-        return cls(version=2, files=files, receipts=digests, continues=earlier)
+        return cls(
+            version=3, files=frames.files, attachments=frames.attachments, receipts=digests, continues=earlier
+        )
 
     @property
     def frames(self) -> tuple[str, ...]:

@@ -2,17 +2,32 @@
 
 from __future__ import annotations
 
+import os
 from collections.abc import Iterable, Iterator, Mapping
 from contextlib import contextmanager
+from io import BytesIO
 from os import PathLike
 from pathlib import Path
 
 from zkp_nb.circuits.naming import fence
 from zkp_nb.circuits.wording import listed
 from zkp_nb.errors import ReceiptError, TableError
+from zkp_nb.formats.file_names import normal_name
 from zkp_nb.formats.records import DatasetRecord
-from zkp_nb.formats.trails import DATA_SUFFIX, MAX_FILES, SETUP_FILE, TRAIL_FILE, is_frame_name
+from zkp_nb.formats.trails import (
+    DATA_SUFFIX,
+    MAX_FILES,
+    SETUP_FILE,
+    TRAIL_FILE,
+    Attachment,
+    DeliveredFile,
+    DeliveryContents,
+    columns_digest,
+    content_digest,
+    is_frame_name,
+)
 from zkp_nb.notebook import session
+from zkp_nb.notebook.attachments import Attached, read_attachments
 from zkp_nb.notebook.delivery_review import review_delivery
 from zkp_nb.notebook.replacing import earlier_delivery, replaced_files
 from zkp_nb.notebook.trails import SavedTrail, collect_trail, record_of
@@ -21,17 +36,25 @@ from zkp_nb.proving.project.step import prove_row_order
 from zkp_nb.receipt import Dataset
 from zkp_nb.table.delivered import parquet_of
 from zkp_nb.util.git import keep_from_git
-from zkp_nb.util.scratch import confidential_folder
+from zkp_nb.util.scratch import confidential_folder, temporary_folder_error
 from zkp_nb.util.shared_work import sharing_work
 from zkp_nb.util.swapping import change_files, reserving
+from zkp_nb.verification.loading.parquet import read_layout
 from zkp_nb.verification.openings import SUFFIX as OPENING_SUFFIX
+from zkp_nb.verification.openings import Opening
 from zkp_nb.verification.trails.delivery import with_folder
 from zkp_nb.verification.trails.verdict import TrailAudit
 from zkp_nb.views.page.trail_page import trail_page
 
 
 def deliver(
-    folder: str | PathLike[str], /, *, with_setup: bool = True, quiet: bool = False, **frames: object
+    folder: str | PathLike[str],
+    /,
+    *,
+    attach: Attached = (),
+    with_setup: bool = True,
+    quiet: bool = False,
+    **frames: object,
 ) -> SavedTrail:
     """Writes some frames as a folder that a reader checks with `zkp check FOLDER`, and shows that reader's verdict.
 
@@ -41,6 +64,7 @@ def deliver(
 
     Args:
         folder: a new or empty folder, or an earlier delivery of this project, which is replaced.
+        attach: the paths of further files to seal, such as a README or a licence. The verdict calls them your word.
         with_setup: add the public part of a signer's trusted setup. A colleague needs it, and a reader does not.
         quiet: hide the progress bar.
         frames: up to 100 frames or Series of pandas or polars, or arrays that tracking has seen, by name.
@@ -58,30 +82,39 @@ def deliver(
         >>> sorted(file.name for file in delivery.path.iterdir())
         ['adults.opening', 'adults.parquet', 'trail.html']
     """
-    return write_delivery(folder, frames, with_setup=with_setup, quiet=quiet)
+    return write_delivery(folder, frames, attach=attach, with_setup=with_setup, quiet=quiet)
 
 
 @sharing_work()
 def write_delivery(
-    folder: str | PathLike[str], frames: Mapping[str, object], *, with_setup: bool = True, quiet: bool = False
+    folder: str | PathLike[str],
+    frames: Mapping[str, object],
+    *,
+    attach: Attached = (),
+    with_setup: bool = True,
+    quiet: bool = False,
 ) -> SavedTrail:
     """Does what `deliver` does. The frames may also have the names of its options."""
     _check_frames(frames)
     target = _folder_path(folder)
+    attached = read_attachments(attach)
     if target.exists():
         with _reserved(target):
-            earlier_delivery(target)  # It refuses a folder before anything is proven.
+            earlier_delivery(target, attached)  # It refuses a folder before anything is proven.
     if session.tracking is not None and session.tracking.on:
         session.tracking.expect_orders(frames.values())
     files = {name + DATA_SUFFIX: _parquet(name, frame) for name, frame in frames.items()}
     records = {name: record_of(frame, name, quiet=quiet) for name, frame in frames.items()}
     _prove_row_orders(records.values(), quiet=quiet)
-    trail = collect_trail(records)
+    openings = _openings(records, quiet=quiet)
+    delivered = (_described(name, files[name + DATA_SUFFIX], opening) for name, opening in openings.items())
+    attachments = (Attachment.of(name, content) for name, content in attached.items())
+    trail = collect_trail(records, DeliveryContents(tuple(delivered), tuple(attachments)))
     with session.lock:
         warnings = review_delivery(session.project().workspace.gate, trail.trace, records, files)
-    files |= _openings(records, quiet=quiet)
-    files[TRAIL_FILE] = trail_page(trail)
-    trail = _checked(trail, files)
+    files |= {name + OPENING_SUFFIX: opening.to_bytes() for name, opening in openings.items()}
+    files |= attached | {TRAIL_FILE: trail_page(trail)}
+    trail = _checked(trail, files, target)
     if with_setup:
         files |= _setup(next(iter(records.values())).srs_id)
     replaced = _write(target, files, trail)
@@ -96,7 +129,7 @@ def _check_frames(frames: Mapping[str, object]) -> None:
         )
     taken = set()
     for name, frame in frames.items():
-        if not is_frame_name(name) or name.casefold() in taken:
+        if not is_frame_name(name) or name != normal_name(name) or name.casefold() in taken:
             raise TableError(
                 f"{fence(name)} cannot be the name of a delivered file on every system.",
                 todo="Use up to 100 letters, digits and underscores, and names that differ in more than their case.",
@@ -121,7 +154,7 @@ def _write(folder: Path, files: Mapping[str, bytes], trail: TrailAudit) -> list[
     """Writes the files in place of an earlier delivery, and returns the names of that one's files."""
     with _reserved(folder):
         # Another notebook may have written to the folder while this one was proving.
-        replaced = replaced_files(folder, files, trail.trace.records)
+        replaced = replaced_files(folder, files, trail)
         keep_from_git(folder)
         change_files(folder, dict.fromkeys(replaced) | dict(files), session.project().folder)
     return replaced
@@ -143,10 +176,11 @@ def _reserved(folder: Path) -> Iterator[None]:
 
 
 def _replacement_sentence(replaced: Iterable[str], files: Mapping[str, bytes]) -> str:
-    """Says which data files of an earlier delivery are replaced, and which are gone."""
-    data_files = [name for name in replaced if name.endswith(DATA_SUFFIX)]
-    rewritten = [fence(name) for name in data_files if name in files]
-    deleted = [fence(name) for name in data_files if name not in files]
+    """Says which frames and attachments of an earlier delivery are replaced, and which are gone."""
+    names = [normal_name(name) for name in replaced if not name.endswith(OPENING_SUFFIX)]
+    names = [name for name in names if name not in (TRAIL_FILE, SETUP_FILE)]
+    rewritten = [fence(name) for name in names if name in files]
+    deleted = [fence(name) for name in names if name not in files]
     actions = []
     if rewritten:
         actions.append(f"replaced {listed(rewritten)}")
@@ -172,22 +206,39 @@ def _prove_row_orders(records: Iterable[DatasetRecord], *, quiet: bool) -> None:
             prove_row_order(workspace, workspace.recorder.dataset(record), progress)
 
 
-def _openings(records: Mapping[str, DatasetRecord], *, quiet: bool) -> dict[str, bytes]:
+def _openings(records: Mapping[str, DatasetRecord], *, quiet: bool) -> dict[str, Opening]:
     with session.watched(quiet) as progress:
         project = session.project()
         datasets = {name: project.workspace.recorder.dataset(record) for name, record in records.items()}
-        return {
-            name + OPENING_SUFFIX: project.opening(dataset, progress).to_bytes()
-            for name, dataset in datasets.items()
-        }
+        return {name: project.opening(dataset, progress) for name, dataset in datasets.items()}
 
 
-def _checked(trail: TrailAudit, files: Mapping[str, bytes]) -> TrailAudit:
+def _described(name: str, parquet: bytes, opening: Opening) -> DeliveredFile:
+    columns = [field.name for field in read_layout(BytesIO(parquet)).schema.fields]
+    return DeliveredFile(
+        name=name,
+        dataset=opening.dataset,
+        content=content_digest(opening.seed, BytesIO(parquet)),
+        columns=columns_digest(opening.seed, columns),
+    )
+
+
+def _checked(trail: TrailAudit, files: Mapping[str, bytes], target: Path) -> TrailAudit:
     """Runs the reader's check on the files, so that no folder is written which it would refuse."""
-    with confidential_folder() as scratch:
-        for name, content in files.items():
-            (scratch / name).write_bytes(content)
-        checked = with_folder(trail, scratch)
+    # DuckDB takes a column from a folder such as `day=2027-01-08`, so the check sees those names too.
+    keys = [part for part in Path(os.path.abspath(target)).parts if "=" in part]
+    try:
+        with confidential_folder() as scratch:
+            folder = scratch.joinpath(*keys)
+            folder.mkdir(parents=True, exist_ok=True)
+            for name, content in files.items():
+                if name != TRAIL_FILE:  # It is checked already, and has 19 MB.
+                    (folder / name).write_bytes(content)
+            checked = with_folder(trail, folder)
+    except OSError as error:
+        raise temporary_folder_error(
+            "The delivery cannot be checked, so nothing was written.", error
+        ) from None
     if checked.status == "failed":
         raise ReceiptError(
             "A reader would refuse this delivery, so nothing was written.", why=checked.first_line

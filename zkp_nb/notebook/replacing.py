@@ -3,7 +3,7 @@
 from __future__ import annotations
 
 import os
-from collections.abc import Iterable, Iterator, Mapping
+from collections.abc import Collection, Iterable, Iterator, Mapping
 from contextlib import suppress
 from pathlib import Path
 from typing import Final
@@ -11,6 +11,7 @@ from typing import Final
 from zkp_nb.circuits.naming import fence
 from zkp_nb.circuits.wording import first_few, listed
 from zkp_nb.errors import ReceiptError
+from zkp_nb.formats.file_names import normal_name
 from zkp_nb.formats.trails import DATA_SUFFIX, TrailManifest
 from zkp_nb.frontends.python.files import statements_of
 from zkp_nb.ledger.keys import own_signer
@@ -20,14 +21,20 @@ from zkp_nb.notebook.shell import cells, variables
 from zkp_nb.notebook.tracking import reads
 from zkp_nb.util.swapping import current_folder
 from zkp_nb.verification.trails.chain import read_chain
-from zkp_nb.verification.trails.delivery import files_of, is_document, other_files
+from zkp_nb.verification.trails.delivery import holds_attachment
+from zkp_nb.verification.trails.files import is_as_delivered
+from zkp_nb.verification.trails.folders import entries_of, files_of, is_document, other_files
+from zkp_nb.verification.trails.verdict import TrailAudit
 
 _MAX_NAMED: Final = 4
 _ANOTHER_FOLDER: Final = "Name another folder, or delete this one yourself if you no longer need it."
 
 
-def earlier_delivery(folder: Path) -> TrailManifest | None:
+def earlier_delivery(folder: Path, attached: Collection[str] = ()) -> TrailManifest | None:
     """Returns the manifest of this project's delivery in a folder; None if the folder is new, or holds no data.
+
+    Args:
+        attached: the names of the files that the new delivery attaches, which may lie there already.
 
     Raises:
         ReceiptError: it holds somebody else's delivery, or any other data.
@@ -39,7 +46,9 @@ def earlier_delivery(folder: Path) -> TrailManifest | None:
         raise ReceiptError(f"{folder} is a file.", todo="Name a folder that is new or empty.")
     chain = read_chain(place)
     own = files_of(chain.last) if chain else []
-    if others := [path.name for path in other_files(place, own) if not is_document(path)]:
+    if others := [
+        path.name for path in other_files(entries_of(place), [*own, *attached]) if not is_document(path)
+    ]:
         raise ReceiptError(
             f"{folder} holds {_some(others)}, so nothing was written.",
             why="A delivery replaces only an earlier one, and its reader takes every file for a part of it.",
@@ -70,27 +79,55 @@ def _is_own(manifest: TrailManifest) -> bool:
     return True
 
 
-def replaced_files(folder: Path, files: Mapping[str, bytes], tables: Iterable[str]) -> list[str]:
-    """Returns the files of an earlier delivery that some new files would replace or leave out.
-
-    Args:
-        tables: the ids of all datasets in the new trail.
+def replaced_files(folder: Path, files: Mapping[str, bytes], trail: TrailAudit) -> list[str]:
+    """Returns the files of an earlier delivery that some new files, with their trail, would replace or leave out.
 
     Raises:
-        ReceiptError: as `earlier_delivery`, or the notebook or the trail reads one that would change.
+        ReceiptError: as `earlier_delivery`; or one of them was edited, or is read and would change.
     """
-    manifest = earlier_delivery(folder)
-    replaced = [name for name in (files_of(manifest) if manifest else ()) if (folder / name).exists()]
+    attached = [attachment.name for attachment in trail.chain.last.attachments]
+    manifest = earlier_delivery(folder, attached)
+    entries = entries_of(folder) if folder.exists() else {}
+    differing = [name for name in attached if name in entries and not _holds(entries[name], files[name])]
+    if edited := [*_edited_frames(manifest, entries), *_users_own(differing, manifest, entries)]:
+        raise ReceiptError(
+            f"{folder} holds {_some(edited)}, so nothing was written.",
+            why="That is not what this project has delivered, and may be the only copy.",
+            todo="Name another folder, or move those files away.",
+        )
+    own = files_of(manifest) if manifest else []
+    replaced = [entries[name].name for name in (*own, *differing) if name in entries]
     data_files = [name for name in replaced if name.endswith(DATA_SUFFIX)]
+    tables = trail.trace.records
     inputs = {*_paths_read_by_notebook(), *_paths_of_sources(tables)} if data_files else set()
     read = [name for name in data_files if _is_among(folder / name, inputs)]
-    if changed := [name for name in read if not _holds(folder / name, files.get(name))]:
+    if changed := [name for name in read if not _holds(folder / name, files.get(normal_name(name)))]:
         raise ReceiptError(
             f"Your code reads {_some(changed)} in {folder}, so nothing was written.",
             why="The new delivery would replace what it reads.",
             todo=_ANOTHER_FOLDER,
         )
     return replaced
+
+
+def _edited_frames(manifest: TrailManifest | None, entries: Mapping[str, Path]) -> Iterator[str]:
+    """Yields the data files that somebody has written to since their delivery."""
+    vault = session.project().workspace.tables.vault
+    for delivered in manifest.files if manifest else ():
+        file = entries.get(normal_name(delivered.name + DATA_SUFFIX))
+        seed = vault.opening(delivered.dataset)
+        if file and seed and delivered.content and not is_as_delivered(file, delivered, seed.hex()):
+            yield file.name
+
+
+def _users_own(
+    names: Iterable[str], manifest: TrailManifest | None, entries: Mapping[str, Path]
+) -> list[str]:
+    """Returns those of some files that are no attachments of the earlier delivery."""
+    earlier = {attachment.name: attachment for attachment in manifest.attachments} if manifest else {}
+    return [
+        name for name in names if name not in earlier or not holds_attachment(entries[name], earlier[name])
+    ]
 
 
 def _paths_read_by_notebook() -> Iterator[str]:

@@ -13,7 +13,7 @@ from zkp_nb.circuits.wording import listed
 from zkp_nb.errors import LedgerError, ReceiptError, SetupError, StatementError
 from zkp_nb.formats.receipt import SUFFIX, ReceiptFile
 from zkp_nb.formats.records import DatasetRecord
-from zkp_nb.formats.trails import TrailManifest
+from zkp_nb.formats.trails import DeliveryContents, TrailManifest
 from zkp_nb.ledger.keys import required_signer
 from zkp_nb.notebook import frame_proofs, session, state
 from zkp_nb.notebook.noting import note_of
@@ -94,10 +94,15 @@ def preview_of(trail: TrailAudit, lead: str = "", next_step: str = "") -> TrailP
 
 
 @sharing_work()
-def collect_trail(frames: DatasetRecord | Mapping[str, DatasetRecord]) -> TrailAudit:
+def collect_trail(
+    frames: DatasetRecord | Mapping[str, DatasetRecord], contents: DeliveryContents | None = None
+) -> TrailAudit:
     """Returns the trail of one dataset, or of the named datasets of a delivery, as a reader's check finds it.
 
     That reader trusts the signers if every source has one. If any has, the user's key seals the trail.
+
+    Args:
+        contents: what the manifest of a delivery says of its files.
 
     Raises:
         LedgerError: the server has sent a receipt that is not the one that this project logged.
@@ -123,8 +128,7 @@ def collect_trail(frames: DatasetRecord | Mapping[str, DatasetRecord]) -> TrailA
     vouched = {*own_signed}.union(*(trail.chain.signed_tables for trail in earlier))
     sources = sources_of(checked.trace, ids, vouched)
     statements = [statement for source in sources for statement in own_signed.get(source, ())]
-    files = ids[0] if isinstance(frames, DatasetRecord) else dict(zip(named, ids, strict=True))
-    manifest = TrailManifest.of(files, own, (trail.chain.last for trail in earlier))
+    manifest = TrailManifest.of(contents or ids[0], own, (trail.chain.last for trail in earlier))
     if statements or earlier:
         ensure_key(unasked_author())
         manifest = manifest.sealed(statements, required_signer())

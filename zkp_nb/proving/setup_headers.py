@@ -6,13 +6,21 @@ The engine checks the files. Rely on a header only if its file has passed that c
 from __future__ import annotations
 
 from pathlib import Path
-from typing import Final
+from typing import Final, NamedTuple
 
 _BASES_MAGIC: Final = b"zkp-grid-bas/1\0\0"
 _LANES: Final = slice(16, 20)
 _KEY_LENGTH: Final = slice(20, 24)
-_HEADER_BYTES: Final = 2**17
+HEADER_BYTES: Final = 2**17
 """More than the header with the largest verification key."""
+
+
+class BasesHeader(NamedTuple):
+    """The lanes that a file holds of the deepest grid, its verification key, and the bytes before its points."""
+
+    lanes: int
+    key: bytes
+    size: int
 
 
 def holds_bases(file: Path) -> bool:
@@ -31,6 +39,14 @@ def key_of_bases(file: Path) -> bytes:
     return header[_KEY_LENGTH.stop :][: int.from_bytes(header[_KEY_LENGTH])]
 
 
+def parse_bases_header(header: bytes) -> BasesHeader | None:
+    """Reads the first `HEADER_BYTES` of a file of bases; None if it is no such file."""
+    if not header.startswith(_BASES_MAGIC):
+        return None
+    key = header[_KEY_LENGTH.stop :][: int.from_bytes(header[_KEY_LENGTH])]
+    return BasesHeader(int.from_bytes(header[_LANES]), key, _KEY_LENGTH.stop + len(key))
+
+
 def _header(file: Path) -> bytes:
     with file.open("rb") as stream:
-        return stream.read(_HEADER_BYTES)
+        return stream.read(HEADER_BYTES)

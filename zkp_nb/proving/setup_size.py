@@ -8,9 +8,10 @@ from pathlib import Path
 from typing import Final
 
 from zkp_nb.errors import ProvingInterrupted, SetupError
-from zkp_nb.proving.setup_headers import held_lanes, key_of_bases
+from zkp_nb.proving.setup_headers import held_lanes, key_of_bases, parse_bases_header
 from zkp_nb.srs import lanes_to_send, most_rows, setups_folder, srs_id_of, usable_lanes
 
+_POINT_BYTES: Final = 32
 _LANES: Final = slice(14, 18)
 _SUM_OF_DEPTHS: Final = slice(18, 22)
 """Fields of a verification key (docs/specification/encodings.md)."""
@@ -21,6 +22,18 @@ def key_grids(verification_key: bytes) -> tuple[int, list[int]]:
     total = int.from_bytes(verification_key[_SUM_OF_DEPTHS])
     depths = [1 << bit for bit in range(total.bit_length()) if total >> bit & 1]
     return int.from_bytes(verification_key[_LANES]), depths
+
+
+def size_of_bases(beginning: bytes) -> int | None:
+    """Returns the length of the file of bases that begins with these bytes; None if it is no such file."""
+    if (header := parse_bases_header(beginning)) is None:
+        return None
+    lanes, depths = key_grids(header.key)
+    if not depths or header.lanes > lanes:
+        return None
+    *smaller, deepest = depths
+    grid_points = lanes * sum(smaller) + header.lanes * deepest
+    return header.size + _POINT_BYTES * (16 * max(deepest, lanes) + 3 * lanes + grid_points)
 
 
 def capacity_of(verification_key: bytes) -> int:

@@ -19,7 +19,7 @@ from zkp_nb import srs
 from zkp_nb.circuits.naming import fence
 from zkp_nb.circuits.wording import listed
 from zkp_nb.errors import MethodError, ProofRejected, SetupError, TableError, VaultError, ZkpError
-from zkp_nb.formats.bundles import BASES, REPLY
+from zkp_nb.formats.bundles import BASES, REPLY, Bundle
 from zkp_nb.formats.signed_datasets import SignerStatement
 from zkp_nb.progress import Progress, stage, with_progress_bar
 from zkp_nb.proving import LocalProver, ceremony
@@ -28,7 +28,8 @@ from zkp_nb.proving.project.committing import has_commitments
 from zkp_nb.proving.project.kept_datasets import KeptDataset, find_datasets, keep_dataset
 from zkp_nb.proving.project.signatures import KeptSignature, request_folder, signers_setups_folder
 from zkp_nb.proving.project.source_files import ReadTable
-from zkp_nb.proving.setup_headers import held_lanes, holds_bases, key_of_bases
+from zkp_nb.proving.setup_headers import HEADER_BYTES, held_lanes, key_of_bases
+from zkp_nb.proving.setup_size import size_of_bases
 from zkp_nb.signing.messages import (
     CONTRIBUTOR,
     Reply,
@@ -118,7 +119,7 @@ def adopt_signatures(
         if signer is not None and any(table.statement.key != signer.strip() for table in message.tables):
             raise MethodError(f"{bundle.name} is signed with another key than the one that you gave.")
 
-        bases = bundle.extract(BASES, scratch) if BASES in bundle.names else None
+        bases = _extracted_setup(bundle, scratch) if BASES in bundle.names else None
         if bases:
             key = _checked_setup(bases, bundle.name, progress)
         else:
@@ -167,11 +168,21 @@ def _find_request(reply: Reply, path: Path, given: Path | None) -> tuple[Path, P
     )
 
 
+def _extracted_setup(bundle: Bundle, scratch: Path) -> Path:
+    """Unpacks a reply's setup, unless it has another size than its header gives it."""
+    header, size = bundle.peek(BASES, HEADER_BYTES)
+    if size != size_of_bases(header):
+        raise SetupError(
+            f"The trusted setup in {bundle.name} is damaged or forged. Nothing was changed.",
+            why="It is no file of bases, or has the wrong size.",
+            todo="Ask the signer for the reply again.",
+        )
+    return bundle.extract(BASES, scratch)
+
+
 def _checked_setup(bases: Path, name: str, progress: Progress | None) -> bytes:
     """Returns the verification key, once every point has been checked against it."""
     try:
-        if not holds_bases(bases):
-            raise SetupError("It is no file of bases.")
         ceremony.install(bases, stage(progress, "set-up"))
     except SetupError as error:
         raise SetupError(

@@ -4,10 +4,13 @@ from __future__ import annotations
 
 import os
 from collections.abc import Iterator, Mapping, Sequence
+from contextlib import suppress
 from dataclasses import dataclass, field
 from functools import cached_property
 from pathlib import Path
 from typing import Final
+
+import pyarrow.parquet as pq
 
 from zkp_nb.circuits.naming import fence
 from zkp_nb.circuits.wording import count_of, listed
@@ -25,19 +28,23 @@ from zkp_nb.signing.messages import (
 )
 from zkp_nb.signing.overview import Grid, column_ranges, file_warnings, first_rows
 from zkp_nb.signing.saving import formula_warning, write_csv, write_workbook
-from zkp_nb.signing.sizes import unpacked_size
 from zkp_nb.signing.values import ValueColumn
+from zkp_nb.srs import MAX_ROWS
 from zkp_nb.table.files import data_file
 from zkp_nb.util.memory import available_memory
 from zkp_nb.util.scratch import confidential_folder
 from zkp_nb.util.text import printable
 from zkp_nb.verification.auditing.signed_data import terms_phrase
+from zkp_nb.verification.loading.sizes import ORDINARY_RATIO, RAISE_THE_LIMIT, allowed_size, unpacked_size
 
 LASTING: Final = (
     "You vouch for the tables, and not for a story. Every story that this author publishes from them, now or later, "
     "and the trail of every frame that they derive from them, will show your signature, the date and your statement. "
     "You will not be asked again."
 )
+
+_ROW_OPTIONS: Final = frozenset({"filters", "n_rows"})
+"""With one of these, a table has only some rows of its Parquet file."""
 
 
 @dataclass(frozen=True, repr=False)
@@ -211,12 +218,42 @@ def open_request(path: str | os.PathLike[str], *, inspects_files: bool) -> Inspe
         if len(bundle.manifest.tables) != len(request.tables):
             raise damaged(bundle.name, "It does not have one file for each table.")
         folder = bundle.extract(FILES, scratch)
+        for table, place in zip(request.tables, bundle.manifest.tables, strict=True):
+            _check_parquet_size(bundle.name, table, folder / place, request.rows)
         _check_size(bundle.name, folder)
         tables = {
             table.name: _read(bundle.name, table, folder / place, inspects_files)
             for table, place in zip(request.tables, bundle.manifest.tables, strict=True)
         }
     return InspectedRequest(Path(path), request, tables)
+
+
+def _check_parquet_size(name: str, table: RequestedTable, place: Path, most_rows: int) -> None:
+    """Refuses Parquet files that hold far more than the request asks to have signed, by their footers and pages."""
+    files = sorted(place.rglob("*")) if place.is_dir() else [place]
+    n_rows = n_cells = 0
+    for file in filter(Path.is_file, files):
+        with suppress(OSError, ValueError):  # It has another format, or its reader says what is wrong.
+            metadata = pq.read_metadata(file)
+            groups = map(metadata.row_group, range(metadata.num_row_groups))
+            rows = max(metadata.num_rows, sum(group.num_rows for group in groups))
+            n_rows += rows
+            n_cells += rows * metadata.num_columns
+    assert table.reading.library
+    is_read_whole = _ROW_OPTIONS.isdisjoint(table.reading.library.options)
+    if is_read_whole and most_rows < min(n_rows, MAX_ROWS):
+        raise damaged(
+            name, f"The file of {fence(table.name)} has {n_rows:,} rows, which is more than it asks for."
+        )
+    room = allowed_size(n_cells)
+    for file in filter(Path.is_file, files if n_cells else ()):
+        room += ORDINARY_RATIO * file.stat().st_size
+        room -= unpacked_size(file, room)
+        if room < 0:
+            raise BundleError(
+                f"The file of {fence(table.name)} in {name} unpacks to far more than its {n_cells:,} cells need.",
+                todo=f"Ask the author for the request again. {RAISE_THE_LIMIT}",
+            )
 
 
 def _check_size(name: str, folder: Path) -> None:

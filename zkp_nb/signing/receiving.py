@@ -8,14 +8,17 @@ commitment is computed again.
 from __future__ import annotations
 
 import shutil
+import tempfile
 from pathlib import Path
 from typing import Final
 
 from zkp_nb import srs
 from zkp_nb.errors import ProofRejected, SetupError, TableError, VaultError, ZkpError
-from zkp_nb.formats.embedded import without_verifier
+from zkp_nb.formats.damaged_files import damage_of
+from zkp_nb.formats.embedded import MAX_HTML_BYTES, without_verifier
+from zkp_nb.formats.file_names import normal_name
 from zkp_nb.formats.records import DatasetRecord
-from zkp_nb.formats.trails import DATA_SUFFIX, SETUP_FILE, TRAIL_FILE
+from zkp_nb.formats.trails import DATA_SUFFIX, SETUP_FILE, TRAIL_FILE, columns_digest
 from zkp_nb.proving import LocalProver, ceremony
 from zkp_nb.proving.disclosure.names import Naming
 from zkp_nb.proving.project import Project
@@ -23,11 +26,11 @@ from zkp_nb.proving.project.committing import has_commitments
 from zkp_nb.proving.project.kept_datasets import KeptDataset, keep_dataset
 from zkp_nb.proving.project.received import ReceivedFrame
 from zkp_nb.proving.project.signatures import signers_setups_folder
-from zkp_nb.proving.setup_headers import holds_bases, key_of_bases
-from zkp_nb.proving.setup_size import installed_has_room, key_grids
+from zkp_nb.proving.setup_headers import HEADER_BYTES, key_of_bases
+from zkp_nb.proving.setup_size import installed_has_room, key_grids, size_of_bases
 from zkp_nb.table import Table, from_frame
 from zkp_nb.table.hidden_names import is_hidden
-from zkp_nb.util.files import write_private
+from zkp_nb.util.files import beginning, write_private
 from zkp_nb.util.reasons import Reason
 from zkp_nb.util.scratch import confidential_folder
 from zkp_nb.util.shared_work import sharing_work
@@ -38,11 +41,18 @@ from zkp_nb.verification.trails.chain import Chain, read_chain
 from zkp_nb.verification.trails.checking import check_trail
 from zkp_nb.verification.trails.verdict import TrailAudit
 
+_INSTALLED_RATIO: Final = 8
+"""An installed setup takes less than so many times the bytes of its file."""
+
 _RECEIVED_NOTE: Final = "received "
 
 # A cause may be logged, so none names a file or quotes an error.
 _ASK_AGAIN: Final = "Ask the sender for the folder as zkp.deliver wrote it."
 _DAMAGED: Final = ("its trail does not pass the check", f"`zkp check FOLDER` names the fault. {_ASK_AGAIN}")
+_NOT_WHOLE: Final = (
+    "its trail is cut short, or is a pointer of Git LFS",
+    "`zkp check FOLDER` says how to get the whole file.",
+)
 _UNSIGNED: Final = (
     "nobody has signed its sources",
     "Ask the sender to have them signed, and to deliver again.",
@@ -76,7 +86,7 @@ def receive(project: Project, file: Path, frame: object) -> Reason | None:
         Why the trail cannot be continued, if the file is part of a delivery and that is so.
 
     Raises:
-        VaultError: the project cannot be written.
+        VaultError: the project or the temporary folder cannot be written.
     """
     if file.suffix != DATA_SUFFIX or not (file.parent / TRAIL_FILE).is_file():
         return None
@@ -85,6 +95,14 @@ def receive(project: Project, file: Path, frame: object) -> Reason | None:
     except _Broken as error:
         cause, remedy = error.args
         return Reason(f"It was read from a delivery, whose trail cannot be continued: {cause}.", remedy)
+    except (
+        OSError
+    ) as error:  # Errors of the sender's files are `_Broken`, so this is one of the user's own disks.
+        raise VaultError(
+            "The trail of a delivered frame cannot be checked on this machine.",
+            why=f"The temporary folder {tempfile.gettempdir()} cannot be written: {error.strerror}.",
+            todo="Make room there, or name another folder in TMPDIR. Then read the file again.",
+        ) from None
     return None
 
 
@@ -94,25 +112,36 @@ def _receive(project: Project, file: Path, table: Table) -> None:
     with confidential_folder() as scratch:
         trail_copy = scratch / TRAIL_FILE
         try:
-            shutil.copyfile(file.parent / TRAIL_FILE, trail_copy)
+            trail_copy.write_bytes(_trail_content(file.parent / TRAIL_FILE))
             chain = read_chain(trail_copy)
-        except OSError, ZkpError:
+        except ZkpError:
             raise _Broken(*_DAMAGED) from None
-        datasets = {delivered.name: delivered.dataset for delivered in chain.last.files} if chain else {}
-        if chain is None or file.stem not in datasets:
+        files = {normal_name(delivered.name): delivered for delivered in chain.last.files} if chain else {}
+        if chain is None or (delivered := files.get(normal_name(file.stem))) is None:
             return
-        dataset_id = datasets[file.stem]
+        dataset_id = delivered.dataset
         if dataset_id in project.ids_of(table.digest) and _is_up_to_date(project, dataset_id, chain):
             return
         trail = _checked_trail(trail_copy, chain)
         record = trail.trace.records[dataset_id]
         naming = _naming(table, record)
         seed = _checked_seed(file.with_suffix(OPENING_SUFFIX), table, record, trail)
+        # The sender's seal is all that covers the names of hidden columns.
+        if delivered.columns not in (None, columns_digest(seed.hex(), table.names)) and naming.hidden:
+            raise _Broken(*_OTHER_VALUES)
         bases = _installed_setup(file.parent / SETUP_FILE, scratch, record, chain)
         with srs.using(record.srs_id, srs.lanes_to_send(record.n_rows, *key_grids(trail.verification_key))):
             if not has_commitments(LocalProver(), cast_to_record(table, record), record, seed):
                 raise _Broken(*_OTHER_VALUES)
         _keep(project, KeptDataset(record, seed), table.digest, naming, chain, trail_copy, bases)
+
+
+def _trail_content(file: Path) -> bytes:
+    if damage_of(file):
+        raise _Broken(*_NOT_WHOLE)
+    if file.stat().st_size > MAX_HTML_BYTES:
+        raise _Broken(*_DAMAGED)
+    return beginning(file, MAX_HTML_BYTES, "The trail")
 
 
 def _is_up_to_date(project: Project, dataset_id: str, chain: Chain) -> bool:
@@ -172,15 +201,37 @@ def _installed_setup(file: Path, scratch: Path, record: DatasetRecord, chain: Ch
         if not installed_has_room(record.srs_id, record.n_rows):
             raise _Broken(*(_NO_SETUP if chain.is_under_signers_setup else _NO_PUBLIC_SETUP))
         return None
+    if not _fits_setup(file, record.srs_id):
+        raise _Broken(*_WRONG_SETUP)
     copy = scratch / SETUP_FILE
+    shutil.copyfile(file, copy)
+    if not _fits_setup(copy, record.srs_id):
+        raise _Broken(*_WRONG_SETUP)
     try:
-        shutil.copyfile(file, copy)
-        if not holds_bases(copy) or srs.srs_id_of(key_of_bases(copy)) != record.srs_id:
-            raise _Broken(*_WRONG_SETUP)
         ceremony.install(copy)
-    except OSError, SetupError:
+    except SetupError:
+        if _lacks_room(srs.setups_folder(), _INSTALLED_RATIO * copy.stat().st_size):
+            raise VaultError(
+                "The trusted setup of a delivered frame cannot be installed.",
+                why=f"The cache folder {srs.setups_folder()} has no room.",
+                todo="Free some disk space, and read the file again.",
+            ) from None
         raise _Broken(*_WRONG_SETUP) from None
     return copy
+
+
+def _fits_setup(file: Path, srs_id: str) -> bool:
+    """Whether a file has the key of a setup, and the size that this key gives its bases."""
+    try:
+        size = size_of_bases(beginning(file, HEADER_BYTES, "The setup"))
+        return size == file.stat().st_size and srs.srs_id_of(key_of_bases(file)) == srs_id
+    except ZkpError:
+        return False
+
+
+def _lacks_room(folder: Path, size: int) -> bool:
+    existing = next(parent for parent in (folder, *folder.absolute().parents) if parent.exists())
+    return shutil.disk_usage(existing).free < size
 
 
 def _keep(

@@ -15,6 +15,7 @@ from pathlib import Path
 from types import FrameType
 from typing import Final
 
+from zkp_nb.errors import ReceiptError
 from zkp_nb.util.locks import file_lock, is_locked
 
 _PREFIX: Final = "zkp-confidential-"
@@ -47,6 +48,15 @@ def private_folder() -> Iterator[Path]:
         except KeyboardInterrupt:
             shutil.rmtree(folder, ignore_errors=True)
             raise
+
+
+def temporary_folder_error(what: str, error: OSError) -> ReceiptError:
+    """Returns the error for a temporary folder that cannot be written, as when its disk is full."""
+    return ReceiptError(
+        what,
+        why=f"The temporary folder {tempfile.gettempdir()} cannot be written: {error.strerror}.",
+        todo="Make room there, or name another folder in TMPDIR.",
+    )
 
 
 class LastingFolder:

@@ -237,6 +237,8 @@ class Opening(Document):
                 return FileMatch()
             check_row_count(rows.n_rows, record)
             received = ReceivedFile(candidate_readings(rows.file, record)[0], record, rows.listing)
+            if not rows.spool:
+                received.check_size()
             unseen = {column.name for column in record.columns}
             for at, piece in enumerate(rows.cut(sizes)):
                 chunk = from_frame(received.comparable(piece.read(received.reading.omitted)))
@@ -301,6 +303,7 @@ class Opening(Document):
         first = candidates[0]
         if (n_rows := first.declared_rows()) is not None:
             check_row_count(n_rows, record)
+        first.check_size()
         failures: list[ProofRejected | TableError] = []
         for candidate in filter(None, [*candidates, first.in_numeric_order()]):
             try:

@@ -5,6 +5,7 @@ from __future__ import annotations
 import os
 import re
 from collections.abc import Iterator, Sequence
+from contextlib import ExitStack
 from dataclasses import replace
 from functools import partial
 from pathlib import Path
@@ -49,6 +50,7 @@ from zkp_nb.verification.register.carried import carried_history
 from zkp_nb.verification.register.standing import with_standing
 from zkp_nb.verification.reservations import Allow
 from zkp_nb.verification.signed_datasets import FetchList, fetch_list, with_signers
+from zkp_nb.verification.trails.archives import unpacked
 from zkp_nb.verification.trails.chain import parse_author, read_chain
 from zkp_nb.verification.trails.checking import HAS_NO_METHOD, audit_chain, check_trail
 from zkp_nb.verification.trails.delivery import with_file, with_folder
@@ -93,7 +95,8 @@ def check_result(
 
     Args:
         result: the file of `prove_result`, or its bytes; or the paths of folders, receipts and reports. The folder
-            of `zkp.deliver` and the file of `df.zkp.save_trail` need no method, and are confirmed by their `signers`.
+            of `zkp.deliver`, a ZIP file of it and the file of `df.zkp.save_trail` need no method, and are confirmed
+            by their `signers`.
         method: what you have confirmed: an agreement, a method, or the id of either. Only an agreement id also
             confirms a private setup to which you did not contribute. Without it, no result is confirmed.
         policy, verifier, allow: as in `zkp_nb.audit`.
@@ -144,19 +147,28 @@ def check_result(
     if (table is None) != (opening is None):
         raise MethodError("A data file is checked with its opening.", todo="Give both --table and --opening.")
     required_authors = [parse_author(key) for key in ([authors] if isinstance(authors, str) else authors)]
-    if chain := read_chain(paths[0]) if len(paths) == 1 else None:
-        steps_id = parse_steps_id(steps)
-        earlier = earlier_steps(Path(steps), verifier) if steps is not None and steps_id is None else None
-        demanded = demanded.demanding(steps=earlier.id if earlier else steps_id, period=period)
-        receipts = audit_chain(paths[0], chain, demanded.model_copy(update={"method": None}), verifier)
-        if method is not None or question is not None or demanded.method:
-            receipts = replace(receipts, findings=(HAS_NO_METHOD, *receipts.findings))
-        trail = check_trail(receipts, chain, fetch, verifier, required_authors)
-        if paths[0].is_dir():
-            trail = with_folder(trail, paths[0], verifier)
-        if table is not None and opening is not None:
-            trail = with_file(trail, Path(table), opening, verifier)
-        return with_demands(trail, earlier)
+    with ExitStack() as archives:
+        path = archives.enter_context(unpacked(paths[0])) if len(paths) == 1 else None
+        if path and (chain := read_chain(path)):
+            steps_id, earlier = parse_steps_id(steps), None
+            if steps is not None and steps_id is None:
+                earlier = earlier_steps(archives.enter_context(unpacked(Path(steps))), verifier)
+            demanded = demanded.demanding(steps=earlier.id if earlier else steps_id, period=period)
+            receipts = audit_chain(path, chain, demanded.model_copy(update={"method": None}), verifier)
+            if path != paths[0]:
+                receipts = _with_relative_paths(receipts, path)
+            if method is not None or question is not None or demanded.method:
+                receipts = replace(receipts, findings=(HAS_NO_METHOD, *receipts.findings))
+            trail = check_trail(receipts, chain, fetch, verifier, required_authors)
+            if path.is_dir():
+                trail = with_folder(trail, path, verifier)
+            if table is not None and opening is not None:
+                trail = with_file(trail, Path(table), opening, verifier)
+            return with_demands(trail, earlier)
+        if path and path != paths[0]:
+            raise ReceiptError(
+                f"{paths[0]} holds no whole delivery.", todo="Unpack it, and check its folder."
+            )
     if steps is not None or period is not None:
         raise MethodError(
             "Only a trail or a delivery is checked for its steps and its period.",

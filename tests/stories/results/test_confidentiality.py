@@ -22,9 +22,9 @@ import zkp_nb as zkp
 from tests.stories.results.conftest import PAYROLL, members_of, party, repack
 from zkp_nb.cli import run
 from zkp_nb.signing.encryption import open_encrypted
-from zkp_nb.signing.sizes import unpacked_size
 from zkp_nb.stories.custody.recipients import earlier_recipients, remember_recipients
 from zkp_nb.util.scratch import LastingFolder, confidential_folder
+from zkp_nb.verification.loading.sizes import unpacked_size
 
 HOLDS_DATA = """
 import sys

@@ -89,6 +89,8 @@ def naming(
     new = [each for each in table.columns if each.name not in hidden and not screen.is_chosen(each.name)]
     if "values" in screen.policy.publish:
         new = []  # Those of a parent stay hidden: a step is proven between columns of the same name.
+    if _is_array(table):  # Its names are positions, so a rare dummy among its columns hides none.
+        new = [column for column in new if screen.holds_private(column.name, table.names)]
     verdicts = {each.name: _verdict(each, table, screen) for each in new}
     verdicts = {
         name: verdict for name, verdict in verdicts.items() if verdict != "plain" and name not in independent
@@ -98,6 +100,11 @@ def naming(
     hidden |= {name: next(free) for name, verdict in verdicts.items() if verdict == "private"}
     labels += [name for name, verdict in verdicts.items() if verdict == "label"]
     return Naming(hidden, [] if _in_order(table, labels, screen) and not hidden else labels)
+
+
+def _is_array(table: Table) -> bool:
+    """Whether the columns have the names that those of an array get: `x0`, `x1` and so on."""
+    return all(name == f"x{position}" for position, name in enumerate(table.names))
 
 
 def _in_order(table: Table, labels: Sequence[str], screen: Screen) -> bool:

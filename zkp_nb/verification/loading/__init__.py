@@ -6,5 +6,5 @@ each other is refused. A difference that honest writers cause becomes a note of 
 (docs/specification/openings.md, "How the file loads").
 
 The rules call none of these libraries, so that the terminal and the browser give the same verdict.
-Only `received` and `arrow_values` need pyarrow.
+Only `received`, `arrow_values` and `sizes` need pyarrow.
 """

@@ -31,7 +31,7 @@ def check_statistics(layout: ParquetLayout, parquet: pq.ParquetFile) -> None:
         check = GroupCheck(group)
         for batch in parquet.iter_batches(row_groups=[number]) if group.n_rows else ():
             every_row = np.ones(batch.num_rows, np.bool_)
-            leaves = [leaf for column in batch.columns for leaf in _leaves(column, every_row)]
+            leaves = [leaf for column in batch.columns for leaf in leaves_of(column, every_row)]
             if len(leaves) != len(group.chunks):
                 raise contradiction("Its schema has other columns than its row groups.")
             pairs = zip(leaves, group.chunks, strict=True)
@@ -41,7 +41,7 @@ def check_statistics(layout: ParquetLayout, parquet: pq.ParquetFile) -> None:
         check.finish()
 
 
-def _leaves(array: Any, begins_row: Any) -> Iterator[tuple[Any, Any]]:
+def leaves_of(array: Any, begins_row: Any) -> Iterator[tuple[Any, Any]]:
     """Yields the values of each leaf of a column, and which of them begin a row.
 
     As in the file, an empty or missing list has one null: [[1, 2], [], [3]] gives [1, 2, None, 3].
@@ -52,7 +52,7 @@ def _leaves(array: Any, begins_row: Any) -> Iterator[tuple[Any, Any]]:
         array = array.cast(pa.list_(pa.struct([array.type.key_field, array.type.item_field])))
     if pa.types.is_struct(array.type):
         for field in array.flatten():
-            yield from _leaves(field, begins_row)
+            yield from leaves_of(field, begins_row)
     elif pa.types.is_nested(array.type):
         lengths = pc.list_value_length(array).fill_null(0).to_numpy()
         n_slots = np.maximum(lengths, 1)
@@ -60,7 +60,7 @@ def _leaves(array: Any, begins_row: Any) -> Iterator[tuple[Any, Any]]:
         items = array.flatten().take(pa.array(np.cumsum(is_item) - 1, mask=~is_item))
         item_begins_row = np.zeros(len(is_item), np.bool_)
         item_begins_row[np.cumsum(n_slots) - n_slots] = begins_row
-        yield from _leaves(items, item_begins_row)
+        yield from leaves_of(items, item_begins_row)
     else:
         yield array, begins_row
 

@@ -15,6 +15,7 @@ import pyarrow.compute as pc
 import pyarrow.parquet as pq
 
 from zkp_nb.circuits.naming import fence
+from zkp_nb.errors import ProofRejected
 from zkp_nb.formats.cells.types import ColumnType
 from zkp_nb.formats.records import DatasetRecord
 from zkp_nb.table.arrow import is_text
@@ -36,6 +37,13 @@ from zkp_nb.verification.loading.notes import UNKNOWN_FIELDS, FileMatch, names_t
 from zkp_nb.verification.loading.parquet import read_layout
 from zkp_nb.verification.loading.schemas import StoredSchema
 from zkp_nb.verification.loading.shards import numeric_order, shard_notes
+from zkp_nb.verification.loading.sizes import (
+    ORDINARY_RATIO,
+    RAISE_THE_LIMIT,
+    allowed_size,
+    parquet_size,
+    unpacked_size,
+)
 from zkp_nb.verification.loading.statistics import is_all_checked
 from zkp_nb.verification.loading.typed_files import EXACT_FLOATS, Contents, row_number_names, typed_notes
 
@@ -99,6 +107,25 @@ class ReceivedFile:
             with reading_errors(self.reading.file):
                 return ipc_row_count(Path(self.reading.file))
         return None
+
+    def check_size(self) -> None:
+        """Raises `ProofRejected` if the file unpacks to far more than the record's table needs. No row is loaded."""
+        file = self.reading.file
+        n_cells = self._record.n_rows * len(self._record.data_columns)
+        room = allowed_size(n_cells)
+        with reading_errors(file):
+            for shard in self._listing.files if self._listing else ():
+                with shard.open(shard.path) as source:
+                    room += ORDINARY_RATIO * source.seek(0, os.SEEK_END)
+                    room -= parquet_size(source, room)
+            if not self._listing and os.path.isfile(file):
+                room += ORDINARY_RATIO * os.path.getsize(file)
+                room -= unpacked_size(Path(file), room)
+        if room < 0:
+            raise ProofRejected(
+                "Your file was not read.",
+                why=f"It unpacks to far more than a table of {n_cells:,} cells needs. {RAISE_THE_LIMIT}",
+            )
 
     def read(self) -> pa.Table:
         """Returns all its rows, as `comparable` does."""

@@ -10,10 +10,11 @@ from typing import cast
 from zkp_nb.circuits.wording import names_of
 from zkp_nb.errors import ReceiptError
 from zkp_nb.formats.bundles import bundle_kind, open_bundle
-from zkp_nb.formats.embedded import embedded_receipts, is_html
+from zkp_nb.formats.damaged_files import damage_of
+from zkp_nb.formats.embedded import embedded_receipts, embedded_stretches, is_html
 from zkp_nb.formats.receipt import MAX_RECEIPT_BYTES, SUFFIX, ReceiptFile
 from zkp_nb.formats.records import DatasetRecord
-from zkp_nb.formats.trails import TRAIL_FILE
+from zkp_nb.formats.trails import DATA_SUFFIX, TRAIL_FILE, TrailManifest
 from zkp_nb.util.files import beginning, is_apple_double
 from zkp_nb.verification.edges import order_edges, read_edges
 from zkp_nb.verification.provenance.tables import Checked, Trace
@@ -92,6 +93,7 @@ def receipts_at(path: Path) -> dict[str, bytes | Path]:
                 raise ReceiptError(f"There are no receipts in {path}.")
             return {f"{path}#{name}": bundle.read(name, MAX_RECEIPT_BYTES) for name in names}
     if is_html(path):
+        _refuse_damaged(path)
         seen: set[bytes] = set()
         for number, (given, data) in enumerate(embedded_receipts(path), 1):
             if data in seen:  # Verifying thousands of copies would take minutes.
@@ -121,10 +123,42 @@ def receipt_files(path: Path) -> list[Path]:
     matches = (file for file in path.rglob(f"*{SUFFIX}") if file.is_file() and not is_apple_double(file))
     # Jupyter keeps stale copies there.
     files = sorted(file for file in matches if ".ipynb_checkpoints" not in file.relative_to(path).parts)
-    if not files and (path / TRAIL_FILE).is_file():
-        raise ReceiptError(
-            f"{path} is a delivery.", todo="Check it with `zkp check FOLDER --signer KEY|DOMAIN`."
-        )
     if not files:
+        _refuse_delivery(path)
         raise ReceiptError(f"There are no receipts in {path}.", todo=f"Their names end with {SUFFIX}.")
     return files
+
+
+def _refuse_damaged(path: Path) -> None:
+    if damage := damage_of(path):
+        raise ReceiptError(damage.cause, todo=damage.rewrite)
+
+
+def _refuse_delivery(folder: Path) -> None:
+    """Raises `ReceiptError` if a folder without receipts is a delivery, or what is left of one."""
+    trail = folder / TRAIL_FILE
+    if not trail.is_file():
+        if any(file.with_suffix(".opening").exists() for file in folder.glob(f"*{DATA_SUFFIX}")):
+            raise ReceiptError(
+                f"The delivery in {folder} lacks `{TRAIL_FILE}`.",
+                why="Mail filters often remove HTML files.",
+                todo="Ask for that file, or for the folder as a ZIP file.",
+            )
+        if inner := next(folder.glob(f"*/{TRAIL_FILE}"), None):
+            raise ReceiptError(
+                f"There are no receipts in {folder}.", todo=f"Check the folder {inner.parent}."
+            )
+        return
+    _refuse_damaged(trail)
+    manifests = embedded_stretches(trail, 1)
+    if not manifests:
+        raise ReceiptError(
+            f"`{TRAIL_FILE}` in {folder} is damaged, or is no trail.",
+            why="It has no manifest. A browser or an editor may have saved it again.",
+            todo="Ask for the file as zkp-nb wrote it.",
+        )
+    if not TrailManifest.parse(manifests[0], TRAIL_FILE).files:
+        raise ReceiptError(f"{folder} holds the trail of one frame.", todo=f"Check the file {trail} itself.")
+    raise ReceiptError(
+        f"{folder} is a delivery.", todo="Check it with `zkp check FOLDER --signer KEY|DOMAIN`."
+    )

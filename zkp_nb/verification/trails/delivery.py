@@ -2,7 +2,7 @@
 
 from __future__ import annotations
 
-from collections.abc import Collection, Iterator
+from collections.abc import Iterable, Iterator, Mapping, Sequence
 from dataclasses import replace
 from pathlib import Path
 from typing import Final
@@ -10,56 +10,21 @@ from typing import Final
 from zkp_nb.circuits.naming import fence
 from zkp_nb.circuits.wording import first_few, listed
 from zkp_nb.errors import ReceiptError, ZkpError
-from zkp_nb.formats.trails import DATA_SUFFIX, SETUP_FILE, TRAIL_FILE, TrailManifest
-from zkp_nb.util.files import is_apple_double
+from zkp_nb.formats.damaged_files import damage_of
+from zkp_nb.formats.file_names import normal_name
+from zkp_nb.formats.trails import DATA_SUFFIX, MAX_ATTACHMENT_BYTES, Attachment, TrailManifest
+from zkp_nb.util.files import beginning
 from zkp_nb.verification.auditing.findings import Finding, Unconfirmed
 from zkp_nb.verification.openings import SUFFIX as OPENING_SUFFIX
 from zkp_nb.verification.openings import AnyOpening, Opening
 from zkp_nb.verification.reservations import UNCHECKED_FILES
+from zkp_nb.verification.trails.chain import ASK_AGAIN
 from zkp_nb.verification.trails.files import compare_file
+from zkp_nb.verification.trails.folders import entries_of, files_of, is_document, other_files
 from zkp_nb.verification.trails.verdict import CheckedFile, TrailAudit
 from zkp_nb.verification.verdict import Verifier
 
-_SYSTEM_FILES: Final = frozenset({".ds_store", ".gitignore", "desktop.ini", "thumbs.db"})
-_DOCUMENTS: Final = frozenset({".md", ".pdf"})
-"""The suffixes of a covering note, which no library loads as a table."""
-
-_VIEWED: Final = _DOCUMENTS | {".html", OPENING_SUFFIX}
-"""The suffixes of the files of which Jupyter keeps a copy when they are opened."""
-
 _MAX_NAMED: Final = 8
-
-
-def files_of(manifest: TrailManifest) -> list[str]:
-    """Returns the names of all files that may belong to a delivery."""
-    own = (file.name + suffix for file in manifest.files for suffix in (DATA_SUFFIX, OPENING_SUFFIX))
-    return [TRAIL_FILE, SETUP_FILE, *own]
-
-
-def other_files(folder: Path, own: Collection[str]) -> list[Path]:
-    """Returns the files and folders beside a delivery's own, apart from those that systems leave behind.
-
-    Raises:
-        ReceiptError: the folder cannot be listed.
-    """
-    try:
-        return [path for path in sorted(folder.iterdir()) if not _is_expected(path, own)]
-    except OSError as error:
-        raise ReceiptError(f"The folder {folder} cannot be read.", why=f"{error.strerror}.") from None
-
-
-def _is_expected(path: Path, own: Collection[str]) -> bool:
-    """A folder under a harmless name could hold data, which a library finds if it is given the whole delivery."""
-    if not path.is_dir():
-        return path.name in own or path.name.lower() in _SYSTEM_FILES or is_apple_double(path)
-    if path.name == ".ipynb_checkpoints":
-        return all(copy.is_file() and copy.suffix.lower() in _VIEWED for copy in path.iterdir())
-    return path.name in own and path.suffix == DATA_SUFFIX  # Its shards are compared with the frame.
-
-
-def is_document(path: Path) -> bool:
-    """Whether it is a covering note, such as a README."""
-    return path.is_file() and path.suffix.lower() in _DOCUMENTS
 
 
 def with_folder(trail: TrailAudit, folder: Path, verifier: Verifier = "auto") -> TrailAudit:
@@ -67,14 +32,50 @@ def with_folder(trail: TrailAudit, folder: Path, verifier: Verifier = "auto") ->
     if trail.status == "failed":
         return trail
     manifest = trail.chain.last
+    try:
+        entries = entries_of(folder)
+    except ReceiptError as error:
+        return trail.with_findings(Finding("file", False, str(error)))
     for delivered in manifest.files:
-        file, opening = (folder / (delivered.name + suffix) for suffix in (DATA_SUFFIX, OPENING_SUFFIX))
-        if missing := [fence(path.name) for path in (file, opening) if not path.exists()]:
-            detail = f"The delivery lacks {listed(missing)}. Ask for the whole folder."
-            trail = trail.with_findings(Finding("file", False, detail))
+        names = [normal_name(delivered.name + suffix) for suffix in (DATA_SUFFIX, OPENING_SUFFIX)]
+        if fault := _absence(names, entries):
+            trail = trail.with_findings(Finding("file", False, fault))
         else:
+            file, opening = (entries[name] for name in names)
             trail = _with_comparison(trail, file, opening, delivered.dataset, verifier)
-    return trail.with_findings(*_on_other_files(other_files(folder, files_of(manifest))))
+    attached = [normal_name(attachment.name) for attachment in manifest.attachments]
+    others = other_files(entries, [*files_of(manifest), *attached])
+    return trail.with_findings(*_on_attachments(manifest, entries), *_on_other_files(others))
+
+
+def _absence(names: Sequence[str], entries: Mapping[str, Path]) -> str:
+    """Returns that some files are missing, or have not arrived whole; "" if they have."""
+    if missing := [fence(name) for name in names if name not in entries]:
+        return f"The delivery lacks {listed(missing)}. Ask for the whole folder."
+    return next(filter(None, (damage_of(entries[name]) for name in names)), "")
+
+
+def _on_attachments(manifest: TrailManifest, entries: Mapping[str, Path]) -> Iterator[Finding]:
+    for attachment in manifest.attachments:
+        name = normal_name(attachment.name)
+        if name not in entries or not holds_attachment(entries[name], attachment):
+            changed = f"{fence(name)} is not the file that the author has sealed. {ASK_AGAIN}"
+            yield Finding("file", False, _absence([name], entries) or changed)
+    if manifest.attachments:
+        names = listed(fence(attachment.name) for attachment in manifest.attachments)
+        action = "sealed" if manifest.author else "attached"
+        yield Finding(
+            "unchecked", True, f"The author has {action} {names}. That is their word, and is not proven."
+        )
+
+
+def holds_attachment(file: Path, attachment: Attachment) -> bool:
+    """Whether a file is the one that the author has attached."""
+    if not file.is_file():
+        return False
+    # Converted line endings may double a text.
+    content = beginning(file, 2 * MAX_ATTACHMENT_BYTES, "The file")
+    return len(content) <= 2 * MAX_ATTACHMENT_BYTES and Attachment.of(attachment.name, content) == attachment
 
 
 def with_file(trail: TrailAudit, file: Path, opening: AnyOpening, verifier: Verifier = "auto") -> TrailAudit:
@@ -87,7 +88,7 @@ def with_file(trail: TrailAudit, file: Path, opening: AnyOpening, verifier: Veri
 def _frame_for(manifest: TrailManifest, file: Path, opening: AnyOpening) -> str:
     """A file under the name of a delivered frame must be that one. For any other, its opening decides."""
     for delivered in manifest.files:
-        if delivered.name.casefold() == file.name.partition(".")[0].casefold():
+        if normal_name(delivered.name).casefold() == normal_name(file.name).partition(".")[0].casefold():
             return delivered.dataset
     try:
         opened = Opening.read(opening).dataset
@@ -100,30 +101,53 @@ def _with_comparison(
     trail: TrailAudit, file: Path, opening: AnyOpening, dataset: str, verifier: Verifier
 ) -> TrailAudit:
     chain, frame = trail.chain, fence(trail.trace.names[dataset])
+    name = normal_name(file.name)
+    sealed = {normal_name(delivered.name + DATA_SUFFIX): delivered for delivered in chain.last.files}.get(
+        name
+    )
+    sealed = sealed if sealed and sealed.columns else None
     comparison = compare_file(
         file,
         opening,
         trail.trace.records[dataset],
         trail.verification_key,
         sealed_by=(chain.last.author or "") if chain.is_under_signers_setup else None,
-        known_names={column.name for record in trail.trace.records.values() for column in record.columns},
+        delivered=sealed,
+        known_names=_taken_names(trail, dataset, are_names_sealed=sealed is not None),
         verifier=verifier,
     )
     if comparison.outcome == "unchecked":
-        missing = Unconfirmed(f"the file {file.name}", comparison.remedy)
-        detail = f"{fence(file.name)} was not checked. {comparison.cause}"
+        missing = Unconfirmed(f"the file {name}", comparison.remedy)
+        detail = f"{fence(name)} was not checked. {comparison.cause}"
         return trail.with_findings(
             Finding("file", False, detail, unconfirmed=missing, reservation=UNCHECKED_FILES)
         )
     if comparison.outcome == "differs":
-        detail = f"{fence(file.name)} is not shown to be {frame}. {comparison.cause}"
+        detail = f"{fence(name)} is not shown to be {frame}. {comparison.cause}"
         return trail.with_findings(Finding("file", False, detail))
-    checked = CheckedFile(file.name, dataset, comparison.loads_in_order)
-    lead = f"{fence(file.name)}: " if len(chain.last.files) > 1 else ""
+    checked = CheckedFile(name, dataset, comparison.loads_in_order)
+    lead = f"{fence(name)}: " if len(chain.last.files) > 1 else ""
     return replace(trail, files=(*trail.files, checked)).with_findings(
-        Finding("file", True, f"{fence(file.name)} holds {frame}."),
+        Finding("file", True, f"{fence(name)} holds {frame}."),
         *(Finding("unchecked", True, lead + note) for note in comparison.notes),
     )
+
+
+def _taken_names(trail: TrailAudit, dataset: str, *, are_names_sealed: bool) -> set[str]:
+    """Returns the names that a frame's file must not give to a hidden column.
+
+    A dummy may be hidden in the part where its category is rare, and named in another. The author's seal then gives
+    it the same name in both files. It never gets the name of a source's column, which a reader takes for signed.
+    """
+
+    def names_in(tables: Iterable[str]) -> set[str]:
+        return {column.name for table in tables for column in trail.trace.records[table].columns}
+
+    taken = names_in(trail.trace.records)
+    if not are_names_sealed or trail.course is None:
+        return taken
+    reserved = names_in([dataset, *(source.id for source in trail.course.sources)])
+    return (taken - names_in(trail.chain.last.frames)) | reserved
 
 
 def _on_other_files(paths: list[Path]) -> Iterator[Finding]:

@@ -10,9 +10,12 @@ from typing import Final, Literal
 from zkp_nb.circuits.naming import fence
 from zkp_nb.errors import ProofRejected, TableError, ZkpError
 from zkp_nb.formats.records import DatasetRecord
+from zkp_nb.formats.trails import DATA_SUFFIX, DeliveredFile, columns_digest, content_digest
+from zkp_nb.util.files import is_apple_double
 from zkp_nb.util.reason_kinds import join_sentences
 from zkp_nb.util.reasons import as_reason
 from zkp_nb.verification.loading.notes import UNKNOWN_FIELDS, FileMatch
+from zkp_nb.verification.loading.parquet import read_layout
 from zkp_nb.verification.openings import AnyOpening, Opening
 from zkp_nb.verification.small_parquet import MAX_CELLS
 from zkp_nb.verification.table_files import match_file
@@ -25,6 +28,7 @@ _READ_HERE: Final = (
 )
 _USE_FULL_PACKAGE: Final = "Check it with `zkp check` of the full zkp-nb package."
 _UPGRADE: Final = "Upgrade zkp-nb, or load the whole file with pandas and save it again."
+_WRITTEN_AGAIN: Final = "It was written again since its delivery, with the same columns and values."
 _ASK_FOR_PARQUET: Final = "Ask for the frame as one Parquet file."
 
 
@@ -55,6 +59,7 @@ def compare_file(
     verification_key: bytes,
     *,
     sealed_by: str | None,
+    delivered: DeliveredFile | None = None,
     known_names: Collection[str] = (),
     verifier: Verifier = "auto",
 ) -> FileComparison:
@@ -62,7 +67,8 @@ def compare_file(
 
     Args:
         sealed_by: the key of the author who must have sealed the opening; None if no signer made the setup.
-        known_names: of the columns of all tables of the trail. The file must not give one to a hidden column.
+        delivered: the digests of the file in the manifest, if it has them.
+        known_names: of other columns in the trail. The file must not give one to a hidden column.
     """
     try:
         parsed = Opening.read(opening).with_default_reading()
@@ -73,6 +79,7 @@ def compare_file(
                 "The author has not signed the opening, so the maker of the setup could have forged it."
             )
         match = match_file(file, record, parsed, verification_key, verifier)
+        rewriting = _rewriting_note(file, delivered, parsed.seed) if delivered else ""
     except ImportError:
         return FileComparison("unchecked", _READ_HERE, remedy=_USE_FULL_PACKAGE)
     except ProofRejected as error:
@@ -85,9 +92,36 @@ def compare_file(
         return FileComparison("differs", cause)
     if UNKNOWN_FIELDS in match.notes:
         return FileComparison("unchecked", UNKNOWN_FIELDS, remedy=_UPGRADE)
-    notes = [*match.notes, rounding_note(record).strip()]
+    notes = [rewriting, *match.notes, rounding_note(record).strip()]
     is_in_order = not any(as_reason(note).code in ("row-numbers", "other-order") for note in match.notes)
     return FileComparison("matches", notes=tuple(filter(None, notes)), loads_in_order=is_in_order)
+
+
+def _rewriting_note(file: Path, delivered: DeliveredFile, seed: str) -> str:
+    """Returns "" for the very file that the author wrote. Raises `ProofRejected` for one with other column names."""
+    if is_as_delivered(file, delivered, seed):
+        return ""
+    shards = [path for path in file.rglob(f"*{DATA_SUFFIX}") if path.is_file() and not is_apple_double(path)]
+    for shard in shards or [file]:
+        if not shard.is_file() or columns_digest(seed, _column_names(shard)) != delivered.columns:
+            raise ProofRejected(
+                "Somebody has added, renamed or moved a column since the author wrote it. "
+                "Ask for the file as zkp-nb wrote it."
+            )
+    return _WRITTEN_AGAIN
+
+
+def is_as_delivered(file: Path, delivered: DeliveredFile, seed: str) -> bool:
+    """Whether a file has the bytes that the author wrote, given the seed of its opening."""
+    if not file.is_file():
+        return False
+    with file.open("rb") as source:
+        return content_digest(seed, source) == delivered.content
+
+
+def _column_names(file: Path) -> list[str]:
+    with file.open("rb") as source:
+        return [field.name for field in read_layout(source).schema.fields]
 
 
 def _refusal(match: FileMatch, known_names: Collection[str]) -> str:

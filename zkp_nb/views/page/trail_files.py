@@ -10,18 +10,20 @@ from zkp_nb.circuits.naming import fence
 from zkp_nb.circuits.wording import first_few, listed
 from zkp_nb.errors import ReceiptError, ZkpError
 from zkp_nb.formats.embedded import embedded_stretches, is_html
+from zkp_nb.formats.file_names import normal_name
 from zkp_nb.formats.receipt import SUFFIX as RECEIPT_SUFFIX
 from zkp_nb.formats.trails import SETUP_FILE, TRAIL_FILE
 from zkp_nb.verification.openings import SUFFIX as OPENING_SUFFIX
+from zkp_nb.verification.trails.archives import is_zipped_delivery
 from zkp_nb.verification.trails.chain import read_chain
-from zkp_nb.verification.trails.delivery import files_of
+from zkp_nb.verification.trails.folders import files_of
 
 
 class TrailFiles(NamedTuple):
     """The arguments of the check.
 
     Attributes:
-        path: a trail, or the folder of a delivery.
+        path: a trail, or the folder or ZIP file of a delivery.
     """
 
     path: Path
@@ -38,6 +40,8 @@ def trail_files(received: Sequence[Path], root: Path) -> TrailFiles | None:
     Raises:
         ZkpError: files are missing, or do not belong together. A verdict on some would seem to cover all.
     """
+    if len(received) == 1 and is_zipped_delivery(received[0]):
+        return TrailFiles(received[0])
     trails = [file for file in received if is_html(file) and embedded_stretches(file, 1)]
     if len(trails) != 1 or any(file.suffix == RECEIPT_SUFFIX for file in received):
         return None
@@ -50,7 +54,8 @@ def trail_files(received: Sequence[Path], root: Path) -> TrailFiles | None:
         return TrailFiles(trail.parent)
     if not others:
         return TrailFiles(trail)
-    missing = [name for name in delivered if not (trail.parent / name).exists()]
+    present = {normal_name(path.name) for path in trail.parent.iterdir()}
+    missing = [name for name in delivered if name not in present]
     usual_place = trail.with_name(TRAIL_FILE)  # A browser numbers the name of a second download.
     are_together = usual_place not in others and all(trail.parent in file.parents for file in others)
     if delivered and not missing and are_together:
@@ -69,9 +74,12 @@ def trail_files(received: Sequence[Path], root: Path) -> TrailFiles | None:
 
 
 def _delivered_names(trail: Path) -> list[str]:
-    """Returns the names of the data files and openings that a trail lists."""
+    """Returns the names of the data files, openings and attachments that a trail lists."""
     try:
         chain = read_chain(trail)
     except ReceiptError:  # The check reports it.
         return []
-    return [name for name in files_of(chain.last) if name not in (TRAIL_FILE, SETUP_FILE)] if chain else []
+    if chain is None:
+        return []
+    names = [*files_of(chain.last), *(normal_name(attachment.name) for attachment in chain.last.attachments)]
+    return [name for name in names if name not in (TRAIL_FILE, SETUP_FILE)]
