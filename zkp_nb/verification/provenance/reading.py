@@ -93,9 +93,13 @@ def receipts_at(path: Path) -> dict[str, bytes | Path]:
                 raise ReceiptError(f"There are no receipts in {path}.")
             return {f"{path}#{name}": bundle.read(name, MAX_RECEIPT_BYTES) for name in names}
     if is_html(path):
-        _refuse_damaged(path)
+        try:
+            embedded = embedded_receipts(path)
+        except ReceiptError:
+            _refuse_damaged(path)
+            raise
         seen: set[bytes] = set()
-        for number, (given, data) in enumerate(embedded_receipts(path), 1):
+        for number, (given, data) in enumerate(embedded, 1):
             if data in seen:  # Verifying thousands of copies would take minutes.
                 continue
             seen.add(data)
