@@ -127,8 +127,9 @@ def adopt_signatures(
         copies = [folder / file for file in pending.files.values()]
         for table in message.tables:
             _check_statement(table, pending, key, bundle.name)
-            if bases and _is_adopted(table, requested[table.name], folder):
-                continue  # Its copy in the project is gone.
+            is_gone = not (folder / pending.files[table.name]).exists()
+            if bases and is_gone and _is_adopted(table, requested[table.name], folder):
+                continue  # Adopting this reply before has deleted the project's copy.
             if bases:
                 file = _values_file(table.name, pending, folder)
                 copies.append(file)
