@@ -8,7 +8,7 @@ from typing import TYPE_CHECKING, Final, NamedTuple, Protocol
 
 from zkp_nb.circuits.exactness import Chain
 from zkp_nb.circuits.statement import Statement
-from zkp_nb.errors import StatementError
+from zkp_nb.errors import StatementError, TableError
 from zkp_nb.proving.bound_table import BoundTable, uncommitted
 from zkp_nb.proving.claim import Claim
 from zkp_nb.proving.claims import cast, conforms
@@ -222,6 +222,24 @@ class CopiedColumnsPlan:
         return step.state_fit(code, code.fit(step.subject.table, names=step.names, partial=True))
 
 
+class CopiesInTheData:
+    """The columns that equal those of a known parent. It needs no code, and leaves all other columns unproven."""
+
+    def propose(self, step: Evidence) -> Proposal | str:
+        parents = [parent for parent in step.subject.parents if parent.dataset_id in step.origins]
+        if not (parents and step.subject.table.n_rows):
+            return ""
+        from zkp_nb.proving.project.copied_columns import find_copies  # The planner is slow to import.
+
+        try:
+            if not (copies := find_copies(step.subject, parents)):
+                return ""
+            statement = step.workspace.gate.state_plan(copies.planned, step.subject, step.written)
+        except StatementError, TableError:
+            return ""
+        return Proposal(statement, copies.earlier)
+
+
 STRATEGIES: Final[Sequence[Strategy]] = (
     RecalculatedPlan(),
     NamedOperator(),
@@ -238,12 +256,12 @@ STRATEGIES: Final[Sequence[Strategy]] = (
 
 @interruptible
 def first_proposal(step: Evidence) -> Proposal | str:
-    """The proposal of the first strategy that holds, or else the reason that the last one gives."""
+    """The proposal of the first strategy that holds, or else that of the copies, or else the last reason."""
     outcome: Proposal | str = ""
     for strategy in STRATEGIES:
         if isinstance(outcome := strategy.propose(step), Proposal):
-            break
-    return outcome
+            return outcome
+    return CopiesInTheData().propose(step) or outcome
 
 
 def _collect_hints(step: Evidence) -> tuple[FromHints, Written] | None:
