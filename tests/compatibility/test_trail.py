@@ -37,12 +37,16 @@ def test_a_step_with_a_shortcut_stays_exact(name):
     assert (read_receipt(receipt).version, zkp.verify(receipt).exact) == (10, True)
 
 
-@pytest.mark.parametrize(("name", "typed"), [("older", []), ("raised", ["pay"])])
-def test_a_trail_keeps_its_verdict(files, name, typed):
-    audit = check(f"{name}.html", EDITOR, allow="authors-numbers")
+@pytest.mark.parametrize(("name", "calculated"), [("older", []), ("raised", ["pay"])])
+def test_a_trail_keeps_its_verdict(files, name, calculated):
+    audit = check(f"{name}.html", EDITOR)
     trail = audit.to_json()["trail"]
-    assert (audit.verdict, trail["typed_columns"]) == ("confirmed", typed)
-    assert fixtures.holds(trail, EXPECTED["trails"][name])
+    assert audit.verdict == "confirmed"
+    # A raise for everyone counted as the author's numbers then, and is routine now.
+    assert EXPECTED["trails"][name]["typed_columns"] == calculated
+    assert fixtures.holds(
+        trail, EXPECTED["trails"][name] | {"typed_columns": [], "changed_columns": calculated}
+    )
     assert check(f"{name}.html").verdict == "draft"
 
 

@@ -296,7 +296,7 @@ def test_a_trail_is_a_success_for_its_author_and_with_each_reservation_that_a_re
             audit = zkp.check_result("delivery", allow=[other for other in NAMES if other != name])
             assert (audit.status, [reservation.name for reservation in audit.reservations]) == (
                 "unconfirmed",
-                [name],
+                ["column=age" if name == "authors-numbers" else name],
             )
 
 

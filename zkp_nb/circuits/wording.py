@@ -20,18 +20,21 @@ def name_of(names: Mapping[str, str], dataset: str) -> str:
 
 def names_of(records: Mapping[str, DatasetRecord]) -> dict[str, str]:
     """Names for sentences; datasets with the same name are distinguished by the first digits of their ids."""
-    often = Counter(record.name for record in records.values())
+    return distinct_names({dataset: record.name for dataset, record in records.items()})
+
+
+def distinct_names(given: Mapping[str, str]) -> dict[str, str]:
+    """Returns the names of some datasets by id, with the first digits of the id wherever two are the same."""
+    often = Counter(given.values())
     names = {
-        dataset: record.name
-        if often[record.name] == 1 and not imitates_id(record.name, dataset)
-        else f"{record.name} {dataset[:8]}"
-        for dataset, record in records.items()
+        dataset: name if often[name] == 1 and not imitates_id(name, dataset) else f"{name} {dataset[:8]}"
+        for dataset, name in given.items()
     }
     digits = 8
     while len(set(names.values())) < len(names):
         # A name imitates a disambiguated one, or ids were brute-forced to share a prefix.
         digits += 1
-        names = {dataset: f"{record.name} {dataset[:digits]}" for dataset, record in records.items()}
+        names = {dataset: f"{name} {dataset[:digits]}" for dataset, name in given.items()}
     return names
 
 

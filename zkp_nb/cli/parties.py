@@ -254,7 +254,7 @@ def check(
     The exit code is 0 only if it is confirmed.
 
     The folder of zkp.deliver and the trail of df.zkp.save_trail are confirmed by their --signer. The command prints
-    every step and the verdict. Every file of a folder is checked.
+    the verdict and every step. Every file of a folder is checked.
 
     Any other RESULT is checked against its --method. It is a ZIP archive, with the outputs in its folder files.
     It may also be a folder, a report, or a link, which supplies the id and leads to the newest edition. The

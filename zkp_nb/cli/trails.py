@@ -19,11 +19,15 @@ def print_trail(audit: TrailAudit, report: Path | None, *, details: bool, as_jso
         say(
             f"Wrote {save(report, '.html', trail_report(audit, is_readers=True), 'The report')}.", err=as_json
         )
-    return print_audit(audit, as_json=as_json, lines=_trail_lines(audit, details=details))
+    exit_code = print_audit(audit, as_json=as_json, lines=())
+    if not as_json:
+        for line in _trail_lines(audit, details=details):
+            say(line)
+    return exit_code
 
 
 def _trail_lines(audit: TrailAudit, *, details: bool) -> Iterator[str]:
-    """Yields all that comes before the verdict. That names the first failure, so only further ones are listed."""
+    """Yields all that follows the verdict. That names the first failure, so only further ones are listed."""
     if details:
         yield from audit.lines()
         return

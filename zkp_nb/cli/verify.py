@@ -15,9 +15,9 @@ import click
 
 from zkp_nb.cli.output import data_file, say, tell
 from zkp_nb.cli.reading import FileOptions, Source, file_options, table_source
-from zkp_nb.errors import ReceiptError
+from zkp_nb.errors import ReceiptError, ZkpError
 from zkp_nb.util.commands import shell_word
-from zkp_nb.verification.reservations import NAMES, OWN_DRAFT, Reservation, unconfirmed_line
+from zkp_nb.verification.reservations import NAMES, OWN_DRAFT, Reservation, read_allow, unconfirmed_line
 from zkp_nb.views.words import SHAPES, grade_of_verdict, grade_words, limits
 
 if TYPE_CHECKING:
@@ -84,12 +84,20 @@ _ledger_keys = click.option(
 )
 
 
+def _read_allow(context: click.Context, parameter: click.Parameter, names: Sequence[str]) -> Sequence[str]:
+    try:
+        read_allow(names)
+    except ZkpError as error:
+        raise click.BadParameter(str(error)) from None
+    return names
+
+
 allow_option = click.option(
     "--allow",
     multiple=True,
-    type=click.Choice(NAMES),
+    callback=_read_allow,
     metavar="WHAT",
-    help=f"Accept this reservation: {', '.join(NAMES)}. May be repeated.",
+    help=f"Accept this reservation: {', '.join(NAMES)}, or column=NAME. May be repeated.",
 )
 
 

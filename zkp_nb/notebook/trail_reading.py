@@ -18,8 +18,10 @@ from zkp_nb.proving.project.read_back import why_new_source
 from zkp_nb.verification.auditing.versions import split_version
 from zkp_nb.verification.disclosure.small_groups import is_parameter_table
 from zkp_nb.verification.provenance import Table
-from zkp_nb.verification.trails.course import authors_share
-from zkp_nb.verification.trails.grading import Flaw, grade_trail, sources_of, table_flaws
+from zkp_nb.verification.trails.authors_share import AuthorsShare
+from zkp_nb.verification.trails.flaws import Flaw, table_flaws
+from zkp_nb.verification.trails.grading import grade_trail, sources_of
+from zkp_nb.verification.trails.holding import what_is_proven
 from zkp_nb.verification.trails.step_counts import Draw, draw_of
 from zkp_nb.views.trail_summary import Outdated, TrailLink, TrailSource, TrailSummary
 
@@ -69,8 +71,8 @@ def _summary(
     grade = grade_trail(trace, frames, sources_of(trace, frames, trail.signers))
     sources = tuple(_source(project, trail, table) for table in grade.tables if not table.steps)
     typed_rows = ""
-    if not grade.gap and any(source.signers for source in sources):
-        typed_rows, _ = authors_share(trace, grade.steps)
+    if any(source.signers for source in sources):
+        typed_rows = AuthorsShare(trace, grade).typed_rows
     counts = grade.counts
     # A reader sees these as tables that nobody has signed. Only the vault knows that they are no sources.
     unknown = [source.unknown_origin for source in sources if source.unknown_origin]
@@ -83,6 +85,7 @@ def _summary(
         counts=counts,
         grade="asserted" if unknown else grade.grade,
         first_link=next(iter([*unknown, *flawed]), None),
+        holds="" if unknown else what_is_proven(grade),
         typed_rows=typed_rows,
         colleagues=tuple(
             dict.fromkeys(trail.colleagues[label] for label in labels if label in trail.colleagues)

@@ -14,13 +14,24 @@ from dataclasses import dataclass
 from typing import Final, Literal, TypeAlias, get_args
 
 from zkp_nb.errors import ZkpError
+from zkp_nb.util.commands import shell_word
+from zkp_nb.util.text import printable
 
 ReservationName: TypeAlias = Literal[
-    "draft", "authors-numbers", "prepared-data", "assumed-types", "unchecked-files", "asserted"
+    "draft",
+    "authors-numbers",
+    "prepared-data",
+    "assumed-types",
+    "unchecked-files",
+    "asserted",
+    "chosen-rows",
+    "chosen-order",
 ]
 
 Allow: TypeAlias = str | Iterable[str]
-"""The names of the reservations that a reader accepts."""
+"""The names of the reservations that a reader accepts. That about one column of a trail is `column=NAME`."""
+
+COLUMN: Final = "column="
 
 NAMES: Final[tuple[ReservationName, ...]] = get_args(ReservationName)
 
@@ -38,14 +49,22 @@ class Reservation:
         name: by which a reader accepts it.
         sentence: what they would have to trust.
         is_own: it is a draft under the reader's own setup.
+        kind: a wider name that accepts it too, with all others of its kind.
     """
 
-    name: ReservationName
+    name: str
     sentence: str
     is_own: bool = False
+    kind: ReservationName | None = None
+
+    @property
+    def option(self) -> str:
+        """The name to propose. A sender's column that a sentence cannot spell out is accepted by its kind."""
+        is_spelled = printable(self.name) == self.name and "`" not in self.name
+        return self.name if is_spelled or self.kind is None else self.kind
 
     def __str__(self) -> str:
-        return f"{self.sentence} To accept that, add `--allow {self.name}`."
+        return f"{self.sentence} To accept that, add {allow_options([self])}."
 
     def to_json(self) -> dict[str, str]:
         """Returns it as JSON values."""
@@ -70,18 +89,29 @@ def draft(*, is_own: bool) -> Reservation:
     return Reservation("draft", "Whoever made the trusted setup could have forged the proofs.", is_own)
 
 
+def allow_options(reservations: Iterable[Reservation]) -> str:
+    """Returns the options of the command line that accept some reservations, for a sentence."""
+    names = dict.fromkeys(reservation.option for reservation in reservations)
+    return f"`{' '.join(f'--allow {shell_word(name)}' for name in names)}`"
+
+
 def unconfirmed_line(reservation: Reservation) -> str:
     """Returns the verdict of a check that lacks only the reader's acceptance of this."""
     return f"Not confirmed. {reservation}"
 
 
+def column_of(name: str) -> str:
+    """Returns the column that the name of a reservation is about, or ""."""
+    return name.removeprefix(COLUMN) if name.startswith(COLUMN) else ""
+
+
 def read_allow(allow: Allow) -> frozenset[str]:
     """Returns the names that a reader gave. Raises `ZkpError` for an unknown one."""
     names = frozenset([allow] if isinstance(allow, str) else allow)
-    if unknown := names.difference(NAMES):
+    if unknown := [name for name in names.difference(NAMES) if not column_of(name)]:
         raise ZkpError(
             f"There is no reservation {min(map(repr, unknown))} to allow.",
-            todo=f"Choose from {', '.join(NAMES)}.",
+            todo=f"Choose from {', '.join(NAMES)} and {COLUMN}NAME.",
         )
     return names
 
@@ -92,13 +122,24 @@ def is_own_draft(reservations: Iterable[Reservation]) -> bool:
     return bool(drafts) and all(reservation.is_own for reservation in drafts)
 
 
+def unaccepted(reservations: Collection[Reservation], allow: Collection[str]) -> list[Reservation]:
+    """Returns all reservations that keep a check from succeeding."""
+    accepted = {*allow, *_OF_OWN_DRAFT} if is_own_draft(reservations) else {*allow}
+    return [
+        reservation
+        for reservation in reservations
+        if accepted.isdisjoint((reservation.name, reservation.kind)) and not reservation.is_own
+    ]
+
+
 def open_reservations(
     reservations: Collection[Reservation], allow: Collection[str]
 ) -> tuple[Reservation, ...]:
-    """Returns the reservations that keep a check from succeeding, one of each name."""
-    accepted = {*allow, *_OF_OWN_DRAFT} if is_own_draft(reservations) else allow
+    """Returns what a reader must still accept: one reservation of each name, and none that another covers."""
+    remaining = unaccepted(reservations, allow)
+    names = {reservation.name for reservation in remaining}
     by_name: dict[str, Reservation] = {}
-    for reservation in reservations:
-        if reservation.name not in accepted and not reservation.is_own:
+    for reservation in remaining:
+        if reservation.kind not in names:
             by_name.setdefault(reservation.name, reservation)
     return tuple(by_name.values())

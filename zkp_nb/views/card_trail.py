@@ -87,6 +87,8 @@ def card_trail(receipt: Receipt, summary: TrailSummary) -> CardTrail:
     shape, label, _ = trail_badge(grade, is_draft=is_draft, is_outdated=is_outdated)
     room = MAX_WORDS - _words(f"{shape} {label} {sentence} {reservation}")
     problem, cell_id = _problem(summary, room)
+    if _words(f"{problem} {summary.holds}") <= room:
+        sentence = f"{sentence} {summary.holds}".rstrip()
     hides_a_gap = not summary.is_exact and grade_of(receipt) != summary.grade
     plain = [summary.sentence, summary.warnings[0]] if hides_a_gap else []
     can_be_saved = is_signed or summary.counts.total() > 0

@@ -2,6 +2,7 @@
 
 from __future__ import annotations
 
+import json
 from collections import defaultdict
 from collections.abc import Iterator, Sequence
 from textwrap import shorten
@@ -30,7 +31,7 @@ from zkp_nb.verification.auditing.findings import Status, Unconfirmed
 from zkp_nb.verification.auditing.verdicts import SHAPES, Medium, Words, verdict_words
 from zkp_nb.verification.auditing.versions import split_version
 from zkp_nb.verification.provenance import Table, Trace
-from zkp_nb.verification.reservations import Reservation
+from zkp_nb.verification.reservations import Reservation, allow_options, column_of
 from zkp_nb.verification.signed_terms import term_differences
 from zkp_nb.verification.trails.step_counts import count_steps, draw_of
 from zkp_nb.views.cards import quiet, warnings
@@ -88,16 +89,24 @@ def next_steps(missing: Sequence[Unconfirmed], medium: Medium) -> Content:
     return [element("p", element("strong", "Next: "), prose(step)) for step in dict.fromkeys(steps)]
 
 
-def reservations_view(reservations: Sequence[Reservation], medium: Medium) -> Content:
+def reservations_view(
+    reservations: Sequence[Reservation], medium: Medium, *, is_trail: bool = False
+) -> Content:
     """Returns what is left to trust, and how the reader accepts it in this medium."""
-    lines = []
-    for reservation in reservations:
-        advice = f'pass `allow=["{reservation.name}"]`'
-        if medium != "card":
-            key = reservation.name.replace("-", "_")
-            advice = f"check it with a policy that has `allow.{key} = true`"
-        lines.append(element("p", prose(f"{reservation.sentence} To accept that, {advice}.")))
-    return lines
+    if not reservations:
+        return None
+    wide = [reservation.sentence for reservation in reservations if not reservation.kind]
+    names = [*dict.fromkeys(reservation.option for reservation in reservations)]
+    if medium == "card":
+        advice = f"pass `allow={json.dumps(names, ensure_ascii=False)}`"
+    elif is_trail and medium != "viewer":
+        advice = f"enter {allow_options(reservations)} under step 2"
+    else:
+        settings = [f"`allow.{name.replace('-', '_')} = true`" for name in names if not column_of(name)]
+        if columns := [*filter(None, map(column_of, names))]:
+            settings.append(f"`allow.columns = {json.dumps(columns, ensure_ascii=False)}`")
+        advice = f"check it with a policy that has {listed(settings)}"
+    return element("p", prose(" ".join([*wide, f"To accept that, {advice}."])))
 
 
 def verdict_banner(

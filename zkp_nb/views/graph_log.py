@@ -13,7 +13,6 @@ from dataclasses import dataclass, field, replace
 from typing import TYPE_CHECKING, Final
 from weakref import WeakKeyDictionary
 
-from zkp_nb.circuits.lineage import Cell, Step, tainted_columns
 from zkp_nb.circuits.models.roles import model_kinds
 from zkp_nb.circuits.statement import Records, parse
 from zkp_nb.circuits.wording import names_of
@@ -30,7 +29,8 @@ from zkp_nb.verification.edges import Order
 from zkp_nb.verification.logged_edges import EntryOrder, LoggedEdges
 from zkp_nb.verification.outcome import why_no_proof
 from zkp_nb.verification.provenance import Table, Trace
-from zkp_nb.verification.trails.grading import Flaw, step_flaws, worst_flaws
+from zkp_nb.verification.trails.flaws import Flaw, step_flaws, worst_flaws
+from zkp_nb.verification.trails.spreading import Spread
 from zkp_nb.verification.verdict import asserted_reason, output_ids, sentence_of
 from zkp_nb.views.graph_cache import KeptGraph, StepWords, load_graph, save_graph
 from zkp_nb.views.graph_nodes import Graph, Node, columns_of, origin_words
@@ -74,25 +74,27 @@ class _Entry:
 
 
 class _Taints:
-    """Follows the columns without an exact chain from the sources. A step whose inputs are as before costs nothing."""
+    """Follows the columns that a flaw reaches. A table whose steps are as before costs nothing."""
 
     def __init__(self) -> None:
-        self._known: dict[Hashable, frozenset[Cell]] = {}
+        self._ways: dict[Hashable, int] = {}
+        self._known: dict[int, tuple[str, ...]] = {}
 
-    def of(self, order: Order, flaws: Mapping[str, Flaw], records: Records) -> dict[str, frozenset[Cell]]:
-        """Returns those of each derived table."""
-        tainted: dict[str, frozenset[Cell]] = {}
-        for table, step in order.origins.items():
-            flaw = flaws.get(table)
-            is_cut = flaw is not None and flaw.opens_rows
-            inherited = frozenset[Cell]().union(*(tainted.get(parent, ()) for parent in step.inputs))
-            key = step.receipts, table, is_cut, inherited
-            if key not in self._known:
-                link = Step(None if is_cut else step.statement, step.outputs)
-                cells = tainted_columns([link], records, known=inherited)
-                self._known[key] = frozenset(cell for cell in cells if cell[0] == table)
-            tainted[table] = self._known[key].union((table, name) for name in (flaw.columns if flaw else ()))
-        return tainted
+    def of(self, trace: Trace, flaws: Mapping[str, Flaw]) -> dict[str, tuple[str, ...]]:
+        """Returns those of each table that comes after a flaw, given the flaw of each step by its result."""
+        ways: dict[str, int] = {}
+        for table, step in trace.order.origins.items():
+            earlier = tuple(ways.get(parent) for parent in step.inputs)
+            if table in flaws or any(way is not None for way in earlier):
+                key = step.receipts, table, flaws[table].cause if table in flaws else None, earlier
+                ways[table] = self._ways.setdefault(key, len(self._ways))
+        if new := [table for table, way in ways.items() if way not in self._known]:
+            above = {ancestor for table in new for ancestor in trace.above(table)}
+            steps = {id(step): step for table, step in trace.order.origins.items() if table in above}
+            own = {table: flaw for table, flaw in flaws.items() if table in above}
+            spread = Spread(trace, [*steps.values()], trace.order.facts, own)
+            self._known |= {ways[table]: tuple(spread.grade(table).columns) for table in new}
+        return {table: self._known[way] for table, way in ways.items()}
 
 
 class _Reader:
@@ -289,9 +291,10 @@ def _graph(
     order = ordering.of([entry.edges for entry in entries if entry.edges], records)
     steps = [*{id(step): step for step in order.origins.values()}.values()]
     by_result = step_flaws(steps, order.facts, records, ordering.names)
-    tainted = taints.of(order, by_result, records)
+    trace = Trace((), records, ordering.names, order)
+    tainted = taints.of(trace, by_result)
     # As for a reader, a table that only a later proof needs is a part of that step.
-    tables = {table.id: table for table in Trace((), records, ordering.names, order).tables}
+    tables = {table.id: table for table in trace.tables}
     flaws = worst_flaws(tables.values(), by_result)
     facts = _facts(order, by_label)
     used = {parent for step in steps for parent in step.inputs}
@@ -314,9 +317,7 @@ def _graph(
             state="committed",
             sentence=origin_words(models.get(table, "")),
             facts=tuple(facts.get(table, ())),
-            unlinked=tuple(
-                column.name for column in record.columns if (table, column.name) in tainted.get(table, ())
-            ),
+            unlinked=tainted.get(table, ()),
             model=models.get(table, ""),
         )
         logged = by_label[step.receipts[0]] if step else commitment

@@ -98,7 +98,10 @@ def trail_view(audit: TrailAudit, medium: Medium = "page", *, can_ask: bool = Fa
     is_open = audit.status != "confirmed" or bool(audit.files or audit.chain.last.files)
     advice: Content = None
     if audit.status == "unconfirmed":
-        advice = [next_steps(audit.unconfirmed, medium), reservations_view(audit.reservations, medium)]
+        advice = [
+            next_steps(audit.unconfirmed, medium),
+            reservations_view(audit.reservations, medium, is_trail=True),
+        ]
     course: Content = None
     if audit.status != "failed":
         figures = _figures(audit, has_marks=True)

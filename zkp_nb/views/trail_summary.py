@@ -102,6 +102,7 @@ class TrailSummary:
         counts: the number of steps of each grade.
         grade: that of the reader's `TrailGrade`.
         first_link: the first step that keeps the frames from being exact, or else the first that is not exact.
+        holds: if the frames are not exact, a sentence on what is proven of their rows and columns.
         typed_rows: on a signed trail, the name of the first table into which the author has typed rows.
         colleagues: the names on the keys of those who have proven earlier stretches.
         size: that of the first frame, such as "168 rows".
@@ -113,6 +114,7 @@ class TrailSummary:
     counts: Counter[str]
     grade: str
     first_link: TrailLink | None = None
+    holds: str = ""
     typed_rows: str = ""
     colleagues: tuple[str, ...] = ()
     size: str = ""
@@ -162,7 +164,7 @@ class TrailSummary:
                 f"The step to {name} leaves some columns unproven, but nothing here depends on them."
             )
         elif self.first_link:
-            lines.append(str(self.first_link))
+            lines += filter(None, [str(self.first_link), self.holds])
         if not self.is_exact and (others := self.counts["weak"] + self.counts["asserted"] - 1) > 0:
             lines.append(f"`.zkp.graph()` shows {count_of(others, 'further step')} to look at.")
         if self.typed_rows:

@@ -122,11 +122,10 @@ def test_rows_typed_in_an_exact_step(signed, code):
 
 TYPED_VALUES = {
     "where": (["out = staff.assign(pay=staff.pay.where(staff.age < 50, 99_000))"], "pay"),
-    "labels": (['out = staff.assign(team=staff.team.map({"north": "south", "south": "north"}))'], "team"),
     "a sign": (['out = staff.assign(team=staff.team.where(staff.age < 50, "+"))'], "team"),
     "renamed and filtered": (
         [
-            "up = staff.assign(x=staff.age * 1.21)",
+            "up = staff.assign(x=staff.age * (1 + 0.21 * (staff.team == 'west')))",
             "some = up[up.age > 25]",
             'out = some.rename(columns={"x": "y"})',
         ],
@@ -148,7 +147,8 @@ TYPED_VALUES = {
 def test_values_typed_in_an_exact_step(signed, cells, column):
     trails_of(*cells, names=["out"])
     audit = check("out.html", signed.editor)
-    assert first_line(audit).endswith(f"The author's own numbers or text are in `{column}`.")
+    assert f"`{column}` is the author's word." in first_line(audit)
+    assert f"The author's own numbers or text are in `{column}`." in audit.summary
     assert audit.requiring(["all-signed"]).status == "failed"
 
 
@@ -162,10 +162,10 @@ def test_a_second_derivation_that_types_what_the_first_leaves_unproven(signed, m
     first = check("first.html", signed.editor)
     assert (first.verdict, [reservation.name for reservation in first.reservations]) == (
         "unconfirmed",
-        ["asserted"],
+        ["column=pay"],
     )
     assert len(parts_of("out.html")[1]) == 2
-    assert first_line(check("out.html", signed.editor)).endswith("numbers or text are in `pay`.")
+    assert "numbers or text are in `pay`." in check("out.html", signed.editor).summary
 
 
 def test_facts_about_a_table_outside_the_trail_are_shown_nowhere(signed):
@@ -192,7 +192,8 @@ def test_a_rounding_error_that_a_later_step_magnifies(signed, no_recalculation):
     trails_of(root, "out = rooted.assign(pay=rooted.pay.where(rooted.root > 5.5))", names=["out"])
     audit = check("out.html", signed.editor)
     assert audit.verdict == "unconfirmed"
-    assert "let the author choose the values of `pay`." in first_line(audit)
+    assert "let the author choose the values of `pay`." in audit.summary
+    assert [reservation.name for reservation in audit.reservations] == ["column=pay"]
 
 
 def test_rows_chosen_by_a_rounding_error(signed, no_recalculation):
@@ -201,7 +202,7 @@ def test_rows_chosen_by_a_rounding_error(signed, no_recalculation):
     for name in ("out.html", "marked.html"):
         audit = check(name, signed.editor)
         assert audit.verdict == "unconfirmed"
-        assert "let the author choose the rows of `out`." in first_line(audit)
+        assert "let the author choose the rows of `out`." in audit.summary
 
 
 def test_a_readers_report_names_only_signers_who_count(signed):
@@ -247,7 +248,7 @@ def test_picked_rows_and_an_unproven_step(signed):
     trails_of(picked, "out = some[some.age > 21]", names=["out"])
     audit = check("out.html", signed.editor)
     assert audit.verdict == "unconfirmed"
-    assert "The step to `some` is" in first_line(audit)
+    assert "The step to `some` is" in audit.summary
 
 
 @pytest.mark.parametrize("setup", ["development", "under the signer's name"])

@@ -80,13 +80,13 @@ def test_a_file_is_checked_with_its_opening(signed):
 
 
 def test_the_first_line_names_the_authors_numbers_and_a_reader_can_refuse_them(signed):
-    step = "monthly = older.assign(month=older.pay // 12, pay=older.pay / 1000)"
+    step = "monthly = older.assign(month=older.pay.where(older.age > 40, 3_000), pay=older.pay / 1000)"
     facts = 'monthly.zkp.prove(zkp.sum("month"), zkp.sum("age"))'
     with kernel("%zkp_track on", READ, *STEPS, step, facts, 'monthly.zkp.save_trail("monthly")'):
         pass
     audit = check("monthly.html", signed.editor)
-    assert (audit.verdict, audit.reservations[0].name) == ("unconfirmed", "authors-numbers")
-    assert first_line(audit).endswith("The author's own numbers or text are in `month`.")
+    assert (audit.verdict, audit.reservations[0].name) == ("unconfirmed", "column=month")
+    assert "3 of 4 columns are confirmed. `month` is the author's word." in first_line(audit)
     assert "calculate, rename or repeat the values of `pay`." in audit.summary
     lines = [*audit.lines()]
     assert any(line.startswith("◐ With the author's numbers: The sum of month") for line in lines)
@@ -109,7 +109,7 @@ def test_an_unproven_column_matters_only_while_the_frame_depends_on_it(signed):
     assert check("plain.html", signed.editor).verdict == "confirmed"
     audit = check("noted.html", signed.editor)
     assert audit.verdict == "unconfirmed"
-    assert "No proof covers where `note` came from." in first_line(audit)
+    assert "No proof covers where `note` came from." in audit.summary
 
 
 def test_without_tracking_the_step_is_proven_when_the_trail_is_saved(signed):

@@ -11,7 +11,7 @@ from zkp_nb.util.reasons import Reason
 if TYPE_CHECKING:
     from zkp_nb.proving.project.workspace import Workspace
     from zkp_nb.receipt import Receipt
-    from zkp_nb.verification.trails.grading import Flaw
+    from zkp_nb.verification.trails.flaws import Flaw
 
 
 _AVOID_ROUNDED_VALUES: Final = (
@@ -24,7 +24,7 @@ def why_flawed(workspace: Workspace, flaw: Flaw, receipt: Callable[[], Receipt])
     """Returns the cause of a flaw, with a remedy if one is known. `receipt` fetches that of its step."""
     if flaw.kind == "rounding":
         return Reason(flaw.cause, _AVOID_ROUNDED_VALUES)
-    if flaw.kind == "grows" or flaw.step.doubt:
+    if flaw.kind in ("grows", "unbounded") or flaw.step.doubt:
         return Reason(flaw.cause)
     reason = why_weak(workspace, receipt())
     return reason if reason.cause else Reason(flaw.cause, reason.rewrite)

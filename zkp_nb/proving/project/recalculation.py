@@ -26,7 +26,8 @@ from zkp_nb.proving.planner.inlining import inline_table
 from zkp_nb.proving.planner.rewriting import pruned
 from zkp_nb.proving.project.ledger_trails import read_trail
 from zkp_nb.verification.provenance.accumulation import Accumulation
-from zkp_nb.verification.trails.grading import sources_of, steps_of
+from zkp_nb.verification.trails.flaws import steps_of
+from zkp_nb.verification.trails.grading import sources_of
 
 if TYPE_CHECKING:
     from zkp_nb.proving.project.workspace import Workspace

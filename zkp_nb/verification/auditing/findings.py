@@ -23,12 +23,13 @@ from zkp_nb.verification.auditing.story_reservations import story_reservations
 from zkp_nb.verification.auditing.verdicts import Conclusion, Medium, Verdict, Words, conclude, verdict_words
 from zkp_nb.verification.handovers import coverage_sentence
 from zkp_nb.verification.provenance import Trace
-from zkp_nb.verification.reservations import Reservation, open_reservations
+from zkp_nb.verification.reservations import Reservation, open_reservations, unaccepted
 from zkp_nb.verification.standard.description import CUSTOM, StandardMethod
 from zkp_nb.verification.standard.recognition import recognise
 
 if TYPE_CHECKING:
     from zkp_nb.formats.history import History
+    from zkp_nb.verification.edges import ProvenanceEdge
     from zkp_nb.verification.editions.changes import Changes
     from zkp_nb.verification.published import PublishedTable
     from zkp_nb.verification.shown_cells import ShownNotebook
@@ -122,6 +123,7 @@ class Finding:
         for_others: replaces `detail` in a report, if that is true only for whoever ran the audit.
         reservation: what it leaves to trust, if the reader can accept that by name. It stays once it is accepted.
         files: the table files that it is about.
+        statements: for a required claim, those that meet it.
     """
 
     rule: Rule
@@ -134,6 +136,7 @@ class Finding:
     for_others: str = field(default="", repr=False)
     reservation: Reservation | None = field(default=None, repr=False)
     files: tuple[Path, ...] = field(default=(), repr=False, compare=False)
+    statements: tuple[ProvenanceEdge, ...] = field(default=(), repr=False, compare=False)
 
     @property
     def status(self) -> Status:
@@ -150,16 +153,13 @@ class Finding:
 def with_accepted(findings: Sequence[Finding], allow: Collection[str]) -> tuple[Finding, ...]:
     """Returns the findings, of which those pass that lacked only a reservation which is accepted."""
     reservations = [finding.reservation for finding in findings if finding.reservation]
-    open_names = {reservation.name for reservation in open_reservations(reservations, allow)}
+    remaining = {*unaccepted(reservations, allow)}
     settled = []
     for finding in findings:
         reservation = finding.reservation
-        if (
-            reservation
-            and finding.status == "unconfirmed"
-            and (reservation.is_own or reservation.name not in open_names)
-        ):
-            settled.append(replace(finding, ok=True, waived=reservation.name in allow, unconfirmed=None))
+        if reservation and finding.status == "unconfirmed" and reservation not in remaining:
+            is_waived = reservation.name in allow or reservation.kind in allow
+            settled.append(replace(finding, ok=True, waived=is_waived, unconfirmed=None))
         else:
             settled.append(finding)
     return tuple(settled)

@@ -37,7 +37,7 @@ from zkp_nb.formats.parsing import FailFastModel
 from zkp_nb.formats.signed_datasets import parse_signer
 from zkp_nb.util.encoding import decode_text
 from zkp_nb.verification.auditing.claim_names import STATED_AS
-from zkp_nb.verification.reservations import NAMES, Allow, read_allow
+from zkp_nb.verification.reservations import COLUMN, NAMES, Allow, column_of, read_allow
 
 if TYPE_CHECKING:
     from cryptography import x509
@@ -317,12 +317,16 @@ class Allowed(_Section):
     rewritten_keys: bool = False
     unbound_sources: bool = False
     unchecked_files: bool = False
+    chosen_rows: bool = False
+    chosen_order: bool = False
+    columns: Names = ()
     formulas: Names = ()
 
     @property
     def reservations(self) -> frozenset[str]:
         """The names of the reservations that it accepts. `untrusted_setup` means `draft`."""
         names = frozenset(name for name in NAMES if getattr(self, name.replace("-", "_")))
+        names |= {COLUMN + column for column in self.columns}
         return names | {"draft"} if self.untrusted_setup else names
 
     def accepts(self, freedoms: Iterable[Freedom]) -> bool:
@@ -559,7 +563,9 @@ class AuditPolicy(_Section):
 
     def allowing(self, allow: Allow) -> AuditPolicy:
         """The policy that also accepts these reservations. Raises `ZkpError` for an unknown name."""
-        allowed = {name.replace("-", "_"): True for name in read_allow(allow)}
+        names = read_allow(allow)
+        allowed: dict[str, object] = {name.replace("-", "_"): True for name in names.intersection(NAMES)}
+        allowed["columns"] = (*self.allow.columns, *sorted(filter(None, map(column_of, names))))
         return self.model_copy(update={"allow": self.allow.model_copy(update=allowed)})
 
     def demanding(self, *, steps: str | None = None, period: str | None = None) -> AuditPolicy:

@@ -57,6 +57,7 @@ from zkp_nb.verification.auditing.tables import check_query, check_unchanged, st
 from zkp_nb.verification.auditing.versions import (
     TrailNames,
     resolve_version,
+    short_names,
     split_version,
     trail_names,
     version_notes,
@@ -189,7 +190,7 @@ def audit_trail(
         frames: their ids.
         files: the id of each delivered frame, by the name of its file.
     """
-    provenance = trace(path, verifier=verifier, allow=policy.allow.reservations)
+    provenance = trace(path, verifier=verifier, allow=policy.allow.reservations, _naming=short_names)
     if not provenance.receipts:
         raise ReceiptError("There are no receipts to audit.")
     names = trail_names(provenance, frames, files)
@@ -276,6 +277,7 @@ class _Auditor:
             checks, matched = check_claim(
                 claim, self._trace, self._find_table, self._error_bounds, self._policy
             )
+            checks = [replace(check, statements=tuple(matched)) for check in checks]
             on_claims += checks if matched else self._check_split_claim(claim) or checks
             required += matched
 

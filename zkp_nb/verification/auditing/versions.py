@@ -7,10 +7,13 @@ are about the same table.
 from __future__ import annotations
 
 import re
+from collections import defaultdict
 from collections.abc import Collection, Iterator, Mapping
 from typing import NamedTuple
 
 from zkp_nb.circuits.naming import fence
+from zkp_nb.circuits.wording import distinct_names
+from zkp_nb.formats.records import DatasetRecord
 from zkp_nb.verification.auditing.findings import Finding
 from zkp_nb.verification.provenance import Trace
 
@@ -35,6 +38,23 @@ def resolve_version(name: str, trace: Trace, policy_names: Collection[str] = ())
     latest = (table.id for table in trace.tables if table.record.name == versions[-1])
     ancestors = {trace.records[ancestor].name for table in latest for ancestor in trace.above(table)}
     return name if name in ancestors else versions[-1]
+
+
+def short_names(records: Mapping[str, DatasetRecord]) -> dict[str, str]:
+    """Returns names for the tables of a trail, without the versions that their author's project has counted.
+
+    Of several versions in the trail, the first has the plain name, and the others `name #2` and so on.
+    """
+    versions = defaultdict[str, set[int]](set)
+    for record in records.values():
+        name, version = split_version(record.name)
+        versions[name].add(version)
+    names = {}
+    for table, record in records.items():
+        name, version = split_version(record.name)
+        place = sorted(versions[name]).index(version) + 1
+        names[table] = f"{name} #{place}" if place > 1 else name
+    return distinct_names(names)
 
 
 class TrailNames(NamedTuple):

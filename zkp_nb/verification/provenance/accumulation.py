@@ -24,6 +24,7 @@ class Accumulation:
         steps: parents first.
         facts: what is stated of the tables; only `sorted` matters.
         tolerances: False takes the steps' own bounds as 0, which leaves the effect of their other freedoms.
+        choices: False takes those other freedoms and unproven values as given, which leaves the effect of errors.
     """
 
     def __init__(
@@ -33,14 +34,17 @@ class Accumulation:
         records: Records,
         *,
         tolerances: bool = True,
+        choices: bool = True,
     ) -> None:
-        self._records, self._tolerances = records, tolerances
+        self._records, self._tolerances, self._choices = records, tolerances, choices
         self._sorted_by = [
             (fact.inputs[0], name) for fact in facts if fact.statement for name in fact.statement.sort_key
         ]
         self._bounds: dict[str, dict[str, Bound]] = {}
         self._reordered: set[str] = set()
         """The tables whose row order depends on values that are not exact."""
+        self.with_other_rows: set[str] = set()
+        """The results of plans whose rows depend on such values."""
         for step in steps:
             self._add_step(step)
 
@@ -58,8 +62,10 @@ class Accumulation:
     def _add_step(self, step: ProvenanceEdge) -> None:
         statement = step.statement
         is_free = any(freedom.cause not in (Cause.TOLERANCE, Cause.ASSERTED) for freedom in step.freedoms)
+        if not (self._choices or step.proven):
+            return
         # A small gradient does not bound the distance from the optimum.
-        if statement is None or is_free or not step.proven or step.kind == "trained":
+        if statement is None or (is_free and self._choices) or not step.proven or step.kind == "trained":
             self._bounds |= {table: dict.fromkeys(self._columns(table), UNLIMITED) for table in step.outputs}
             self._reordered.update(step.outputs)
             return
@@ -70,10 +76,12 @@ class Accumulation:
             inherited, same_order = follow(statement)
         own = statement.bounds(self._records) if self._tolerances else {}
         own = {**own, **dict.fromkeys(statement.unproven, UNLIMITED)}
+        given = () if self._choices else statement.unproven
         for table in step.outputs:
             bounds = {
                 name: compose(inherited.get((table, name), EXACT), own.get(name, EXACT))
                 for name in self._columns(table)
+                if name not in given
             }
             self._bounds[table] = {name: bound for name, bound in bounds.items() if bound != EXACT}
             # A `sorted` fact may be what fixes the order.
@@ -94,6 +102,8 @@ class Accumulation:
             for scanned, table in zip(tables_of(plan), step.inputs, strict=True)
         }
         result = deviation_of(plan, tables)
+        if not result.same_rows:
+            self.with_other_rows.add(output)
         columns = zip(self._columns(output), result.columns.values(), strict=True)
         bounds = {(output, name): bound if result.same_rows else UNLIMITED for name, bound in columns}
         return bounds, result.same_rows and result.same_order

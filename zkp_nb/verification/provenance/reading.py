@@ -2,10 +2,10 @@
 
 from __future__ import annotations
 
-from collections.abc import Collection, Iterable, Iterator, Mapping
+from collections.abc import Callable, Collection, Iterable, Iterator, Mapping
 from os import PathLike
 from pathlib import Path
-from typing import cast
+from typing import TypeAlias, cast
 
 from zkp_nb.circuits.wording import names_of
 from zkp_nb.errors import ReceiptError
@@ -21,6 +21,9 @@ from zkp_nb.verification.provenance.tables import Checked, Trace
 from zkp_nb.verification.reservations import Allow
 from zkp_nb.verification.verdict import AnyReceipt, Verdict, Verifier, read_receipt, verify_together
 
+Naming: TypeAlias = Callable[[Mapping[str, DatasetRecord]], Mapping[str, str]]
+"""Returns the name of each table for sentences, by its id."""
+
 
 def trace(
     receipts: AnyReceipt | Iterable[AnyReceipt] | Mapping[str, AnyReceipt],
@@ -28,6 +31,7 @@ def trace(
     verifier: Verifier = "auto",
     ledger_keys: Collection[str] = (),
     allow: Allow = (),
+    _naming: Naming = names_of,
 ) -> Trace:
     """Verifies receipts, offline and without the data, and returns the provenance of their tables.
 
@@ -52,10 +56,12 @@ def trace(
         one = isinstance(receipts, (str, bytes, ReceiptFile)) or not isinstance(receipts, Iterable)
         given = dict(_name_receipts(cast(Iterable[AnyReceipt], [receipts] if one else receipts)))
     verdicts = verify_together(given.values(), verifier=verifier, ledger_keys=ledger_keys, allow=allow)
-    return link_receipts(given, verdicts)
+    return link_receipts(given, verdicts, _naming)
 
 
-def link_receipts(given: Mapping[str, AnyReceipt], verdicts: Iterable[Verdict]) -> Trace:
+def link_receipts(
+    given: Mapping[str, AnyReceipt], verdicts: Iterable[Verdict], naming: Naming = names_of
+) -> Trace:
     """Returns the provenance that some receipts establish, given them by name and the verdict on each."""
     checked = tuple(
         Checked(name, verdict, read_receipt(receipt) if verdict.valid else None)
@@ -66,7 +72,7 @@ def link_receipts(given: Mapping[str, AnyReceipt], verdicts: Iterable[Verdict]) 
     for _, file in files:
         spoken_of = file.spoken_of
         records |= {table: record for table, record in file.records().items() if table in spoken_of}
-    names = names_of(records)
+    names = naming(records)
     return Trace(checked, records, names, order_edges(read_edges(files, names), records, names))
 
 

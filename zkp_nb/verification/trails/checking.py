@@ -19,7 +19,7 @@ from zkp_nb.verification.auditing.policy import AuditPolicy
 from zkp_nb.verification.auditing.rules import SIGNERS_NOT_CHECKED, TRAIL_NOT_CHECKED, audit_trail
 from zkp_nb.verification.auditing.signed_data import SignedData
 from zkp_nb.verification.provenance import Trace
-from zkp_nb.verification.reservations import AUTHORS_NUMBERS, Reservation, is_own_draft
+from zkp_nb.verification.reservations import Reservation, is_own_draft
 from zkp_nb.verification.signed_datasets import (
     FetchList,
     _as_known,
@@ -29,7 +29,9 @@ from zkp_nb.verification.signed_datasets import (
 )
 from zkp_nb.verification.trails.chain import ASK_AGAIN, Chain, read_chain, trail_file
 from zkp_nb.verification.trails.course import Course, course_of
+from zkp_nb.verification.trails.doubts import step_findings
 from zkp_nb.verification.trails.grading import sources_of
+from zkp_nb.verification.trails.required_facts import with_confirmed_facts
 from zkp_nb.verification.trails.verdict import TrailAudit
 from zkp_nb.verification.trust import setup_trust
 from zkp_nb.verification.verdict import Verifier
@@ -40,9 +42,6 @@ HAS_NO_METHOD: Final = Finding(
     "This is the trail of a frame, whose steps its author chose. It follows no agreed method.",
 )
 
-_EXACT_STEPS: Final = Unconfirmed("the steps", "Ask the author for a trail in which every step is exact.")
-_INEXACT: Final = Reservation("asserted", "A step has no proof, or one that leaves the author a choice.")
-_NO_TYPED_ROWS: Final = Unconfirmed("the rows", "Ask the author for a trail without typed rows.")
 _UNSIGNED: Final = Unconfirmed(
     "the data", "Ask the author to have every source signed by someone whom you trust."
 )
@@ -100,8 +99,9 @@ def check_trail(
         course = course_of(trace, frames, sources_of(trace, frames, chain.signed_tables))
     except ZkpError as error:
         return trail.with_findings(Finding("file", False, str(error)))
-    trail = replace(trail, course=course, verification_key=key, _is_public=is_public)
-    trail = trail.with_findings(*chain.author_findings(authors), *_check_steps(course))
+    findings = tuple(with_confirmed_facts(finding, trail, course) for finding in trail.findings)
+    trail = replace(trail, findings=findings, course=course, verification_key=key, _is_public=is_public)
+    trail = trail.with_findings(*chain.author_findings(authors), *step_findings(course))
     # No domain learns of a check that has failed anyway.
     return trail if trail.status == "failed" else _with_signers(trail, course, fetch)
 
@@ -140,16 +140,6 @@ def _check_statements(chain: Chain, key: bytes, trace: Trace, verifier: Verifier
                     f"A signature on the table {fence(trace.names[statement.dataset])} {fault}."
                 )
     return trust.origin == "ptau"
-
-
-def _check_steps(course: Course) -> Iterator[Finding]:
-    if course.gap:
-        yield Finding("lineage", False, course.gap, unconfirmed=_EXACT_STEPS, reservation=_INEXACT)
-    else:
-        yield Finding("lineage", True, course.origin)
-    if course.typed_rows:
-        detail = f"Rows that the author typed enter {fence(course.typed_rows)}."
-        yield Finding("lineage", False, detail, unconfirmed=_NO_TYPED_ROWS, reservation=AUTHORS_NUMBERS)
 
 
 def _with_signers(trail: TrailAudit, course: Course, fetch: FetchList | None) -> TrailAudit:

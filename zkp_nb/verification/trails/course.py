@@ -2,27 +2,28 @@
 
 from __future__ import annotations
 
-from collections.abc import Collection, Iterator, Mapping, Sequence
-from dataclasses import dataclass
+import re
+from collections.abc import Iterator, Mapping, Sequence
+from dataclasses import dataclass, replace
 from typing import NamedTuple
 
 from zkp_nb.circuits.bound_arithmetic import hull
-from zkp_nb.circuits.exactness import Chain
 from zkp_nb.circuits.freedom import Bound
 from zkp_nb.circuits.naming import fence
 from zkp_nb.circuits.plans.freedoms import position_notes
 from zkp_nb.circuits.wording import listed, rows_text, steps_text
 from zkp_nb.verification.actions.labels import NOT_PROVEN, step_labels
 from zkp_nb.verification.auditing.precision import strings_in_fact
+from zkp_nb.verification.auditing.versions import split_version
 from zkp_nb.verification.edges import ProvenanceEdge
 from zkp_nb.verification.flow.copies import join_keys_text, unchanged_columns
 from zkp_nb.verification.flow.joins import carriers_of
 from zkp_nb.verification.flow.relations import Relations
-from zkp_nb.verification.flow.symbols import Kind
 from zkp_nb.verification.provenance import Table, Trace
 from zkp_nb.verification.published import PublishedTable
+from zkp_nb.verification.trails.authors_share import AuthorsShare
 from zkp_nb.verification.trails.grading import TrailGrade, grade_trail
-from zkp_nb.verification.trails.typed import authors_parts, is_typed_list, typed_columns
+from zkp_nb.verification.trails.spreading import is_unbounded
 
 
 class Figure(NamedTuple):
@@ -30,11 +31,13 @@ class Figure(NamedTuple):
 
     Attributes:
         is_typed: it reads a column that may hold the author's numbers or text.
+        is_unproven: a flaw of a step reaches the rows or a column that it reads.
         is_on_trail: each table that it reads comes from the sources by the steps that are shown.
     """
 
     sentence: str
     is_typed: bool
+    is_unproven: bool
     is_on_trail: bool
     values: PublishedTable | None = None
 
@@ -44,12 +47,18 @@ class FrameColumns:
     """What is doubtful about the columns of one frame.
 
     Attributes:
+        unproven: those that a flaw of a step reaches.
         typed: those that may hold the author's numbers or text.
-        changed: the others that do not have, in each row, the value of one own row of a source.
-        loose_bounds: of those whose errors have added up to more than an exact step allows.
+        confirmed: all others.
+        with_constants: those that a constant of the author's enters, even a routine one.
+        changed: the confirmed ones that do not have, in each row, the value of one own row of a source.
+        loose_bounds: of the proven ones whose errors have added up to more than an exact step allows.
     """
 
+    unproven: tuple[str, ...]
     typed: tuple[str, ...]
+    confirmed: tuple[str, ...]
+    with_constants: tuple[str, ...]
     changed: tuple[str, ...]
     loose_bounds: Mapping[str, Bound]
 
@@ -61,7 +70,7 @@ class Course:
     Attributes:
         columns: by the id of each frame.
         relations: the rows and columns of its tables, as formulas over the sources.
-        typed_rows: the name of the first table into which typed rows enter, or "".
+        share: what the author has typed into its tables.
         picks_rows: a step names single rows by their positions.
         compared: the further tables that its figures read, and that come from its sources by exact steps.
     """
@@ -69,7 +78,7 @@ class Course:
     grade: TrailGrade
     columns: Mapping[str, FrameColumns]
     relations: Relations
-    typed_rows: str = ""
+    share: AuthorsShare
     picks_rows: bool = False
     figures: tuple[Figure, ...] = ()
     compared: tuple[Table, ...] = ()
@@ -93,6 +102,11 @@ class Course:
     def gap(self) -> str:
         """A sentence on what keeps a frame from being exact; "" if all are."""
         return self.grade.gap
+
+    @property
+    def typed_rows(self) -> str:
+        """The name of the first table into which typed rows enter, or ""."""
+        return self.share.typed_rows
 
     @property
     def sources(self) -> list[Table]:
@@ -120,7 +134,11 @@ class Course:
         names_by_keys: dict[str, list[str]] = {}
         for frame, columns in self.columns.items():
             for name, value in self.relations.of(frame).columns.items():
-                if name not in (*columns.changed, *columns.typed) and (keys := join_keys_text(value)):
+                if (
+                    name in columns.confirmed
+                    and name not in columns.changed
+                    and (keys := join_keys_text(value))
+                ):
                     names_by_keys.setdefault(keys, []).append(name)
         return names_by_keys
 
@@ -141,16 +159,7 @@ class Course:
 
     def has_open_order(self, table: str) -> bool:
         """Returns whether the author could choose the order of a table's rows, given its id."""
-        chosen = [key for key in self.relations.of(table).order if key.kind == Kind.CHOSEN]
-        if not all(key.args for key in chosen):
-            return True
-        # A table that is proven to be sorted may still have ties.
-        facts = (fact.statement for fact in self.facts if fact.statement)
-        chain = Chain(facts, self.relations.records, {})
-        for step in self.grade.steps:
-            if step.statement:
-                chain.add_examined(step.statement, step.freedoms)
-        return bool(chosen) and table in chain.open
+        return any(map(self.relations.is_free, self.relations.of(table).order))
 
     @property
     def origin(self) -> str:
@@ -170,53 +179,58 @@ class Course:
 def course_of(trace: Trace, frames: Sequence[str], sources: Sequence[str]) -> Course:
     """Returns the course of some frames, given ids. Raises `ZkpError` if no valid receipt names one."""
     grade = grade_trail(trace, frames, sources)
-    typed_rows, typed_by_table = authors_share(trace, grade.steps)
-    relations = Relations(grade.steps, _facts_of(grade.tables), trace.records)
-    columns = {}
-    for frame in frames:
-        typed = typed_by_table[frame] = tuple(
-            name
-            for name, value in relations.of(frame).columns.items()
-            if name in typed_by_table.get(frame, ()) or is_typed_list(value)
-        )
-        changed = tuple(name for name in _changed_columns(relations, frame) if name not in typed)
-        loose = {name: bound for name, bound in grade.bounds[frame].items() if not bound.is_tight}
-        columns[frame] = FrameColumns(typed, changed, loose)
-    compared, typed_in_compared = _compared_tables(trace, grade, sources)
-    typed_by_table = typed_in_compared | typed_by_table
-    on_trail = {table.id for table in (*grade.tables, *compared)}
-    figures = (
-        figure for frame in frames for figure in _figures(trace, trace.table(frame), typed_by_table, on_trail)
-    )
-    return Course(
+    share = AuthorsShare(trace, grade)
+    columns = {frame: _columns_of(frame, grade, share) for frame in frames}
+    compared = _compared_tables(trace, grade, sources)
+    course = Course(
         grade,
         columns,
-        relations,
-        typed_rows=typed_rows,
+        grade.spread.relations,
+        share,
         picks_rows=any(map(_picks_rows, grade.steps)),
-        figures=tuple(figures),
-        compared=tuple(compared),
+        compared=tuple(table for table, _ in compared.values()),
+    )
+    shares = {table.id: share for table in grade.tables} | {
+        table: own for table, (_, own) in compared.items()
+    }
+    figures = (figure for frame in frames for figure in _figures(trace, trace.table(frame), shares))
+    return replace(course, figures=tuple(figures))
+
+
+def _columns_of(frame: str, grade: TrailGrade, share: AuthorsShare) -> FrameColumns:
+    relations = grade.spread.relations
+    unproven, typed = grade.of_frames[frame].columns, share.typed_columns(frame)
+    confirmed = dict.fromkeys(name for name in relations.of(frame).columns if name not in (*unproven, *typed))
+    bounds = grade.spread.bounds_of(frame) if grade.gap else grade.bounds[frame]
+    return FrameColumns(
+        unproven=tuple(unproven),
+        typed=typed,
+        confirmed=tuple(confirmed),
+        with_constants=share.columns_with_constants(frame),
+        changed=tuple(name for name in _changed_columns(relations, frame) if name in confirmed),
+        loose_bounds={
+            name: bound
+            for name, bound in bounds.items()
+            if name not in unproven and not (bound.is_tight or is_unbounded(bound))
+        },
     )
 
 
 def _compared_tables(
     trace: Trace, grade: TrailGrade, sources: Sequence[str]
-) -> tuple[list[Table], dict[str, tuple[str, ...]]]:
-    """Returns the `compared` tables of a course, such as the other part of a split, and their typed columns."""
+) -> dict[str, tuple[Table, AuthorsShare]]:
+    """Returns the `compared` tables of a course by id, such as the other part of a split, each with its share."""
     on_trail = {table.id for table in grade.tables}
     read = (table for fact in _facts_of(grade.frames) if fact.proven for table in fact.inputs)
     named = {table.id for table in trace.tables}
-    compared: dict[str, Table] = {}
-    typed_by_table: dict[str, tuple[str, ...]] = {}
+    compared: dict[str, tuple[Table, AuthorsShare]] = {}
     for other in dict.fromkeys(table for table in read if table in named - on_trail):
         if not {*trace.roots(other, *sources)} <= on_trail:
             continue
-        way = grade_trail(trace, [other], sources)
-        typed_rows, typed = authors_share(trace, way.steps)
-        if not (way.gap or typed_rows):
-            compared |= {table.id: table for table in way.tables if table.id not in on_trail}
-            typed_by_table |= typed
-    return [*compared.values()], typed_by_table
+        share = AuthorsShare(trace, grade_trail(trace, [other], sources))
+        if not (share.grade.gap or share.typed_rows or share.lists_rows(other)):
+            compared |= {table.id: (table, share) for table in share.grade.tables if table.id not in on_trail}
+    return compared
 
 
 def step_title(table: Table) -> str:
@@ -228,22 +242,14 @@ def step_title(table: Table) -> str:
     return ", ".join([first, *(label.lower() for label in others)])
 
 
+def plain_name(table: Table) -> str:
+    """Returns the name of a table without the number that tells it from its other versions."""
+    name = split_version(table.record.name)[0]
+    return name if re.fullmatch(rf"{re.escape(name)} #[0-9]+", table.name) else table.name
+
+
 def _with_size(table: Table) -> str:
-    return f"{fence(table.name)} ({'a model' if table.model else rows_text(table.record)})"
-
-
-def authors_share(trace: Trace, steps: Sequence[ProvenanceEdge]) -> tuple[str, dict[str, tuple[str, ...]]]:
-    """The `typed_rows`, and the typed columns of each table by its id."""
-    if not steps:
-        return "", {}
-    parts = authors_parts(steps, trace.records)
-    # A typed row that is dropped again may have moved a mean or a rank meanwhile.
-    with_rows = (
-        trace.names[table]
-        for table, part in parts.items()
-        if part.has_typed_rows or any(column.has_rows for column in part.columns.values())
-    )
-    return next(with_rows, ""), {table: tuple(typed_columns(part)) for table, part in parts.items()}
+    return f"{fence(plain_name(table))} ({'a model' if table.model else rows_text(table.record)})"
 
 
 def _picks_rows(step: ProvenanceEdge) -> bool:
@@ -264,17 +270,19 @@ def _changed_columns(relations: Relations, frame: str) -> list[str]:
     return [name for name in columns if name not in unchanged]
 
 
-def _figures(
-    trace: Trace, frame: Table, typed_by_table: Mapping[str, Collection[str]], on_trail: Collection[str]
-) -> Iterator[Figure]:
+def _figures(trace: Trace, frame: Table, shares: Mapping[str, AuthorsShare]) -> Iterator[Figure]:
+    """`shares` has an entry for each table whose steps are shown."""
     if values := trace.published.get(frame.id):
         sentence = f"These are the values of {fence(frame.name)}."
-        yield Figure(sentence, bool(typed_by_table.get(frame.id)), True, values)
+        is_typed, is_unproven = shares[frame.id].doubts_about(frame.id)
+        yield Figure(sentence, is_typed, is_unproven, is_on_trail=True, values=values)
     for fact in frame.facts:
         if fact.proven and not fact.outputs:
-            typed = {name for table in fact.inputs for name in typed_by_table.get(table, ())}
             read = strings_in_fact(fact)
-            # A fact that names no column is about whole rows.
-            names_columns = any(column.name in read for column in frame.record.columns)
-            is_typed = bool(typed & read if names_columns else typed)
-            yield Figure(fact.sentence, is_typed, all(table in on_trail for table in fact.inputs))
+            doubts = [shares[table].doubts_about(table, read) for table in fact.inputs if table in shares]
+            yield Figure(
+                fact.sentence,
+                is_typed=any(doubt.is_typed for doubt in doubts),
+                is_unproven=any(doubt.is_unproven for doubt in doubts),
+                is_on_trail=len(doubts) == len(fact.inputs),
+            )

@@ -105,5 +105,8 @@ def _check_answers(trail: TrailAudit) -> Iterator[Finding]:
         answer = trail.answers.by_question[question] if trail.answers else None
         if answer and answer.outcome == "fine":
             continue
+        accepted = trail.policy.allow.columns
+        if answer and answer.outcome == "fine apart from columns" and {*answer.apart_from} <= {*accepted}:
+            continue
         cause = answer.doubt if answer else "Only the folder of a delivery has such answers."
         yield Finding("required", False, f"You require the answer {fence(question)} to be fine. {cause}")

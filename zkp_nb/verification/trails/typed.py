@@ -2,7 +2,6 @@
 
 from __future__ import annotations
 
-from collections import defaultdict
 from collections.abc import Mapping, Sequence
 from typing import Final
 
@@ -12,16 +11,11 @@ from zkp_nb.formats.plan.operators import Scan, Union, operators_of, tables_of
 from zkp_nb.verification.authors_numbers.plans import AuthorsPart, AuthorsWalk, authors_part
 from zkp_nb.verification.authors_numbers.values import Kind, Value, combined, one_of, with_uneven_units
 from zkp_nb.verification.edges import ProvenanceEdge
-from zkp_nb.verification.flow import symbols
-from zkp_nb.verification.flow.lookups import columns_behind
-from zkp_nb.verification.flow.symbols import Symbol, value_parts, walk
-from zkp_nb.verification.provenance.copies import ColumnFlows, Flow
+from zkp_nb.verification.flow.catalogue import catalogue_flow
+from zkp_nb.verification.flow.symbols import Symbol
+from zkp_nb.verification.trails.typed_lists import TypedLists
 
 _TYPED: Final = Value(Kind.CHOICE, has_words=True)
-_COMPARISONS: Final = ("=", "!=", "<", "<=", ">", ">=", "in", "not_distinct")
-_OF_ROWS: Final = (symbols.Kind.LINK, symbols.Kind.GROUPS)
-_MAX_CONSTANTS: Final = 12
-"""With which a column may be compared, such as the months of a year. More are a list that the author typed."""
 
 _LABEL_FIELDS: Final = {"labelled-concat": "into", "melt": "variable"}
 """The parameter that names the column into which a kind writes typed labels."""
@@ -47,7 +41,7 @@ def authors_parts(steps: Sequence[ProvenanceEdge], records: Records) -> dict[str
 
 
 def typed_columns(part: AuthorsPart) -> list[str]:
-    """Returns the columns that may hold the author's numbers or text, in their order."""
+    """Returns the columns that the author's constants may enter, routine or not, in their order."""
     typed = {*part.columns, *part.text_columns}
     # Unlike a story's figure, a frame is also changed by a typed truth value, sign or empty text.
     return [
@@ -55,25 +49,9 @@ def typed_columns(part: AuthorsPart) -> list[str]:
     ]
 
 
-def is_typed_list(value: Symbol) -> bool:
-    """Whether a formula compares some value with so many constants that it could spell out a label for each row."""
-    constants = defaultdict[Symbol, set[Symbol]](set)
-    for test in walk([value], _deciding_parts):
-        if test.kind in _COMPARISONS:
-            literals = {arg for arg in test.args if arg.kind == symbols.Kind.LITERAL}
-            # Keyed by columns, so that `id + 1 = 7` and `id + 2 = 9` count together.
-            for column in columns_behind(test) if literals else ():
-                constants[column] |= literals
-    return any(len(literals) > _MAX_CONSTANTS for literals in constants.values())
-
-
-def _deciding_parts(symbol: Symbol) -> Sequence[Symbol]:
-    """A flag that says whether a row is in some table has its values from the conditions of that table."""
-    parts = value_parts(symbol)
-    is_flag = symbol.kind in (symbols.Kind.JOINED, symbols.Kind.STACKED) and all(
-        part.kind == symbols.Kind.LITERAL for part in parts
-    )
-    return symbol.parts if is_flag or symbol.kind in _OF_ROWS else parts
+def is_typed_list(symbol: Symbol) -> bool:
+    """Whether the literals behind a value, some rows or an order could spell out a label for some rows."""
+    return TypedLists().is_listed(symbol)
 
 
 def _stacks_typed_rows(parts: Sequence[AuthorsPart]) -> bool:
@@ -113,13 +91,14 @@ def _part_of_circuit(
     """For a kind with a circuit of its own. Of those, only the retired ones calculate with constants."""
     inputs = {table: parts.get(table) or _data_part(table, records) for table in statement.inputs}
     values = {}
-    flows = ColumnFlows(statement, records)
+    flows = catalogue_flow(statement, output, records).columns
     for name in _column_names(output, records):
-        flow = _declared_flow(statement, name, records) or flows.into(name)
-        operands = [inputs[table].values[column] for table, column in flow.copied or flow.deciding]
+        flow = flows[name]
+        read = sorted(flow.copies or flow.operands)
+        operands = [inputs[node.table].values[node.column] for node in read if node.column]
         if name == dict(statement).get(_LABEL_FIELDS.get(statement.kind, "")):
             values[name] = _TYPED
-        elif flow.copied:
+        elif flow.copies:
             values[name] = with_uneven_units(one_of(operands, is_chosen=False), operands)
         else:
             constants = _TYPED if statement.is_legacy else Value(Kind.AMOUNT)
@@ -136,21 +115,3 @@ def _part_of_circuit(
 
 def _data_part(table: str, records: Records) -> AuthorsPart:
     return authors_part(Scan(table=table), {table: _column_names(table, records)})
-
-
-def _declared_flow(statement: Statement, name: str, records: Records) -> Flow | None:
-    """The flow in the kinds for which `ColumnFlows` lets everything decide; None for any other."""
-    fields, first = dict(statement), statement.inputs[0]
-    match statement.kind:
-        case "labelled-concat" if name != fields["into"]:
-            return Flow([(table, name) for table in statement.inputs], ())
-        case "rows-without" if name in _column_names(first, records):
-            return Flow([(first, name)], ())
-        case "melt" if name in fields["kept"]:
-            return Flow([(first, name)], ())
-        case "group-table" | "unstack" if name in fields["by"]:
-            return Flow([(first, name)], ())
-        case "group-table":
-            read = [aggregate.column for aggregate in fields["aggregates"] if aggregate.name == name]
-            return Flow((), [(first, column) for column in read if column])
-    return None

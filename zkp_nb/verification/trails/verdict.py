@@ -1,7 +1,6 @@
 """The audit of a trail, and its verdict in words. A first line reads:
 
-Confirmed. `raised` (113 rows) came from `staff` (120 rows) by 2 steps, all exact. `example.org` signed `staff`.
-The author's own numbers or text are in `pay`.
+Not confirmed. The rows and 2 of 3 columns are confirmed. `tag` is the author's word. `example.org` signed `staff`.
 """
 
 from __future__ import annotations
@@ -13,16 +12,17 @@ from typing import Any, Final, NamedTuple
 
 from zkp_nb.circuits.freedom import Bound
 from zkp_nb.circuits.naming import fence
-from zkp_nb.circuits.wording import first_few, listed, rows_text
+from zkp_nb.circuits.wording import count_of, first_few, listed, rows_text
 from zkp_nb.formats.trails import DATA_SUFFIX, DeliveredFile
 from zkp_nb.util.text import printable
 from zkp_nb.verification.auditing.findings import Audit, Finding, Unconfirmed, _bullet_lines, with_accepted
 from zkp_nb.verification.auditing.signed_data import DatasetSignature
 from zkp_nb.verification.auditing.verdicts import SHAPES, Medium, Note, Tone, Verdict, Words
 from zkp_nb.verification.provenance import Table
-from zkp_nb.verification.reservations import AUTHORS_NUMBERS, Reservation
+from zkp_nb.verification.reservations import Reservation, allow_options
 from zkp_nb.verification.trails.chain import Chain
-from zkp_nb.verification.trails.course import Course, Figure, step_title
+from zkp_nb.verification.trails.course import Course, Figure, plain_name, step_title
+from zkp_nb.verification.trails.doubts import doubt_sentences, typed_reservations, typed_sentence, what_holds
 from zkp_nb.verification.trails.questions.answering import answer_questions
 from zkp_nb.verification.trails.questions.answers import Answers, Mark
 from zkp_nb.verification.trails.steps import Steps, steps_of_trail
@@ -67,8 +67,7 @@ class TrailAudit(Audit):
 
     def found_reservations(self) -> list[Reservation]:
         """See `Audit`."""
-        typed = [AUTHORS_NUMBERS] if self.course and self.course.typed_columns else []
-        return super().found_reservations() + typed
+        return [*super().found_reservations(), *(typed_reservations(self.course) if self.course else ())]
 
     @cached_property
     def answers(self) -> Answers | None:
@@ -123,25 +122,49 @@ class TrailAudit(Audit):
             cause = next(finding for finding in self.failures if finding.status == "failed")
             return Words("failed", SHAPES["failed"], f"The check FAILED. {cause.detail}")
         course = self.course
+        unsettled = [finding for finding in self.findings if not finding.ok or finding.reservation]
+        may_be_forged = any(finding.rule == "setup" for finding in unsettled)
+        holds = what_holds(course, is_signed=self._has_basis)
         tone: Tone
+        basis = [_who_signed([signature for signature in self._signed.signatures if signature.counts])]
         if self.checks_status == "confirmed" and not self.is_draft:
             has_exceptions = any(finding.waived for finding in self.findings)
-            tone = "vouched" if _reservations(course) or has_exceptions else "confirmed"
+            tone = "vouched" if holds or _leeway(course) or has_exceptions else "confirmed"
             status = "Confirmed by the report's writer." if medium == "report" else "Confirmed."
             if self.reservations:
                 tone, status = "unconfirmed", "Not confirmed."
-            basis = [_who_signed([signature for signature in self._signed.signatures if signature.counts])]
         else:
             tone = "draft" if self.is_draft else "unconfirmed"
             status = "Draft." if self.is_draft else "Not confirmed."
-            doubts = [finding for finding in self.findings if not finding.ok or finding.reservation]
-            basis = [finding.detail for finding in doubts if finding.rule != "setup"]
-            basis += [_COULD_FORGE] if any(finding.rule == "setup" for finding in doubts) else []
-        sentences = [status, course.origin, *basis, _replacements(course), *_reservations(course)]
-        line = " ".join(
-            filter(None, [*sentences, self._files_sentence(course), self._order_sentence(course)])
+            basis += [finding.detail for finding in unsettled if finding.rule not in ("setup", "lineage")]
+            basis += [_COULD_FORGE] if may_be_forged else []
+        sentences = [
+            status,
+            holds or course.origin,
+            *basis,
+            _replacements(course),
+            *_leeway(course),
+            self._files_sentence(course),
+            self._order_sentence(course),
+            self._warnings_sentence(),
+        ]
+        doubts = [course.origin, *doubt_sentences(course)] if holds else []
+        notes = (*map(Note, doubts), *self._notes(course, medium))
+        return Words(tone, SHAPES[tone], " ".join(filter(None, sentences)), notes)
+
+    @property
+    def _has_basis(self) -> bool:
+        """Whether the reader has confirmed the sources and the setup."""
+        return not self.is_draft and all(
+            finding.ok and not finding.reservation
+            for finding in self.findings
+            if finding.rule in ("setup", "signer")
         )
-        return Words(tone, SHAPES[tone], line, tuple(self._notes(course, medium)))
+
+    def _warnings_sentence(self) -> str:
+        lines = self.answers.lines() if self.answers else ()
+        count = sum(line.mark == Mark.WARNING for line in lines)
+        return f"{count_of(count, 'warning')} {'follows' if count == 1 else 'follow'}." if count else ""
 
     @property
     def first_line(self) -> str:
@@ -151,11 +174,11 @@ class TrailAudit(Audit):
     def _files_sentence(self, course: Course) -> str:
         """Says which files hold the frames, and which frames of a delivery were compared with no file."""
         compared = {file.dataset for file in self.files}
-        others = [frame.name for frame in course.frames if frame.id not in compared]
+        others = [plain_name(frame) for frame in course.frames if frame.id not in compared]
         if not self.files:
             return "No data file was checked." if self.chain.last.files else ""
         if others:
-            names = self.trace.names
+            names = {frame.id: plain_name(frame) for frame in course.frames}
             held = (f"{fence(file.name)} is {fence(names[file.dataset])}." for file in self.files)
             return f"{' '.join(held)} No file was checked for {listed(first_few([*map(fence, others)], _MAX_NAMES))}."
         if len(self.files) == 1:
@@ -191,12 +214,14 @@ class TrailAudit(Audit):
         signed = self._signed
         replaced = course.replaced_columns
         added = [fence(name) for name in course.changed_columns if name not in replaced]
+        if len(replaced) > _MAX_NAMES:  # Any that the verdict left out would pass for signed.
+            yield Note(_changed_sentence(map(fence, replaced)))
         if self.answers:
             for line in self.answers.lines():
                 yield Note(str(line), "a warning about the files" if line.mark == Mark.WARNING else "")
-        elif added and not course.gap:
+        elif added:
             yield Note(_changed_sentence(first_few(added, _MAX_NAMES)), "changed columns")
-        for keys, names in ({} if self.answers or course.gap else course.joined_columns).items():
+        for keys, names in ({} if self.answers else course.joined_columns).items():
             yield Note(f"A join on {keys} brings in {listed(first_few([*map(fence, names)], _MAX_NAMES))}.")
         yield from (Note(signature.sentence) for signature in signed.signatures if signature.is_known)
         if any(signature.counts for signature in signed.signatures):
@@ -215,7 +240,7 @@ class TrailAudit(Audit):
         if signed.unknown_signers and medium == "terminal":  # Elsewhere it stands below the verdict.
             yield Note(signed.unknown_signers)
         for finding in self.findings:
-            if finding.waived or finding.rule == "unchecked":
+            if (finding.waived and finding.rule != "lineage") or finding.rule == "unchecked":
                 yield Note(finding.detail, "an exception" if finding.waived else "not all checked")
 
     @property
@@ -229,10 +254,11 @@ class TrailAudit(Audit):
         sentences = [
             course.origin,
             _who_signed([signature._replace(domain=signature.statement.domain) for signature in signatures]),
-            *(finding.detail for finding in self.failures if finding.rule == "lineage"),
+            what_holds(course, is_signed=False),
+            *doubt_sentences(course),
             f"Nobody has signed {listed(unsigned)}." if unsigned else "",
             _replacements(course),
-            *_reservations(course),
+            *_leeway(course),
         ]
         return " ".join(filter(None, sentences))
 
@@ -245,13 +271,13 @@ class TrailAudit(Audit):
 
     def _mark_of(self, figure: Figure) -> str:
         """The mark of a figure. Only on a source does its sentence say all that was done."""
-        if (
-            self.checks_status != "confirmed"
-            or self.is_draft
-            or self.course is None
-            or not figure.is_on_trail
-        ):
+        if self.course is None or self.is_draft or not figure.is_on_trail:
             return "? Not confirmed"
+        # A flaw of a step costs only the figures that it reaches.
+        if any(finding.rule != "lineage" or self.course.typed_rows for finding in self.failures):
+            return "? Not confirmed"
+        if figure.is_unproven:
+            return "◐ On the author's word" if self.checks_status == "confirmed" else "? Not confirmed"
         if figure.is_typed:
             return "◐ With the author's numbers"
         return "○ Proven after the steps" if self.course.derived else "✓ Confirmed"
@@ -262,7 +288,9 @@ class TrailAudit(Audit):
             return self
         unproven = self.course.gap
         unsigned = "A source has no signer whom you gave." if self._unsigned_sources() else ""
-        authors_part = _typed_sentence(self.course) or _error_sentence(self.course.loose_bounds)
+        typed = (reservation.sentence for reservation in typed_reservations(self.course))
+        authors_part = typed_sentence(self.course.typed_columns) or next(typed, "")
+        authors_part = authors_part or _error_sentence(self.course.loose_bounds)
         shortfalls = {
             "public-setup": "" if self._is_public else "The trusted setup is not the public one.",
             "custodian": unsigned,
@@ -284,7 +312,12 @@ class TrailAudit(Audit):
         yield from (printable(f"  {note.sentence}") for note in words.notes)
         if self.status == "unconfirmed":
             yield from (printable(f"Next: {missing}") for missing in self.unconfirmed)
-        yield from map(str, self.reservations)
+        if self.reservations:
+            # The notes have named the narrow ones.
+            sentences = [reservation.sentence for reservation in self.reservations if not reservation.kind]
+            yield printable(
+                " ".join([*sentences, f"To accept that, add {allow_options(self.reservations)}."])
+            )
 
     def course_lines(self, *, in_full: bool = False) -> Iterator[str]:
         """Yields the sources, the steps and the figures. Only a step's actions show whether it was fair."""
@@ -312,6 +345,11 @@ class TrailAudit(Audit):
         yield from self.course_lines(in_full=True)
         yield from map(str, self.findings)
 
+    def __str__(self) -> str:
+        return "\n".join([*self.verdict_lines(), "", *self.lines()])
+
+    __repr__ = __str__
+
     def to_json(self) -> dict[str, Any]:
         """Returns the audit as JSON values, with the field `trail`.
 
@@ -337,6 +375,7 @@ class TrailAudit(Audit):
                 "exact": not course.gap,
                 "typed_rows": bool(course.typed_rows),
                 "typed_columns": list(course.typed_columns),
+                "unproven_columns": course.grade.unproven_columns,
                 "changed_columns": list(course.changed_columns),
                 "approximate_columns": list(course.loose_bounds),
                 "picks_rows": course.picks_rows,
@@ -352,12 +391,16 @@ class TrailAudit(Audit):
         )
 
     def _file_json(self, file: DeliveredFile, course: Course) -> dict[str, object]:
-        columns = course.columns[file.dataset]
+        columns, grade = course.columns[file.dataset], course.grade.of_frames[file.dataset]
         return {
             "name": file.name + DATA_SUFFIX,
             "frame": file.dataset,
             "rows": self.trace.records[file.dataset].n_rows,
             "checked": any(checked.dataset == file.dataset for checked in self.files),
+            "chosen_rows": bool(grade.rows) or course.share.lists_rows(file.dataset),
+            "chosen_order": bool(grade.order) or course.share.lists_order(file.dataset),
+            "confirmed_columns": list(columns.confirmed),
+            "unproven_columns": list(columns.unproven),
             "typed_columns": list(columns.typed),
             "changed_columns": list(columns.changed),
             "approximate_columns": list(columns.loose_bounds),
@@ -399,24 +442,16 @@ def _changed_sentence(names: Iterable[str]) -> str:
 
 def _replacements(course: Course) -> str:
     replaced = course.replaced_columns
-    return _changed_sentence(map(fence, replaced)) if replaced and not course.gap else ""
+    return _changed_sentence(first_few([*map(fence, replaced)], _MAX_NAMES)) if replaced else ""
 
 
-def _reservations(course: Course) -> list[str]:
+def _leeway(course: Course) -> list[str]:
     """What the author could decide although every step is exact."""
     picked = "The author chose some rows by their positions." if course.picks_rows else ""
-    loose = "" if course.gap else _error_sentence(course.loose_bounds)
-    return [*filter(None, [picked, loose, _typed_sentence(course)])]
+    return [*filter(None, [picked, _error_sentence(course.loose_bounds)])]
 
 
 def _error_sentence(bounds: Mapping[str, Bound]) -> str:
     """A later step can magnify what an earlier one lets the prover round."""
     errors = [f"{fence(name)} by {bound}" for name, bound in bounds.items()]
     return f"The proofs allow rounding errors that change {listed(errors)}." if errors else ""
-
-
-def _typed_sentence(course: Course) -> str:
-    """It names every column, since any that it left out would pass for signed."""
-    if not course.typed_columns:
-        return ""
-    return f"The author's own numbers or text are in {listed(map(fence, course.typed_columns))}."

@@ -2,6 +2,7 @@
 
 from __future__ import annotations
 
+import shlex
 from collections.abc import Mapping, Sequence
 from contextlib import chdir
 from dataclasses import replace
@@ -28,6 +29,7 @@ from zkp_nb.verification.editions.following import id_of_edition
 from zkp_nb.verification.editions.previous import with_changes
 from zkp_nb.verification.register.downloads import Download
 from zkp_nb.verification.register.standing import history_fetch, with_standing
+from zkp_nb.verification.reservations import read_allow
 from zkp_nb.verification.result_check import METHOD_SUFFIXES, check_result, parse_id
 from zkp_nb.verification.signed_datasets import FetchList, list_in_response
 from zkp_nb.verification.slips import check_slip
@@ -56,6 +58,7 @@ class Confirmations(NamedTuple):
         medium: tells whether the id came from the sender after all.
         signer: the key or the domain of a signer of datasets. A domain counts once it is in `signer_lists`.
         authors: the keys that may seal the stretches of a trail, with spaces between them.
+        allow: the reservations of a trail that the reader accepts, as on a command line.
         signer_lists: the HTTP status and the text that each domain gave, which the reader had the page ask.
         can_ask: the page may contact the sites of signers.
     """
@@ -67,6 +70,7 @@ class Confirmations(NamedTuple):
     medium: Medium = "page"
     signer: str = ""
     authors: str = ""
+    allow: str = ""
     signer_lists: Mapping[str, tuple[int, str]] = {}
     can_ask: bool = False
 
@@ -138,10 +142,18 @@ def _audit_trail(trail: TrailFiles, given_id: str | None, policy: AuditPolicy, o
         policy,
         online=False,
         authors=own.authors.split(),
+        allow=_allowed_names(own.allow),
         table=trail.table,
         opening=trail.opening,
         _fetch_list=own.signer_list,
     )
+
+
+def _allowed_names(entered: str) -> frozenset[str]:
+    try:
+        return read_allow(word.removeprefix("--allow=") for word in shlex.split(entered) if word != "--allow")
+    except (ValueError, ZkpError) as error:
+        raise PolicyError(f"What you accept under step 2 is not understood. {error}") from None
 
 
 def _audit(
