@@ -24,7 +24,7 @@ from zkp_nb.circuits.programs.builder import Builder
 from zkp_nb.circuits.programs.packing import Task
 from zkp_nb.circuits.programs.program import MAX_PROOF, Program, element_budget
 from zkp_nb.circuits.programs.usage import TypeUsage
-from zkp_nb.circuits.traits import Copying, Dependence, Nulls, RowOrder
+from zkp_nb.circuits.traits import Nulls, RowOrder
 from zkp_nb.errors import LedgerError, StatementError
 from zkp_nb.formats.cells.encoding import Cells
 from zkp_nb.formats.records import (
@@ -152,9 +152,6 @@ class Statement(DocumentModel):
     """Whether it is valid only as a `partitioned` statement or a proof of one, and never as a claim of its own."""
     row_order: ClassVar[RowOrder | None] = None
     """Every kind with outputs declares it; a step that does not is weak."""
-    dependence: ClassVar[Dependence] = Dependence.ALL
-    copying: ClassVar[Copying | None] = None
-    """None: no column counts as a copy, so none keeps an error bound."""
     numbers_ties: ClassVar[bool] = False
     """Whether it may number equal values by their position."""
     null_rule: ClassVar[Nulls | None] = None

@@ -22,33 +22,6 @@ class RowOrder(Enum):
     """Rows of all inputs are matched by position, so any order will do that they share."""
 
 
-class Dependence(Enum):
-    """Which input columns an output column may depend on."""
-
-    ALL = auto()
-    NAMED = auto()
-    """The column of its name and those that the parameters name, which choose the rows."""
-    ROW_WISE = auto()
-    """The same, but no rows are chosen: a column that no parameter names depends only on itself."""
-
-
-class Copying(Enum):
-    """Which output columns are copies of input columns."""
-
-    SELECTED = auto()
-    """All of them, in some of the rows. The parameter `columns` only says which are kept."""
-    JOINED = auto()
-    """Those that `left` and `right` list."""
-    ALIGNED = auto()
-    """Those that `columns` lists, each with the number of its input."""
-    DERIVED = auto()
-    """Those of `columns` whose formula is a column."""
-    REWRITTEN = auto()
-    """Those that no parameter names."""
-    EXTENDED = auto()
-    """Those of the first input, except the ones that an `into` names."""
-
-
 class Nulls(Enum):
     """A treatment of nulls that a sentence must point out."""
 

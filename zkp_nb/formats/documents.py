@@ -4,7 +4,7 @@ from __future__ import annotations
 
 import hashlib
 import re
-from collections.abc import Mapping
+from collections.abc import Iterable, Mapping
 from datetime import UTC, datetime
 from functools import cached_property
 from typing import Final, Self
@@ -91,3 +91,12 @@ def first_error_text(error: ValidationError) -> str:
     first = error.errors(include_input=False, include_url=False, include_context=False)[0]
     where = ".".join(str(part)[:40] for part in first["loc"]) or "the document"
     return f"At {where}: {first['msg']}."
+
+
+def strings_in(document: object) -> Iterable[str]:
+    """Every key and string of a JSON document."""
+    if isinstance(document, Mapping):
+        return [*document, *strings_in([*document.values()])]
+    if isinstance(document, (list, tuple)):
+        return [text for part in document for text in strings_in(part)]
+    return [document] if isinstance(document, str) else []

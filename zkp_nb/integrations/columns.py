@@ -1,41 +1,32 @@
 """Column-level lineage: which columns of its parents each column of a table is computed from.
 
 It is read from the proven statements, so an asserted step or column has none. The roles are OpenLineage's subtypes.
-`zkp_nb.circuits.lineage` answers another question, which columns may affect one, and errs on the side of too many.
 """
 
 from __future__ import annotations
 
-from collections.abc import Iterable, Iterator, Mapping, Sequence
+from collections.abc import Iterable, Mapping
 from dataclasses import dataclass
-from typing import Any, Final, NamedTuple, TypeAlias
+from itertools import chain
+from typing import Final, NamedTuple, TypeAlias
 
-from pydantic import BaseModel
-
-from zkp_nb.circuits.expressions.formula import Reference
 from zkp_nb.circuits.plans.statement import PlanStatement
-from zkp_nb.circuits.statement import Statement
-from zkp_nb.formats.plan import operators
-from zkp_nb.formats.plan.expressions import Column, Expr, columns_of
-from zkp_nb.formats.plan.recursion import cache_recursion
-from zkp_nb.formats.records import DatasetRecord
+from zkp_nb.circuits.statement import Records, Statement
+from zkp_nb.formats.plan import operators as op
+from zkp_nb.verification.flow.model import Aspect, Nodes
+from zkp_nb.verification.flow.operators import FULL_JOIN, Choices, plan_relations, sort_keys
+from zkp_nb.verification.flow.relations import Relations
+from zkp_nb.verification.flow.steps import step_flow
+from zkp_nb.verification.flow.symbols import Kind, Symbol, walk
 from zkp_nb.verification.provenance.tables import Table
 
 DIRECT: Final = ("IDENTITY", "TRANSFORMATION", "AGGREGATION")
 """Roles in which values flow into the output, the weakest change first. The others choose, group or order rows."""
 
-_ROW_ROLES: Final = {
-    "predicate": "FILTER",
-    "subset": "FILTER",
-    "label": "GROUP_BY",
-    "by": "GROUP_BY",
-    "across": "GROUP_BY",
-    "place": "SORT",
-    "on": "JOIN",
-}
-"""Fields of statements that name columns of the first input by which rows are chosen, grouped or ordered."""
-
-_PLAN_ROLES: Final = {"filter": "FILTER", "join": "JOIN", "sort": "SORT"}
+_GROUPINGS: Final = ("group-table", "pivot", "unstack")
+_AGGREGATIONS: Final = ("group-table", "pivot", "with-totals")
+_COPIES: Final = (Kind.JOINED, Kind.GROUP_KEY, Kind.RIGHT, Kind.DESCENDING, Kind.NULLS_FIRST)
+"""The symbols that have the value of their first argument."""
 
 
 class Read(NamedTuple):
@@ -61,32 +52,34 @@ class Lineage:
     columns: Mapping[str, Reads]
     rows: Reads = frozenset()
 
-    def read(self, names: Iterable[str], role: str) -> Reads:
-        """What some of its columns read, once they are used in this role."""
-        return frozenset(
-            it._replace(role=_combined(it.role, role)) for name in names for it in self.columns[name]
-        )
 
-
-def lineage_of(table: Table, records: Mapping[str, DatasetRecord]) -> Lineage | None:
+def lineage_of(table: Table, records: Records) -> Lineage | None:
     """The lineage of a table from its parents, through any intermediate tables; None unless every step is proven."""
     known = {
-        parent: Lineage({it.name: frozenset({Read(parent, it.name)}) for it in records[parent].data_columns})
+        parent: Lineage(
+            {column.name: frozenset({Read(parent, column.name)}) for column in records[parent].data_columns}
+        )
         for parent in table.parents
     }
     for step in table.steps:
-        if not step.proven or step.statement is None:
+        statement = step.statement
+        if not step.proven or statement is None:
             return None
-        inputs = [known[each] for each in step.statement.inputs]
+        inherited = frozenset[Read]().union(*(known[parent].rows for parent in statement.inputs))
         for output in step.outputs:
-            names = [each.name for each in records[output].columns]
-            if isinstance(step.statement, PlanStatement):
-                plan = step.statement.traced_plan
-                found = _of_plan(plan, dict(zip(operators.tables_of(plan), inputs, strict=True)))
-                known[output] = Lineage(dict(zip(names, found.columns.values(), strict=True)), found.rows)
+            if isinstance(statement, PlanStatement):
+                lineage = _of_plan(statement, known, records)
             else:
-                known[output] = _of_statement(step.statement, inputs, names)
+                lineage = _of_flow(statement, output, known, records)
+            known[output] = Lineage(lineage.columns, inherited | lineage.rows)
     return known.get(table.id)
+
+
+def _in_role(role: str, reads: Iterable[Reads]) -> Reads:
+    """Returns what some values read, once they are used in a role."""
+    return frozenset(
+        read._replace(role=_combined(read.role, role)) for of_value in reads for read in of_value
+    )
 
 
 def _combined(first: str, then: str) -> str:
@@ -95,137 +88,74 @@ def _combined(first: str, then: str) -> str:
     return first if then in DIRECT else then
 
 
-@cache_recursion
-def _of_plan(plan: operators.Plan, tables: Mapping[str, Lineage]) -> Lineage:
-    if isinstance(plan, operators.Scan):
-        scanned = tables[plan.table]
-        return (
-            Lineage({**scanned.columns, plan.position: frozenset()}, scanned.rows)
-            if plan.position
-            else scanned
-        )
-    inputs = [_of_plan(each, tables) for each in operators.inputs_of(plan)]
-    rows = frozenset[Read]().union(*(each.rows for each in inputs))
-    if isinstance(plan, operators.Union):
-        stacked = zip(*(each.columns.values() for each in inputs), strict=True)
-        merged = (frozenset[Read]().union(*each) for each in stacked)
-        return Lineage(dict(zip(inputs[0].columns, merged, strict=True)), rows)
-    scope = Lineage({name: reads for each in inputs for name, reads in each.columns.items()})
-
-    def computed(expr: Expr) -> Reads:
-        return scope.read(columns_of(expr), "IDENTITY" if isinstance(expr, Column) else "TRANSFORMATION")
-
-    def measured(measure: operators.Measure, ordering: str) -> Reads:
-        order = columns_of(*(each.expr for each in measure.order))
-        return scope.read(columns_of(measure.arg), "AGGREGATION") | scope.read(order, ordering)
-
-    made: dict[str, Reads] = {}
-    match plan:
-        case operators.Project():
-            made = {each.name: computed(each.expr) for each in plan.columns}
-        case operators.Aggregate():
-            made = {each.name: computed(each.expr) for each in plan.keys}
-            made |= {each.name: measured(each, "SORT") for each in plan.measures}
-            rows |= scope.read(columns_of(*(each.expr for each in plan.keys)), "GROUP_BY")
-        case operators.Window():
-            partition = scope.read(columns_of(*plan.partition), "WINDOW")
-            made = {each.name: measured(each, "WINDOW") | partition for each in plan.measures}
-        case operators.Regress():
-            reads = scope.read(columns_of(*operators.expressions_of(plan)), "AGGREGATION")
-            made = {output.name: reads for output in plan.outputs}
-        case operators.Predict():
-            model = tables[plan.model]
-            reads = scope.read(columns_of(*plan.features), "TRANSFORMATION")
-            reads |= model.read(model.columns, "TRANSFORMATION")
-            made = {output.name: reads for output in plan.outputs}
-        case _:
-            rows |= scope.read(
-                columns_of(*operators.expressions_of(plan)), _PLAN_ROLES.get(plan.op, "FILTER")
-            )
-    names = operators.names_of(plan, {name: [*each.columns] for name, each in tables.items()})
-    columns = {**scope.columns, **made}
-    return Lineage({name: columns[name] for name in names}, rows)
+def _of_plan(statement: PlanStatement, known: Mapping[str, Lineage], records: Records) -> Lineage:
+    plan, sources = statement.traced_plan, Relations((), (), records)
+    tables = dict(zip(op.tables_of(plan), map(sources.of, statement.inputs), strict=True))
+    results = plan_relations(plan, tables, Choices(lambda _: ""))
+    sorts = (operator for operator in results if isinstance(operator, op.Sort))
+    keys = [key for sort in sorts for key in sort_keys(sort.keys, results[sort].columns)]
+    result = results[plan]
+    reads: dict[Symbol, Reads] = {}
+    rows = frozenset[Read]()
+    for symbol in walk([result.rows.symbol, *keys, *result.columns.values()]):
+        if symbol.kind == Kind.COLUMN and symbol.rows:
+            reads[symbol] = known[symbol.rows.unit.table].columns[symbol.name]
+        else:
+            reads[symbol] = _value_reads(symbol, reads)
+        rows |= _row_reads(symbol, reads)
+    names = (column.name for column in records[statement.outputs[0]].columns)
+    columns = dict(zip(names, map(reads.__getitem__, result.columns.values()), strict=True))
+    return Lineage(columns, rows | _in_role("SORT", map(reads.__getitem__, keys)))
 
 
-def _of_statement(statement: Statement, inputs: Sequence[Lineage], names: Sequence[str]) -> Lineage:
-    """Statements other than plans name their columns in the same few ways, so they are read by their fields."""
-    fields: dict[str, Any] = dict(statement)
-    rows = frozenset[Read]().union(*(each.rows for each in inputs))
-    chosen = frozenset[Read]()
-    for field, role in _ROW_ROLES.items():
-        chosen |= inputs[0].read(_mentioned(fields.get(field)), role)
-    chosen |= inputs[-1].read(fields.get("right_on") or fields.get("other_on") or (), "JOIN")
-    if statement.kind == "rows-without" or (statement.kind == "drop-duplicates" and not fields["subset"]):
-        chosen |= frozenset[Read]().union(*(each.read(each.columns, "FILTER") for each in inputs))
-
-    made: dict[str, Reads] = {}
-    for name, reads in _computed(statement, fields, inputs):
-        made[name] = made.get(name, frozenset()) | reads
-    if "into" in fields or statement.kind == "with-totals":
-        # Every row is kept, so keys and predicates affect the new columns only.
-        indirect = {"FILTER": "TRANSFORMATION", "GROUP_BY": "WINDOW"}
-        used = frozenset(it._replace(role=indirect.get(it.role, it.role)) for it in chosen)
-        made = {name: reads | used for name, reads in made.items()}
-    else:
-        rows |= chosen
-    copied = inputs[:1] if statement.shape else inputs
-
-    def kept(name: str) -> Reads:
-        return frozenset[Read]().union(*(each.columns.get(name, ()) for each in copied))
-
-    return Lineage({name: made[name] if name in made else kept(name) for name in names}, rows)
+def _value_reads(value: Symbol, reads: Mapping[Symbol, Reads]) -> Reads:
+    operands = [reads[operand] for operand in value.args]
+    if value.kind in _COPIES or (value.kind, value.settings) == (Kind.COMPUTED, FULL_JOIN):
+        return operands[0]
+    match value.kind:
+        case Kind.ROWS | Kind.LINK | Kind.GROUPS | Kind.UNION:
+            return frozenset()
+        case Kind.STACKED | Kind.LIST:
+            return _in_role("IDENTITY", operands)
+        case Kind.STATISTIC:
+            return _in_role("AGGREGATION", operands[:1]) | _in_role("WINDOW", operands[1:])
+        case Kind.TOTAL:
+            return _in_role("AGGREGATION", operands[:1]) | _in_role("SORT", operands[2:])
+        case Kind.NUMBER:
+            return _in_role("WINDOW", operands)
+        case Kind.STEP:
+            return _in_role("AGGREGATION", operands)
+    return _in_role("TRANSFORMATION", operands)
 
 
-def _computed(
-    statement: Statement, fields: Mapping[str, Any], inputs: Sequence[Lineage]
-) -> Iterator[tuple[str, Reads]]:
-    """The output columns that are not copies of an input column of their name, with what they read."""
-    first, changed = inputs[0], "TRANSFORMATION"
-    match statement.kind:
-        case "side-by-side":
-            yield from ((it.into, inputs[it.input].columns[it.column]) for it in fields["columns"])
-        case "derive":
-            for it in fields["columns"]:
-                role = "IDENTITY" if isinstance(it.formula, Reference) else changed
-                yield it.name, first.read(_mentioned(it.formula), role)
-        case "clip" | "parsed" | "scaled" | "cast" | "fill-nulls" | "replace":
-            for it in fields.get("columns") or fields.get("filled") or [statement]:
-                column = it if isinstance(it, str) else it.column
-                yield getattr(it, "into", column), first.read([column], changed)
-        case "one-hot":
-            yield from ((it.into, first.read([fields["column"]], changed)) for it in fields["flags"])
-        case "pivot" | "unstack":
-            values = _mentioned(fields.get("column") or fields.get("value"))
-            reads = first.read(values, "AGGREGATION" if statement.kind == "pivot" else "IDENTITY")
-            yield from ((it.into, reads) for it in fields["cells"])
-        case "melt":
-            yield fields["variable"], frozenset()
-            yield fields["value"], first.read(_mentioned(fields["melted"]), "IDENTITY")
-        case _ if "aggregates" in fields:
-            yield from (
-                (it.name, first.read(_mentioned(it.column), "AGGREGATION")) for it in fields["aggregates"]
-            )
-        case _ if "right_on" in fields:
-            for side, taken in zip(inputs, (fields["left"], fields["right"]), strict=True):
-                yield from ((it.name, side.columns[it.column]) for it in taken)
-        case _ if "into" in fields:
-            operands = [fields.get(each) for each in ("column", "left", "right", "cases", "otherwise")]
-            if statement.kind == "codes":
-                operands.append(fields["by"])
-            yield fields["into"], first.read(_mentioned(tuple(operands)), changed)
+def _row_reads(symbol: Symbol, reads: Mapping[Symbol, Reads]) -> Reads:
+    operands = [reads[operand] for operand in symbol.args]
+    match symbol.kind:
+        case Kind.ROWS:
+            return _in_role("FILTER", operands[2:])
+        case Kind.LINK:
+            return _in_role("JOIN", operands[:1])
+        case Kind.STEP if symbol.settings == FULL_JOIN:
+            return _in_role("JOIN", operands)
+        case Kind.GROUPS:
+            return _in_role("GROUP_BY", operands)
+    return frozenset()
 
 
-def _mentioned(value: object) -> Iterator[str]:
-    """The columns in a name, a tuple of names, a predicate or a formula."""
-    if isinstance(value, str):
-        yield value
-    elif isinstance(value, Reference):
-        yield value.name
-    elif isinstance(value, tuple):
-        for each in value:
-            yield from _mentioned(each)
-    elif isinstance(value, BaseModel):
-        for field, inner in value:
-            # Other strings in a model are constants.
-            if field in ("column", "terms") or isinstance(inner, BaseModel):
-                yield from _mentioned(inner)
+def _of_flow(statement: Statement, output: str, known: Mapping[str, Lineage], records: Records) -> Lineage:
+    """A flow tells operands from what selects rows, and the kind of the step gives the roles."""
+    flow, kind = step_flow(statement, output, records), statement.kind
+
+    def read(role: str, nodes: Nodes) -> Reads:
+        compared = (known[node.table].columns.values() for node in nodes if node.aspect is Aspect.DUPLICATES)
+        named = (known[node.table].columns[node.column] for node in nodes if node.column)
+        return _in_role(role, chain(named, *compared))
+
+    computing = "AGGREGATION" if kind in _AGGREGATIONS else "TRANSFORMATION"
+    columns = {
+        name: read("IDENTITY" if column.copies else computing, column.operands)
+        | read("WINDOW", column.selectors - flow.rows)
+        for name, column in flow.columns.items()
+    }
+    choosing = "JOIN" if kind.endswith("join") else "GROUP_BY" if kind in _GROUPINGS else "FILTER"
+    return Lineage(columns, read(choosing, flow.rows))

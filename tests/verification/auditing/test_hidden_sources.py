@@ -7,7 +7,7 @@ import zkp_nb as zkp
 from tests.notebook.conftest import notebook  # noqa: F401
 from tests.verification.auditing.splits_helpers import PATIENTS, sender  # noqa: F401
 from zkp_nb.formats.plan.shuffles import Shuffle
-from zkp_nb.verification.auditing.parts import Numbering, Part
+from zkp_nb.verification.flow.draws import Numbering, Part
 
 pytestmark = pytest.mark.usefixtures("notebook")  # for a new project, in which the names are free
 

@@ -22,7 +22,7 @@ from zkp_nb.circuits.programs.compare import hash_rows
 from zkp_nb.circuits.programs.packing import Task
 from zkp_nb.circuits.programs.sources import Source, SourceColumn
 from zkp_nb.circuits.statement import Records, Statement, register
-from zkp_nb.circuits.traits import Copying, Dependence, RowOrder
+from zkp_nb.circuits.traits import RowOrder
 from zkp_nb.circuits.wording import listed, name_of, quoted
 from zkp_nb.errors import StatementError
 from zkp_nb.formats.cells.encoding import Cells
@@ -43,8 +43,6 @@ class Codes(Statement):
     strength: ClassVar[int] = 12
     shape: ClassVar[tuple[int, int, int] | None] = (1, 1, 1)
     row_order = RowOrder.KEPT
-    dependence = Dependence.ROW_WISE
-    copying = Copying.EXTENDED
     numbers_ties = True
 
     by: Annotated[tuple[Name, ...], Field(min_length=1, max_length=4)]

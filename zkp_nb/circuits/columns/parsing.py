@@ -26,7 +26,7 @@ from zkp_nb.circuits.programs.packing import Task
 from zkp_nb.circuits.programs.program import Extent
 from zkp_nb.circuits.programs.sources import Listed, Source, SourceColumn
 from zkp_nb.circuits.statement import DocumentModel, FormatVersion, Statement, register
-from zkp_nb.circuits.traits import Copying, Dependence, RowOrder
+from zkp_nb.circuits.traits import RowOrder
 from zkp_nb.circuits.wording import listed, name_of, quoted, value_text
 from zkp_nb.errors import StatementError
 from zkp_nb.formats.cells.vectors import Mask, Places, first_indices
@@ -128,8 +128,6 @@ class Parsing(Statement):
     strength: ClassVar[int] = 12
     shape: ClassVar[tuple[int, int, int] | None] = (1, 1, 1)
     row_order = RowOrder.KEPT
-    dependence = Dependence.ROW_WISE
-    copying = Copying.EXTENDED
 
     columns: Annotated[tuple[Parsed, ...], Field(min_length=1, max_length=16)]
     packed: bool = Field(default=False, exclude_if=lambda packed: not packed)

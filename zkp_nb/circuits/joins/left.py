@@ -30,7 +30,7 @@ from zkp_nb.circuits.programs.expr import Expr
 from zkp_nb.circuits.programs.packing import Task
 from zkp_nb.circuits.programs.sources import Source, SourceColumn
 from zkp_nb.circuits.statement import DocumentModel, Statement, register
-from zkp_nb.circuits.traits import Copying, Dependence, Nulls, RowOrder
+from zkp_nb.circuits.traits import Nulls, RowOrder
 from zkp_nb.circuits.wording import listed, name_of, quoted, renaming_text
 from zkp_nb.errors import StatementError
 
@@ -209,8 +209,6 @@ class LeftJoin(Join):
     kind: ClassVar[str] = "left-join"
     strength: ClassVar[int] = 14
     row_order = RowOrder.OPEN
-    dependence = Dependence.NAMED
-    copying = Copying.JOINED
     null_rule = Nulls.UNMATCHED
 
     def sentence(self, names: Mapping[str, str]) -> str:
@@ -258,8 +256,6 @@ class InnerJoin(Join):
     kind: ClassVar[str] = "inner-join"
     strength: ClassVar[int] = 14
     row_order = RowOrder.OPEN
-    dependence = Dependence.NAMED
-    copying = Copying.JOINED
     null_rule = Nulls.UNMATCHED
 
     def sentence(self, names: Mapping[str, str]) -> str:

@@ -32,7 +32,7 @@ from zkp_nb.circuits.programs.packing import Task
 from zkp_nb.circuits.programs.sources import SourceColumn, common_unit_factors
 from zkp_nb.circuits.programs.witness import vanishing_poly_inverses, words
 from zkp_nb.circuits.statement import register
-from zkp_nb.circuits.traits import Copying, Dependence, Nulls, RowOrder
+from zkp_nb.circuits.traits import Nulls, RowOrder
 from zkp_nb.circuits.wording import listed, name_of, quoted
 from zkp_nb.errors import StatementError
 from zkp_nb.formats.cells.encoding import Cells
@@ -276,8 +276,6 @@ class RightJoin(_KeepingJoin):
     keeps_left: ClassVar[bool] = False
     called: ClassVar[str] = "right"
     row_order = RowOrder.OPEN
-    dependence = Dependence.NAMED
-    copying = Copying.JOINED
     null_rule = Nulls.UNMATCHED
 
 
@@ -290,8 +288,6 @@ class OuterJoin(_KeepingJoin):
     keeps_left: ClassVar[bool] = True
     called: ClassVar[str] = "outer"
     row_order = RowOrder.OPEN
-    dependence = Dependence.NAMED
-    copying = Copying.JOINED
     null_rule = Nulls.UNMATCHED
 
 

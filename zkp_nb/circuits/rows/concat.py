@@ -17,7 +17,7 @@ from zkp_nb.circuits.programs.builder import Builder
 from zkp_nb.circuits.programs.expr import Expr
 from zkp_nb.circuits.programs.sources import Source, SourceColumn
 from zkp_nb.circuits.statement import Records, Statement, register
-from zkp_nb.circuits.traits import Copying, Dependence, RowOrder
+from zkp_nb.circuits.traits import RowOrder
 from zkp_nb.circuits.wording import listed, name_of, quoted
 from zkp_nb.errors import StatementError
 
@@ -100,8 +100,6 @@ class Concat(Several):
 
     kind: ClassVar[str] = "concat"
     row_order = RowOrder.STACKED
-    dependence = Dependence.ROW_WISE
-    copying = Copying.SELECTED
     commutes_with_rounding = True
 
     ordered: bool

@@ -34,7 +34,7 @@ from zkp_nb.circuits.programs.packing import Task
 from zkp_nb.circuits.programs.sources import Source
 from zkp_nb.circuits.rows.subsets import RowsStatement, compared_columns
 from zkp_nb.circuits.statement import Statement, register
-from zkp_nb.circuits.traits import Copying, Dependence, Nulls, RowOrder
+from zkp_nb.circuits.traits import Nulls, RowOrder
 from zkp_nb.circuits.wording import listed, name_of, quoted
 from zkp_nb.errors import StatementError
 
@@ -54,8 +54,6 @@ class Filter(RowsStatement):
     shape: ClassVar[tuple[int, int, int] | None] = (1, 1, 1)
     circuit_fields: ClassVar[frozenset[str]] = frozenset({"near"})
     row_order = RowOrder.OPEN
-    dependence = Dependence.NAMED
-    copying = Copying.SELECTED
     null_rule = Nulls.FALSE
     row_local = True
 

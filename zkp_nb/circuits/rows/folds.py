@@ -21,7 +21,7 @@ from zkp_nb.circuits.programs.sources import SourceColumn
 from zkp_nb.circuits.rows.partition import MAX_PARTS, column_names, partition_tasks, remainder_table_count
 from zkp_nb.circuits.rows.subsets import NOT_RANDOM, SPLIT_LIMITS, Splitting, require_row_partition
 from zkp_nb.circuits.statement import register
-from zkp_nb.circuits.traits import Copying, Dependence, RowOrder
+from zkp_nb.circuits.traits import RowOrder
 from zkp_nb.circuits.wording import listed, name_of, quoted
 from zkp_nb.errors import StatementError
 
@@ -44,8 +44,6 @@ class Folds(Splitting):
     strength: ClassVar[int] = 30
     shape: ClassVar[tuple[int, int, int] | None] = (1, 2, 2 * MAX_PARTS)
     row_order = RowOrder.OPEN
-    dependence = Dependence.NAMED
-    copying = Copying.SELECTED
 
     count: Annotated[int, Field(ge=2, le=MAX_PARTS)]
     key: Annotated[tuple[Name, ...], Field(min_length=1, max_length=4)] | None = None

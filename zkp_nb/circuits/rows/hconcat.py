@@ -16,7 +16,7 @@ from zkp_nb.circuits.gadgets.equations import Equations
 from zkp_nb.circuits.programs.builder import Builder
 from zkp_nb.circuits.rows.concat import FromSeveral
 from zkp_nb.circuits.statement import DocumentModel, register
-from zkp_nb.circuits.traits import Copying, RowOrder
+from zkp_nb.circuits.traits import RowOrder
 from zkp_nb.circuits.wording import listed, name_of, renaming_text
 from zkp_nb.errors import StatementError
 
@@ -43,7 +43,6 @@ class SideBySide(FromSeveral):
     kind: ClassVar[str] = "side-by-side"
     strength: ClassVar[int] = 14
     row_order = RowOrder.ALIGNED
-    copying = Copying.ALIGNED
 
     columns: tuple[Taken, ...]
 

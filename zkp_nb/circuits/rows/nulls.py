@@ -14,7 +14,7 @@ from zkp_nb.circuits.programs.sources import Source, SourceColumn
 from zkp_nb.circuits.programs.witness import vanishing_poly_inverses, words
 from zkp_nb.circuits.rows.subsets import RowsStatement
 from zkp_nb.circuits.statement import register
-from zkp_nb.circuits.traits import Copying, RowOrder
+from zkp_nb.circuits.traits import RowOrder
 from zkp_nb.circuits.wording import listed, name_of, quoted
 from zkp_nb.formats.cells.encoding import Cells
 from zkp_nb.formats.cells.vectors import Mask
@@ -36,7 +36,6 @@ class DropNulls(RowsStatement):
     strength: ClassVar[int] = 28
     shape: ClassVar[tuple[int, int, int] | None] = (1, 1, 1)
     row_order = RowOrder.OPEN
-    copying = Copying.SELECTED
     reads_only_nulls = True
     row_local = True
 

@@ -16,7 +16,7 @@ from zkp_nb.circuits.naming import safe_repr
 from zkp_nb.circuits.programs.builder import Builder
 from zkp_nb.circuits.rows.subsets import RowsStatement
 from zkp_nb.circuits.statement import register
-from zkp_nb.circuits.traits import Copying, Dependence, RowOrder
+from zkp_nb.circuits.traits import RowOrder
 from zkp_nb.circuits.wording import count_of, name_of
 from zkp_nb.errors import StatementError
 from zkp_nb.util.arrays import np
@@ -76,8 +76,6 @@ class Sample(RowsStatement):
     strength: ClassVar[int] = 22
     shape: ClassVar[tuple[int, int, int] | None] = (1, 1, 1)
     row_order = RowOrder.SAMPLED
-    dependence = Dependence.NAMED
-    copying = Copying.SELECTED
     commutes_with_rounding = True
 
     seed: Annotated[str, Field(min_length=1, max_length=MAX_SEED)]

@@ -24,7 +24,7 @@ from zkp_nb.circuits.programs.witness import Words
 from zkp_nb.circuits.rows.partition import MAX_PARTS, column_names, partition_tasks, remainder_table_count
 from zkp_nb.circuits.rows.subsets import SPLIT_LIMITS, Splitting
 from zkp_nb.circuits.statement import register
-from zkp_nb.circuits.traits import Copying, Dependence, RowOrder
+from zkp_nb.circuits.traits import RowOrder
 from zkp_nb.circuits.wording import listed, name_of, quoted
 from zkp_nb.errors import StatementError
 from zkp_nb.util.arrays import np, npt
@@ -46,8 +46,6 @@ class Stratified(Splitting):
     strength: ClassVar[int] = 28
     shape: ClassVar[tuple[int, int, int] | None] = (1, 2, MAX_PARTS)
     row_order = RowOrder.OPEN
-    dependence = Dependence.NAMED
-    copying = Copying.SELECTED
 
     label: Name
     tolerance: Annotated[str, Field(pattern=SHARE)]

@@ -12,7 +12,7 @@ from zkp_nb.circuits.programs.builder import Builder
 from zkp_nb.circuits.programs.compare import Mask, hash_rows, selection_mask
 from zkp_nb.circuits.programs.sources import Source, SourceColumn
 from zkp_nb.circuits.statement import Records, Statement, register
-from zkp_nb.circuits.traits import Copying, Dependence, RowOrder
+from zkp_nb.circuits.traits import RowOrder
 from zkp_nb.circuits.wording import listed, name_of, quoted
 from zkp_nb.errors import ColumnMissing, StatementError
 
@@ -87,8 +87,6 @@ class SameRows(RowsStatement):
     strength: ClassVar[int] = 20
     shape: ClassVar[tuple[int, int, int] | None] = (1, 1, 1)
     row_order = RowOrder.OPEN
-    dependence = Dependence.NAMED
-    copying = Copying.SELECTED
     commutes_with_rounding = True
 
     def sentence(self, names: Mapping[str, str]) -> str:
@@ -107,7 +105,6 @@ class RowsOf(RowsStatement):
     strength: ClassVar[int] = 40
     shape: ClassVar[tuple[int, int, int] | None] = (1, 1, 1)
     row_order = RowOrder.OPEN
-    copying = Copying.SELECTED
     commutes_with_rounding = True
 
     def sentence(self, names: Mapping[str, str]) -> str:
@@ -146,8 +143,6 @@ class Split(Splitting):
     strength: ClassVar[int] = 30
     shape: ClassVar[tuple[int, int, int] | None] = (1, 2, MAX_SPLIT)
     row_order = RowOrder.OPEN
-    dependence = Dependence.NAMED
-    copying = Copying.SELECTED
     commutes_with_rounding = True
 
     def sentence(self, names: Mapping[str, str]) -> str:

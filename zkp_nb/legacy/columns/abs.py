@@ -13,7 +13,7 @@ from zkp_nb.circuits.expressions.resolved import interval
 from zkp_nb.circuits.programs.builder import Builder
 from zkp_nb.circuits.programs.sources import Source, SourceColumn, common_unit_factors
 from zkp_nb.circuits.statement import register
-from zkp_nb.circuits.traits import Dependence, RowOrder
+from zkp_nb.circuits.traits import RowOrder
 from zkp_nb.circuits.wording import quoted
 from zkp_nb.errors import StatementError
 from zkp_nb.legacy.columns.one_column import OneColumn, keep_nulls
@@ -27,7 +27,6 @@ class Abs(OneColumn):
 
     kind: ClassVar[str] = "magnitude"
     row_order = RowOrder.KEPT
-    dependence = Dependence.ROW_WISE
 
     def value_bounds(self, tables: Mapping[str, TableBounds]) -> Found:
         return {self.into: tables[self.inputs[0]][self.column]}

@@ -28,7 +28,7 @@ from zkp_nb.circuits.programs.sources import Source, SourceColumn
 from zkp_nb.circuits.programs.witness import LIMB_BITS
 from zkp_nb.circuits.programs.words import fold_cells
 from zkp_nb.circuits.statement import Statement, register
-from zkp_nb.circuits.traits import Copying, Dependence, RowOrder
+from zkp_nb.circuits.traits import RowOrder
 from zkp_nb.circuits.wording import listed, name_of, quoted, value_text
 from zkp_nb.errors import StatementError, TableError
 from zkp_nb.legacy.witness import no_witness
@@ -67,8 +67,6 @@ class Cut(Statement):
     strength: ClassVar[int] = 12
     shape: ClassVar[tuple[int, int, int] | None] = (1, 1, 1)
     row_order = RowOrder.KEPT
-    dependence = Dependence.ROW_WISE
-    copying = Copying.EXTENDED
 
     column: Name
     into: Name

@@ -38,7 +38,7 @@ from zkp_nb.circuits.programs.expr import Expr
 from zkp_nb.circuits.programs.packing import Task
 from zkp_nb.circuits.programs.sources import Source, SourceColumn, common_unit_factors
 from zkp_nb.circuits.statement import DocumentModel, Statement, register
-from zkp_nb.circuits.traits import Copying, Dependence, RowOrder
+from zkp_nb.circuits.traits import RowOrder
 from zkp_nb.circuits.wording import listed, name_of, quoted
 from zkp_nb.errors import StatementError
 from zkp_nb.formats.cells.types import ColumnType
@@ -95,8 +95,6 @@ class Clip(Rewriting):
 
     kind: ClassVar[str] = "clip"
     row_order = RowOrder.KEPT
-    dependence = Dependence.ROW_WISE
-    copying = Copying.REWRITTEN
     commutes_with_rounding = True
 
     columns: Annotated[tuple[Clipped, ...], Field(min_length=1)]
@@ -196,8 +194,6 @@ class Replace(Rewriting):
 
     kind: ClassVar[str] = "replace"
     row_order = RowOrder.KEPT
-    dependence = Dependence.ROW_WISE
-    copying = Copying.REWRITTEN
 
     column: Name
     pairs: Annotated[tuple[Replacement, ...], Field(min_length=1, max_length=MAX_PAIRS)]
@@ -286,8 +282,6 @@ class Cast(Rewriting):
     kind: ClassVar[str] = "cast"
     strength: ClassVar[int] = 11
     row_order = RowOrder.KEPT
-    dependence = Dependence.ROW_WISE
-    copying = Copying.REWRITTEN
     commutes_with_rounding = True
 
     columns: Names

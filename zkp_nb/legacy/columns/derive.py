@@ -26,7 +26,7 @@ from zkp_nb.circuits.programs.builder import Builder
 from zkp_nb.circuits.programs.expr import Expr
 from zkp_nb.circuits.programs.sources import Cell, Source, SourceColumn, common_unit_factors
 from zkp_nb.circuits.statement import DocumentModel, Statement, register
-from zkp_nb.circuits.traits import Copying, Dependence, RowOrder
+from zkp_nb.circuits.traits import RowOrder
 from zkp_nb.circuits.wording import listed, name_of, quoted
 from zkp_nb.errors import StatementError
 from zkp_nb.formats.cells.encoding import FIELD_MODULUS
@@ -62,8 +62,6 @@ class Derive(Statement):
     strength: ClassVar[int] = 10
     shape: ClassVar[tuple[int, int, int] | None] = (1, 1, 1)
     row_order = RowOrder.KEPT
-    dependence = Dependence.ROW_WISE
-    copying = Copying.DERIVED
 
     columns: Annotated[tuple[Derived, ...], Field(min_length=1)]
 

@@ -17,7 +17,7 @@ from zkp_nb.circuits.programs.builder import Builder
 from zkp_nb.circuits.programs.packing import Task
 from zkp_nb.circuits.programs.sources import Source, SourceColumn
 from zkp_nb.circuits.statement import Statement, register
-from zkp_nb.circuits.traits import Copying, Dependence, Nulls, RowOrder
+from zkp_nb.circuits.traits import Nulls, RowOrder
 from zkp_nb.circuits.wording import name_of, quoted
 from zkp_nb.errors import StatementError
 
@@ -37,8 +37,6 @@ class Flagged(Statement):
     strength: ClassVar[int] = 12
     shape: ClassVar[tuple[int, int, int] | None] = (1, 1, 1)
     row_order = RowOrder.KEPT
-    dependence = Dependence.ROW_WISE
-    copying = Copying.EXTENDED
     null_rule = Nulls.FALSE
 
     into: Name

@@ -10,7 +10,6 @@ from zkp_nb.circuits.gadgets.equations import Equations
 from zkp_nb.circuits.programs.builder import Builder
 from zkp_nb.circuits.programs.sources import Source, SourceColumn
 from zkp_nb.circuits.statement import Statement
-from zkp_nb.circuits.traits import Copying
 from zkp_nb.circuits.wording import name_of, quoted
 
 
@@ -24,7 +23,6 @@ class OneColumn(Statement):
 
     strength: ClassVar[int] = 12
     shape: ClassVar[tuple[int, int, int] | None] = (1, 1, 1)
-    copying = Copying.EXTENDED
 
     column: Name
     into: Name

@@ -25,7 +25,7 @@ from zkp_nb.circuits.programs.packing import Task
 from zkp_nb.circuits.programs.sources import Source, SourceColumn
 from zkp_nb.circuits.programs.words import fold_cells
 from zkp_nb.circuits.statement import DocumentModel, Statement, register
-from zkp_nb.circuits.traits import Copying, Dependence, RowOrder
+from zkp_nb.circuits.traits import RowOrder
 from zkp_nb.circuits.wording import listed, name_of, quoted, value_text
 from zkp_nb.errors import StatementError
 
@@ -61,8 +61,6 @@ class OneHot(Statement):
     strength: ClassVar[int] = 12
     shape: ClassVar[tuple[int, int, int] | None] = (1, 1, 1)
     row_order = RowOrder.KEPT
-    dependence = Dependence.ROW_WISE
-    copying = Copying.EXTENDED
 
     column: Name
     flags: Annotated[tuple[Flag, ...], Field(min_length=1, max_length=MAX_FLAGS)]

@@ -29,7 +29,7 @@ from zkp_nb.circuits.programs.packing import Task
 from zkp_nb.circuits.programs.ranges import MAX_WIDTH
 from zkp_nb.circuits.programs.sources import Source, SourceColumn
 from zkp_nb.circuits.statement import Records, Statement, register
-from zkp_nb.circuits.traits import Copying, Dependence, RowOrder
+from zkp_nb.circuits.traits import RowOrder
 from zkp_nb.circuits.wording import name_of, quoted
 from zkp_nb.errors import StatementError
 from zkp_nb.legacy.witness import no_witness
@@ -75,8 +75,6 @@ class Quotient(Statement):
     strength: ClassVar[int] = 12
     shape: ClassVar[tuple[int, int, int] | None] = (1, 1, 1)
     row_order = RowOrder.KEPT
-    dependence = Dependence.ROW_WISE
-    copying = Copying.EXTENDED
 
     left: Name
     right: Name

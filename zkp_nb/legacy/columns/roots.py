@@ -29,7 +29,7 @@ from zkp_nb.circuits.programs.packing import Task
 from zkp_nb.circuits.programs.ranges import MAX_WIDTH
 from zkp_nb.circuits.programs.sources import Source, SourceColumn
 from zkp_nb.circuits.statement import Records, register
-from zkp_nb.circuits.traits import Dependence, RowOrder
+from zkp_nb.circuits.traits import RowOrder
 from zkp_nb.circuits.wording import quoted
 from zkp_nb.errors import StatementError
 from zkp_nb.formats.cells.encoding import FIELD_MODULUS
@@ -55,7 +55,6 @@ class Root(OneColumn):
 
     kind: ClassVar[str] = "root"
     row_order = RowOrder.KEPT
-    dependence = Dependence.ROW_WISE
 
     digits: Annotated[int, Field(ge=0, le=MAX_DIGITS)]
 

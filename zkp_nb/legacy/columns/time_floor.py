@@ -16,7 +16,7 @@ from zkp_nb.circuits.programs.builder import Builder
 from zkp_nb.circuits.programs.expr import Expr
 from zkp_nb.circuits.programs.sources import Source, SourceColumn
 from zkp_nb.circuits.statement import register
-from zkp_nb.circuits.traits import Dependence, RowOrder
+from zkp_nb.circuits.traits import RowOrder
 from zkp_nb.circuits.wording import quoted
 from zkp_nb.errors import StatementError
 from zkp_nb.legacy.columns.one_column import OneColumn, keep_nulls
@@ -56,7 +56,6 @@ class TimeFloor(OneColumn):
 
     kind: ClassVar[str] = "time-floor"
     row_order = RowOrder.KEPT
-    dependence = Dependence.ROW_WISE
 
     unit: TimeUnit
 

@@ -20,7 +20,7 @@ from zkp_nb.circuits.programs.expr import Expr
 from zkp_nb.circuits.programs.packing import Task
 from zkp_nb.circuits.programs.sources import Source, SourceColumn
 from zkp_nb.circuits.statement import register
-from zkp_nb.circuits.traits import Dependence, RowOrder
+from zkp_nb.circuits.traits import RowOrder
 from zkp_nb.circuits.wording import quoted
 from zkp_nb.errors import StatementError
 from zkp_nb.legacy.columns.calendar import FIRST, DatePart, MonthStart, of_calendar, part_of_days
@@ -60,7 +60,6 @@ class PartOfTime(OneColumn):
 
     kind: ClassVar[str] = "time-part"
     row_order = RowOrder.KEPT
-    dependence = Dependence.ROW_WISE
 
     part: TimePart | MonthStart
     first: Annotated[int, Field(ge=0, le=1)]

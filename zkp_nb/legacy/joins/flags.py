@@ -12,7 +12,7 @@ from zkp_nb.circuits.joins.left import match_bit
 from zkp_nb.circuits.programs.builder import Builder
 from zkp_nb.circuits.programs.packing import Task
 from zkp_nb.circuits.statement import register
-from zkp_nb.circuits.traits import Copying, Dependence, RowOrder
+from zkp_nb.circuits.traits import RowOrder
 from zkp_nb.circuits.wording import name_of, quoted
 from zkp_nb.legacy.columns.flagged import flag_column
 from zkp_nb.legacy.joins.semi import Marked
@@ -32,8 +32,6 @@ class KeyFlagged(Marked):
     strength: ClassVar[int] = 12
     shape: ClassVar[tuple[int, int, int] | None] = (2, 1, 1)
     row_order = RowOrder.KEPT
-    dependence = Dependence.ROW_WISE
-    copying = Copying.EXTENDED
 
     into: Name
     anti: bool

@@ -22,7 +22,7 @@ from zkp_nb.circuits.programs.families import Family
 from zkp_nb.circuits.programs.packing import Task
 from zkp_nb.circuits.programs.sources import Source, SourceColumn, common_unit_factors
 from zkp_nb.circuits.statement import register
-from zkp_nb.circuits.traits import Copying, Dependence, Nulls, RowOrder
+from zkp_nb.circuits.traits import Nulls, RowOrder
 from zkp_nb.circuits.wording import name_of
 from zkp_nb.errors import StatementError
 from zkp_nb.formats.cells.types import ColumnType
@@ -43,8 +43,6 @@ class ManyJoin(Join):
     kind: ClassVar[str] = "many-to-many-join"
     strength: ClassVar[int] = 14
     row_order = RowOrder.OPEN
-    dependence = Dependence.NAMED
-    copying = Copying.JOINED
     null_rule = Nulls.UNMATCHED
 
     keeps_left: bool

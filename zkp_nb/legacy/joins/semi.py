@@ -19,7 +19,7 @@ from zkp_nb.circuits.programs.packing import Task
 from zkp_nb.circuits.programs.sources import SourceColumn
 from zkp_nb.circuits.rows.subsets import compared_columns
 from zkp_nb.circuits.statement import register
-from zkp_nb.circuits.traits import Copying, Dependence, Nulls, RowOrder
+from zkp_nb.circuits.traits import Nulls, RowOrder
 from zkp_nb.circuits.wording import listed, name_of, quoted
 from zkp_nb.errors import StatementError
 from zkp_nb.legacy.witness import no_witness
@@ -53,8 +53,6 @@ class SemiJoin(Marked):
     strength: ClassVar[int] = 29
     shape: ClassVar[tuple[int, int, int] | None] = (2, 1, 1)
     row_order = RowOrder.OPEN
-    dependence = Dependence.NAMED
-    copying = Copying.SELECTED
     null_rule = Nulls.UNMATCHED
 
     anti: bool

@@ -15,7 +15,7 @@ from zkp_nb.circuits.naming import safe_repr
 from zkp_nb.circuits.programs.builder import Builder
 from zkp_nb.circuits.programs.sources import SourceColumn, common_unit_factors
 from zkp_nb.circuits.statement import DocumentModel, Statement, register
-from zkp_nb.circuits.traits import Copying, Dependence, RowOrder
+from zkp_nb.circuits.traits import RowOrder
 from zkp_nb.circuits.wording import listed, name_of, quoted
 
 
@@ -38,8 +38,6 @@ class FillNulls(Statement):
     strength: ClassVar[int] = 12
     shape: ClassVar[tuple[int, int, int] | None] = (1, 1, 1)
     row_order = RowOrder.KEPT
-    dependence = Dependence.ROW_WISE
-    copying = Copying.REWRITTEN
     commutes_with_rounding = True
 
     filled: Annotated[tuple[Filled, ...], Field(min_length=1)]

@@ -10,7 +10,7 @@ from pydantic import Field
 from zkp_nb.circuits.programs.builder import Builder
 from zkp_nb.circuits.rows.concat import Together, row_position_term
 from zkp_nb.circuits.statement import register
-from zkp_nb.circuits.traits import Copying, Dependence, RowOrder
+from zkp_nb.circuits.traits import RowOrder
 from zkp_nb.circuits.wording import count_of, name_of
 from zkp_nb.errors import StatementError
 
@@ -28,8 +28,6 @@ class Slice(Together):
     strength: ClassVar[int] = 25
     shape: ClassVar[tuple[int, int, int] | None] = (1, 1, 1)
     row_order = RowOrder.READ
-    dependence = Dependence.NAMED
-    copying = Copying.SELECTED
 
     start: Annotated[int, Field(ge=0)]
     end: Annotated[int, Field(ge=1)]

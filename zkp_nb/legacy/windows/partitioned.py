@@ -22,7 +22,7 @@ from zkp_nb.circuits.programs.expr import Expr
 from zkp_nb.circuits.programs.packing import Task
 from zkp_nb.circuits.programs.sources import Source, SourceColumn, common_unit_factors
 from zkp_nb.circuits.statement import KeysOf, Statement, register
-from zkp_nb.circuits.traits import Copying, RowOrder
+from zkp_nb.circuits.traits import RowOrder
 from zkp_nb.circuits.wording import listed, name_of, quoted
 from zkp_nb.errors import StatementError
 from zkp_nb.legacy.gadgets.chains import SLOTS, ChainPayload, Chains
@@ -56,7 +56,6 @@ class InGroups(Statement):
     strength: ClassVar[int] = 12
     shape: ClassVar[tuple[int, int, int] | None] = (1, 1, 1)
     row_order = RowOrder.READ
-    copying = Copying.EXTENDED
 
     by: Annotated[tuple[Name, ...], Field(min_length=1, max_length=4)]
     column: Name | None

@@ -23,7 +23,7 @@ from zkp_nb.circuits.programs.expr import Expr
 from zkp_nb.circuits.programs.packing import Task
 from zkp_nb.circuits.programs.sources import SourceColumn, common_unit_factors
 from zkp_nb.circuits.statement import Statement, register
-from zkp_nb.circuits.traits import Copying, RowOrder
+from zkp_nb.circuits.traits import RowOrder
 from zkp_nb.circuits.wording import listed, name_of, quoted
 from zkp_nb.errors import StatementError
 from zkp_nb.legacy.gadgets.chains import ChainPayload, Chains
@@ -46,7 +46,6 @@ class ExtremeInGroups(Statement):
     strength: ClassVar[int] = 12
     shape: ClassVar[tuple[int, int, int] | None] = (1, 1, 2)
     row_order = RowOrder.READ
-    copying = Copying.EXTENDED
 
     by: Annotated[tuple[Name, ...], Field(min_length=1, max_length=4)]
     column: Name

@@ -18,7 +18,7 @@ from zkp_nb.circuits.gadgets.matching import not_null_bit
 from zkp_nb.circuits.programs.builder import Builder
 from zkp_nb.circuits.programs.sources import Source, SourceColumn, common_unit_factors
 from zkp_nb.circuits.statement import KeysOf, Records, register
-from zkp_nb.circuits.traits import Dependence, RowOrder
+from zkp_nb.circuits.traits import RowOrder
 from zkp_nb.circuits.wording import listed, name_of, quoted
 from zkp_nb.errors import StatementError
 from zkp_nb.legacy.columns.one_column import OneColumn
@@ -39,7 +39,6 @@ class PlaceLag(OneColumn):
 
     kind: ClassVar[str] = "place-lag"
     row_order = RowOrder.KEPT
-    dependence = Dependence.ROW_WISE
 
     by: Annotated[tuple[Name, ...], Field(min_length=1, max_length=3)]
     place: Name

@@ -11,11 +11,11 @@ from functools import cache, partial
 from typing import TYPE_CHECKING, Any, Final
 
 from zkp_nb.circuits.exactness import parts_of
-from zkp_nb.circuits.lineage import strings_in
 from zkp_nb.circuits.naming import fence
 from zkp_nb.circuits.statement import Records, Statement, parse
 from zkp_nb.circuits.wording import count_of
 from zkp_nb.errors import StatementError, TableError, VaultError, ZkpError
+from zkp_nb.formats.documents import strings_in
 from zkp_nb.formats.receipt import ReceiptFile
 from zkp_nb.formats.records import (
     AssertedEntry,

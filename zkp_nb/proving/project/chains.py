@@ -6,11 +6,12 @@ from collections.abc import Iterator
 from contextlib import suppress
 from typing import TYPE_CHECKING, Final
 
-from zkp_nb.circuits.lineage import Step, strings_in, tainted_columns
 from zkp_nb.circuits.statement import Statement, UnknownStatement, parse
 from zkp_nb.circuits.wording import listed, name_of, names_of, quoted
+from zkp_nb.formats.documents import strings_in
 from zkp_nb.formats.records import DatasetRecord, ProofEntry
 from zkp_nb.ledger import Ledger
+from zkp_nb.verification.flow.steps import Step, tainted_columns
 
 if TYPE_CHECKING:
     from zkp_nb.ledger.remote import RemoteLedger

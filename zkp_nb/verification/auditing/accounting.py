@@ -13,9 +13,9 @@ from zkp_nb.circuits.wording import first_few, listed, name_of, quoted
 from zkp_nb.formats.plan.expression_text import identifier
 from zkp_nb.verification.auditing.conclusions import Risk
 from zkp_nb.verification.auditing.flow_graph import Derivation, FlowGraph
+from zkp_nb.verification.auditing.formulas import UNKNOWN, Formulas, Term
 from zkp_nb.verification.auditing.independence import ALWAYS_CHECKED, Independence, labels_and_predictions
 from zkp_nb.verification.auditing.models import metric_facts, used_model_kinds
-from zkp_nb.verification.auditing.parts import Part, Parts
 from zkp_nb.verification.auditing.policy import Allowed, AuditPolicy, ModelRule, SplitRule
 from zkp_nb.verification.auditing.splits import check_split
 from zkp_nb.verification.auditing.standard_forms import (
@@ -25,8 +25,8 @@ from zkp_nb.verification.auditing.standard_forms import (
     output_classes,
     split_preprocessing,
 )
-from zkp_nb.verification.auditing.terms import UNKNOWN, Term, Terms
 from zkp_nb.verification.edges import ProvenanceEdge
+from zkp_nb.verification.flow.draws import Part
 from zkp_nb.verification.provenance import Trace
 
 
@@ -58,7 +58,7 @@ class Accounting:
     def __init__(self, graph: FlowGraph, agreed: Agreement) -> None:
         self._graph, self._agreed, self._models = graph, agreed, used_model_kinds(graph.trace)
         sources = [table.id for table in graph.trace.sources if table.id in agreed.tables]
-        self._terms = cache(lambda root: Terms(Parts(graph, root), self._models, sources))
+        self._terms = cache(lambda root: Formulas(graph, root, self._models, sources))
 
     def risks(self, metrics: Mapping[str, Sequence[ProvenanceEdge]]) -> tuple[Risk, ...]:
         """The open risks of some tables, given the facts about each."""
@@ -75,7 +75,7 @@ class Accounting:
                     f"The training of {self._name(model)} is not proven, so it can have memorized the test labels.",
                     "If you noted its id before the author saw them, set fixed_before_test under [models].",
                 )
-        views = ((terms, terms.parts.view(table)) for terms in self._terms_per_root(table))
+        views = ((terms, terms.views.view(table)) for terms in self._terms_per_root(table))
         terms, view = next(((terms, view) for terms, view in views if view), (None, None))
         if terms is None or view is None:
             yield self._risk(
@@ -89,7 +89,7 @@ class Accounting:
         if not self._are_rows_agreed(terms, view.part):
             yield self._risk(
                 "Rows",
-                f"The author chose which rows of {self._name(terms.parts.root)} are tested.",
+                f"The author chose which rows of {self._name(terms.views.root)} are tested.",
                 "Fix seed and test_size under [[splits]].",
             )
         # A fact about floats rounds them, and a claim's `rounding` limits that.
@@ -124,7 +124,7 @@ class Accounting:
             )
 
     def _model_risks(
-        self, model: str, terms: Terms, test: Part, predictions: Sequence[Term], labels: Sequence[Term]
+        self, model: str, terms: Formulas, test: Part, predictions: Sequence[Term], labels: Sequence[Term]
     ) -> Iterator[Risk]:
         name, named = self._name(model), self._agreed.models.get(model, ModelRule()).features
         outputs = (part for term in predictions for part in term.walk() if part.kind in OUTPUTS)
@@ -151,7 +151,7 @@ class Accounting:
     def _training_risks(
         self,
         step: Derivation,
-        tested: tuple[Terms, Part],
+        tested: tuple[Formulas, Part],
         calls: Sequence[Sequence[Term]],
         labels: Sequence[Term],
         classes: Sequence[Sequence[str]],
@@ -160,9 +160,9 @@ class Accounting:
         objective, (model,) = step.edge.statement.objective, step.edge.outputs
         name = self._name(model)
         for terms in (tested[0], *self._terms_per_root(model)):
-            relation = terms.relation_of(objective.rows, objective.rows, step)
+            rows, trained_on = terms.of_plan(objective.rows, objective.rows, step)
             test = tested[1] if terms is tested[0] else None
-            if relation.rows and not relation.key and self._are_rows_agreed(terms, relation.rows, test):
+            if rows and self._are_rows_agreed(terms, rows, test):
                 break
         else:
             yield self._risk(
@@ -173,14 +173,12 @@ class Accounting:
             )
             return
         yield from self._unpinned_root_risks(terms)
-        if test and not relation.rows.is_disjoint(test):
+        if test and not rows.is_disjoint(test):
             yield self._risk("Training", f"{name} was trained on test rows.")
         statistics = (
-            terms.relation_of(objective.statistics, objective.rows, step).columns
-            if objective.statistics
-            else {}
+            terms.of_plan(objective.statistics, objective.rows, step)[1] if objective.statistics else {}
         )
-        columns = [*relation.columns.values()]
+        columns = [*trained_on.values()]
         features = [split_preprocessing(term, {}) for term in columns[: objective.features]]
         yield from self._feature_risks(model, features)
         yield from self._statistic_risks(terms, [*columns, *statistics.values()], test)
@@ -226,32 +224,34 @@ class Accounting:
             )
             yield self._risk(topic, sentence, "Name the step by a query under [tables].")
 
-    def _statistic_risks(self, terms: Terms, formulas: Iterable[Term], test: Part | None) -> Iterator[Risk]:
+    def _statistic_risks(
+        self, terms: Formulas, formulas: Iterable[Term], test: Part | None
+    ) -> Iterator[Risk]:
         parts = {term.rows for formula in formulas for term in formula.walk() if term.rows}
         if not all(self._are_rows_agreed(terms, rows, test) for rows in parts):
             yield self._risk(
                 "Features", "The author picked the rows that a scaler or another statistic is computed from."
             )
 
-    def _are_rows_agreed(self, terms: Terms, rows: Part, test: Part | None = None) -> bool:
+    def _are_rows_agreed(self, terms: Formulas, rows: Part, test: Part | None = None) -> bool:
         """Whether rows are the whole root, a split that is fixed, or all that are not in `test`."""
-        root = terms.parts.root
+        root = terms.views.root
         missing = self._graph.trace.records[root].n_rows - len(rows)
-        splits = (table for source, table in self._agreed.splits if source in terms.roots)
-        views = map(terms.parts.view, splits)
+        splits = (table for source, table in self._agreed.splits if source in terms.views.roots)
+        views = map(terms.views.view, splits)
         is_rest = test is not None and rows.is_disjoint(test) and missing == len(test)
         return not missing or is_rest or any(view and view.part == rows for view in views)
 
-    def _terms_per_root(self, table: str) -> list[Terms]:
+    def _terms_per_root(self, table: str) -> list[Formulas]:
         """The tables that the accounting can start from: the agreed ones first, and then other sources."""
         agreed = self._agreed.tables
         tables = [root for root in self._graph.ancestors(table) if root not in self._models]
         sources = [root for root in tables if self._graph.is_source(root) and root not in agreed]
         return [*map(self._terms, [*(root for root in tables if root in agreed), *sources])]
 
-    def _unpinned_root_risks(self, terms: Terms) -> Iterator[Risk]:
-        if terms.parts.root not in self._agreed.tables:
-            sentence = f"The author could have made up {self._name(terms.parts.root)}."
+    def _unpinned_root_risks(self, terms: Formulas) -> Iterator[Risk]:
+        if terms.views.root not in self._agreed.tables:
+            sentence = f"The author could have made up {self._name(terms.views.root)}."
             yield self._risk("Data", sentence, "Give its id under [tables].")
 
     def _training_steps(self, model: str) -> list[Derivation]:

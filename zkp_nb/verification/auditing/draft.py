@@ -25,8 +25,8 @@ from zkp_nb.verification.auditing.claims import KEY_PARAMETERS, columns_about, r
 from zkp_nb.verification.auditing.flow_graph import FlowGraph
 from zkp_nb.verification.auditing.independence import labels_and_predictions
 from zkp_nb.verification.auditing.models import used_model_kinds
-from zkp_nb.verification.auditing.parts import Parts
 from zkp_nb.verification.auditing.policy import Allowed, AuditPolicy, SplitRule
+from zkp_nb.verification.auditing.root_views import RootViews
 from zkp_nb.verification.auditing.splits import check_split
 from zkp_nb.verification.auditing.versions import resolve_version, split_version, versions_of
 from zkp_nb.verification.output_rules import proven_rule, unprotected_inputs
@@ -250,7 +250,7 @@ class _Draft:
                 yield SplitRule(source=source, test=test.id).model_copy(update={"train": train})
 
     def _split_lines(self, rule: SplitRule) -> Iterator[str]:
-        view = Parts(self._graph, rule.source).view(rule.test)
+        view = RootViews(self._graph, rule.source).view(rule.test)
         if view is None or (numbering := view.part.numbering) is None:
             return
         yield from (

@@ -60,6 +60,8 @@ class HeldRows:
             for link, rows in self._partners.items()
             # A total that is looked up, such as that of a customer's orders, does not read another such total.
             if not (is_lookup and rows.unit.kind == Kind.GROUPS)
+            # A statistic of rows with the same join reads only the partners of those rows.
+            and not (reading.rows.unit == self.rows.unit and link in reading.rows.links)
         ]
         read = [reading.rows]
         if not is_lookup and own_sources(reading.rows).isdisjoint(own_sources(self.rows)):

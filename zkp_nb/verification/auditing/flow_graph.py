@@ -7,13 +7,12 @@ from __future__ import annotations
 
 from collections import defaultdict
 from collections.abc import Callable, Collection, Container, Iterable, Iterator, Mapping
-from dataclasses import replace
 from functools import cached_property
 from typing import Final, NamedTuple, TypeAlias, TypeVar
 
 from zkp_nb.verification.edges import ProvenanceEdge
-from zkp_nb.verification.flow.catalogue import catalogue_flow
 from zkp_nb.verification.flow.model import Aspect, ColumnFlow, Flow, Node, Nodes
+from zkp_nb.verification.flow.steps import counted_flow
 from zkp_nb.verification.provenance import Trace
 
 _SPLITS: Final = ("split", "stratified-split", "folds")
@@ -56,23 +55,7 @@ class FlowGraph:
         if edge.statement is None:
             columns = dict.fromkeys(self.columns(table), ColumnFlow(asserted=True))
             return Flow(columns, frozenset(Node(it, aspect=Aspect.ROWS) for it in edge.inputs), asserted=True)
-        if edge.statement.is_plan:
-            # Imported on first use: building the classes of plans takes time.
-            from zkp_nb.verification.flow.plans import plan_flow
-
-            flow = plan_flow(edge.statement, records)
-        else:
-            flow = catalogue_flow(edge.statement, table, records)
-        # With equal row counts, either limit implies the other.
-        carried = (
-            rows._replace(at_most_once=True, at_least_once=True)
-            if (rows.at_most_once or rows.at_least_once)
-            and records[rows.table].n_rows == records[table].n_rows
-            and not records[rows.table].is_padded
-            else rows
-            for rows in flow.carried
-        )
-        return replace(flow, carried=tuple(carried))
+        return counted_flow(edge.statement, table, records)
 
     @cached_property
     def has_plans(self) -> bool:

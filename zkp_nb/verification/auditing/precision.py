@@ -9,8 +9,8 @@ from math import inf, sqrt
 from typing import Final
 
 from zkp_nb.circuits.freedom import Bound, Cause
-from zkp_nb.circuits.lineage import strings_in
 from zkp_nb.circuits.wording import listed, name_of, quoted
+from zkp_nb.formats.documents import strings_in
 from zkp_nb.verification.auditing.findings import Finding
 from zkp_nb.verification.auditing.models import used_model_kinds
 from zkp_nb.verification.auditing.policy import ErrorLimits

@@ -16,10 +16,11 @@ from zkp_nb.verification.auditing.conclusions import shuffle_seeds
 from zkp_nb.verification.auditing.findings import Finding
 from zkp_nb.verification.auditing.fitting import HeldRows, statistics_of, statistics_text
 from zkp_nb.verification.auditing.flow_graph import Derivation, FlowGraph, Follow, operands
+from zkp_nb.verification.auditing.formulas import UNKNOWN, Formulas, Term
 from zkp_nb.verification.auditing.models import used_model_kinds
-from zkp_nb.verification.auditing.parts import Numbering, Part, Parts, View
 from zkp_nb.verification.auditing.policy import AuditPolicy, SplitRule
-from zkp_nb.verification.auditing.terms import UNKNOWN, Term, Terms
+from zkp_nb.verification.auditing.root_views import RootViews, View
+from zkp_nb.verification.flow.draws import Numbering, Part
 from zkp_nb.verification.flow.model import Aspect, Node
 from zkp_nb.verification.flow.relations import Relations
 from zkp_nb.verification.provenance import Table
@@ -50,8 +51,8 @@ def check_split(
     except ZkpError as error:
         yield Finding("split", False, str(error))
         return
-    parts, names = Parts(graph, source), graph.trace.names
-    origin, tested, view = name_of(names, source), name_of(names, test), parts.view(test)
+    views, names = RootViews(graph, source), graph.trace.names
+    origin, tested, view = name_of(names, source), name_of(names, test), views.view(test)
     numbering = view.part.numbering if view else None
     if view is None or numbering is None or numbering.domain.numbering or not len(view.part):
         yield Finding(
@@ -74,7 +75,7 @@ def check_split(
         yield Finding("split", ok, detail + ("" if source in pinned else note))
     for table in training:
         others = _possible_leak_sources(graph, table, source, pinned)
-        ok = not others and _avoids_test_rows(parts, table, view.part, {})
+        ok = not others and _avoids_test_rows(views, table, view.part, {})
         detail = f"{name_of(names, table)} and {tested} have no row of {origin} in common."
         if others:
             detail += f" It also depends on {listed(name_of(names, other) for other in others)}, which may have them."
@@ -91,7 +92,7 @@ def check_split(
 
 
 def _fitting_notes(graph: FlowGraph, test: str, training: Sequence[str]) -> Iterator[Finding]:
-    """Notes the statistics that were taken before the split, which `Parts` takes for values of its source."""
+    """Notes the statistics that were taken before the split, which a view takes for values of its source."""
     trace = graph.trace
     tables = (ancestor for table in (test, *training) for ancestor in trace.above(table))
     steps = [trace.order.origins[table] for table in tables if table in trace.order.origins]
@@ -181,23 +182,23 @@ def _possible_leak_sources(graph: FlowGraph, table: str, root: str, pinned: Coll
     return [name for name in reached if name in above or (name not in ends and graph.is_source(name))]
 
 
-def _avoids_test_rows(parts: Parts, table: str, test: Part, known: dict[str, bool]) -> bool:
+def _avoids_test_rows(views: RootViews, table: str, test: Part, known: dict[str, bool]) -> bool:
     """Whether a table has only other rows of the root; or, like a model, is made from such rows alone."""
-    if view := parts.view(table):
+    if view := views.view(table):
         return view.part.is_disjoint(test)
-    graph = parts.graph
+    graph = views.graph
 
     def reads_no_test_rows(step: Derivation) -> bool:
         # A stratified draw reads the class of every row, but only to find the training rows.
         if _is_whole_stratified_part(test) and _is_trained_on_rest(
-            Terms(parts, used_model_kinds(graph.trace), ()), step, test
+            Formulas(graph, views.root, used_model_kinds(graph.trace)), step, test
         ):
             return True
         read = [
-            (name, part) for name, part in parts.rows_read_by(step) if parts.root in graph.ancestors(name)
+            (name, part) for name, part in views.rows_read_by(step) if views.root in graph.ancestors(name)
         ]
         return bool(read) and all(
-            _avoids_test_rows(parts, name, test, known) if part is None else part.is_disjoint(test)
+            _avoids_test_rows(views, name, test, known) if part is None else part.is_disjoint(test)
             for name, part in read
         )
 
@@ -213,8 +214,10 @@ def check_split_claim(
 ) -> Finding | None:
     """A finding if steps that each make one part show what a statement of kind `split` about these tables would."""
     for root in (table for step in graph.derivations(tables[0]) for table in step.edge.inputs):
-        parts, others = Parts(graph, root), [table for table in tables if table != root]
-        views = [view for table in others if (view := parts.view(table)) and _only_copies(graph, table, view)]
+        on_root, others = RootViews(graph, root), [table for table in tables if table != root]
+        views = [
+            view for table in others if (view := on_root.view(table)) and _only_copies(graph, table, view)
+        ]
         if len(views) < len(others) or not {*parents} <= {root} or root == tables[0]:
             continue
         numberings = {view.part.numbering for view in views}
@@ -248,59 +251,59 @@ def follow_without_source_order(follow: Follow) -> Follow:
 
 def follow_without_training_rows(graph: FlowGraph, label: Node, follow: Follow) -> Follow:
     """`follow`, but it stops at values that a step reads only in other rows of a split than those of the label."""
-    splits: list[tuple[Parts, Part]] = []
+    splits: list[tuple[RootViews, Part]] = []
     label = _column_before_rounding(graph, label)
     for root in graph.ancestors(label.table):
         steps = (step for table in graph.ancestors(root) for step in graph.derivations(table))
         if root != label.table and all(step.flow.row_wise for step in steps):
-            parts = Parts(graph, root)
-            if (view := parts.view(label.table)) and view.part.numbering and label.column in view.own:
-                splits.append((parts, view.part))
+            views = RootViews(graph, root)
+            if (view := views.view(label.table)) and view.part.numbering and label.column in view.own:
+                splits.append((views, view.part))
                 if _is_whole_stratified_part(view.part) and view.part.numbering.strata == view.copies.get(
                     label.column
                 ):
-                    follow = _follow_without_strata(parts, view.part, follow)
+                    follow = _follow_without_strata(views, view.part, follow)
 
     def follow_step(node: Node, step: Derivation) -> Iterator[Node]:
         barred = set[tuple[str, str]]()
-        for parts, test in splits:
-            read = parts.rows_read_by(step)
+        for views, test in splits:
+            read = views.rows_read_by(step)
             mixed = {table for table, part in read if part is None or not part.is_disjoint(test)}
             for table in {table for table, _ in read} - mixed:
-                if view := parts.view(table):
+                if view := views.view(table):
                     barred.update((table, name) for name in view.own)
         return (found for found in follow(node, step) if (found.table, found.column) not in barred)
 
     return follow_step
 
 
-def _follow_without_strata(parts: Parts, test: Part, follow: Follow) -> Follow:
+def _follow_without_strata(views: RootViews, test: Part, follow: Follow) -> Follow:
     """`follow`, but the label that a split is stratified by does not count as choosing its rows.
 
     A row's position in a part reveals its class, so only formulas that read no position are cleared.
     """
-    terms = Terms(parts, used_model_kinds(parts.graph.trace), ())
-    drawn_by = [Node(parts.root, aspect=Aspect.ROWS), Node(parts.root, aspect=Aspect.ORDER)]
+    formulas = Formulas(views.graph, views.root, used_model_kinds(views.graph.trace))
+    drawn_by = [Node(views.root, aspect=Aspect.ROWS), Node(views.root, aspect=Aspect.ORDER)]
 
     def own_operands(node: Node, step: Derivation) -> Iterator[Node]:
         """Without the columns that only statistics of the other rows read."""
-        own = terms.of_table(node.table)[node.column].walk(["STATISTIC"])
+        own = formulas.of_table(node.table)[node.column].walk(["STATISTIC"])
         for read in (read for read in follow(node, step) if read in operands(node, step)):
-            term = terms.of_table(read.table).get(read.column, UNKNOWN)
+            term = formulas.of_table(read.table).get(read.column, UNKNOWN)
             if term.kind != "COLUMN" or term in own:
                 yield read
 
     def follow_step(node: Node, step: Derivation) -> Iterable[Node]:
         if isinstance(step.edge.statement, Trained):
-            if _is_trained_on_rest(terms, step, test):
-                return [*drawn_by, *(read for read in follow(node, step) if not parts.view(read.table))]
-        elif (view := parts.view(node.table)) and (
+            if _is_trained_on_rest(formulas, step, test):
+                return [*drawn_by, *(read for read in follow(node, step) if not views.view(read.table))]
+        elif (view := views.view(node.table)) and (
             view.part == test or _is_disjoint_sibling(view.part, test)
         ):
             if node.aspect is Aspect.ROWS:
                 return drawn_by
             if node.aspect is Aspect.VALUES and _is_leak_free(
-                [terms.of_table(node.table)[node.column]], test
+                [formulas.of_table(node.table)[node.column]], test
             ):
                 return [*drawn_by, *own_operands(node, step)]
         return follow(node, step)
@@ -312,24 +315,27 @@ def _is_disjoint_sibling(rows: Part, test: Part) -> bool:
     return rows.numbering == test.numbering and rows.is_disjoint(test)
 
 
-def _is_leak_free(formulas: Iterable[Term], test: Part) -> bool:
+def _is_leak_free(terms: Iterable[Term], test: Part) -> bool:
     """Whether they read only their own row, and statistics of the other rows of the test's split."""
-    read = (term for formula in formulas for term in formula.walk())
+    read = (term for whole in terms for term in whole.walk())
     return all(
         term.kind != UNKNOWN.kind and (term.rows is None or _is_disjoint_sibling(term.rows, test))
         for term in read
     )
 
 
-def _is_trained_on_rest(terms: Terms, step: Derivation, test: Part) -> bool:
+def _is_trained_on_rest(formulas: Formulas, step: Derivation, test: Part) -> bool:
     """Whether a step trains a model on the other rows of the test's split alone."""
     if not isinstance(trained := step.edge.statement, Trained):
         return False
     plan, statistics = trained.objective.rows, trained.objective.statistics
-    training = terms.relation_of(plan, plan, step)
-    learned = terms.relation_of(statistics, plan, step).columns if statistics else {}
-    formulas = [*training.columns.values(), *learned.values()]
-    return bool(training.rows and _is_disjoint_sibling(training.rows, test) and _is_leak_free(formulas, test))
+    rows, columns = formulas.of_plan(plan, plan, step)
+    learned = formulas.of_plan(statistics, plan, step)[1] if statistics else {}
+    return bool(
+        rows
+        and _is_disjoint_sibling(rows, test)
+        and _is_leak_free([*columns.values(), *learned.values()], test)
+    )
 
 
 def _column_before_rounding(graph: FlowGraph, column: Node) -> Node:

@@ -8,7 +8,7 @@ from __future__ import annotations
 from collections.abc import Mapping, Sequence
 from typing import Final, NamedTuple
 
-from zkp_nb.verification.auditing.terms import Term
+from zkp_nb.verification.auditing.formulas import Term
 
 OUTPUTS: Final = ("SCORE", "CLASS")
 

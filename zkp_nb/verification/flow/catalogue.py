@@ -207,7 +207,8 @@ def _group_flow(step: Step) -> Flow:
 def _melt_flow(step: Step) -> Flow:
     melted = ColumnFlow(step.column_nodes_in(step.parameters["melted"]))
     kept = {name: copy_of(step.source, name) for name in step.parameters["kept"]}
-    return Flow(dict.fromkeys(step.names, melted) | kept, step.rows, step.order)
+    variable = {step.parameters["variable"]: ColumnFlow(selectors=step.rows)}
+    return Flow(dict.fromkeys(step.names, melted) | variable | kept, step.rows, step.order)
 
 
 _KINDS: Final[Mapping[Callable[[Step], Flow], str]] = {

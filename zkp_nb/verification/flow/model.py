@@ -33,6 +33,9 @@ class Node(NamedTuple):
 
 Nodes: TypeAlias = frozenset[Node]
 
+Cell: TypeAlias = tuple[str, str]
+"""A dataset id and the name of one of its columns."""
+
 
 def union(sets: Iterable[Nodes]) -> Nodes:
     """All nodes of the sets."""

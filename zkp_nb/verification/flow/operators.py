@@ -32,6 +32,9 @@ _EQUALITIES: Final = ("=", "not_distinct")
 _OF_ONE_VALUE: Final = ("sum", "avg", "min", "max", "first", "last")
 """The measures whose result for a single value is that value."""
 
+FULL_JOIN: Final = "full join"
+"""The `settings` of its `STEP`, and of each `COMPUTED` column, whose first argument is its value in one side."""
+
 Columns = Mapping[str, Symbol]
 
 
@@ -56,9 +59,9 @@ class Choices(NamedTuple):
 
 
 def plan_relations(
-    plan: op.Plan, tables: Mapping[str, Relation], choices: Choices
+    plan: op.Plan, tables: Mapping[str, Relation], choices: Choices, *, for_ids: bool = False
 ) -> Mapping[op.Plan, Relation]:
-    """Returns the result of each operator of a plan."""
+    """Returns the result of each operator of a plan. The ids of steps take a full join as a whole."""
     numbers = count()
 
     def exact_result(operator: op.Plan, inputs: list[Relation]) -> Relation:
@@ -69,6 +72,8 @@ def plan_relations(
                 return _predicted(operator, inputs[0], tables[operator.model])
             case op.Project():
                 return _projected(operator, inputs[0], choices)
+            case op.Join(how="full"):
+                return _fully_joined(inputs[0], inputs[1], operator.on, is_whole=for_ids)
             case op.Join():
                 return joined(inputs[0], inputs[1], operator.how, operator.on)
             case op.Union():
@@ -124,7 +129,10 @@ def _call(function: str, args: tuple[Symbol, ...]) -> Symbol:
     if function == "coalesce" and args[1:] == (NO,):
         is_flag = args[0].kind == "case" and args[0].args[1:] == (YES, NOTHING)
         test = args[0].args[0] if is_flag else args[0]
-        return test if _is_never_null(test) else Symbol(function, (test, NO))
+        simplified = test if _is_never_null(test) else Symbol(function, (test, NO))
+        return (
+            simplified if simplified.args == args else replace(simplified, as_written=Symbol(function, args))
+        )
     return Symbol(function, args)
 
 
@@ -180,6 +188,11 @@ def _row_number(order: tuple[Symbol, ...], rows: Rows) -> Symbol:
     return Symbol(Kind.NUMBER, order, rows=rows)
 
 
+def position_in(table: Relation) -> Symbol:
+    """Returns the number of each row of a table, from 0."""
+    return _row_number(table.order, table.rows)
+
+
 def whole_step(
     inputs: Sequence[Relation],
     names: Iterable[str],
@@ -202,7 +215,7 @@ def whole_step(
 def _scanned(table: Relation, position: str | None) -> Relation:
     if position is None:
         return Relation(table.rows, table.columns)
-    return Relation(table.rows, {**table.columns, position: _row_number(table.order, table.rows)})
+    return Relation(table.rows, {**table.columns, position: position_in(table)})
 
 
 def _projected(project: op.Project, source: Relation, choices: Choices) -> Relation:
@@ -224,6 +237,25 @@ def _predicted(predict: op.Predict, source: Relation, model: Relation) -> Relati
         for output in predict.outputs
     }
     return Relation(source.rows, {**source.columns, **outputs})
+
+
+class Prediction(NamedTuple):
+    """The output of a forest: the id of its table, its features, and the number of its score, or None for the class."""
+
+    model: str
+    features: Sequence[Symbol]
+    score: int | None
+
+
+def prediction_of(value: Symbol) -> Prediction | None:
+    """Returns the prediction that a value is, if it is one."""
+    if value.kind != Kind.COMPUTED or value.name or value.rows or not value.args:
+        return None
+    model, score = value.args[-1].rows, value.settings.rpartition(" ")[2]
+    if value.args[-1].kind != Kind.COLUMN or model is None or not value.settings.startswith("{"):
+        return None
+    features = [arg for arg in value.args if (arg.kind, arg.rows) != (Kind.COLUMN, model)]
+    return Prediction(model.unit.table, features, int(score) if score.isdecimal() else None)
 
 
 def _unary(operator: op.Plan, source: Relation) -> Relation:
@@ -303,17 +335,7 @@ def joined(left: Relation, right: Relation, how: str, on: Expr, *, is_unique: bo
         return swapped._replace(
             columns={name: swapped.columns[name] for name in (*left.columns, *right.columns)}
         )
-    marked = {name: Symbol(Kind.RIGHT, (value,)) for name, value in right.columns.items()}
-    condition = symbol_of(on, {**left.columns, **marked})
-    if how == "full":
-        sides = [left, right, Relation(left.rows, {"on": condition})]
-        whole = whole_step(
-            [_with_numbered_columns(side) for side in sides],
-            map(str, range(len(left.columns) + len(right.columns))),
-            settings="full join",
-        )
-        names = (*left.columns, *right.columns)
-        return Relation(whole.rows, dict(zip(names, whole.columns.values(), strict=True)))
+    condition = _join_condition(left, right, on)
     if how in ("left", "inner"):
         if condition == YES and right.rows.is_scalar:
             return Relation(left.rows, {**left.columns, **right.columns})
@@ -339,6 +361,27 @@ def joined(left: Relation, right: Relation, how: str, on: Expr, *, is_unique: bo
     return Relation(
         rows.where(matched) if how == "inner" and not always_matches else rows, {**left.columns, **taken}
     )
+
+
+def _join_condition(left: Relation, right: Relation, on: Expr) -> Symbol:
+    marked = {name: Symbol(Kind.RIGHT, (value,)) for name, value in right.columns.items()}
+    return symbol_of(on, {**left.columns, **marked})
+
+
+def _fully_joined(left: Relation, right: Relation, on: Expr, *, is_whole: bool) -> Relation:
+    """Its rows are not followed. Unless it is taken as a whole, each column reads only those and its own operand."""
+    names = (*left.columns, *right.columns)
+    sides = [side if is_whole else side._replace(columns={}) for side in (left, right)]
+    sides.append(Relation(left.rows, {"on": _join_condition(left, right, on)}))
+    whole = whole_step([*map(_with_numbered_columns, sides)], map(str, range(len(names))), settings=FULL_JOIN)
+    if is_whole:
+        return Relation(whole.rows, dict(zip(names, whole.columns.values(), strict=True)))
+    columns = {
+        name: Symbol(Kind.COMPUTED, (value, whole.rows.unit), side, settings=FULL_JOIN)
+        for side, relation in (("left", left), ("right", right))
+        for name, value in relation.columns.items()
+    }
+    return Relation(whole.rows, columns)
 
 
 def _with_numbered_columns(relation: Relation) -> Relation:

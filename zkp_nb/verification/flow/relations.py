@@ -28,7 +28,6 @@ from zkp_nb.formats.plan.positions import top_sort
 from zkp_nb.formats.plan.shuffles import is_free_numbering
 from zkp_nb.formats.plan.ties import tie_sensitive_operators
 from zkp_nb.verification.edges import ProvenanceEdge
-from zkp_nb.verification.flow.catalogue import catalogue_flow
 from zkp_nb.verification.flow.model import Aspect, Flow, Nodes
 from zkp_nb.verification.flow.operators import (
     Choices,
@@ -36,14 +35,17 @@ from zkp_nb.verification.flow.operators import (
     joined,
     order_by,
     plan_relations,
+    position_in,
     sort_keys,
     symbol_of,
     whole_step,
 )
+from zkp_nb.verification.flow.steps import counted_flow, step_flow
 from zkp_nb.verification.flow.symbols import (
     ONE,
     ONE_ROW,
     SINGLE,
+    TOLERANCE,
     Kind,
     Rows,
     Symbol,
@@ -94,14 +96,16 @@ class Relations:
         """The plans that make each link."""
         self._sorted_keys: list[tuple[frozenset[Symbol], Rows, PlanStatement]] = []
         for edge in steps:
-            inputs = [self.of(table) for table in edge.inputs]
             for table in edge.outputs:
                 if table not in self.tables:
-                    relation = self._output(_Step(edge, table, inputs))
-                    if self._is_general:
-                        self.tables[table] = self._generalised(_without_chosen_counts(relation))
-                    else:
-                        self.tables[table] = self._counted(relation, table, edge)
+                    self.tables[table] = self.result_of(edge, table)
+
+    def result_of(self, edge: ProvenanceEdge, table: str) -> Relation:
+        """Returns the relation that a step gives one of its outputs."""
+        relation = self._output(_Step(edge, table, [self.of(parent) for parent in edge.inputs]))
+        if self._is_general:
+            return self._generalised(_without_chosen_counts(relation))
+        return relation if self._is_padded(edge) else self._counted(relation, table, edge)
 
     def of(self, table: str) -> Relation:
         """Returns the relation of a table, given its id."""
@@ -165,6 +169,9 @@ class Relations:
     def _names(self, table: str) -> list[str]:
         return [column.name for column in self.records[table].data_columns]
 
+    def _is_padded(self, edge: ProvenanceEdge) -> bool:
+        return any(self.records[table].is_padded for table in (*edge.inputs, *edge.outputs))
+
     def _choice_id(self, chooser: str, choice: str) -> str:
         """Tells a choice of one step from the same choice in others. Without ids, the steps are counted."""
         if not self._is_general:
@@ -174,11 +181,12 @@ class Relations:
 
     def _output(self, step: _Step) -> Relation:
         edge, statement = step.edge, step.edge.statement
-        is_padded = any(self.records[table].is_padded for table in (*edge.inputs, step.output))
-        if statement is None or not edge.proven or edge.grows or is_padded:
+        if statement is None or not edge.proven or edge.grows:
             relation = self._unproven_output(step)
         elif isinstance(statement, PlanStatement) and not statement.is_legacy:
             relation = self._plan_output(statement, step)
+        elif self._is_padded(edge):
+            relation = self._unproven_output(step)
         else:
             relation = self._catalogue_output(statement, step)
         return relation if relation.order else self._with_chosen_order(relation, step.output)
@@ -212,13 +220,13 @@ class Relations:
             plan = _plan_without_counts(statement, step, self.records)
         tables = dict(zip(op.tables_of(plan), step.inputs, strict=True))
         choices = Choices(lambda choice: self._choice_id(step.output, choice), _free_operators(plan, step))
-        results = plan_relations(plan, tables, choices)
+        results = plan_relations(plan, tables, choices, for_ids=self._is_general)
         relation = results[plan]
         rounded = () if self._is_general else statement.rounds.union(statement.bounds(self.records))
-        columns = {
-            name: Symbol(Kind.ROUNDED, (value,), table=step.output) if name in rounded else value
-            for name, value in zip(names, relation.columns.values(), strict=True)
-        }
+        columns = dict(zip(names, relation.columns.values(), strict=True))
+        for name in columns.keys() & rounded:
+            cause = "" if name in statement.rounds else TOLERANCE
+            columns[name] = Symbol(Kind.ROUNDED, (columns[name],), cause, table=step.output)
         for operator, result in results.items():
             if isinstance(operator, op.Join):
                 sides = (results[side].rows.links for side in op.inputs_of(operator))
@@ -239,7 +247,15 @@ class Relations:
         names, first = self._names(step.output), step.inputs[0]
         if statement.kind in _JOINS and not statement.is_plan and not step.other_choices:
             return _join_output(statement, step)
-        flow = None if statement.is_plan else catalogue_flow(statement, step.output, self.records)
+        # The ids of steps must stay as they were released, with coarser formulas for some rare kinds.
+        is_refined = not self._is_general
+        flow = None
+        if is_refined:
+            flow = counted_flow(statement, step.output, self.records)
+        elif not statement.is_plan:
+            flow = step_flow(statement, step.output, self.records)
+        if flow and is_refined and statement.kind == "side-by-side" and not _keeps_rows_apart(flow, step):
+            return _side_by_side_output(flow, step)
         # The outputs of one step differ, and so do those of two weak steps with the same inputs.
         settings = f"{_settings_of(statement)} {statement.outputs.index(step.output)}"
         salt = "" if step.edge.exact else self._choice_id(step.output, statement.kind)
@@ -250,7 +266,15 @@ class Relations:
         columns = {}
         for name in names:
             column = flow.columns[name]
-            if len(column.copies) == 1 and (not column.selectors or len(flow.carried) > 1):
+            if column.asserted:
+                columns[name] = Symbol(Kind.UNPROVEN, name=name, table=salt)
+                continue
+            is_own = (
+                not column.selectors
+                or len(flow.carried) > 1
+                or (name in flow.carried[0].names and is_refined)
+            )
+            if len(column.copies) == 1 and not column.rounded and is_own:
                 (columns[name],) = self._symbols_of(frozenset(column.copies))
                 continue
             read = self._symbols_of(column.inputs)
@@ -418,6 +442,18 @@ def _join_output(statement: Statement, step: _Step) -> Relation:
         for taken in parameters[side]
     }
     return Relation(whole.rows, columns)
+
+
+def _side_by_side_output(flow: Flow, step: _Step) -> Relation:
+    """Tables in different orders are joined on their row numbers."""
+    first, columns = step.inputs[0], {}
+    for side, carried in zip(step.inputs, flow.carried, strict=True):
+        places = Symbol("=", (position_in(first), Symbol(Kind.RIGHT, (position_in(side),))))
+        link = Symbol(Kind.LINK, (places,), SINGLE, side.rows)
+        is_aligned = (side.rows, side.order) == (first.rows, first.order)
+        for new, old in carried.names.items():
+            columns[new] = side.columns[old] if is_aligned else Symbol(Kind.JOINED, (side.columns[old], link))
+    return first._replace(columns={name: columns[name] for name in flow.columns})
 
 
 def _with_prefix(relation: Relation, prefix: str) -> Relation:

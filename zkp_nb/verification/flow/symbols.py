@@ -23,6 +23,7 @@ from zkp_nb.formats.plan.expressions import NULL, TRUE, Column, Literal, call
 
 SINGLE: Final = "single"
 ONE_ROW: Final = "one row"
+TOLERANCE: Final = "tolerance"
 
 _MAX_TEXT: Final = 400
 _ROWS_OF_SHARE: Final = re.compile(" of rows [0-9a-f]{64}")
@@ -59,6 +60,7 @@ class Kind(StrEnum):
     MATCHED = "<matched>"
     """Whether its argument, a `LINK`, gives a row a partner."""
     ROUNDED = "<rounded>"
+    """It has the name `TOLERANCE` if the step only calculates floats, and does not round to some digits."""
     COMPUTED = "<computed>"
     """A value that a step computes from its arguments. With `rows`, it may read any of those."""
     UNPROVEN = "<unproven>"
@@ -103,6 +105,7 @@ class Symbol:
         settings: the further choices of its author, such as the frame of a window.
         table: the id of a table, if that tells it from others: a source, or one in which the prover had a choice.
         is_nullable: false only for a column of a source that cannot hold nulls.
+        as_written: the longer formula that it was simplified from, by which a policy names it.
     """
 
     kind: str
@@ -112,6 +115,7 @@ class Symbol:
     settings: str = ""
     table: str = ""
     is_nullable: bool = True
+    as_written: Symbol | None = None
     digest: bytes = field(init=False)
     depth: int = field(init=False)
 

@@ -2,16 +2,15 @@
 
 from __future__ import annotations
 
-from collections.abc import Iterable, Mapping, Sequence
+from collections.abc import Iterable, Iterator, Mapping, Sequence
 from typing import TYPE_CHECKING
 
 from zkp_nb.circuits.bound_arithmetic import EXACT, compose, hull
 from zkp_nb.circuits.freedom import UNLIMITED, Bound, Cause
-from zkp_nb.circuits.lineage import Cell
 from zkp_nb.circuits.statement import Records, Statement
-from zkp_nb.circuits.traits import Copying
 from zkp_nb.verification.edges import ProvenanceEdge
-from zkp_nb.verification.provenance.copies import ColumnFlows
+from zkp_nb.verification.flow.catalogue import catalogue_flow
+from zkp_nb.verification.flow.model import Aspect, Cell, Node
 
 if TYPE_CHECKING:
     from zkp_nb.circuits.plans.sensitivity import Deviation
@@ -112,23 +111,32 @@ class Accumulation:
         """The same for the catalogue's statements, in which only copies keep a bound."""
         is_moved = not self._reordered.isdisjoint(step.inputs)
         reads_order = step.numbers_ties or bool(step.order_sensitive_inputs(self._records))
-        if is_moved and reads_order and step.copying in (Copying.SELECTED, Copying.ALIGNED):
+        flows = {table: catalogue_flow(step, table, self._records) for table in step.outputs}
+        only_copies = all(column.copies for flow in flows.values() for column in flow.columns.values())
+        if is_moved and reads_order and only_copies:
             return {
                 (table, name): UNLIMITED for table in step.outputs for name in self._columns(table)
             }, False
         bounds = {}
-        flows = ColumnFlows(step, self._records)
-        for table in step.outputs:
-            for name in self._columns(table):
-                copied, deciding = flows.into(name)
-                worst = hull(EXACT, *map(self._bound, deciding))
+        for table, flow in flows.items():
+            of_rows = hull(EXACT, *self._bounds_of_nodes(flow.rows))
+            for name, column in flow.columns.items():
+                copied = column.copies
+                worst = hull(of_rows, *self._bounds_of_nodes(column.selectors if copied else column.inputs))
                 # A limited bound leaves the nulls where they are.
                 is_decided = worst != UNLIMITED if step.reads_only_nulls else worst == EXACT
                 if not is_decided or (is_moved and reads_order and not copied):
                     bounds[table, name] = UNLIMITED
                 else:
-                    bounds[table, name] = hull(EXACT, *map(self._bound, copied))
+                    bounds[table, name] = hull(EXACT, *self._bounds_of_nodes(copied))
         return bounds, not self._reordered.intersection(step.order_sources(self._records) or ())
+
+    def _bounds_of_nodes(self, nodes: Iterable[Node]) -> Iterator[Bound]:
+        for node in nodes:
+            if node.aspect is Aspect.DUPLICATES:
+                yield from self.bounds_of(node.table).values()
+            elif node.column:
+                yield self._bound((node.table, node.column))
 
     def _bound(self, cell: Cell) -> Bound:
         return self.bounds_of(cell[0]).get(cell[1], EXACT)

@@ -14,7 +14,6 @@ from functools import cached_property
 from typing import Final, Literal
 
 from zkp_nb.circuits.freedom import UNLIMITED, Bound
-from zkp_nb.circuits.lineage import Step, tainted_columns
 from zkp_nb.circuits.models.roles import model_only_kinds
 from zkp_nb.circuits.naming import imitates_id
 from zkp_nb.circuits.wording import name_of
@@ -22,6 +21,7 @@ from zkp_nb.errors import ZkpError
 from zkp_nb.formats.receipt import ReceiptFile
 from zkp_nb.formats.records import DatasetRecord, ProofEntry
 from zkp_nb.verification.edges import Order, ProvenanceEdge, order_edges
+from zkp_nb.verification.flow.steps import Step, tainted_columns
 from zkp_nb.verification.provenance import words
 from zkp_nb.verification.provenance.accumulation import Accumulation
 from zkp_nb.verification.published import PublishedTable
