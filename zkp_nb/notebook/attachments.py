@@ -5,7 +5,7 @@ from __future__ import annotations
 from collections.abc import Sequence
 from os import PathLike
 from pathlib import Path
-from typing import TypeAlias
+from typing import Any, TypeAlias
 
 from zkp_nb.circuits.naming import fence
 from zkp_nb.errors import ReceiptError
@@ -18,7 +18,7 @@ Attached: TypeAlias = "str | PathLike[str] | Sequence[str | PathLike[str]]"
 
 def read_attachments(attach: Attached) -> dict[str, bytes]:
     """Returns the content of each file by its name. Raises `ReceiptError` if one cannot be attached."""
-    paths = attach if isinstance(attach, list | tuple) else [attach]
+    paths: Sequence[Any] = attach if isinstance(attach, list | tuple) else [attach]
     if len(paths) > MAX_FILES or not all(isinstance(path, str | PathLike) for path in paths):
         raise ReceiptError(
             f"`attach` takes the paths of up to {MAX_FILES} files.",

@@ -116,7 +116,7 @@ def _text_size(source: BinaryIO, group: int, leaf: int, chunk: Chunk, limit: int
     else:  # One row may hold all of them.
         return int(chunk.details["num_values"]) * _longest_repeated(chunk)
     size = 0
-    for batch in parquet.reader.iter_batches(batch_size, [group], [leaf], use_threads=False):  # type: ignore[attr-defined]
+    for batch in parquet.reader.iter_batches(batch_size, [group], [leaf], use_threads=False):
         for values, _ in leaves_of(batch.column(0), np.ones(batch.num_rows, np.bool_)):
             size += _total_length(values)
         if size > limit:
