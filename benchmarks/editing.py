@@ -33,6 +33,7 @@ class Author:
         self._kernel = kernel
         self._path = path
         self._page = Page(client, path)
+        self._findings: list[str] = []
         self._notebook = nbformat.read(path, 4)
         self._cells = [cell for cell in self._notebook.cells if cell.cell_type == "code"]
 
@@ -56,11 +57,14 @@ class Author:
 
     def review(self, *without: str) -> None:
         """Waits for the dialog's review."""
-        self._act("review", name=self._path.name, content=self._path.read_text("utf-8"), without=without)
+        update = self._act(
+            "review", name=self._path.name, content=self._path.read_text("utf-8"), without=without
+        )
+        self._findings = update["review"]["findings"]
 
     def publish(self) -> None:
         """Publishes the review as a draft."""
-        self._act("publish", author="Benchmark", setup="draft")
+        self._act("publish", author="Benchmark", setup="draft", accepted=self._findings)
 
     def seconds_of(self, step: Callable[[], None]) -> float:
         """The processor time of a step."""
@@ -85,15 +89,16 @@ class Author:
         self._page.run(cell.source, keep)
         nbformat.write(self._notebook, self._path)
 
-    def _act(self, action: str, **options: object) -> None:
+    def _act(self, action: str, **options: object) -> dict[str, Any]:
         call = f"zkp_nb.stories.in_notebook.marks.dialog.answer({action!r}, {json.dumps(options)!r})"
         self._client.execute(f"import zkp_nb.stories.in_notebook.marks.dialog\n{call}", silent=True)
-        update: dict[str, object] = {}
+        update: dict[str, Any] = {}
         while not update.keys() & {"review", "outcome"}:
             content = self._client.get_iopub_msg()["content"]
             update = content.get("data", {}).get("dialog", {})
             if "error" in update or "ename" in content:
                 raise RuntimeError(content)
+        return update
 
 
 def measure(notebook: Path, edits: list[str], *, publishes: bool) -> dict[str, object]:

@@ -42,7 +42,7 @@ def test_a_signature_says_whether_its_table_was_compared():
     for files, sentence in (
         (["export.csv"], "It matched a file of their own."),
         (["export.csv", "other.csv"], "It did not match the file that they compared it with."),
-        ([], "They compared it with no file of their own."),
+        ([], "They did not compare it with a file of their own when they signed."),
     ):
         statement = signed_by("editor", request, *files).statements["staff"]
         assert DatasetSignature("staff", statement).sentence.endswith(sentence)

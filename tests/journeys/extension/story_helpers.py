@@ -28,6 +28,12 @@ def open_dialog(page):
     return dialog
 
 
+def accept_and_publish(dialog):
+    for box in dialog.get_by_label("Publish in spite of this").all():
+        box.check()
+    dialog.get_by_role("button", name="Publish", exact=True).click()
+
+
 def link_in(container):
     link = container.get_by_role("link", name="Open as a reader")
     link.or_(container.locator(".zkp-publish-error")).wait_for(timeout=PATIENCE)

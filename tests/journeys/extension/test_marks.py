@@ -9,6 +9,7 @@ from playwright.sync_api import expect
 
 import zkp_nb as zkp
 from tests.journeys.extension.graph_panel_helpers import at_work, opened, run_all, written  # noqa: F401
+from tests.journeys.extension.story_helpers import accept_and_publish
 from zkp_nb.proving.project.publications import draft_setups_folder
 
 TUTORIAL = Path(__file__).parents[3] / "notebooks" / "14-marks.ipynb"
@@ -58,7 +59,7 @@ def test_from_an_ordinary_notebook_to_the_verdict(page, jupyter, at_work, shot, 
     expect(dialog.get_by_label("Trusted setup")).to_have_value("draft")
     assert not [*at_work.glob("*.result*")]
     shot("publish-dark")
-    dialog.get_by_role("button", name="Publish", exact=True).click()
+    accept_and_publish(dialog)
     link = dialog.get_by_role("link", name="Open as a reader")
     link.or_(dialog.locator(".zkp-publish-error")).wait_for()
     assert link.count(), dialog.inner_text()
@@ -82,7 +83,7 @@ def readers_text(page, jupyter, notebook, shot):
     expect(dialog).to_contain_text("The file also holds", timeout=PATIENCE)
     expect(dialog).not_to_contain_text("cell 1, line 1")
     shot(f"preview-{notebook.stem}")
-    dialog.get_by_role("button", name="Publish", exact=True).click()
+    accept_and_publish(dialog)
     link = dialog.get_by_role("link", name="Open as a reader")
     link.or_(dialog.locator(".zkp-publish-error")).wait_for(timeout=PATIENCE)
     assert link.count(), dialog.inner_text()
@@ -147,7 +148,7 @@ def test_the_kernel_runs_cells_while_it_publishes_and_it_can_be_cancelled(page, 
     pipe = draft_setups_folder(at_work / ".zkp") / "endless.bases"
     pipe.parent.mkdir(parents=True)
     os.mkfifo(pipe)
-    dialog.get_by_role("button", name="Publish", exact=True).click()
+    accept_and_publish(dialog)
     expect(dialog).to_contain_text("Building the circuit", timeout=PATIENCE)
     command(page, "notebook:run-cell", 1)
     expect(page.locator(".jp-InputPrompt").nth(1)).to_have_text("[3]:", timeout=PATIENCE)
@@ -157,7 +158,7 @@ def test_the_kernel_runs_cells_while_it_publishes_and_it_can_be_cancelled(page, 
     assert not [*at_work.glob("*.result*")]
 
     shutil.rmtree(at_work / ".zkp")
-    dialog.get_by_role("button", name="Publish", exact=True).click()
+    accept_and_publish(dialog)
     expect(dialog.get_by_role("button", name="Cancel")).to_be_visible()
     page.locator(".cm-content").nth(1).click()
     expect(dialog.get_by_role("link", name="Open as a reader")).to_be_visible(timeout=PATIENCE)

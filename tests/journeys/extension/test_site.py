@@ -20,6 +20,7 @@ from tests.journeys.extension.story_helpers import (
     OLDER,
     QUESTION,
     STAFF,
+    accept_and_publish,
     link_in,
     open_dialog,
     open_file,
@@ -87,7 +88,7 @@ def publish(page, fields):
     for label, text in fields.items():
         dialog.get_by_label(label).fill(text)
     shoot(page, f"dialog-{len(fields)}")
-    dialog.get_by_role("button", name="Publish", exact=True).click()
+    accept_and_publish(dialog)
     link_in(dialog)
     link = re.search(r"this link: (\S+)", dialog.inner_text())[1]
     shoot(page, "dialog-done")

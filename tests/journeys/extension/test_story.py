@@ -14,6 +14,7 @@ from tests.journeys.extension.story_helpers import (
     OLDER,
     QUESTION,
     STAFF,
+    accept_and_publish,
     link_in,
     open_dialog,
     open_file,
@@ -63,7 +64,7 @@ def publish(page, label, text):
     dialog = open_dialog(page)
     dialog.get_by_label(label).fill(text)
     shoot(page, f"dialog-{text.split()[0]}")
-    dialog.get_by_role("button", name="Publish", exact=True).click()
+    accept_and_publish(dialog)
     link = link_in(dialog)
     dialog.get_by_role("button", name="Close").click()
     return link

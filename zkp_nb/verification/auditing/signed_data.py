@@ -16,7 +16,7 @@ _MAX_NAMES: Final = 4
 _COMPARISONS: Final = {
     "matched": "It matched a file of their own.",
     "differed": "It did not match the file that they compared it with.",
-    "none": "They compared it with no file of their own.",
+    "none": "They did not compare it with a file of their own when they signed.",
     "": "Whether they compared it with a file of their own is not recorded.",
 }
 
