@@ -30,7 +30,7 @@ NAMES = ("Qzx{} Vantor", "qzx{}.bell17", "Qzx{}")
 TOP, BOTTOM = 98_765_431, 1_234_567
 # Digits inside a hash or a proof have a letter or a digit beside them.
 MARKS = re.compile(
-    r"(?<![\w+/])(?:7304\d{4}|98765431|123456[67])(?![\w+/])|(?<![A-Za-z0-9+/])[Qq][Zz][Xx][A-Za-z]+[ .\"_]"
+    r"(?<![A-Za-z0-9+/])(?:7304\d{4}|98765431|123456[67])(?![\w+/])|(?<![A-Za-z0-9+/])[Qq][Zz][Xx][A-Za-z]+[ .\"_]"
 )
 
 IMPORTS = """import sys
@@ -63,6 +63,12 @@ OTHERS = {
     "out = pd.crosstab(banded['{team}'], banded.band)",
     "broadcast extreme": "topped = src.assign(top=src['{amount}'].max())[['top', '{month}']]\n"
     "out = pd.get_dummies(topped, columns=['top'])",
+    "dummies in the step that changes names": "out = pd.get_dummies(src['{who}'].str.upper(), dtype=int)",
+    "pivot in the step that changes names": "out = pd.crosstab(src['{month}'], src['{who}'].str.upper())",
+    "a formatted name": "first = src['{who}'].iloc[0]\n"
+    "out = src.assign(**{{f'is_{{first.upper()}}': src['{who}'] == first}})",
+    "a formatted extreme": "top = src['{amount}'].max()\n"
+    "out = src.assign(**{{f'below_{{top}}': src['{amount}'] < top}})",
     "erasure of a written name": "out = src[src['{who}'] != {someone!r}]",
 }
 ERASURES = (
@@ -107,9 +113,9 @@ class Planted:
         return template.format(**self.headings, someone=self.names[3])
 
     def operations(self, seed):
-        """Four of them, such that four seeds in a row have all, and each meets another kind of table later."""
+        """Five of them, such that four seeds in a row have all, and each meets another kind of table later."""
         names = [*EXACT, *OTHERS]
-        names = [names[(seed + seed // 4 + 4 * step) % len(names)] for step in range(4)]
+        names = [names[(seed + seed // 4 + 4 * step) % len(names)] for step in range(5)]
         # A written word is public unless its column is known to name people.
         is_unknown = self.has_plain_names or self.headings["who"] == "item"
         return [name for name in names if not (is_unknown and name.startswith("erasure"))]

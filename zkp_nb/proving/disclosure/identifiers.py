@@ -112,9 +112,12 @@ class Identifiers:
 
     @cached_property
     def repeats_people(self) -> bool:
-        """Whether a person is likely to have so many rows that they look like a category."""
-        likely = (name for name in self._profiles if self.suspicion(name) >= Suspicion.LIKELY)
-        return any(2 * np.median(_sizes(self._profiles[name])) >= FEW_ROWS for name in likely)
+        """Whether a person may have so many rows that they look like a category."""
+        for name, profile in self._profiles.items():
+            least = Suspicion.POSSIBLE if profile.is_text and not self.has_person_column else Suspicion.LIKELY
+            if self.suspicion(name) >= least and 2 * np.median(_sizes(profile)) >= FEW_ROWS:
+                return True
+        return False
 
     def _suspect(self, profile: Profile) -> Suspicion:
         if not (profile.is_code and profile.count):

@@ -14,10 +14,11 @@ import numpy as np
 
 from zkp_nb.formats.cells.columns import Column
 from zkp_nb.proving.disclosure import counting
-from zkp_nb.proving.disclosure.screen import Screen
+from zkp_nb.proving.disclosure.screen import LIBRARY_WORDS, Screen
 from zkp_nb.table import Table
 from zkp_nb.table.hidden_names import hidden_name, renamed
 
+_WORD: Final = re.compile(r"[^\W\d_]{3,}")
 _COARSE: Final = (
     ({"cut", "qcut"}, re.compile(r"[(\[][-\w.]+, [-\w.]+[)\]]")),
     ({"year", "quarter", "to_period", "strftime"}, re.compile(r"(?<![\d-])[12]\d{3}(-\d\d|Q\d)?(?![\d-])")),
@@ -143,6 +144,8 @@ def _verdict(column: Column, table: Table, screen: Screen) -> str:
         return "label" if is_label else "private"
     if screen.hidden and written.known:
         return "private"  # the code may have changed a hidden name
+    if written.formats and _has_unknown_word(name, [*chosen, *labels], screen):
+        return "private"  # the code may have changed a cell, as `f"is_{name.lower()}"` does
     return "private" if rows and all(map(screen.is_rare, rows)) else "plain"
 
 
@@ -150,6 +153,16 @@ def _covered(name: str, spans: Collection[tuple[int, int]]) -> bool:
     return all(
         any(low <= start and end <= high for low, high in spans) for start, end in counting.tokens(name)
     )
+
+
+def _has_unknown_word(name: str, known_spans: Collection[tuple[int, int]], screen: Screen) -> bool:
+    """Whether a name has a word that is no label, and is in neither the code nor a public name, in any case."""
+    known = " ".join([*screen.written.words, *screen.public, *LIBRARY_WORDS]).casefold()
+    for word in _WORD.finditer(name):
+        is_in_span = any(low <= word.start() and word.end() <= high for low, high in known_spans)
+        if not (is_in_span or word[0].casefold() in known):
+            return True
+    return False
 
 
 def _rows_of_number(name: str, table: Table, screen: Screen) -> list[int]:
@@ -167,7 +180,7 @@ def _rows_of_number(name: str, table: Table, screen: Screen) -> list[int]:
 
 
 def _has_support(column: Column, screen: Screen) -> bool:
-    """Whether a column whose name nothing explains shows by itself that enough rows stand behind that name."""
+    """Whether a column whose name nothing explains shows by itself that enough people stand behind that name."""
     spreads, cells = screen.written.spreads, column.data[0]
     if "transpose" in spreads:
         return False
@@ -175,7 +188,7 @@ def _has_support(column: Column, screen: Screen) -> bool:
     if not is_flag and "pivot" not in spreads:
         return True
     filled = cells.astype(np.bool_) if cells.ndim == 1 else cells.any(axis=1)
-    return int(np.count_nonzero(filled)) >= screen.policy.label_rows
+    return screen.population.people_behind(filled, is_flag="pivot" not in spreads) >= screen.policy.label_rows
 
 
 def is_spread_from(table: Table, other: Table) -> bool:

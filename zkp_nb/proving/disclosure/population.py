@@ -89,6 +89,20 @@ class Population:
                 return self._people_by_keys(table, rows, None)
         return count
 
+    def people_behind(self, rows: Mask, *, is_flag: bool) -> int:
+        """Returns how many people are shown to be behind some rows of a step's result.
+
+        Args:
+            is_flag: the result has the rows of a table of its size that the step reads.
+        """
+        count = int(np.count_nonzero(rows))
+        alike = [table for table in self._lineage if is_flag and table.n_rows == len(rows)]
+        if count < self._least or self._least == 1:
+            return count
+        if alike:
+            return min(self._people_by_keys(table, rows, None) for table in alike)
+        return 1 if any(identifiers_of(table).repeats_people for table in self._lineage) else count
+
     def key_with(self, value: object, names: Collection[str], *, is_text: bool) -> str:
         """Returns the name of a column in which a value singles out people, on strong evidence, or else "".
 
