@@ -59,7 +59,12 @@ def story(server, tmp_path_factory):
         second = publish_after_asking(
             prepare(written(CORRECTED)),
             PublishRequest(setup="draft", out=Path("second"), earlier_figures="keep"),
-            Console(lambda _: None, lambda _: True, nullcontext, prompt=lambda _: "The age limit was wrong"),
+            Console(
+                lambda _: None,
+                lambda question: "Delete" not in question,
+                nullcontext,
+                prompt=lambda _: "The age limit was wrong",
+            ),
         )
         written(CORRECTED, rows=80)
         assert cli.run(["publish", "pay.ipynb", "--setup", "draft", "--yes", "--edition", "Adds June"]) == 0

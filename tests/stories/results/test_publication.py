@@ -83,7 +83,7 @@ def test_the_preview_is_the_readers_page_with_each_warning_at_its_result(publica
 
 
 def test_only_the_reviewed_figures_reach_a_reader(publication):
-    answers = iter([True, False])
+    answers = iter([True, True, False])  # to publishing, to its warning, and to the download
     published, said = ask(publication, lambda _: next(answers))
     assert "  - These texts in the steps: 'F'." in said
     assert published.is_draft
