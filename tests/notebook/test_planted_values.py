@@ -65,6 +65,8 @@ OTHERS = {
     "out = pd.get_dummies(topped, columns=['top'])",
     "dummies in the step that changes names": "out = pd.get_dummies(src['{who}'].str.upper(), dtype=int)",
     "pivot in the step that changes names": "out = pd.crosstab(src['{month}'], src['{who}'].str.upper())",
+    "dummies in the step that takes an extreme": "out = pd.get_dummies("
+    "src.assign(top=src['{amount}'].max())[['top', '{month}']], columns=['top'])",
     "a formatted name": "first = src['{who}'].iloc[0]\n"
     "out = src.assign(**{{f'is_{{first.upper()}}': src['{who}'] == first}})",
     "a formatted extreme": "top = src['{amount}'].max()\n"
@@ -113,9 +115,9 @@ class Planted:
         return template.format(**self.headings, someone=self.names[3])
 
     def operations(self, seed):
-        """Five of them, such that four seeds in a row have all, and each meets another kind of table later."""
+        """Six of them, such that four seeds in a row have all, and each meets another kind of table later."""
         names = [*EXACT, *OTHERS]
-        names = [names[(seed + seed // 4 + 4 * step) % len(names)] for step in range(5)]
+        names = [names[(seed + seed // 4 + 4 * step) % len(names)] for step in range(6)]
         # A written word is public unless its column is known to name people.
         is_unknown = self.has_plain_names or self.headings["who"] == "item"
         return [name for name in names if not (is_unknown and name.startswith("erasure"))]

@@ -140,8 +140,11 @@ def _verdict(column: Column, table: Table, screen: Screen) -> str:
             if not written.words.isdisjoint(word)
             for each in form.finditer(name)
         ]
-        is_label = _covered(name, [*chosen, *labels, *coarse]) or _has_support(column, screen)
-        return "label" if is_label else "private"
+        if _covered(name, [*chosen, *labels, *coarse]):
+            return "label"
+        # Every row may have a value that is still one person's, such as the maximum.
+        is_cell = bool(rows) or screen.population.contains_private_cell(name)
+        return "label" if not is_cell and _has_support(column, screen) else "private"
     if screen.hidden and written.known:
         return "private"  # the code may have changed a hidden name
     if written.formats and _has_unknown_word(name, [*chosen, *labels], screen):

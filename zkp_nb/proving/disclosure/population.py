@@ -103,6 +103,10 @@ class Population:
             return min(self._people_by_keys(table, rows, None) for table in alike)
         return 1 if any(identifiers_of(table).repeats_people for table in self._lineage) else count
 
+    def contains_private_cell(self, text: str) -> bool:
+        """Whether a text that a step makes contains a cell that few rows have, or one of a key."""
+        return self._is_made_from_private(text, self._lineage)
+
     def key_with(self, value: object, names: Collection[str], *, is_text: bool) -> str:
         """Returns the name of a column in which a value singles out people, on strong evidence, or else "".
 
