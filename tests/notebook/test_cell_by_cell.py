@@ -46,7 +46,7 @@ def test_of_what_a_cell_left_as_it_was_the_same_is_said_as_before(sales: Noteboo
     assert {str(each) for each in later} == {str(proven)}
     asserted, again = _proven(
         sales,
-        "sales = eval('sales.assign(odd=sales.id**5 % 97)').copy() if sales.size else sales",
+        "sales = eval('sales[[]].assign(odd=sales.id**5 % 97)').copy() if sales.size else sales",
         "sales = sales.copy()",
     )
     assert asserted.status == "asserted"

@@ -146,7 +146,7 @@ def test_mistakes_in_a_query_are_explained(shop: Notebook, query: str, what: str
     ("query", "part"),
     [
         ("SELECT city, STRING_AGG(id, ',') AS ids FROM sales GROUP BY city", "GROUP CONCAT"),
-        ("SELECT id, SIN(price) AS l FROM sales", "SIN"),
+        ("SELECT SIN(price) AS l FROM sales", "SIN"),
     ],
 )
 def test_what_has_no_translation_is_named(shop: Notebook, query: str, part: str) -> None:
@@ -165,18 +165,26 @@ def test_a_query_is_only_a_hint(shop: Notebook) -> None:
     assert not shop.run("out.zkp.prove(quiet=True)").exact
 
 
+def test_a_query_without_a_translation_keeps_the_proof_of_its_copies(shop: Notebook) -> None:
+    shop.run("sales.zkp.commit(quiet=True)")
+    shop.run("out = duckdb.sql('SELECT id, SIN(price) AS l FROM sales').df()")
+    receipt = shop.run("out.zkp.prove(quiet=True)")
+    assert zkp.trace(receipt).unbroken("out") == ("id",)
+    assert "The query uses SIN" in " ".join(receipt.disclosed.withheld)
+
+
 def test_queries_are_followed_from_cell_to_cell(shop: Notebook) -> None:
     shop.run("%zkp_track on")
     shop.run("dear = duckdb.sql('SELECT * FROM sales WHERE price > 100').df()")
-    shop.run("logs = duckdb.sql('SELECT id, SIN(price) AS l FROM dear').df()")
+    shop.run("logs = duckdb.sql('SELECT SIN(price) AS l FROM dear').df()")
     shop.run("%zkp_track wait")
     versions = {each.name: each for each in tracker(shop.shell).versions()}
     shop.run("%zkp_track off")
     assert "price > 100" in versions["dear"].receipt.sentence
     assert [each.name for each in versions["logs"].parents] == ["dear"]
     # What is kept with an asserted change is what the user wrote.
-    assert "SELECT id, SIN(price)" in reveal(versions["logs"].receipt).code
-    assert "SELECT id, ...(price) AS l FROM dear" in versions["logs"].receipt.file.entry.code
+    assert "SELECT SIN(price)" in reveal(versions["logs"].receipt).code
+    assert "SELECT ...(price) AS l FROM dear" in versions["logs"].receipt.file.entry.code
 
 
 def test_lines_keep_their_numbers() -> None:

@@ -35,14 +35,17 @@ def find_copies(subject: BoundTable, parents: Sequence[BoundTable]) -> Copies | 
     parents = parents[:_MAX_PARENTS]
     in_place = [(parent, _copies_in_place(parent, subject)) for parent in parents]
     parent, names = max(in_place, key=lambda pair: len(pair[1]))
+    if len(names) == len(subject.table.names):  # The search has taken that for a coincidence.
+        return None
     # A constant column is in place whatever has happened to the rows.
     common = {*parent.table.names} & {*subject.table.names}
     if names and 2 * len(names) >= len(common):
         return Copies(_plan_of_copies(parent, names, subject))
     moved = [(parent, _copies_in_any_rows(parent, subject)) for parent in parents]
     source, kept = max(moved, key=lambda pair: len(pair[1]))
-    # The keys of a summary are values of its parent too, and say little about its rows.
-    if len(kept) > len(names) and 2 * len(kept) >= len(subject.table.names) and subject.commit:
+    # The keys of a summary are values of its parent too, and so may a column of predictions be.
+    width = len(subject.table.names)
+    if max(len(names), width // 2) < len(kept) < width and subject.commit:
         rows = subject.commit(subject.table.select(kept), f"{subject.name}: copied columns")
         return Copies(_plan_of_copies(rows, kept, subject), [state_rows_of(source, rows)])
     return Copies(_plan_of_copies(parent, names, subject)) if names else None

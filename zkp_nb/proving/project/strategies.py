@@ -222,19 +222,23 @@ class CopiedColumnsPlan:
         return step.state_fit(code, code.fit(step.subject.table, names=step.names, partial=True))
 
 
+@dataclass(frozen=True)
 class CopiesInTheData:
-    """The columns that equal those of a known parent. It needs no code, and leaves all other columns unproven."""
+    """The columns that equal those of a known parent, for code that has no plan. All others are left unproven."""
+
+    reason: str
 
     def propose(self, step: Evidence) -> Proposal | str:
         parents = [parent for parent in step.subject.parents if parent.dataset_id in step.origins]
-        if not (parents and step.subject.table.n_rows):
+        if not (step.has_code and parents and step.subject.table.n_rows):
             return ""
         from zkp_nb.proving.project.copied_columns import find_copies  # The planner is slow to import.
 
+        notes = [f"Only the columns that are copies are proven. {self.reason}".rstrip()]
         try:
             if not (copies := find_copies(step.subject, parents)):
                 return ""
-            statement = step.workspace.gate.state_plan(copies.planned, step.subject, step.written)
+            statement = step.workspace.gate.state_plan(copies.planned, step.subject, step.written, notes)
         except StatementError, TableError:
             return ""
         return Proposal(statement, copies.earlier)
@@ -261,7 +265,7 @@ def first_proposal(step: Evidence) -> Proposal | str:
     for strategy in STRATEGIES:
         if isinstance(outcome := strategy.propose(step), Proposal):
             return outcome
-    return CopiesInTheData().propose(step) or outcome
+    return CopiesInTheData(outcome).propose(step) or outcome
 
 
 def _collect_hints(step: Evidence) -> tuple[FromHints, Written] | None:
