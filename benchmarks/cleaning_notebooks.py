@@ -3,9 +3,9 @@
     python benchmarks/cleaning_notebooks.py FOLDER [NAME ...] [--remedies] [--cards]
 
 This RUNS the notebooks, so read them first. cleaning_notebooks.toml lists their sources, and FOLDER has a checkout of
-each repository under its NAME. They were written for pandas 2. With --remedies, the changes that their weak steps
+each repository under its NAME. With --remedies, the changes that their weak steps
 advise are made first. The frames are delivered, and graded by the reader's check. A trail that begins at a file which
-the notebook wrote is not exact. --cards prints the author's verdict, with the first weak step and its remedy.
+the notebook wrote has no confirmed rows. --cards prints the author's verdict, with the first weak step and its remedy.
 """
 
 from __future__ import annotations
@@ -62,13 +62,16 @@ def grade(name: str, *, with_remedies: bool) -> dict[str, Any]:
     frames = {variable: shell.user_ns[variable] for variable in entry["frames"]}
     delivery = write_delivery("delivery", frames, quiet=True)
     course = delivery.audit.course
-    flaws = course.grade.flaws
+    names = {reservation.name for reservation in delivery.audit.found_reservations()} - {"draft"}
+    columns = {column.name for frame in course.frames for column in frame.record.data_columns}
     is_cut = any(why_new_source(session.project().workspace, source.id) for source in course.sources)
     return {
         "grades": course.grade.counts,
         "sources": len(course.sources),
-        "is_exact": not (course.gap or is_cut),
-        "rows": not any(flaw.opens_rows for flaw in flaws.values()),
+        "has_rows": not (is_cut or names & {"asserted", "chosen-rows", "authors-numbers"}),
+        "columns": len(columns),
+        "confirmed_columns": sum(f"column={name}" not in names for name in columns),
+        "reservations": sorted(names),
         "card": repr(delivery),
     }
 
@@ -105,15 +108,15 @@ def main() -> None:
     if options.here:
         print(json.dumps(grade(options.names[0], with_remedies=options.remedies)))
         return
-    print("| Notebook | Set | Sources | Exact, weak, asserted steps | Exact rows | Exact trail |")
-    print("|---|---|---:|---|---|---|")
+    print("| Notebook | Set | Sources | Exact, weak, asserted steps | Rows | Columns | Reservations |")
+    print("|---|---|---:|---|---|---|---:|")
     for name in options.names:
         figures = run(options.folder, name, with_remedies=options.remedies)
         grades = ", ".join(str(figures["grades"].get(kind, 0)) for kind in ("proven", "weak", "asserted"))
         print(
             f"| `{name}` | {NOTEBOOKS[name]['set']} | {figures['sources']} | {grades} "
-            f"| {'yes' if figures['rows'] else 'no'} "
-            f"| {'yes' if figures['is_exact'] else 'no'} |",
+            f"| {'confirmed' if figures['has_rows'] else 'not confirmed'} "
+            f"| {figures['confirmed_columns']} of {figures['columns']} | {len(figures['reservations'])} |",
             flush=True,
         )
         if options.cards:
