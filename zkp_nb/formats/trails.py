@@ -132,6 +132,7 @@ class DeliveryContents(NamedTuple):
 
     files: tuple[DeliveredFile, ...]
     attachments: tuple[Attachment, ...] = ()
+    label: str | None = None
 
 
 class TrailManifest(Document):
@@ -144,6 +145,7 @@ class TrailManifest(Document):
         frame: the id of its one dataset; None in a delivery.
         files: the frames of a delivery.
         attachments: the further files of a delivery, in version 3.
+        label: the name of the column that the author calls the label, in version 3.
         receipts: the SHA-256 of each receipt, in ascending order.
         statements: what signers have said to this author of its sources.
         continues: the `digest` of each earlier stretch from whose frames it goes on, in ascending order.
@@ -155,6 +157,7 @@ class TrailManifest(Document):
     frame: _Hex32 | None = Field(default=None, exclude_if=lambda frame: frame is None)
     files: tuple[DeliveredFile, ...] = Field(default=(), max_length=MAX_FILES, exclude_if=operator.not_)
     attachments: tuple[Attachment, ...] = Field(default=(), max_length=MAX_FILES, exclude_if=operator.not_)
+    label: str | None = Field(default=None, min_length=1, exclude_if=lambda label: label is None)
     receipts: tuple[_Hex32, ...]
     statements: Annotated[tuple[SignerStatement, ...], Field(max_length=MAX_STATEMENTS)] = ()
     continues: tuple[_Hex32, ...] = Field(default=(), max_length=MAX_STRETCHES, exclude_if=operator.not_)
@@ -172,6 +175,8 @@ class TrailManifest(Document):
         has_digests = {digest is not None for file in self.files for digest in (file.content, file.columns)}
         if (has_digests or {False}) != {self.version == 3} or (self.attachments and self.version < 3):
             raise ValueError("a delivery has digests of its files if and only if it has version 3")
+        if self.label is not None and self.version < 3:
+            raise ValueError("only a delivery of version 3 names a label")
         if len({normal_name(attachment.name).casefold() for attachment in self.attachments}) < len(
             self.attachments
         ):
@@ -193,7 +198,12 @@ class TrailManifest(Document):
         if isinstance(frames, str):
             return cls(version=2 if earlier else 1, frame=frames, receipts=digests, continues=earlier)
         return cls(
-            version=3, files=frames.files, attachments=frames.attachments, receipts=digests, continues=earlier
+            version=3,
+            files=frames.files,
+            attachments=frames.attachments,
+            label=frames.label,
+            receipts=digests,
+            continues=earlier,
         )
 
     @property

@@ -10,7 +10,7 @@ from os import PathLike
 from pathlib import Path
 
 from zkp_nb.circuits.naming import fence
-from zkp_nb.circuits.wording import listed
+from zkp_nb.circuits.wording import first_few, listed
 from zkp_nb.errors import ReceiptError, TableError
 from zkp_nb.formats.file_names import normal_name
 from zkp_nb.formats.records import DatasetRecord
@@ -67,7 +67,8 @@ def deliver(
         attach: the paths of further files to seal, such as a README or a licence. The verdict calls them your word.
         with_setup: add the public part of a signer's trusted setup. A colleague needs it, and a reader does not.
         quiet: hide the progress bar.
-        frames: up to 100 frames or Series of pandas or polars, or arrays that tracking has seen, by name.
+        frames: up to 100 frames or Series of pandas or polars, or arrays that tracking has seen, by name. A text under
+            the name `label`, as in `label="ill"`, is no frame: it says which column of the frames is the label.
 
     Raises:
         ZkpError: a frame cannot be committed or written, or the folder holds other files, somebody else's delivery
@@ -82,7 +83,13 @@ def deliver(
         >>> sorted(file.name for file in delivery.path.iterdir())
         ['adults.opening', 'adults.parquet', 'trail.html']
     """
-    return write_delivery(folder, frames, attach=attach, with_setup=with_setup, quiet=quiet)
+    label = frames.get("label")
+    named_label = label if isinstance(label, str) else None
+    if named_label is not None:
+        del frames["label"]
+    return write_delivery(
+        folder, frames, label=named_label, attach=attach, with_setup=with_setup, quiet=quiet
+    )
 
 
 @sharing_work()
@@ -90,6 +97,7 @@ def write_delivery(
     folder: str | PathLike[str],
     frames: Mapping[str, object],
     *,
+    label: str | None = None,
     attach: Attached = (),
     with_setup: bool = True,
     quiet: bool = False,
@@ -105,11 +113,13 @@ def write_delivery(
         session.tracking.expect_orders(frames.values())
     files = {name + DATA_SUFFIX: _parquet(name, frame) for name, frame in frames.items()}
     records = {name: record_of(frame, name, quiet=quiet) for name, frame in frames.items()}
+    if label is not None:
+        _check_label(label, records.values())
     _prove_row_orders(records.values(), quiet=quiet)
     openings = _openings(records, quiet=quiet)
     delivered = (_described(name, files[name + DATA_SUFFIX], opening) for name, opening in openings.items())
     attachments = (Attachment.of(name, content) for name, content in attached.items())
-    trail = collect_trail(records, DeliveryContents(tuple(delivered), tuple(attachments)))
+    trail = collect_trail(records, DeliveryContents(tuple(delivered), tuple(attachments), label))
     with session.lock:
         warnings = review_delivery(session.project().workspace.gate, trail.trace, records, files)
     files |= {name + OPENING_SUFFIX: opening.to_bytes() for name, opening in openings.items()}
@@ -139,6 +149,15 @@ def _check_frames(frames: Mapping[str, object]) -> None:
                 f"{fence(name)} is no frame.", todo="Give the frame itself, and not its file or dataset."
             )
         taken.add(name.casefold())
+
+
+def _check_label(label: str, records: Iterable[DatasetRecord]) -> None:
+    names = dict.fromkeys(column.name for record in records for column in record.data_columns)
+    if not label or label not in names:
+        raise TableError(
+            f"No delivered frame has a column {fence(label)}, which was given as the label.",
+            todo=f"Give `label=` one of {listed(first_few([*map(fence, names)], 12), 'or')}, or a frame to deliver.",
+        )
 
 
 def _folder_path(folder: object) -> Path:

@@ -2,6 +2,7 @@
 
 import json
 import random
+import tomllib
 from types import SimpleNamespace
 
 import pandas as pd
@@ -10,6 +11,7 @@ import pytest
 import zkp_nb as zkp
 from tests.stories.results.conftest import party
 from tests.verification.trails.conftest import check, have_signed, kernel
+from zkp_nb.verification.trails.draft import draft_trail_policy
 
 START = [
     "%zkp_track on",
@@ -277,6 +279,64 @@ SUBTLE = {
         "label",
         "which rows the author picked",
     ),
+    "rows sorted by the label, with ties": (
+        ['ranked = patients.sort_values("ill")'],
+        'X=ranked[["age", "bmi"]], y=ranked.ill',
+        "label",
+        "ordering the rows of `X`",
+    ),
+    "features by position, and the label by key": (
+        [
+            'beside = outcomes[["pid"]].join(patients[["age", "bmi"]])',
+            'mixed = beside.merge(patients[["pid", "ill"]], on="pid", how="left")',
+        ],
+        'X=mixed[["age", "bmi"]], y=mixed.ill',
+        "paired",
+        "the steps join it twice, on `pid` and by position",
+    ),
+    "a small join of many rows with many": (
+        [
+            'many = patients.head(8).merge(outcomes.head(6), left_on="ill", right_on="died")',
+            "stacked = pd.concat([many[many.age < 50], many[many.age >= 50]])",
+            'Ja, Jb = train_test_split(stacked[["age", "days"]], random_state=0)',
+        ],
+        "train=Ja, test=Jb",
+        "parts",
+        "may have repeated rows",
+    ),
+    "a flag of the rows that have a label": (
+        ["weighed = patients.dropna()", "flagged = patients.assign(known=patients.pid.isin(weighed.pid))"],
+        'X=flagged[["age", "known"]], y=flagged.bmi',
+        "label",
+        "The label `bmi` enters `known`",
+    ),
+    "a copy of the label as the only feature": (
+        ['copy = y.rename(columns={"ill": "score"})'],
+        "y=y, X=copy",
+        "label",
+        "The label `ill` enters `score` in `X`",
+    ),
+    "a leak beside a named index": (
+        ['indexed = patients.assign(risk=patients.ill * patients.age).set_index("pid")'],
+        'X=indexed[["risk", "bmi"]], y=indexed.ill',
+        "label",
+        "The label `ill` enters `risk`",
+    ),
+    "the next row's value": (
+        ['ahead = patients.assign(other=patients.age.shift(-1))[["age", "other"]]'],
+        "train=ahead.iloc[:30], test=ahead.iloc[30:]",
+        "fitted",
+        "a later value of `age` over the rows of `test` too",
+    ),
+    "the label of the row before, which is a copy": (
+        [
+            'twice = pd.concat([patients, patients]).sort_values("pid", kind="stable")',
+            'behind = twice.assign(before=twice.ill.shift(1))[["before", "ill"]]',
+        ],
+        'train=behind.iloc[:60], test=behind.iloc[60:], label="ill"',
+        "label",
+        "an earlier row may have the same label",
+    ),
     "a label that passes for another column": (
         [
             "sick = patients[patients.ill == 1]",
@@ -316,6 +376,17 @@ ALSO_HONEST = {
             "oa = full[full.age > 41].ill",
         ],
         "X=Oa, y=oa",
+    ),
+    "a named label": (
+        ['Na, Nb = train_test_split(adults[["age", "bmi", "ill"]], random_state=0)'],
+        'train=Na, test=Nb, label="ill"',
+    ),
+    "earlier labels in a split by time": (
+        [
+            'timed = patients.sort_values("pid", ascending=False)',
+            'timed = timed.assign(before=timed.ill.shift(1).rolling(2).sum())[["before", "ill"]].dropna()',
+        ],
+        'train=timed.iloc[:30], test=timed.iloc[30:], label="ill"',
     ),
     "stratified": (
         [
@@ -385,7 +456,7 @@ def test_an_honest_delivery_gets_every_tick(author, name):
     audit = deliver(author, *(HONEST | ALSO_HONEST)[name])
     assert audit.status == "confirmed"
     expected = dict.fromkeys(QUESTIONS, "fine")
-    if len(audit.files) == 2:
+    if name == "one filter for each file":
         expected["parts"] = "does not apply"
     assert outcomes_of(audit) == expected
 
@@ -416,6 +487,82 @@ def test_a_label_of_category_codes_is_paired(author):
     ]
     outcomes = outcomes_of(deliver(author, cells, 'X=coded[["age", "bmi"]], y=coded.city'))
     assert (outcomes["paired"], outcomes["label"]) == ("fine", "fine")
+
+
+UNPROVEN = (
+    "import zlib\nhashed = adults.assign(code=adults.pid.map(lambda pid: zlib.crc32(str(pid).encode()) % 7))"
+)
+
+
+def test_an_unproven_feature_costs_only_the_answers_that_read_it(author):
+    cells = [UNPROVEN, 'Ha, Hb = train_test_split(hashed[["age", "code", "ill"]], random_state=0)']
+    answers = deliver(author, cells, 'train=Ha, test=Hb, label="ill"').answers.by_question
+    assert {question: (answer.outcome, answer.apart_from) for question, answer in answers.items()} == {
+        "paired": ("fine", ()),
+        "parts": ("fine", ()),
+        "fitted": ("fine apart from columns", ("code",)),
+        "label": ("fine apart from columns", ("code",)),
+        "columns": ("fine", ()),
+    }
+
+
+@pytest.mark.slow("workflows")
+def test_chosen_rows_keep_the_pairing_and_the_overlap(author):
+    cells = [
+        "picked = adults.sample(30)",
+        'Pa, Pb = train_test_split(picked[["age", "ill"]], random_state=0)',
+    ]
+    audit = deliver(author, cells, 'train=Pa, test=Pb, label="ill"')
+    unknown = {"fitted": "not known", "label": "not known"}
+    assert outcomes_of(audit) == dict.fromkeys(QUESTIONS, "fine") | unknown
+    assert "calculate" not in "".join(map(str, audit.answers.lines()))
+
+
+@pytest.mark.slow("workflows")
+def test_a_tick_names_the_columns_with_typed_constants(author):
+    audit = deliver(
+        author, ['typed = Xa.fillna({"bmi": 26.4})'], "X_train=typed, y_train=ya, X_test=Xb, y_test=yb"
+    )
+    for question in ("fitted", "label"):
+        (line,) = audit.answers.by_question[question].lines
+        assert line.sentence.endswith("Typed constants enter `bmi`.")
+
+
+@pytest.mark.slow("workflows")
+def test_a_forecast_is_paired_and_names_its_direction(author):
+    cells = [
+        'coming = patients.assign(soon=patients.groupby("city").income.shift(-1)).dropna(subset=["soon"])'
+    ]
+    audit = deliver(author, cells, 'X=coming[["age", "income"]], y=coming.soon')
+    outcomes, lines = outcomes_of(audit), "\n".join(map(str, audit.answers.lines()))
+    assert (outcomes["paired"], outcomes["label"]) == ("fine", "fine")
+    assert "`lead(income)`" in lines
+    assert "from earlier rows in the order of the rows of `patients` for each `city`" in lines
+
+
+@pytest.mark.slow("workflows")
+def test_an_empty_part_overlaps_with_nothing(author):
+    audit = deliver(author, ["young, old = X[X.age < 99], X[X.age >= 99]"], "train=young, test=old")
+    assert outcomes_of(audit)["parts"] == "fine"
+
+
+@pytest.mark.slow("workflows")
+def test_a_named_label_meets_only_a_policy_that_names_it(author):
+    def checked(**rule):
+        return check("out", author.editor, policy={"trail": rule})
+
+    cells = ['Na, Nb = train_test_split(adults[["age", "bmi", "ill"]], random_state=0)']
+    audit = deliver(author, cells, 'train=Na, test=Nb, label="age"')
+    assert "The author chose `age` as the label" in checked(answers=["label"]).first_line
+    assert "You require the label `ill`" in checked(answers=["label"], label="ill").first_line
+    assert checked(answers=["parts"]).status == "confirmed"
+    assert checked(**tomllib.loads(draft_trail_policy(audit))["trail"]).status == "confirmed"
+    deliver(author, [], 'train=Na, test=Nb, label="ill"')
+    assert checked(steps=audit.steps.id).status == "failed"
+    # A frame under that name is delivered as a file.
+    assert {file.name for file in deliver(author, [], "X=X, label=y").files} == {"X.parquet", "label.parquet"}
+    with party("author"), pytest.raises(zkp.ZkpError, match="No delivered frame has a column `il`"):
+        zkp.deliver("out", train=author.notebook.run("Na"), label="il")
 
 
 def test_the_author_sees_the_readers_warning_before_sending(author):

@@ -1,7 +1,7 @@
 """Drafts a policy from receipts, for `zkp policy init`.
 
 The sender wrote the receipts, so a draft takes only demands from them. Whatever would make an audit trust or excuse
-something is left as a comment without its value. The sender's text appears only in `_toml_string`
+something is left as a comment without its value. The sender's text appears only in `toml_string`
 and in `_quote_as_comment`.
 """
 
@@ -111,7 +111,7 @@ def _output_rule_lines(trace: Trace) -> Iterator[str]:
         yield from str(replace(rule, lookups=())).replace("=", " = ").split(",")
         statements = (step.statement for table in trace.tables for step in table.steps)
         lookups = {
-            _toml_string(split_version(trace.records[table].name)[0])
+            toml_string(split_version(trace.records[table].name)[0])
             for statement in statements
             for table in unprotected_inputs(rule, statement, trace.records)
         }
@@ -126,10 +126,10 @@ def _method_lines(method: Method, path: str) -> Iterator[str]:
         "[method]",
         "# REVIEW: read its steps with `zkp method show`. The id is that of the file as it is now.",
     )
-    yield from (f"file = {_toml_string(path)}", f"id = {_toml_string(method.id)}")
+    yield from (f"file = {toml_string(path)}", f"id = {toml_string(method.id)}")
     yield from ("# ASK: the keys of all who must have approved it.", '# signed_by = ["<key>"]')
     for name, source in method.sources.items():
-        yield from ("", f"[tables.{_toml_string(name)}]")
+        yield from ("", f"[tables.{toml_string(name)}]")
         if source.signed_by:
             yield _quote_as_comment(f"The method requires the signature of {' or '.join(source.signed_by)}.")
         else:
@@ -179,7 +179,7 @@ class _Draft:
         """A table's name as TOML; without its version if it is the only one, so that it survives a rerun."""
         name = self._trace.names[table]
         first = split_version(name)[0]
-        return _toml_string(first if versions_of(first, self._trace) == [name] else name)
+        return toml_string(first if versions_of(first, self._trace) == [name] else name)
 
     def _toml_names(self, tables: Iterable[str]) -> str:
         return f"[{', '.join(map(self._toml_name, tables))}]"
@@ -276,9 +276,9 @@ class _Draft:
             if numbering.shuffle and numbering.shuffle.generator == "default_rng":
                 yield 'generator = "default_rng"'
             if numbering.strata:
-                yield f"stratify = {_toml_string(numbering.strata)}  # REVIEW"
+                yield f"stratify = {toml_string(numbering.strata)}  # REVIEW"
         if pairs := [
-            f"{_toml_string(new)} = {_toml_string(old)}" for new, old in view.copies.items() if new and old
+            f"{toml_string(new)} = {toml_string(old)}" for new, old in view.copies.items() if new and old
         ]:
             yield f"unchanged_columns = {{ {', '.join(pairs)} }}"
 
@@ -323,7 +323,7 @@ class _Draft:
         if claim.columns:
             yield f"columns = {_toml_array(claim.columns)}"
         if claim.condition:
-            yield f"condition = {_toml_string(claim.condition)}  # REVIEW"
+            yield f"condition = {toml_string(claim.condition)}  # REVIEW"
         yield from claim.parameters
         if claim.rounding:
             yield f"rounding = {claim.rounding:e}  # REVIEW"
@@ -333,7 +333,7 @@ class _Draft:
             )
             if not _HIGH_IS_GOOD.fullmatch(metric):
                 limits.append(f"max = {_rounded_text(max(values), ROUND_CEILING)}")
-            key = metric if metric.isidentifier() else _toml_string(metric)
+            key = metric if metric.isidentifier() else toml_string(metric)
             yield f"results.{key} = {{ {', '.join(limits)} }}  # REVIEW"
 
 
@@ -367,7 +367,7 @@ def _quote_as_comment(sentence: str) -> str:
     return f"# The receipts say: {printable(truncate(sentence))}"
 
 
-def _toml_string(text: str) -> str:
+def toml_string(text: str) -> str:
     """A TOML string. If any character could mislead a reader, all but plain ASCII is escaped."""
     is_plain = printable(text) == text and safe_repr(text) == repr(text)
     unsafe = r'["\\]' if is_plain else r'["\\]|[^ -~]'
@@ -381,4 +381,4 @@ def _escape(character: str) -> str:
 
 
 def _toml_array(texts: Iterable[str]) -> str:
-    return f"[{', '.join(map(_toml_string, texts))}]"
+    return f"[{', '.join(map(toml_string, texts))}]"

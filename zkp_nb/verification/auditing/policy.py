@@ -442,6 +442,7 @@ class TrailRule(_Section):
     steps: Id | None = None
     period: Name | None = None
     answers: Annotated[tuple[Question, ...], _FILLED, _LIST] = ()
+    label: Name | None = None
 
 
 class MethodRule(_Section):

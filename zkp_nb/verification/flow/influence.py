@@ -192,7 +192,11 @@ def _gap_operands(value: Symbol) -> Sequence[Symbol]:
         counts = filter(None, map(_counted_window, value.args[:-1:2]))
         return (*value.args[1::2], value.args[-1], *counts)
     is_measure = value.kind == Kind.STATISTIC and value.name in _KEEPING_GAPS
-    return value_parts(value) if is_measure or value.kind in ("+", "-", Kind.JOINED, Kind.ROUNDED) else ()
+    return (
+        value_parts(value)
+        if is_measure or value.kind in ("+", "-", "coalesce", Kind.JOINED, Kind.ROUNDED)
+        else ()
+    )
 
 
 def _counted_window(test: Symbol) -> Symbol | None:

@@ -96,12 +96,6 @@ def _routes_into(value: Symbol, routes: Mapping[Symbol, set[Route]], relations: 
 def _keys_text(link: Symbol) -> str:
     equalities = []
     for pair in join_keys(link.args[0]):
-        sides = dict.fromkeys(_key_text(key) for key in pair) if pair else ["…"]
+        sides = dict.fromkeys(formula_text(key) or "…" for key in pair) if pair else ["…"]
         equalities.append(" = ".join(sides))
     return ", ".join(sorted(equalities))
-
-
-def _key_text(key: Symbol) -> str:
-    if key.kind == Kind.STACKED and len(texts := {*map(_key_text, key.args)}) == 1:
-        return texts.pop()
-    return formula_text(key) or "…"

@@ -297,6 +297,8 @@ def _sql_of(symbol: Symbol, optional_args: Sequence[Sql | None]) -> Sql | None:
             return Sql(f"{symbol.name}({'' if symbol.args[0] == NOTHING else args[0].text})")
         case Kind.JOINED if symbol.args[0].kind == Kind.LITERAL:
             return None
+        case Kind.STACKED if len({arg.text for arg in args}) == 1:
+            return args[0]
         case Kind.JOINED | Kind.GROUP_KEY | Kind.ROUNDED | Kind.RIGHT:
             return args[0]
     if isinstance(symbol.kind, Kind):

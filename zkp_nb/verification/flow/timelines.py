@@ -88,11 +88,11 @@ def reach_of(value: Symbol, columns: Set[Symbol], influenced: Set[Symbol]) -> Re
             reaches[part] = ANYWHERE
         elif part.kind == Kind.STATISTIC:
             reaches[part] = _followed_by(operands[0], window_reach(part))
-        elif part.kind == Kind.TOTAL:
-            reaches[part] = ANYWHERE if operands[0] != Reach() else Reach()
+        elif part.kind in (Kind.TOTAL, Kind.STACKED):
+            reaches[part] = Reach() if {*operands} == {Reach()} else ANYWHERE
         elif part.kind == Kind.ROUNDED or not isinstance(part.kind, Kind):
             reaches[part] = _hull(operands)
-        else:  # A joined or stacked row may share its values with the row before.
+        else:  # A row may share a joined value with the row before.
             reaches[part] = ANYWHERE
     return reaches[value]
 

@@ -9,6 +9,7 @@ from pathlib import Path
 from typing import Final
 
 from zkp_nb.circuits.naming import fence
+from zkp_nb.circuits.wording import listed
 from zkp_nb.errors import MethodError, ZkpError
 from zkp_nb.verification.auditing.findings import Finding
 from zkp_nb.verification.trails.checking import read_trail
@@ -19,6 +20,7 @@ from zkp_nb.verification.verdict import Verifier
 _GIVE_STEPS: Final = (
     "Give --steps a trail or a folder that you have accepted, or all 64 digits of the id of its steps."
 )
+_ABOUT_THE_LABEL: Final = frozenset({"paired", "label", "columns"})
 _LOST_SORT_KEYS: Final = (
     "An earlier release computed that id without the keys of a sort with ties, so it fits a sort by any column. "
     "Give --steps the earlier trail or folder, and note the id that the check then prints."
@@ -50,7 +52,9 @@ def with_demands(trail: TrailAudit, earlier: Steps | None = None) -> TrailAudit:
     """Adds the checks of the policy's `[trail]`. `earlier` are the steps whose id it has, if the reader gave them."""
     if trail.status == "failed" or trail.course is None:
         return trail
-    return trail.with_findings(*_check_steps(trail, earlier), *_check_period(trail), *_check_answers(trail))
+    return trail.with_findings(
+        *_check_steps(trail, earlier), *_check_period(trail), *_check_label(trail), *_check_answers(trail)
+    )
 
 
 def _check_steps(trail: TrailAudit, earlier: Steps | None) -> Iterator[Finding]:
@@ -98,6 +102,20 @@ def _check_period(trail: TrailAudit) -> Iterator[Finding]:
             )
         else:
             yield Finding("required", False, f"No signature on {name} names the period {fence(period)}.")
+
+
+def _check_label(trail: TrailAudit) -> Iterator[Finding]:
+    """An author could name a harmless column, and so get ticks that say nothing of the reader's label."""
+    rule, named = trail.policy.trail, trail.chain.last.label
+    if rule.label is None:
+        if named is not None and not _ABOUT_THE_LABEL.isdisjoint(rule.answers):
+            remedy = "If you agree, name it as `label` under [trail]."
+            yield Finding("required", False, f"The author chose {fence(named)} as the label. {remedy}")
+        return
+    labels = trail.answers.label_names if trail.answers else ()
+    if labels != (rule.label,):
+        theirs = f"The delivery has {listed(map(fence, labels))}." if labels else "The delivery shows none."
+        yield Finding("required", False, f"You require the label {fence(rule.label)}. {theirs}")
 
 
 def _check_answers(trail: TrailAudit) -> Iterator[Finding]:

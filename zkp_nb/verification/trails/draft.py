@@ -1,4 +1,4 @@
-"""Drafts a policy from a trail or a delivery, for `zkp policy init`. No text of the sender's enters it."""
+"""Drafts a policy from a trail or a delivery, for `zkp policy init`. Of the sender's text, it has only a label."""
 
 from __future__ import annotations
 
@@ -7,6 +7,7 @@ from collections.abc import Iterator
 from typing import Final
 
 from zkp_nb.errors import ReceiptError
+from zkp_nb.verification.auditing.draft import toml_string
 from zkp_nb.verification.trails.verdict import TrailAudit
 
 _HEAD: Final = """\
@@ -46,3 +47,6 @@ def _demand_lines(trail: TrailAudit) -> Iterator[str]:
     if fine := [question for question, answer in answers.items() if answer.outcome == "fine"]:
         yield "# REVIEW: the questions about the files that must get a tick."
         yield f"answers = {json.dumps(fine)}"
+    if (label := trail.chain.last.label) is not None:
+        yield "# REVIEW: the column that the sender calls the label."
+        yield f"label = {toml_string(label)}"

@@ -41,12 +41,14 @@ class Steps:
     Attributes:
         frames: by the name of each delivered file. The one frame of a trail has the name "".
         sequences: the groups of those names whose frames have the same rows in the same order.
+        label: the name of the column that the author calls the label, if they name one.
         fault: a sentence on why the steps have no id, or "".
         uncompared: a sentence on what the author could change without changing the id, or "".
     """
 
     frames: Mapping[str, Relation] = field(default_factory=dict)
     sequences: Sequence[Sequence[str]] = ()
+    label: str | None = None
     fault: str = ""
     uncompared: str = ""
 
@@ -63,7 +65,8 @@ class Steps:
             ]
             for name, frame in self.frames.items()
         }
-        content = json.dumps(["zkp-nb/steps/v1", frames, self.sequences], sort_keys=True)
+        named = [] if self.label is None else [self.label]
+        content = json.dumps(["zkp-nb/steps/v1", frames, self.sequences, *named], sort_keys=True)
         return hashlib.sha256(content.encode()).hexdigest()
 
     def differences_from(self, earlier: Steps) -> list[str]:
@@ -76,6 +79,11 @@ class Steps:
             for place, change in _changes(frame, earlier.frames[name], fence(name) if name else "the frame"):
                 places.setdefault(change, place)
         sentences = [f"In {place}, {change}." for change, place in places.items()]
+        if self.label != earlier.label:
+            now, before = (
+                "no column" if label is None else fence(label) for label in (self.label, earlier.label)
+            )
+            sentences.insert(0, f"The author names {now} as the label, and named {before}.")
         return sentences[:_MAX_DIFFERENCES] or ["Other files share their order."]
 
 
@@ -105,7 +113,7 @@ def steps_of_trail(
         if any(key.kind == Kind.CHOSEN for key in frame.order):
             sequences.setdefault((frame.rows, frame.order), []).append(name)
     frames = {name: general.of(dataset) for name, dataset in datasets.items()}
-    return Steps(frames, [*sequences.values()], uncompared=_uncompared_sentence(course))
+    return Steps(frames, [*sequences.values()], manifest.label, uncompared=_uncompared_sentence(course))
 
 
 def _uncompared_sentence(course: Course) -> str:

@@ -82,6 +82,7 @@ class TrailAudit(Audit):
             datasets,
             signed={signature.statement.dataset for signature in self._signed.signatures if signature.counts},
             out_of_order=[name for name, dataset in datasets.items() if dataset in reordered],
+            named_label=self.chain.last.label,
         )
 
     @cached_property

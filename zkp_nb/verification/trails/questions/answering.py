@@ -5,7 +5,6 @@ from __future__ import annotations
 from collections.abc import Callable, Collection, Mapping
 from typing import Final
 
-from zkp_nb.circuits.freedom import UNLIMITED
 from zkp_nb.verification.auditing.policy import Question
 from zkp_nb.verification.provenance import Trace
 from zkp_nb.verification.trails.course import Course
@@ -44,8 +43,6 @@ def answer_questions(
         out_of_order: the names of the files that do not load in the order of their frames.
         named_label: the name of the column that the author calls the label.
     """
-    # After any other flaw, no column has a bound, although each may be a copy.
-    has_bounds = all(flaw.columns for flaw in course.grade.flaws.values())
     files = [
         File(
             name,
@@ -53,11 +50,8 @@ def answer_questions(
             trace.records[dataset].n_rows,
             course.relations.of(dataset),
             typed=course.columns[dataset].typed,
-            unbounded=[
-                column
-                for column, bound in course.grade.bounds[dataset].items()
-                if has_bounds and bound == UNLIMITED
-            ],
+            with_constants=course.columns[dataset].with_constants,
+            unbounded=_unbounded_columns(course, dataset),
             loads_in_order=name not in out_of_order,
         )
         for name, dataset in datasets.items()
@@ -78,4 +72,15 @@ def answer_questions(
             answers[question] = answer(delivered)
         except RecursionError:
             answers[question] = _TOO_DEEP
-    return Answers(answers)
+    labels = dict.fromkeys(file.label_name for file in delivered.files if file.label_name is not None)
+    return Answers(answers, tuple(labels))
+
+
+def _unbounded_columns(course: Course, dataset: str) -> list[str]:
+    """Unlike any other flaw, that of rounding has no symbol of its own."""
+    flaws_by_column = course.grade.of_frames[dataset].columns
+    return [
+        name
+        for name, flaws in flaws_by_column.items()
+        if any(flaw.kind in ("rounding", "unbounded") for flaw in flaws)
+    ]

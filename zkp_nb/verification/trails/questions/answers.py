@@ -70,9 +70,14 @@ class Answer:
 
 @dataclass(frozen=True)
 class Answers:
-    """The answers to all questions, in the order in which they are shown."""
+    """The answers to all questions, in the order in which they are shown.
+
+    Attributes:
+        label_names: the names of the columns that they take for labels.
+    """
 
     by_question: Mapping[Question, Answer]
+    label_names: tuple[str, ...] = ()
 
     def lines(self) -> Iterator[Line]:
         """Yields the lines of all answers, each sentence once."""

@@ -2,26 +2,16 @@
 
 from __future__ import annotations
 
-from collections.abc import Iterable, Sequence
-from typing import Final
+from collections.abc import Collection, Iterable, Mapping, Sequence
 
 from zkp_nb.verification.flow.symbols import (
-    NO,
-    NOTHING,
-    ONE,
-    YES,
     Kind,
     Symbol,
-    number_of,
     reached_by,
-    value_parts,
 )
 from zkp_nb.verification.trails.questions.answers import Line, Mark
 from zkp_nb.verification.trails.questions.delivered import Delivered, File, names_text
 from zkp_nb.verification.trails.typed import is_typed_list
-
-_OF_FLAGS: Final = (YES, NO, NOTHING, ONE, number_of(0))
-_NUMBERINGS: Final = ("shuffled", Kind.NUMBER)
 
 
 def uncovered_columns(delivered: Delivered, file: File) -> list[str]:
@@ -58,19 +48,7 @@ def covering_line(sentence: str, uncovered: Sequence[str], with_constants: Seque
     return Line(Mark.FINE, f"{sentence[0].upper()}{sentence[1:]}{constants}")
 
 
-def columns_with_constants(columns: Iterable[tuple[str, Symbol]], uncovered: Sequence[str]) -> list[str]:
-    """Returns the names of the other columns that hold a typed constant, which could be a statistic or an encoding."""
-    values = [(name, value) for name, value in columns if name not in uncovered]
-    reached = reached_by((value for _, value in values), _has_constant, _calculated_parts)
-    return [*dict.fromkeys(name for name, value in values if value in reached)]
-
-
-def _has_constant(value: Symbol) -> bool:
-    """The 0 and 1 of a flag or a count are no choice, but those that fill gaps are."""
-    if value.kind == "coalesce" and any(fill.literal and fill.settings != "bool" for fill in value.args):
-        return True
-    return value.kind == Kind.LITERAL and value not in _OF_FLAGS
-
-
-def _calculated_parts(value: Symbol) -> Sequence[Symbol]:
-    return () if value.kind in _NUMBERINGS else value_parts(value)
+def columns_with_constants(columns: Mapping[File, Collection[str]], uncovered: Collection[str]) -> list[str]:
+    """Returns the covered ones of some columns that hold a typed constant, which may be a statistic or an encoding."""
+    names = (name for file, chosen in columns.items() for name in file.with_constants if name in chosen)
+    return [name for name in dict.fromkeys(names) if name not in uncovered]

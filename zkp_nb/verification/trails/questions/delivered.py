@@ -29,6 +29,7 @@ class File:
 
     Attributes:
         typed: its columns that may hold the author's numbers or text.
+        with_constants: those that a typed constant enters, even a routine one.
         unbounded: its columns whose rounding errors have no limit.
         loads_in_order: libraries load its rows in the order of its frame.
         label_name: the name of its column that is a label, if it has one.
@@ -40,6 +41,7 @@ class File:
     count: int
     relation: Relation
     typed: Collection[str] = ()
+    with_constants: Collection[str] = ()
     unbounded: Collection[str] = ()
     loads_in_order: bool = True
     label_name: str | None = None
@@ -180,15 +182,17 @@ def with_labels(files: Sequence[File], named_label: str | None) -> list[File]:
 
 
 def _only_column(file: File, files: Sequence[File]) -> str | None:
-    """Returns the name of a file's only column apart from an index, with which another file of its part begins too."""
-    *index, (name, _) = file.relation.columns.items()
+    """Returns the name of a file's only column apart from an index, with which another file of its part ends too."""
+    (name, _), *index = file.relation.columns.items()
     if not index:
         return name
     for other in files:
         columns = [*other.relation.columns.items()]
-        is_wider = len(columns) > len(index) + 1 or len(index) == 1
+        further = len(columns) - len(index)
         is_beside = other.relation.rows == file.relation.rows and name not in other.relation.columns
-        if is_beside and is_wider and columns[: len(index)] == index and columns[len(index) :]:
+        # Two files of features may differ in only one column too.
+        is_wider = further > 1 or further == len(index) == 1
+        if is_beside and is_wider and columns[further:] == index:
             return name
     return None
 

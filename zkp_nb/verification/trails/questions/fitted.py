@@ -57,7 +57,7 @@ def answer_fitting(delivered: Delivered) -> Answer:
     uncovered = [
         *dict.fromkeys(name for file in delivered.files for name in uncovered_columns(delivered, file))
     ]
-    columns = (column for file in delivered.files for column in file.relation.columns.items())
+    columns = {file: file.relation.columns.keys() for file in delivered.files}
     with_constants = columns_with_constants(columns, uncovered)
     if not lines:
         sentence = "nothing was fitted: no value depends on other rows of these files."

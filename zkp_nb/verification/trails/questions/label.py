@@ -176,8 +176,7 @@ class _Label:
         return ""
 
     def _with_constants(self) -> list[str]:
-        columns = (column for others in self._others.values() for column in others.items())
-        return columns_with_constants(columns, self.uncovered)
+        return columns_with_constants(self._others, self.uncovered)
 
     def _is_stratified(self) -> bool:
         strata = filter(None, (strata_of(symbol) for file in self._files for symbol in file.symbols))
