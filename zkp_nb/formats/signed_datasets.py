@@ -5,7 +5,7 @@ from __future__ import annotations
 import base64
 import json
 import re
-from typing import Annotated, Final, Literal, TypeAlias
+from typing import Annotated, Any, Final, Literal, TypeAlias
 
 from pydantic import AfterValidator, Field, ValidationError
 
@@ -107,7 +107,7 @@ class SignerStatement(Document):
     signature: Annotated[str, Field(max_length=100)]
 
     @classmethod
-    def sign(cls, signer: Signer, **fields: str) -> SignerStatement:
+    def sign(cls, signer: Signer, **fields: Any) -> SignerStatement:
         """Signs it now, given its other fields."""
         unsigned = cls(date=utc_now(), key=str(signer.key), signature="", **fields)
         signature = base64.b64encode(signer.private.sign(unsigned._message())).decode()

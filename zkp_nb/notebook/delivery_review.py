@@ -46,7 +46,7 @@ class _File(NamedTuple):
 
     @property
     def columns(self) -> list[str]:
-        return cast("list[str]", self.parquet.schema_arrow.names)
+        return self.parquet.schema_arrow.names
 
     def values(self, column: str) -> pa.ChunkedArray:
         return self.parquet.read([column])[column]
@@ -178,5 +178,5 @@ def _has_a_value(values: pa.ChunkedArray) -> bool:
     kind = values.type
     if pa.types.is_boolean(kind) or pa.types.is_integer(kind) or pa.types.is_floating(kind):
         numbers = pc.cast(values, pa.float64(), safe=False)
-        return bool(pc.any(pc.greater(pc.abs(numbers), 0)).as_py())
+        return bool(pc.any(pc.greater(pc.abs(numbers), pa.scalar(0.0))).as_py())
     return bool(values.null_count < len(values))

@@ -1,6 +1,8 @@
 """A delivery's files and trail are reviewed together, and its author is shown all that they disclose."""
 
 import getpass
+import subprocess
+import sys
 from pathlib import Path
 
 import numpy as np
@@ -79,3 +81,29 @@ def test_the_preview_has_the_magnitudes_and_the_name_in_the_key(monkeypatch):
     assert statement.author.startswith("author+")
     assert "author: `author`" in shown
     assert "rough facts: age is not negative, and its largest value is at most" in shown
+
+
+def test_a_trail_goes_on_after_an_erasure_as_the_authors_choice_of_rows():
+    visits = PATIENTS.assign(login=[f"ada.bell{row % 12}" for row in range(48)])
+    visits.to_parquet("visits.parquet")
+    with party("editor"):
+        editor = zkp.create_key("editor@example.org")
+    have_signed(pd.read_parquet("visits.parquet"), "visits")
+    Path("erase.py").write_text("""import sys
+import pandas as pd
+import zkp_nb as zkp
+visits = pd.read_parquet("visits.parquet")
+visits = visits[visits.login != sys.argv[1]]
+older = visits[visits.age > 30]
+zkp.deliver("out", older=older)
+""")
+    subprocess.run(
+        [sys.executable, "-m", "zkp_nb", "run", "erase.py", "ada.bell7"], check=True, capture_output=True
+    )
+
+    with party("reader"):
+        names = [reservation.name for reservation in zkp.check_result("out", signers=editor).reservations]
+        assert names == ["chosen-rows", "chosen-order"]
+        assert zkp.check_result("out", signers=editor, allow=names).status == "confirmed"
+    kept = [path for path in Path("author project").rglob("*") if path.is_file()]
+    assert not [path.name for path in kept if b"ada.bell7" in path.read_bytes()]

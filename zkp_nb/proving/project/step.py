@@ -269,7 +269,7 @@ class Step:
         """For a step that only drops the rows of people whom its code names, a proposal that names nobody."""
         if self._workspace.names_people or self._gate.policy.names_people:
             return None
-        named = {}
+        named: dict[object, str] = {}
         for statement, screen in self._screens_of(proposal):
             named |= named_people(statement, screen)
         subject = evidence.subject
