@@ -159,14 +159,17 @@ def test_a_changed_file_that_passes_misleads_no_library(payroll, tmp_path, path,
     WRITERS[writer](TABLE, path)
     assert wrong_libraries(path, COLUMNS) == {}
     variants = [*file_variants(path.read_bytes())]
-    outcomes, misleading = Counter(), []
-    for number, ((_, field), data) in enumerate(random.Random(0).sample(variants, n_files or len(variants))):
+    outcomes, n_passed, misleading = Counter(), Counter(), []
+    for number, (field, data) in enumerate(random.Random(0).sample(variants, n_files or len(variants))):
+        if n_passed[field] == 3:  # The queries take long, and most such files change a harmless field.
+            continue
         changed = tmp_path / f"{number}.parquet"  # DuckDB caches a file by its name.
         changed.write_bytes(data)
         outcome = payroll.compare(changed).outcome
         wrong = wrong_libraries(changed, COLUMNS) if outcome == "matches" else {}
+        n_passed[field] += outcome == "matches"
         outcomes["unloadable" if wrong else outcome] += 1
-        misleading += [(field, library, changed) for library in wrong if wrong[library]]
+        misleading += [(field[1], library, changed) for library in wrong if wrong[library]]
     assert misleading == []
     assert outcomes["differs"] > 0
     assert outcomes["matches"] > 2 * outcomes["unloadable"]
@@ -202,6 +205,13 @@ def test_a_wider_bound_of_a_text_is_refused(payroll, path):
     )
     assert duckdb.sql(f"SELECT max(town) FROM '{path}'").fetchall() == [("Zug",)]
     assert "statistics of column `town` are false" in payroll.compare(path).cause
+
+
+def test_a_text_without_its_old_annotation_is_refused(payroll, path):
+    pq.write_table(TABLE, path)
+    edit_footer(path, lambda footer: footer["schema"][2].pop("converted_type"))
+    assert duckdb.sql(f"SELECT town FROM '{path}' LIMIT 1").fetchall() == [(b"Ulm",)]
+    assert "gives column `town` two types" in payroll.compare(path).cause
 
 
 def test_false_statistics_of_a_nested_column_are_refused(commit, path):

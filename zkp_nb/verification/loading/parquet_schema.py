@@ -134,6 +134,8 @@ def _leaf_type(element: Struct, physical: int, name: str) -> StoredType:
         logical.kind == "decimal"
     ):  # DuckDB takes the scale from the old field even without the old annotation.
         converted = converted or old_decimal
+    if logical.kind in ("text", "date", "int"):  # DuckDB knows these only by the old annotation.
+        converted = converted or _PHYSICAL[physical]
     if converted and converted != logical._replace(zone=""):
         raise contradiction(f"Its Parquet schema gives column {fence(name)} two types.")
     return logical
