@@ -13,6 +13,7 @@ from typing import Final, NamedTuple
 
 from zkp_nb.circuits.naming import fence
 from zkp_nb.circuits.wording import count_of, first_few, listed, steps_text
+from zkp_nb.verification.auditing.versions import split_version
 from zkp_nb.views.graph_nodes import outdated_sentence
 
 SEND_THE_TRAIL: Final = (
@@ -87,7 +88,7 @@ class TrailLink:
     def lead(self) -> str:
         """The sentence that names it."""
         place = f", in {self.place}," if self.place else ""
-        return f"The step to {fence(self.name)}{place} is {self.grade}."
+        return f"The step to {fence(split_version(self.name)[0])}{place} is {self.grade}."
 
     def __str__(self) -> str:
         return " ".join(filter(None, (self.lead, self.cause, self.remedy)))

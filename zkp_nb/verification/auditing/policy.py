@@ -325,7 +325,7 @@ class Allowed(_Section):
     @property
     def reservations(self) -> frozenset[str]:
         """The names of the reservations that it accepts. `untrusted_setup` means `draft`."""
-        names = frozenset(name for name in NAMES if getattr(self, name.replace("-", "_")))
+        names = frozenset[str](name for name in NAMES if getattr(self, name.replace("-", "_")))
         names |= {COLUMN + column for column in self.columns}
         return names | {"draft"} if self.untrusted_setup else names
 
