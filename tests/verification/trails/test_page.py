@@ -5,6 +5,7 @@ from pathlib import Path
 import pandas as pd
 import pytest
 
+from tests.verification.trails.conftest import READ, kernel
 from tests.views.page.conftest import page as page
 from tests.views.page.conftest import page_file as page_file
 from tests.views.page.reader import check, open_page, verdicts
@@ -41,6 +42,21 @@ def test_a_csv_file_with_a_row_too_many_fails(signed, page):
     trail, table, opening = (Path(f"older.{suffix}").absolute() for suffix in ("html", "csv", "opening"))
     table.write_text(table.read_text() + "north,50,30000.0\n")
     assert check(page, trail, table, opening, signer=signed.editor) == ["failed"]
+
+
+def test_a_reader_accepts_one_column_in_the_form(signed, page):
+    tagged = (
+        "import zlib\ntagged = staff.assign(tag=staff.age.map(lambda age: zlib.adler32(b'%d' % age) % 89))"
+    )
+    with kernel("%zkp_track on", READ, tagged, "zkp.deliver('out', X=tagged[['age', 'tag']], y=tagged.pay)"):
+        pass
+    assert check(page, Path("out").absolute(), signer=signed.editor) == ["unconfirmed"]
+    assert "enter --allow column=tag under step 2" in banner(page)
+    page.screenshot(path="column.png", full_page=True)
+    page.fill("#allow", "--allow chosen-rows")
+    assert verdicts(page) == ["unconfirmed"]
+    page.fill("#allow", "--allow column=tag")
+    assert verdicts(page) == ["confirmed"]
 
 
 def test_a_delivery_as_a_folder(delivered, page):

@@ -276,9 +276,9 @@ class Step:
         if not (named and drops_people(subject, named)):
             return None
         written, code = self._written, self._code
-        statement = self._withholding(named, evidence).search().statement
-        if statement and statement.kind == "rows-of":
-            return Proposal(statement)
+        subset = self._withholding(named, evidence).search().statement
+        if subset and subset.kind == "rows-of":
+            return Proposal(subset)
         self._written, self._code = written, code
         return None
 

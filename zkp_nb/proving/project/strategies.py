@@ -261,11 +261,12 @@ STRATEGIES: Final[Sequence[Strategy]] = (
 @interruptible
 def first_proposal(step: Evidence) -> Proposal | str:
     """The proposal of the first strategy that holds, or else that of the copies, or else the last reason."""
-    outcome: Proposal | str = ""
+    reason = ""
     for strategy in STRATEGIES:
         if isinstance(outcome := strategy.propose(step), Proposal):
             return outcome
-    return CopiesInTheData(outcome).propose(step) or outcome
+        reason = outcome
+    return CopiesInTheData(reason).propose(step) or reason
 
 
 def _collect_hints(step: Evidence) -> tuple[FromHints, Written] | None:

@@ -183,7 +183,7 @@ class Draws:
         elif strata and len(strata.order) == 1:
             order = self.numbering_of(Symbol(Kind.NUMBER, tuple(strata.order), rows=strata.rows))
             classes = self._classes_by_first_row(strata.classes, order) if shuffle.folds else strata.classes
-            if (column := classes and self._column_name(classes)) is None:
+            if (column := self._column_name(classes) if classes else None) is None:
                 return None
         else:
             return None

@@ -46,8 +46,8 @@ def _reads_of(symbol: Symbol, among: Rows) -> Iterator[_Read]:
         case Symbol(Kind.COMPUTED, (value, step), side) if symbol.settings == FULL_JOIN:
             yield from ((value, branches_of(Rows(step))[side == "right"]), (step, among))
         case Symbol(Kind.STEP, (*_, condition, _)) if symbol.settings == FULL_JOIN:
-            for side in branches_of(Rows(symbol)):
-                yield from ((side.symbol, side), (condition, side))
+            for rows in branches_of(Rows(symbol)):
+                yield from ((rows.symbol, rows), (condition, rows))
         case Symbol(Kind.STEP, parts):
             # The rows of each input come before its values and its order.
             for part in parts:

@@ -81,10 +81,9 @@ def _check_steps(trail: TrailAudit, earlier: Steps | None) -> Iterator[Finding]:
 
 def _id_without_sort_keys(trail: TrailAudit) -> str | None:
     chain = trail.chain
-    return (
-        trail.course
-        and steps_of_trail(trail.course, chain.last, chain.signed_tables, keeps_sort_keys=False).id
-    )
+    if trail.course is None:
+        return None
+    return steps_of_trail(trail.course, chain.last, chain.signed_tables, keeps_sort_keys=False).id
 
 
 def _check_period(trail: TrailAudit) -> Iterator[Finding]:
