@@ -95,6 +95,12 @@ def allow_options(reservations: Iterable[Reservation]) -> str:
     return f"`{' '.join(f'--allow {shell_word(name)}' for name in names)}`"
 
 
+def accepted_subject(reservations: Iterable[Reservation]) -> str:
+    """Returns what completes "To accept ...", after the sentences of those reservations that have no `kind`."""
+    has_narrow = any(reservation.kind for reservation in reservations)
+    return "what is left to the author's word" if has_narrow else "that"
+
+
 def unconfirmed_line(reservation: Reservation) -> str:
     """Returns the verdict of a check that lacks only the reader's acceptance of this."""
     return f"Not confirmed. {reservation}"

@@ -19,7 +19,7 @@ from zkp_nb.verification.auditing.findings import Audit, Finding, Unconfirmed, _
 from zkp_nb.verification.auditing.signed_data import DatasetSignature
 from zkp_nb.verification.auditing.verdicts import SHAPES, Medium, Note, Tone, Verdict, Words
 from zkp_nb.verification.provenance import Table
-from zkp_nb.verification.reservations import Reservation, allow_options
+from zkp_nb.verification.reservations import Reservation, accepted_subject, allow_options
 from zkp_nb.verification.trails.chain import Chain
 from zkp_nb.verification.trails.course import Course, Figure, plain_name, step_title
 from zkp_nb.verification.trails.doubts import doubt_sentences, typed_reservations, typed_sentence, what_holds
@@ -316,9 +316,9 @@ class TrailAudit(Audit):
         if self.reservations:
             # The notes have named the narrow ones.
             sentences = [reservation.sentence for reservation in self.reservations if not reservation.kind]
-            yield printable(
-                " ".join([*sentences, f"To accept that, add {allow_options(self.reservations)}."])
-            )
+            subject = accepted_subject(self.reservations)
+            accept = f"To accept {subject}, add {allow_options(self.reservations)}."
+            yield printable(" ".join([*sentences, accept]))
 
     def course_lines(self, *, in_full: bool = False) -> Iterator[str]:
         """Yields the sources, the steps and the figures. Only a step's actions show whether it was fair."""
