@@ -320,6 +320,10 @@ def _are_equal(one, other, ignored=()):
     )
 
 
+def _people_in(parts):
+    return sorted(person for part in parts for person in part.features.age_id)
+
+
 class Oracle:
     """Each method returns what makes a tick false, or "" if it finds nothing."""
 
@@ -390,8 +394,14 @@ class Oracle:
                 *np.concatenate(train.get(source, [[]]))
             }
             changed = table.assign(**{name: table[name] + 5000 * table.index.isin(only_tested)})
-            again, _ = self._parts(self._files(self.sources | {source: changed}))
-            if not _are_equal(again.features, self.train.features, answer.get("apart_from", ())):
+            again = self._parts(self._files(self.sources | {source: changed}))
+            if _people_in(again) != _people_in([self.train, self.test]):
+                return f"Which rows are delivered changes with `{name}` of the test rows."
+            # After a sort by an unproven column, the same rows may be split in another way.
+            is_same_split = [*again[0].features.age_id] == [*self.train.features.age_id]
+            if is_same_split and not _are_equal(
+                again[0].features, self.train.features, answer.get("apart_from", ())
+            ):
                 return f"The training rows change with `{name}` of the test rows."
         return ""
 
@@ -413,7 +423,10 @@ class Oracle:
         for number, part in enumerate(parts):
             for place in range(0, len(part.labels), 3):
                 features = self._with_other_labels([part.labels[twin].iloc[place]])[number].features
-                if not _are_equal(features.iloc[: place + 1], part.features.iloc[: place + 1], ignored):
+                so_far = (part.features.row_id <= part.labels.row_id.iloc[place]).to_numpy()
+                if len(features) != len(so_far) or not _are_equal(
+                    features[so_far], part.features[so_far], ignored
+                ):
                     return "A row, or one before it, changes with its label."
         return ""
 

@@ -149,8 +149,7 @@ class Timeline:
     @property
     def keys(self) -> tuple[Symbol, ...]:
         """Its sort keys, up to the position in a source that decides any ties."""
-        kinds = [bare_key(key).kind for key in self.order]
-        return self.order[: kinds.index(Kind.POSITION) + 1] if Kind.POSITION in kinds else self.order
+        return _up_to_position(self.order)
 
     def is_strict(self, relations: Relations) -> bool:
         """Returns whether no two rows agree in its keys, and none is a copy of another."""
@@ -167,7 +166,7 @@ class Timeline:
         count = max(relations.records[table].n_rows for table in relations.tables)
         for number in filter(None, map(places_tested, early.conditions)):
             order = order_of(number) if number.kind == Kind.NUMBER else (number,)
-            if order == self.order:
+            if _up_to_position(order) == self.keys:
                 first, second = (_places_of(rows, number, count) for rows in (early, late))
                 if first.bit_length() < (second & -second).bit_length():
                     return True
@@ -185,6 +184,11 @@ class Timeline:
             if test.kind in comparisons and test.args[0] == bare_key(key) and test.args[1].literal
         )
         return any(are_disjoint(Rows(early.unit, early.links, frozenset({test})), late) for test in bounds)
+
+
+def _up_to_position(order: tuple[Symbol, ...]) -> tuple[Symbol, ...]:
+    kinds = [bare_key(key).kind for key in order]
+    return order[: kinds.index(Kind.POSITION) + 1] if Kind.POSITION in kinds else order
 
 
 def _are_unique(keys: Set[Symbol], rows: Rows, relations: Relations) -> bool:

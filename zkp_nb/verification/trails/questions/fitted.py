@@ -8,7 +8,7 @@ from zkp_nb.circuits.wording import listed
 from zkp_nb.verification.auditing.fitting import Contact, HeldRows, statistics_of, statistics_text
 from zkp_nb.verification.flow.influence import Reading
 from zkp_nb.verification.flow.row_sets import contains
-from zkp_nb.verification.flow.symbols import Kind, reached_by
+from zkp_nb.verification.flow.symbols import Kind, Symbol, reached_by, walk
 from zkp_nb.verification.flow.timelines import window_reach
 from zkp_nb.verification.trails.questions.answers import Answer, Line, Mark
 from zkp_nb.verification.trails.questions.coverage import (
@@ -19,6 +19,7 @@ from zkp_nb.verification.trails.questions.coverage import (
 )
 from zkp_nb.verification.trails.questions.delivered import Delivered, Part, files_text
 from zkp_nb.verification.trails.questions.look_ahead import TimeSplit, comes_first_text, time_split
+from zkp_nb.verification.trails.questions.overlap import whole_of
 
 
 def answer_fitting(delivered: Delivered) -> Answer:
@@ -109,10 +110,17 @@ def _lines_on_rows(delivered: Delivered) -> Iterator[Line]:
     if made := has_new_rows(files):
         unknown = f"It is not known what the values of {files_text(made)} were fitted on"
         yield Line(Mark.UNKNOWN, f"{unknown}: a step makes new rows.")
-    chosen = reached_by(
-        (file.relation.rows.symbol for file in files),
-        lambda symbol: symbol.kind in (Kind.UNPROVEN, Kind.PICKED) or delivered.is_supplied(symbol),
-    )
+    # A split into the delivered parts fits nothing. A cut that drops rows may leave out what a model calls outliers.
+    whole = whole_of(delivered, delivered.parts)
+    is_split = whole is not None and whole.size == sum(part.count for part in delivered.parts)
+    before_split = {*walk([whole.rows.symbol])} if whole and is_split else delivered.row_symbols
+
+    def is_chosen(symbol: Symbol) -> bool:
+        if symbol.kind in (Kind.UNPROVEN, Kind.PICKED) or delivered.is_supplied(symbol):
+            return True
+        return symbol in before_split and delivered.relations.is_free(symbol)
+
+    chosen = reached_by((file.relation.rows.symbol for file in files), is_chosen)
     if picked := [file for file in files if file.relation.rows.symbol in chosen]:
         unknown = f"It is not known what the choice of the rows of {files_text(picked)} was fitted on"
         yield Line(Mark.UNKNOWN, f"{unknown}: no proof derives it from the sources.")

@@ -52,7 +52,7 @@ def answer_overlap(delivered: Delivered) -> Answer:
         return Answer(tuple(doubts[:_MAX_LINES]), details)
     if len(parts) < 2:
         return Answer(tuple(_dropped_lines(delivered, parts[0].rows, parts[0].count)), details)
-    whole = _whole_of(delivered, parts)
+    whole = whole_of(delivered, parts)
     apart = f"No row is in {f'both {parts[0].name} and {parts[1].name}' if len(parts) == 2 else 'two parts'}"
     if whole is None:
         return Answer(tuple(_lines_without_whole(delivered, apart)), details)
@@ -94,7 +94,7 @@ def _lines_without_whole(delivered: Delivered, apart: str) -> Iterator[Line]:
         yield from _dropped_lines(delivered, part.rows, part.count)
 
 
-def _whole_of(delivered: Delivered, parts: Sequence[Part]) -> _Whole | None:
+def whole_of(delivered: Delivered, parts: Sequence[Part]) -> _Whole | None:
     """The fewest rows of known number that all parts are among."""
     wholes = []
     for table, relation in delivered.relations.tables.items():
@@ -133,7 +133,7 @@ def _overlap_line(delivered: Delivered, one: Part, other: Part) -> Line | None:
             return Line(Mark.UNKNOWN, f"{unknown}: a join may give {borrower.name} the values of the other.")
     if _have_disjoint_keys(delivered, one.rows, other.rows):
         return None
-    whole = _whole_of(delivered, [one, other])
+    whole = whole_of(delivered, [one, other])
     shared = 0 if are_disjoint(one.rows, other.rows) else None
     if shared is None and whole:
         shared = count_shared(one.rows, other.rows, whole.rows, whole.size)
