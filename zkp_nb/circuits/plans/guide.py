@@ -85,8 +85,7 @@ class Guide:
         at = np.minimum(at, count)
         has_partner = wanted[at] == own
         candidates = np.append(theirs_sorted, -1)[at]
-        found = np.where(has_partner, candidates, -1)
-        partners[ours_sorted] = found
+        partners[ours_sorted] = np.where(has_partner, candidates, -1)
         return partners
 
     def _term_pairs(self, name: str, column: SourceColumn, count: int) -> list[tuple[Term, Term]]:
