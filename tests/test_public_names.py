@@ -26,10 +26,8 @@ except ZkpError as error:
     print(error)
 """
     run = subprocess.run([sys.executable, "-c", code], capture_output=True, text=True, check=False)
-    # A checkout that is only linked, as by `.ci/python`, has no metadata to name the libraries.
-    wanted = ("dask[dataframe,distributed]>=2025.1", ".[distributed]")
-    messages = [f'Distributed proving needs Dask. Install it: pip install "{each}"\n' for each in wanted]
-    assert run.stdout in messages, run.stderr
+    advice = 'Distributed proving needs Dask. Install it: pip install "dask[dataframe,distributed]>='
+    assert run.stdout.startswith(advice), run.stderr
 
 
 def test_with_dask_it_is_the_real_prover():

@@ -51,7 +51,7 @@ class TusMiddleware:
         await self._app(scope, receive, sending)
 
 
-async def check_version(request: Request) -> None:
+def check_version(request: Request) -> None:
     """Refuse a request that does not name our version of tus."""
     if request.headers.get("tus-resumable") != VERSION:
         raise Problem("unsupported-version", f"This server speaks tus {VERSION}.", {"Tus-Version": VERSION})

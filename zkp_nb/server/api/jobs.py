@@ -14,7 +14,7 @@ import uuid
 from collections.abc import AsyncIterator
 from typing import Annotated, Any, Final
 
-from fastapi import APIRouter, Depends, Header, Path, Request
+from fastapi import APIRouter, Header, Path, Request
 from fastapi.responses import Response, StreamingResponse
 from pydantic import BaseModel, TypeAdapter
 
@@ -258,10 +258,11 @@ async def get_capabilities(_: Prover, job_id: JobId, number: UploadNumber) -> Re
 
 @router.head(
     "/jobs/{job_id}/uploads/{number}", responses=responses(404, 412), response_class=Response,
-    operation_id="getUploadOffset", dependencies=[Depends(tus.check_version)],
+    operation_id="getUploadOffset",
 )  # fmt: skip
 async def get_offset(request: Request, caller: Prover, job_id: JobId, number: UploadNumber) -> Response:
     """How far an upload is: `Upload-Offset` of `Upload-Length`."""
+    tus.check_version(request)
     job = await node_of(request).work(_own, node_of(request), caller, job_id)
     if number >= len(job.parts):
         raise Problem("not-found", "The job has no such upload.")
@@ -273,7 +274,6 @@ async def get_offset(request: Request, caller: Prover, job_id: JobId, number: Up
 @router.patch(
     "/jobs/{job_id}/uploads/{number}", status_code=204, openapi_extra=_PIECE, operation_id="continueUpload",
     responses=responses(400, 404, 408, 409, 412, 413, 415, 460), response_class=Response,
-    dependencies=[Depends(tus.check_version)],
 )  # fmt: skip
 async def continue_upload(
     request: Request,
@@ -287,6 +287,7 @@ async def continue_upload(
     ] = None,
 ) -> Response:
     """Add a piece at `Upload-Offset`. The last piece of the last upload queues the job."""
+    tus.check_version(request)
     node = node_of(request)
     await node.work(_own, node, caller, job_id)
     data = await read_body(request, MAX_PIECE, [_UPLOAD_TYPE])
