@@ -141,7 +141,7 @@ def zkp(*words, **variables):
     return subprocess.run(command, capture_output=True, text=True, env=os.environ | variables, check=False)
 
 
-@pytest.mark.slow("workflows", cases=[str(seed) for seed in range(4, 1000)])
+@pytest.mark.slow("workflows", one_in=4)
 @pytest.mark.parametrize("seed", range(FIRST_SEED, FIRST_SEED + COUNT))
 def test_tracked_values_stay_private(notebook, tmp_path, seed):
     planted = Planted(seed)
@@ -159,7 +159,7 @@ def test_tracked_values_stay_private(notebook, tmp_path, seed):
     assert not MARKS.findall(trail_text(tmp_path / "trail.html"))
 
 
-@pytest.mark.slow("workflows", cases=[str(seed) for seed in range(4, 1000)] + ["0", "2"])
+@pytest.mark.slow("workflows", one_in=4)
 @pytest.mark.parametrize("seed", range(FIRST_SEED, FIRST_SEED + COUNT // 2))
 def test_the_values_of_a_script_stay_private(tmp_path, monkeypatch, seed):
     monkeypatch.chdir(tmp_path)

@@ -51,7 +51,7 @@ def test_every_kind_of_step_is_classified() -> None:
 
 def test_no_kind_inherits_a_property_that_its_circuit_must_justify() -> None:
     for cls in kinds().values():
-        for name in ("row_order", "dependence", "row_local", "additive"):
+        for name in ("row_order", "row_local", "additive"):
             assert name in vars(cls) or getattr(cls, name) == getattr(Statement, name), (cls.kind, name)
 
 

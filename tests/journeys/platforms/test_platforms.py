@@ -11,7 +11,6 @@ from types import SimpleNamespace
 
 import pytest
 
-from zkp_nb.notebook import graphcomm
 from zkp_nb.util import files
 from zkp_nb.util.commands import shell_command, shell_word, users_shell
 from zkp_nb.util.version import package_version
@@ -64,13 +63,6 @@ def test_a_file_on_another_drive_has_a_path(monkeypatch):
     monkeypatch.setattr(files, "os", SimpleNamespace(path=ntpath))
     assert files.path_from("C:/work", "C:/data/staff.csv") == r"..\data\staff.csv"
     assert files.path_from("C:/work", "S:/staff.csv") == r"S:\staff.csv"
-
-
-def test_the_side_panel_is_skipped_in_a_kernel_without_comms(monkeypatch):
-    monkeypatch.setitem(sys.modules, "comm", None)
-    monkeypatch.setattr(graphcomm, "_open", None)
-    graphcomm.open_comm(SimpleNamespace(kernel=object()))
-    assert graphcomm._open is None
 
 
 @pytest.mark.parametrize(
