@@ -101,6 +101,7 @@ def test_the_signature_covers_every_field_of_the_statement(story):
         "date": "2020-01-01T00:00:00Z",
         "contribution": "",
         "text": "Other",
+        "comparison": "matched",
         "domain": "example.org",
         "key": story.author,
         "signature": base64.b64encode(bytes(64)).decode(),

@@ -3,7 +3,7 @@
 from __future__ import annotations
 
 from collections.abc import Mapping
-from dataclasses import asdict
+from dataclasses import asdict, replace
 from typing import TYPE_CHECKING, Any
 
 from zkp_nb.formats.methods.questions import question_of
@@ -134,6 +134,6 @@ def _answered(answer: Method) -> dict[str, str]:
 def _finding_json(finding: Finding) -> dict[str, object]:
     """Its texts are plain strings, since writers such as YAML's refuse a `Reason`."""
     texts = {"detail": str(finding.detail), "for_others": str(finding.for_others)}
-    fields = {**asdict(finding), **texts, "steps": list(map(str, finding.steps))}
-    del fields["files"]
+    fields = {**asdict(replace(finding, statements=())), **texts, "steps": list(map(str, finding.steps))}
+    del fields["files"], fields["statements"]
     return fields | {"reservation": finding.reservation.name if finding.reservation else None}
