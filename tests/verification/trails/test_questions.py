@@ -2,6 +2,7 @@
 
 import json
 import random
+import shutil
 import tomllib
 from types import SimpleNamespace
 
@@ -434,6 +435,9 @@ def author(tmp_path_factory):
 
 
 def deliver(author, cells, files, afterwards=()):
+    shutil.rmtree(
+        "out", ignore_errors=True
+    )  # An earlier case may have edited it, and then it is not replaced.
     with party("author"):
         for cell in (*cells, f"zkp.deliver('out', {files})", *afterwards):
             author.notebook.run(cell)
