@@ -50,6 +50,7 @@ def test_windows_has_every_standard_name_in_use(tmp_path):
         if not path.relative_to(PACKAGE).as_posix().startswith(CLUSTER_ONLY)
         for module, name in standard_names(path.read_text("utf-8"))
         if not name.startswith("__")
+        if (path.name, module) != ("folder_locks.py", "fcntl")  # It has another branch for Windows.
     }
     lines = ["from os import forkpty  # shows that the check works", *sorted(imports)]
     (tmp_path / "names.py").write_text("\n".join(lines))
