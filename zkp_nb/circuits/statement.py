@@ -46,7 +46,7 @@ VERSION: Final = 1
 
 ROLES: Final = ("inputs", "outputs", "witnesses")
 
-FormatVersion = Literal[1, 4, 5, 6, 7, 8, 9, 10, 11]
+FormatVersion = Literal[1, 4, 5, 6, 7, 8, 9, 10, 11, 12]
 Records = Mapping[str, DatasetRecord]
 Tables = Mapping[str, "Table"]
 KeysOf = Callable[[str], Collection[frozenset[str]]]

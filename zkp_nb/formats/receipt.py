@@ -49,7 +49,7 @@ SUFFIX: Final = ".zkp"
 MAX_RECEIPT_BYTES: Final = 4 * 1024 * 1024
 """A longer file is refused before it is read as JSON."""
 
-VERSION: Final = 11
+VERSION: Final = 12
 """The newest receipt format. A receipt has the lowest version that can hold it; all versions up to this are read."""
 
 _ENDORSED: Final = 3
@@ -162,7 +162,7 @@ class ReceiptFile(Document):
         published_outputs: in place of `published`, the values of each output of an entry that `publishes_several`.
     """
 
-    version: Literal[1, 2, 3, 4, 5, 6, 7, 8, 9, 10, 11] = 1
+    version: Literal[1, 2, 3, 4, 5, 6, 7, 8, 9, 10, 11, 12] = 1
     entry: Entry
     steps: Annotated[tuple[ProvenStep, ...], Field(max_length=MAX_STEPS)] = ()
     datasets: Annotated[tuple[NamedDataset, ...], Field(max_length=10_000)]

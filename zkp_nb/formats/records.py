@@ -78,7 +78,7 @@ def named_datasets(statement: Mapping[str, Any]) -> dict[str, tuple[str, ...]]:
 class _Entry(Document):
     """Base of entries. Each has the lowest version that can hold it, so old readers take what they can."""
 
-    version: Literal[1, 2, 4, 5, 6, 7, 8, 9, 10, 11] = 1
+    version: Literal[1, 2, 4, 5, 6, 7, 8, 9, 10, 11, 12] = 1
 
     def named(self) -> dict[str, tuple[str, ...]]:
         """The ids of the datasets that this entry names, by role."""

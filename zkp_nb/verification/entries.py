@@ -65,7 +65,7 @@ def verify_entry(
 
 def entry_version(
     statement: Statement, type_proofs: Sized, unordered: Sized, parts: Sequence[PartProof] = ()
-) -> Literal[1, 2, 4, 5, 6, 7, 8, 9, 10, 11]:
+) -> Literal[1, 2, 4, 5, 6, 7, 8, 9, 10, 11, 12]:
     """The lowest format version of an entry that can hold these."""
     versions = {statement.format_version, *(parse(part.statement).format_version for part in parts)}
     if max(versions) > 5:

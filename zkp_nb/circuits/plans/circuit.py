@@ -29,7 +29,7 @@ if TYPE_CHECKING:
     from zkp_nb.formats.cells.columns import Column
     from zkp_nb.table import Table
 
-Version: TypeAlias = Literal[1, 2, 3, 4]
+Version: TypeAlias = Literal[1, 2, 3, 4, 5]
 
 Scans: TypeAlias = Literal["none", "groups", "all"]
 """Which circuits for many rows a plan of version 4 uses. `groups` has no tables of combinations."""
@@ -37,8 +37,14 @@ Scans: TypeAlias = Literal["none", "groups", "all"]
 Suitable: TypeAlias = Callable[[], Iterable[int]]
 """Gives the options of a choice with which the prover's rows can be proven, the best first."""
 
+LEAN: Final = 5
+"""The version with the lean circuits (specification: lean circuits). It holds every plan that `LATEST` does."""
+
+LEAN_FORMAT: Final = 12
+"""The format version of a statement of that version."""
+
 LATEST: Final = 4
-"""The newest version of the lowering."""
+"""The newest version that changes what a plan may hold. Methods and shared circuits are proven in it."""
 
 USUAL: Final = 3
 """The version for partitions, and for any plan that needs nothing of a later one, so that more verifiers read it."""
@@ -176,6 +182,11 @@ class Circuit:
     def is_resolved(self) -> bool:
         """Whether the plan has its conversions written out, so that the lowering must preserve every value."""
         return self.version > 2
+
+    @property
+    def is_lean(self) -> bool:
+        """Whether it uses the lean circuits."""
+        return self.version >= LEAN
 
     def is_large(self, rows: int) -> bool:
         """Whether a space of that size uses the circuits of `scans`."""

@@ -21,7 +21,7 @@ from zkp_nb.circuits.compilation import Source as StatementSource
 from zkp_nb.circuits.conjunctions import MAX_CLAIMS
 from zkp_nb.circuits.decimals import ROUNDING_REACH, reach_text
 from zkp_nb.circuits.freedom import Bound, Cause, Freedom, half_unit
-from zkp_nb.circuits.plans.circuit import WIDTHS, Circuit, Repetition, Scans, Version
+from zkp_nb.circuits.plans.circuit import LEAN, LEAN_FORMAT, WIDTHS, Circuit, Repetition, Scans, Version
 from zkp_nb.circuits.plans.constraints import (
     Compiler,
     Constraint,
@@ -227,6 +227,8 @@ class PlanStatement(Lowered):
 
     @property
     def format_version(self) -> FormatVersion:
+        if self.version >= LEAN:
+            return LEAN_FORMAT
         if self.sums_shuffles or self.shares or any(has_call([self.plan], name) for name in ON_MIXED_VALUES):
             return SUMMED_SHUFFLES_FORMAT
         if self.shortcuts:

@@ -6,7 +6,7 @@ from collections.abc import Sequence
 from functools import lru_cache
 
 from zkp_nb.circuits.compilation import Source as StatementSource
-from zkp_nb.circuits.plans.circuit import Circuit
+from zkp_nb.circuits.plans.circuit import LEAN, Circuit
 from zkp_nb.circuits.plans.floats.leeway import leeway_of
 from zkp_nb.circuits.plans.shared.outputs import Claim, SharedLowering
 from zkp_nb.circuits.plans.statement import PlanStatement, table_fields
@@ -81,7 +81,7 @@ def _plans_of(conjunction: Statement) -> list[PlanStatement]:
 
 
 def _is_plain(plan: PlanStatement) -> bool:
-    if plan.narrow or plan.shares:
+    if plan.narrow or plan.shares or plan.version >= LEAN:
         return False
     return plan.strict and plan.scans == "all" and plan.max_proof == MAX_LARGE_PROOF
 
