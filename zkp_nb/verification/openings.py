@@ -303,6 +303,7 @@ class Opening(Document):
         first = candidates[0]
         if (n_rows := first.declared_rows()) is not None:
             check_row_count(n_rows, record)
+        first.code_long_texts()
         first.check_size()
         failures: list[ProofRejected | TableError] = []
         for candidate in filter(None, [*candidates, first.in_numeric_order()]):

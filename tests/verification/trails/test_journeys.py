@@ -255,7 +255,7 @@ def test_the_author_learns_that_a_folders_name_would_change_a_column(signed):
     assert verdict("day=2027-01-08", signed).startswith("Confirmed.")
 
 
-@pytest.mark.parametrize("how", ["dictionary", "prefixes", "list"])
+@pytest.mark.parametrize("how", ["prefixes", "list"])
 def test_a_small_file_of_huge_texts_is_not_loaded(delivered, how, monkeypatch):
     monkeypatch.setenv("ZKP_NB_UNPACK_MARGIN_MB", "8")
     table = pq.read_table("clean/paid.parquet")
@@ -272,6 +272,25 @@ def test_a_small_file_of_huge_texts_is_not_loaded(delivered, how, monkeypatch):
     assert "It unpacks to far more than a table of 135 cells needs" in verdict("clean", delivered)
     monkeypatch.setenv("ZKP_NB_UNPACK_MARGIN_MB", "30")
     assert "unpacks" not in verdict("clean", delivered)
+
+
+def test_long_repeated_texts_are_checked_without_being_expanded(signed, monkeypatch):
+    monkeypatch.setenv("ZKP_NB_UNPACK_MARGIN_MB", "1")
+    terms = pd.DataFrame({"terms": ["x" * 2**17, "y" * 2**17, None] * 100, "number": range(300)})
+    terms.to_parquet("terms.parquet")
+    with kernel("%zkp_track on", 'terms = pd.read_parquet("terms.parquet")') as notebook:
+        notebook.run("zkp.deliver('out', terms=terms)")
+    assert "`terms.parquet` is that frame." in "\n".join(check("out").verdict_lines())
+
+    pool = pa.proxy_memory_pool(default_pool := pa.default_memory_pool())
+    table = pq.read_table("out/terms.parquet")
+    pq.write_table(table.set_column(0, "terms", pa.array(["z" * 2**17] * 300)), "out/terms.parquet")
+    pa.set_memory_pool(pool)
+    try:
+        assert "At least one value differs" in "\n".join(check("out").verdict_lines())
+    finally:
+        pa.set_memory_pool(default_pool)
+    assert 0 < pool.max_memory() < table.nbytes / 5
 
 
 def test_a_setup_of_another_size_is_not_copied(delivered, monkeypatch):

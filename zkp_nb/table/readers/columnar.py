@@ -227,7 +227,12 @@ def _parquet_rows(reading: Reading, source: Any, footer: pq.FileMetaData, wanted
     rows = wanted.positions
 
     def read(unit: str, columns: list[str] | None = None) -> pa.Table:
-        file = pq.ParquetFile(source, coerce_int96_timestamp_unit=unit, page_checksum_verification=True)
+        file = pq.ParquetFile(
+            source,
+            read_dictionary=[name for name in reading.coded if name in footer.schema.names],
+            coerce_int96_timestamp_unit=unit,
+            page_checksum_verification=True,
+        )
         return file.read(columns) if len(rows) == footer.num_rows else _some(file, rows, columns)
 
     try:

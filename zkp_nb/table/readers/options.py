@@ -229,12 +229,14 @@ class Reading:
     Attributes:
         omitted: sentences about content of the file that is not in the table.
         notes: sentences about what was assumed.
+        coded: columns of Parquet files to read as categories, so that a repeated text is held once.
     """
 
     file: DataFile
     expected: Expected = field(default_factory=Expected)
     omitted: list[str] = field(default_factory=list)
     notes: list[str] = field(default_factory=list)
+    coded: frozenset[str] = frozenset()
 
 
 def rows_words(count: int) -> str:

@@ -66,36 +66,46 @@ def leaves_of(array: Any, begins_row: Any) -> Iterator[tuple[Any, Any]]:
 
 
 class _ArrowValues:
-    """The `LeafValues` of an array."""
+    """The `LeafValues` of an array. Categories are not expanded, since many rows may repeat a long one."""
 
     def __init__(self, array: Any, begins_row: Any, column: ParquetColumn) -> None:
+        self._codes = None
         if pa.types.is_dictionary(array.type):
-            array = array.dictionary_decode()
+            if is_text(array.type.value_type) or is_binary(array.type.value_type):
+                self._codes, array = array.indices, array.dictionary
+            else:
+                array = array.dictionary_decode()
         self._column = column
         self._unit: str = getattr(array.type, "unit", "") if column.type.unit else ""
         self._values = _comparable(array) if has_known_order(column) else array
         self._begins_row = begins_row
 
     def __len__(self) -> int:
-        return len(self._values)
+        return len(self._begins_row)
 
     def summary(self, start: int, stop: int) -> Summary:
-        values, begins_row = self._values[start:stop], self._begins_row[start:stop]
+        begins_row = self._begins_row[start:stop]
+        values = self._values[start:stop] if self._codes is None else self._codes[start:stop]
+        n_values, n_nulls = len(values), values.null_count
+        if self._codes is not None:
+            values = self._values.take(values.unique())
         n_nans = pc.is_nan(values).true_count if pa.types.is_floating(values.type) else 0
-        counts = Summary(
-            len(values), values.null_count, n_nans, int(begins_row.sum()), bool(begins_row[:1].all())
-        )
-        if not has_known_order(self._column) or counts.n_nulls + n_nans == len(values):
+        counts = Summary(n_values, n_nulls, n_nans, int(begins_row.sum()), bool(begins_row[:1].all()))
+        if not has_known_order(self._column) or n_nulls + n_nans == n_values:
             return counts
         ends: Any = pc.min_max(values)
         least, greatest = (self._as_stored(ends[name].as_py()) for name in ("min", "max"))
         return counts._replace(least=least, greatest=greatest)
 
     def to_list(self) -> list[Any]:
-        return [*map(self._as_stored, self._values.to_pylist())]
+        values = [*map(self._as_stored, self._values.to_pylist())]
+        if self._codes is None:
+            return values
+        return [None if code is None else values[code] for code in self._codes.to_pylist()]
 
     def distinct(self) -> list[Any]:
-        return [*map(self._as_stored, self._values.unique().drop_null().to_pylist())]
+        values = self._values.unique() if self._codes is None else self._values.take(self._codes.unique())
+        return [*map(self._as_stored, values.drop_null().to_pylist())]
 
     def _as_stored(self, value: Any) -> Any:
         if isinstance(value, Decimal):

@@ -41,6 +41,7 @@ from zkp_nb.verification.loading.sizes import (
     ORDINARY_RATIO,
     RAISE_THE_LIMIT,
     allowed_size,
+    columns_to_code,
     parquet_size,
     unpacked_size,
 )
@@ -108,6 +109,16 @@ class ReceivedFile:
                 return ipc_row_count(Path(self.reading.file))
         return None
 
+    def code_long_texts(self) -> None:
+        """Has `read` hold a long text once, however many rows of a Parquet file repeat it."""
+        layouts = []
+        # `match` reports a footer that cannot be read.
+        with reading_errors(self.reading.file), suppress(ProofRejected):
+            for shard in self._listing.files if self._listing and not self._listing.version else ():
+                with shard.open(shard.path) as source:
+                    layouts.append(read_layout(source))
+            self.reading.coded = columns_to_code(layouts)
+
     def check_size(self) -> None:
         """Raises `ProofRejected` if the file unpacks to far more than the record's table needs. No row is loaded."""
         file = self.reading.file
@@ -117,7 +128,7 @@ class ReceivedFile:
             for shard in self._listing.files if self._listing else ():
                 with shard.open(shard.path) as source:
                     room += ORDINARY_RATIO * source.seek(0, os.SEEK_END)
-                    room -= parquet_size(source, room)
+                    room -= parquet_size(source, room, self.reading.coded)
             if not self._listing and os.path.isfile(file):
                 room += ORDINARY_RATIO * os.path.getsize(file)
                 room -= unpacked_size(Path(file), room)
@@ -211,8 +222,10 @@ class ReceivedFile:
         for shard in listing.files:
             with shard.open(shard.path) as source:
                 layout = read_layout(source)
-                check_statistics(layout, pq.ParquetFile(source))
-                yield from _folder_key_notes(file, shard, pq.ParquetFile(source))
+                coded = [field.name for field in layout.schema.fields if field.name in self.reading.coded]
+                parquet = pq.ParquetFile(source, read_dictionary=coded)
+                check_statistics(layout, parquet)
+                yield from _folder_key_notes(file, shard, parquet)
             schemas.append(layout.schema)
             if not is_all_checked(layout):
                 yield UNKNOWN_FIELDS
@@ -280,8 +293,9 @@ def _is_constant(column: Any, text: str) -> bool:
     if column.null_count:
         return column.null_count == len(column) and text in ("__HIVE_DEFAULT_PARTITION__", "NULL")
     with suppress(pa.ArrowException):
-        values = column.cast(column.type.value_type) if pa.types.is_dictionary(column.type) else column
-        return values.unique().to_pylist() in ([], pa.array([text]).cast(values.type).to_pylist())
+        values = column.unique()
+        values = values.dictionary_decode() if pa.types.is_dictionary(values.type) else values
+        return values.to_pylist() in ([], pa.array([text]).cast(values.type).to_pylist())
     return False
 
 

@@ -8,6 +8,7 @@ from __future__ import annotations
 import lzma
 import os
 import zipfile
+from collections.abc import Collection, Iterable
 from contextlib import suppress
 from pathlib import Path
 from typing import Any, BinaryIO, Final
@@ -19,7 +20,7 @@ import pyarrow.parquet as pq
 
 from zkp_nb.errors import ProofRejected, TableError
 from zkp_nb.verification.loading.arrow_values import leaves_of
-from zkp_nb.verification.loading.parquet import DICTIONARY_PAGE, Chunk, Page, read_layout
+from zkp_nb.verification.loading.parquet import DICTIONARY_PAGE, Chunk, Page, ParquetLayout, read_layout
 from zkp_nb.verification.loading.parquet_schema import BYTE_ARRAY
 
 _VARIABLE: Final = "ZKP_NB_UNPACK_MARGIN_MB"
@@ -28,6 +29,8 @@ _BYTES_PER_CELL: Final = 1024
 _MEGABYTE: Final = 1024 * 1024
 _BATCH_BYTES: Final = 64 * _MEGABYTE
 _DELTA_BYTE_ARRAY: Final = 7
+_CODABLE: Final = frozenset({0, 2, 8})
+"""The plain and the dictionary encodings. pyarrow reads no other as categories."""
 _CODECS: Final = {b"\x1f\x8b": "gzip", b"BZh": "bz2", b"\x28\xb5\x2f\xfd": "zstd", b"\x04\x22\x4d\x18": "lz4"}
 """By their first bytes, since some readers ignore a file's suffix."""
 
@@ -73,8 +76,28 @@ def _open_compressed(path: Path, start: bytes) -> lzma.LZMAFile | pa.NativeFile 
     return None
 
 
-def parquet_size(source: BinaryIO, limit: int) -> int:
-    """Returns about the bytes of a Parquet file's values, counted until they pass the limit."""
+def columns_to_code(layouts: Iterable[ParquetLayout]) -> frozenset[str]:
+    """Returns the columns to read as categories: those whose dictionary could repeat a long text in many rows."""
+    long, unsuited = set(), set()
+    for layout in layouts:
+        for chunk in (chunk for group in layout.groups for chunk in group.chunks):
+            name = chunk.column.path[0]
+            encodings = {page.details["encoding"] for page in chunk.pages}
+            if not (
+                chunk.column.is_flat and chunk.column.type.kind in ("text", "bytes") and encodings <= _CODABLE
+            ):
+                unsuited.add(name)
+            elif _longest_repeated(chunk) > _BYTES_PER_CELL:
+                long.add(name)
+    return frozenset(long - unsuited)
+
+
+def parquet_size(source: BinaryIO, limit: int, coded: Collection[str] = ()) -> int:
+    """Returns about the bytes of a Parquet file's values, counted until they pass the limit.
+
+    Args:
+        coded: columns that are read as categories, whose texts count once.
+    """
     try:
         layout = read_layout(source)
     except ProofRejected:  # Whoever reads it says so, or takes the footer's word.
@@ -86,12 +109,17 @@ def parquet_size(source: BinaryIO, limit: int) -> int:
     size = sum(
         page.size + page.n_values * max(8, chunk.column.length) for chunk in chunks for page in chunk.pages
     )
-    if size + sum(chunk.details["num_values"] * _longest_repeated(chunk) for chunk in chunks) <= limit:
+    repeating = [
+        (number, leaf, chunk)
+        for number, group in enumerate(layout.groups)
+        for leaf, chunk in enumerate(group.chunks)
+        if _longest_repeated(chunk) and chunk.column.path[0] not in coded
+    ]
+    if size + sum(chunk.details["num_values"] * _longest_repeated(chunk) for *_, chunk in repeating) <= limit:
         return size
-    for number, group in enumerate(layout.groups):
-        for leaf, chunk in enumerate(group.chunks):
-            if size <= limit and _longest_repeated(chunk):
-                size += _text_size(source, number, leaf, chunk, limit - size)
+    for number, leaf, chunk in repeating:
+        if size <= limit:
+            size += _text_size(source, number, leaf, chunk, limit - size)
     return size
 
 
