@@ -9,7 +9,7 @@ lists those that it finds, and succeeds only if `open_reservations` leaves none:
 
 from __future__ import annotations
 
-from collections.abc import Collection, Iterable
+from collections.abc import Collection, Iterable, Sequence
 from dataclasses import dataclass
 from typing import Final, Literal, TypeAlias, get_args
 
@@ -59,9 +59,12 @@ class Reservation:
 
     @property
     def option(self) -> str:
-        """The name to propose. A sender's column that a sentence cannot spell out is accepted by its kind."""
-        is_spelled = printable(self.name) == self.name and "`" not in self.name
-        return self.name if is_spelled or self.kind is None else self.kind
+        """The name to propose. It has escapes for what a sentence cannot show of a sender's column name."""
+        return printable(self.name).replace("`", r"\x60")
+
+    def is_among(self, names: Collection[str]) -> bool:
+        """Whether one of these names accepts it."""
+        return any(name in names for name in (self.name, self.option, self.kind))
 
     def __str__(self) -> str:
         return f"{self.sentence} To accept that, add {allow_options([self])}."
@@ -95,10 +98,11 @@ def allow_options(reservations: Iterable[Reservation]) -> str:
     return f"`{' '.join(f'--allow {shell_word(name)}' for name in names)}`"
 
 
-def accepted_subject(reservations: Iterable[Reservation]) -> str:
-    """Returns what completes "To accept ...", after the sentences of those reservations that have no `kind`."""
-    has_narrow = any(reservation.kind for reservation in reservations)
-    return "what is left to the author's word" if has_narrow else "that"
+def how_to_accept(reservations: Sequence[Reservation], advice: str) -> str:
+    """Returns the closing sentences of a verdict. Its notes have already named the reservations with a `kind`."""
+    sentences = [reservation.sentence for reservation in reservations if not reservation.kind]
+    subject = "that" if len(sentences) == len(reservations) else "what is left to the author's word"
+    return " ".join([*sentences, f"To accept {subject}, {advice}."])
 
 
 def unconfirmed_line(reservation: Reservation) -> str:
@@ -134,7 +138,7 @@ def unaccepted(reservations: Collection[Reservation], allow: Collection[str]) ->
     return [
         reservation
         for reservation in reservations
-        if accepted.isdisjoint((reservation.name, reservation.kind)) and not reservation.is_own
+        if not (reservation.is_own or reservation.is_among(accepted))
     ]
 
 

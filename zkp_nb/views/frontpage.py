@@ -31,7 +31,7 @@ from zkp_nb.verification.auditing.findings import Status, Unconfirmed
 from zkp_nb.verification.auditing.verdicts import SHAPES, Medium, Words, verdict_words
 from zkp_nb.verification.auditing.versions import split_version
 from zkp_nb.verification.provenance import Table, Trace
-from zkp_nb.verification.reservations import Reservation, accepted_subject, allow_options, column_of
+from zkp_nb.verification.reservations import Reservation, allow_options, column_of, how_to_accept
 from zkp_nb.verification.signed_terms import term_differences
 from zkp_nb.verification.trails.step_counts import count_steps, draw_of
 from zkp_nb.views.cards import quiet, warnings
@@ -95,7 +95,6 @@ def reservations_view(
     """Returns what is left to trust, and how the reader accepts it in this medium."""
     if not reservations:
         return None
-    wide = [reservation.sentence for reservation in reservations if not reservation.kind]
     names = [*dict.fromkeys(reservation.option for reservation in reservations)]
     if medium == "card":
         advice = f"pass `allow={json.dumps(names, ensure_ascii=False)}`"
@@ -106,7 +105,7 @@ def reservations_view(
         if columns := [*filter(None, map(column_of, names))]:
             settings.append(f"`allow.columns = {json.dumps(columns, ensure_ascii=False)}`")
         advice = f"check it with a policy that has {listed(settings)}"
-    return element("p", prose(" ".join([*wide, f"To accept {accepted_subject(reservations)}, {advice}."])))
+    return element("p", prose(how_to_accept(reservations, advice)))
 
 
 def verdict_banner(

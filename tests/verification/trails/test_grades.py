@@ -167,7 +167,8 @@ def test_the_name_of_a_column_stays_text_in_the_proposed_options(signed, name):
         pass
     *_, last = check("frame.html", signed.editor).verdict_lines()
     option, allowed = shlex.split(re.search("`(--allow[^`]*)`", last)[1])
-    assert (option, allowed) == ("--allow", "asserted" if {"`", "\n"} & {*name} else f"column={name}")
+    escaped = name.replace("`", r"\x60").replace("\n", r"\n")
+    assert (option, allowed) == ("--allow", f"column={escaped}")
     assert check("frame.html", signed.editor, allow=allowed).ok
 
 

@@ -158,7 +158,7 @@ def with_accepted(findings: Sequence[Finding], allow: Collection[str]) -> tuple[
     for finding in findings:
         reservation = finding.reservation
         if reservation and finding.status == "unconfirmed" and reservation not in remaining:
-            is_waived = reservation.name in allow or reservation.kind in allow
+            is_waived = reservation.is_among(allow)
             settled.append(replace(finding, ok=True, waived=is_waived, unconfirmed=None))
         else:
             settled.append(finding)

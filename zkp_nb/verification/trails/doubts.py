@@ -11,6 +11,7 @@ from zkp_nb.verification.auditing.findings import Finding, Unconfirmed
 from zkp_nb.verification.provenance import Table
 from zkp_nb.verification.reservations import AUTHORS_NUMBERS, COLUMN, Reservation
 from zkp_nb.verification.trails.course import Course, plain_name
+from zkp_nb.verification.trails.grading import unproven_sentence
 from zkp_nb.verification.trails.holding import Holding
 
 _MAX_NAMED: Final = 4
@@ -38,7 +39,12 @@ def _of_flaws(course: Course) -> Iterator[Reservation]:
     if any(grade.has_unknown_rows for grade in grades.values()):
         yield _UNKNOWN_ROWS
     for name in course.grade.unproven_columns:
-        yield Reservation(COLUMN + name, f"No proof covers where {fence(name)} came from.", kind="asserted")
+        yield Reservation(COLUMN + name, unproven_sentence([name]), kind="asserted")
+    yield from _unproven_choices(course)
+
+
+def _unproven_choices(course: Course) -> Iterator[Reservation]:
+    grades = course.grade.of_frames
     if frames := [frame for frame in course.frames if grades[frame.id].rows]:
         yield Reservation(
             "chosen-rows", f"The author could pick the rows of {_names(frames)}.", kind="asserted"
@@ -100,10 +106,8 @@ def doubt_sentences(course: Course) -> Iterator[str]:
     causes = (flaw for flaw in grade.reaching_flaws if flaw.opens_rows or flaw.kind != "choice")
     yield from dict.fromkeys(flaw.sentence(grade.spread.names) for flaw in causes)
     if unproven := grade.unproven_columns:
-        yield f"No proof covers where {listed(map(fence, unproven))} came from."
-    yield from (
-        reservation.sentence for reservation in _of_flaws(course) if reservation.name.startswith("chosen")
-    )
+        yield unproven_sentence(unproven)
+    yield from (reservation.sentence for reservation in _unproven_choices(course))
     if course.typed_columns:
         yield typed_sentence(course.typed_columns)
     yield from _typed_choices(course).values()

@@ -86,7 +86,7 @@ class TrailGrade:
             return ""
         flaw = self.reaching_flaws[0]
         if flaw.kind == "choice" and not flaw.opens_rows and self.unproven_columns:
-            return f"No proof covers where {listed(map(fence, self.unproven_columns))} came from."
+            return unproven_sentence(self.unproven_columns)
         return flaw.sentence(self.spread.names)
 
     @property
@@ -96,6 +96,11 @@ class TrailGrade:
         if self.gap:
             return "asserted" if counts["asserted"] else "weak"
         return "proven" if counts.total() else "committed"
+
+
+def unproven_sentence(columns: Sequence[str]) -> str:
+    """Returns the sentence on some columns without a proof."""
+    return f"No proof covers where {listed(map(fence, columns))} came from."
 
 
 def grade_trail(trace: Trace, frames: Sequence[str], sources: Sequence[str]) -> TrailGrade:

@@ -12,8 +12,6 @@ from zkp_nb.verification.authors_numbers.plans import AuthorsPart, AuthorsWalk, 
 from zkp_nb.verification.authors_numbers.values import Kind, Value, combined, one_of, with_uneven_units
 from zkp_nb.verification.edges import ProvenanceEdge
 from zkp_nb.verification.flow.catalogue import catalogue_flow
-from zkp_nb.verification.flow.symbols import Symbol
-from zkp_nb.verification.trails.typed_lists import TypedLists
 
 _TYPED: Final = Value(Kind.CHOICE, has_words=True)
 
@@ -47,11 +45,6 @@ def typed_columns(part: AuthorsPart) -> list[str]:
     return [
         name for name, value in part.values.items() if name in typed or (value.options and not value.is_flag)
     ]
-
-
-def is_typed_list(symbol: Symbol) -> bool:
-    """Whether the literals behind a value, some rows or an order could spell out a label for some rows."""
-    return TypedLists().is_listed(symbol)
 
 
 def _stacks_typed_rows(parts: Sequence[AuthorsPart]) -> bool:

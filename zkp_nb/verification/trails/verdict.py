@@ -19,7 +19,7 @@ from zkp_nb.verification.auditing.findings import Audit, Finding, Unconfirmed, _
 from zkp_nb.verification.auditing.signed_data import DatasetSignature
 from zkp_nb.verification.auditing.verdicts import SHAPES, Medium, Note, Tone, Verdict, Words
 from zkp_nb.verification.provenance import Table
-from zkp_nb.verification.reservations import Reservation, accepted_subject, allow_options
+from zkp_nb.verification.reservations import Reservation, allow_options, how_to_accept
 from zkp_nb.verification.trails.chain import Chain
 from zkp_nb.verification.trails.course import Course, Figure, plain_name, step_title
 from zkp_nb.verification.trails.doubts import doubt_sentences, typed_reservations, typed_sentence, what_holds
@@ -145,7 +145,7 @@ class TrailAudit(Audit):
             *basis,
             _replacements(course),
             *_leeway(course),
-            self._files_sentence(course),
+            self._files_sentence(course, names_frames=not holds),
             self._order_sentence(course),
             self._warnings_sentence(),
         ]
@@ -172,8 +172,12 @@ class TrailAudit(Audit):
         """The verdict without its notes."""
         return self._words().line
 
-    def _files_sentence(self, course: Course) -> str:
-        """Says which files hold the frames, and which frames of a delivery were compared with no file."""
+    def _files_sentence(self, course: Course, *, names_frames: bool) -> str:
+        """Says which files hold the frames, and which frames of a delivery were compared with no file.
+
+        Args:
+            names_frames: an earlier sentence of the verdict names the frames.
+        """
         compared = {file.dataset for file in self.files}
         others = [plain_name(frame) for frame in course.frames if frame.id not in compared]
         if not self.files:
@@ -182,11 +186,10 @@ class TrailAudit(Audit):
             names = {frame.id: plain_name(frame) for frame in course.frames}
             held = (f"{fence(file.name)} is {fence(names[file.dataset])}." for file in self.files)
             return f"{' '.join(held)} No file was checked for {listed(first_few([*map(fence, others)], _MAX_NAMES))}."
+        frames = "that frame" if len(course.frames) == 1 else "those frames"
         if len(self.files) == 1:
-            return f"{fence(self.files[0].name)} is that frame."
-        return (
-            f"The {len(self.files)} files hold {'that frame' if len(course.frames) == 1 else 'those frames'}."
-        )
+            return f"{fence(self.files[0].name)} {'is that frame' if names_frames else 'matches the trail'}."
+        return f"The {len(self.files)} files {f'hold {frames}' if names_frames else 'match the trail'}."
 
     def _order_sentence(self, course: Course) -> str:
         """A reader may pair a file with another by position. In a delivery, the answers say whether that is safe."""
@@ -314,11 +317,7 @@ class TrailAudit(Audit):
         if self.status == "unconfirmed":
             yield from (printable(f"Next: {missing}") for missing in self.unconfirmed)
         if self.reservations:
-            # The notes have named the narrow ones.
-            sentences = [reservation.sentence for reservation in self.reservations if not reservation.kind]
-            subject = accepted_subject(self.reservations)
-            accept = f"To accept {subject}, add {allow_options(self.reservations)}."
-            yield printable(" ".join([*sentences, accept]))
+            yield printable(how_to_accept(self.reservations, f"add {allow_options(self.reservations)}"))
 
     def course_lines(self, *, in_full: bool = False) -> Iterator[str]:
         """Yields the sources, the steps and the figures. Only a step's actions show whether it was fair."""

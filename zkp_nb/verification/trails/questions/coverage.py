@@ -11,7 +11,7 @@ from zkp_nb.verification.flow.symbols import (
 )
 from zkp_nb.verification.trails.questions.answers import Line, Mark
 from zkp_nb.verification.trails.questions.delivered import Delivered, File, names_text
-from zkp_nb.verification.trails.typed import is_typed_list
+from zkp_nb.verification.trails.typed_lists import TypedLists
 
 
 def uncovered_columns(delivered: Delivered, file: File) -> list[str]:
@@ -26,8 +26,9 @@ def uncovered_columns(delivered: Delivered, file: File) -> list[str]:
 
     reached = reached_by(values.values(), is_open)
     named = (*file.typed, *file.unbounded)
+    lists = TypedLists()
     return [
-        name for name, value in values.items() if value in reached or name in named or is_typed_list(value)
+        name for name, value in values.items() if value in reached or name in named or lists.is_listed(value)
     ]
 
 

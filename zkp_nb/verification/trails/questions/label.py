@@ -20,7 +20,7 @@ from zkp_nb.verification.trails.questions.coverage import (
 from zkp_nb.verification.trails.questions.delivered import Delivered, File, files_text, names_text
 from zkp_nb.verification.trails.questions.look_ahead import comes_first_text, time_split
 from zkp_nb.verification.trails.questions.pairing import moved_columns
-from zkp_nb.verification.trails.typed import is_typed_list
+from zkp_nb.verification.trails.typed_lists import TypedLists
 
 _FROM_OTHER_ROWS: Final = (Kind.JOINED, Kind.STACKED, Kind.STATISTIC, Kind.TOTAL)
 
@@ -162,13 +162,14 @@ class _Label:
         if has_new_rows(self._others):
             return "It is not known whether it influenced a step that makes new rows."
         rows = list_of(part.rows.symbol for part in delivered.parts)
-        if delivered.has_picked_rows or any(map(is_chosen, delivered.row_symbols)) or is_typed_list(rows):
+        lists = TypedLists()
+        if delivered.has_picked_rows or any(map(is_chosen, delivered.row_symbols)) or lists.is_listed(rows):
             return "It is not known whether it influenced which rows the author picked."
         orders = {file: list_of(file.relation.order) for file in self._others}
         unordered = [
             file
             for file, order in orders.items()
-            if any(map(is_chosen, walk([order]))) or is_typed_list(order)
+            if any(map(is_chosen, walk([order]))) or lists.is_listed(order)
         ]
         if unordered:
             names = files_text(unordered)
