@@ -13,9 +13,10 @@ import sys
 import time
 from collections.abc import Callable, Iterator
 from contextlib import contextmanager
+from contextvars import ContextVar, copy_context
 from functools import cache, wraps
 from html import escape
-from threading import RLock
+from threading import RLock, current_thread, main_thread
 from typing import Any, Final, ParamSpec, Protocol, TypeVar
 
 from zkp_nb.util.modules import imported
@@ -88,14 +89,36 @@ def progress_bar(quiet: bool = False) -> Iterator[Progress | None]:
     """A `Progress` for the work in the `with` block, or None where nobody would see a bar."""
     in_notebook = _is_in_notebook()
     in_terminal = sys.stderr is not None and sys.stderr.isatty()
-    if is_quiet(quiet) or not (in_notebook or in_terminal):
-        yield None
-        return
-    watch = _Watch(_NotebookOutput() if in_notebook else None)
+    is_seen = (in_notebook or in_terminal) and not is_quiet(quiet)
+    watch = _Watch(_NotebookOutput() if in_notebook else None) if is_seen else None
     try:
-        yield watch
+        with reporting_to(watch):
+            yield watch
     finally:
-        watch.close()
+        clear_bar(watch)
+
+
+_current: Final[ContextVar[Progress | None]] = ContextVar("progress")
+
+
+@contextmanager
+def reporting_to(progress: Progress | None) -> Iterator[None]:
+    """Makes a callback the `current_progress` of the work in the `with` block."""
+    token = _current.set(progress)
+    try:
+        yield
+    finally:
+        _current.reset(token)
+
+
+@contextmanager
+def current_progress() -> Iterator[Progress | None]:
+    """Yields the progress of the surrounding work, for code that is not given it. Without any, a bar of its own."""
+    if _current in copy_context() or current_thread() is not main_thread():
+        yield _current.get(None)
+        return
+    with progress_bar() as progress:
+        yield progress
 
 
 def with_progress_bar(function: Callable[_Parameters, _Result]) -> Callable[_Parameters, _Result]:
@@ -104,8 +127,9 @@ def with_progress_bar(function: Callable[_Parameters, _Result]) -> Callable[_Par
     @wraps(function)
     def call(*args: _Parameters.args, **keywords: _Parameters.kwargs) -> _Result:
         with progress_bar(quiet="progress" in keywords) as bar:
-            keywords.setdefault("progress", bar)
-            return function(*args, **keywords)
+            progress: Any = keywords.setdefault("progress", bar)
+            with reporting_to(progress):
+                return function(*args, **keywords)
 
     return call
 

@@ -17,6 +17,7 @@ from tenacity import RetryCallState, Retrying, retry_if_exception_type, stop_aft
 from zkp_nb.errors import LedgerError, LedgerInconsistent, ProofRejected, SetupError, StatementError, ZkpError
 from zkp_nb.formats.parsing import check_weight
 from zkp_nb.formats.records import UnreadableEntry
+from zkp_nb.ledger.waiting import OUTAGE, RATE_LIMIT, Wait, watched_wait
 from zkp_nb.util.addresses import is_loopback
 from zkp_nb.util.certificates import certificate_problem
 from zkp_nb.util.connection import split_addresses
@@ -162,15 +163,18 @@ class Http:
             patience, request = 0, request | {"timeout": _BRIEF_TIMEOUT}
         is_late = stop_after_delay(self._patience if patience is None else patience)
         has_tried_all = stop_after_attempt(len(self._addresses))
-        attempts = Retrying(
-            retry=retry_if_exception_type(_Again),
-            stop=lambda state: is_cancelled() or (is_late(state) and has_tried_all(state)),
-            wait=self._wait,
-            before_sleep=None if waiting is None else lambda _: waiting(),
-            reraise=True,
-        )
         try:
-            return attempts(self._attempt, method, path, missing, request)
+            # The pieces of an upload take long without any fault.
+            with watched_wait(is_reported=waiting is not None or method == "PATCH") as wait:
+                attempts = Retrying(
+                    retry=retry_if_exception_type(_Again),
+                    stop=lambda state: is_cancelled() or (is_late(state) and has_tried_all(state)),
+                    wait=self._wait,
+                    sleep=wait.pause,
+                    before_sleep=None if waiting is None else lambda _: waiting(),
+                    reraise=True,
+                )
+                return attempts(self._attempt, wait, method, path, missing, request)
         except _Again as again:
             if isinstance(again.error, Refused):
                 again.error._is_outage = True
@@ -185,13 +189,15 @@ class Http:
         return error.after if error.after is not None else min(5.0, 0.1 * 2.0**state.attempt_number)
 
     def _attempt(
-        self, method: str, path: str, missing: bool, request: dict[str, Any]
+        self, wait: Wait, method: str, path: str, missing: bool, request: dict[str, Any]
     ) -> tuple[bytes, httpx.Headers]:
         # Threads that fail at the same address all choose the same successor.
         position = self._current
         try:
-            return self._once(self._addresses[position], method, path, missing, request)
+            with wait.attempt():
+                return self._once(self._addresses[position], method, path, missing, request)
         except _Again as again:
+            wait.cause = OUTAGE if again.is_outage else RATE_LIMIT
             if again.is_outage and self._current == position:
                 self._current = (position + 1) % len(self._addresses)
             raise
