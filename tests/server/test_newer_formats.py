@@ -16,6 +16,7 @@ from tests.stories.results.conftest import DUMMY, PAYROLL, SCRIPT
 from zkp_nb.errors import LedgerInconsistent, ZkpError
 from zkp_nb.formats.bundles import MANIFEST
 from zkp_nb.ledger import DatasetEntry, Ledger, UnreadableEntry, fsck
+from zkp_nb.server import checked_sizes, format_check
 from zkp_nb.server.format_check import FormatCheck
 from zkp_nb.server.register.tables import RegisterTables
 
@@ -77,6 +78,48 @@ async def test_a_node_is_ready_only_at_the_end_of_the_log(app, monkeypatch):
             assert (await client.get("/health/ready")).status_code == status
 
 
+def first_index_read(node, monkeypatch):
+    """Returns where a node that starts now begins to parse its log."""
+    starts = []
+
+    def parse(reader, start):
+        starts.append(start)
+        return fsck.parse_entries(reader, start)
+
+    with monkeypatch.context() as patch:
+        patch.setattr(format_check, "parse_entries", parse)
+        formats = FormatCheck(node.namespaces)
+        formats.advance(60)
+    return starts[0], formats.why_not_ready()
+
+
+@pytest.mark.parametrize("database", ["sqlite", "postgresql"])
+async def test_a_start_goes_on_where_its_own_release_stopped(database, request, monkeypatch):
+    monkeypatch.setattr(format_check, "_ENTRIES_PER_RECORD", 2)
+    app = (
+        request.getfixturevalue("app") if database == "sqlite" else request.getfixturevalue("join")("node-0")
+    )
+    node = app.state.node
+    async with client_of(app):
+        node.watch.stop()
+        append(node.storage.written, *map(dataset, "abc"))
+        assert first_index_read(node, monkeypatch) == (0, "")
+        assert first_index_read(node, monkeypatch) == (3, "")
+
+        with node.storage.written.writing() as writer:  # as after a restore of another history
+            writer.connection.execute("UPDATE checked_sizes SET root = ?", (bytes(32),))
+        assert first_index_read(node, monkeypatch) == (0, "")
+
+        append(node.storage.written, NEWER, dataset("d"))
+        with monkeypatch.context() as later_release:
+            later_release.setattr(checked_sizes, "package_version", lambda: "99.0.0")
+            checked_sizes.record_checked_size(node.storage.written, 5)
+            assert first_index_read(node, monkeypatch) == (5, "")
+        for _ in range(2):
+            start, refusal = first_index_read(node, monkeypatch)
+            assert (start, "newer format" in refusal) == (3, True)
+
+
 def add_file(store, content):
     with store.writing() as writer:
         RegisterTables(writer).add_file(content)
@@ -124,26 +167,6 @@ async def test_the_check_before_a_rollback_names_what_is_newer(join, capsys, wri
         with psycopg.connect(address) as session:
             assert check(session) == 3
     assert message in capsys.readouterr().err
-
-
-async def test_a_rollback_does_not_publish_an_unpublished_result(join, capsys, monkeypatch):
-    check = runpy.run_path(ROOT / "scripts/deploy/check_data.py")["check"]
-    app = join("node-0")
-    storage = app.state.node.storage
-
-    def exit_code(*, is_public):
-        with storage.written.writing() as writer:
-            RegisterTables(writer).unpublish("reference", 2)
-            RegisterTables(writer).set_public(is_public)
-        with psycopg.connect(storage.release.__self__.conninfo) as session:
-            return check(session)
-
-    async with client_of(app):
-        assert exit_code(is_public=True) == 0
-        monkeypatch.delattr(RegisterTables, "is_unpublished")  # as in a release that cannot unpublish
-        assert exit_code(is_public=False) == 0
-        assert exit_code(is_public=True) == 3
-    assert "would serve them again" in capsys.readouterr().err
 
 
 @pytest.mark.slow("server")

@@ -17,6 +17,7 @@ from starlette.types import ASGIApp, Message, Receive, Scope, Send
 
 from zkp_nb.ledger import Ledger
 from zkp_nb.ledger.store import LogStore
+from zkp_nb.server.checked_sizes import create_checked_sizes
 from zkp_nb.server.register.tables import RegisterTables
 from zkp_nb.server.sequencer import Sequencer
 from zkp_nb.server.state import NodeState
@@ -42,6 +43,7 @@ class Namespace:
         self.sequencer = Sequencer(Ledger(self.written), storage.marks, storage.state)
         with storage.written.writing() as writer:
             RegisterTables(writer).create()
+            create_checked_sizes(writer)
             if not writer.prepare_submitters() and (size := writer.size()):
                 # The log is older than this table; its audit log knows who submitted each entry.
                 for page in _audited_submitters(self.state):
