@@ -15,7 +15,7 @@ Usage: ./deploy.sh [COMMAND]
 On one server, with Docker Compose. The first time, export DB_PASSWORD, JWT_SECRET and GRAFANA_ADMIN_PASSWORD.
   up                  Build the images, check the settings, then start or update the stack (the default)
   check               Only build and check; the stack stays as it is
-  rollback            Go back to the previous images and settings, if those images can read the stored data
+  rollback            Go back to the previous images and settings, if they can read the data and publish no more of it
   add-secondary       Start one more node
   remove-secondary    Remove the node that was added last
   workers NUMBER      Prove large jobs on this many Dask workers; 0 removes the Dask cluster

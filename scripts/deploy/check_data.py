@@ -2,6 +2,10 @@
 
 Before a rollback, deploy.sh runs this file in the earlier node image, with the settings of a node. So it knows no
 format itself: it gives the data to that release's own parsers, and imports only what released images have.
+
+    check_data.py NOW BEFORE
+
+The arguments are `strict_register` in today's settings and in the earlier ones: `strict`, `lax` or `default`.
 """
 
 import json
@@ -10,6 +14,7 @@ import sys
 from collections import defaultdict
 from collections.abc import Iterator
 from contextlib import contextmanager
+from types import SimpleNamespace
 from typing import Any, LiteralString
 
 import psycopg
@@ -23,10 +28,12 @@ from zkp_nb.server.cluster import mark, setup_store
 from zkp_nb.server.deploy.containers import nodes
 from zkp_nb.server.deploy.containers.context import Container
 from zkp_nb.server.jobs import store
+from zkp_nb.server.settings import SecuritySection
 
 Session = psycopg.Connection[tuple[Any, ...]]
 
 EXIT_UNREADABLE = 3
+EXIT_WOULD_PUBLISH = 4
 """Any other failure means that the data could not be checked."""
 
 SCHEMAS = (rows.SCHEMA, state.SCHEMA, mark.SCHEMA, setup_store.SCHEMA, store.SCHEMA)
@@ -34,6 +41,10 @@ SCHEMAS = (rows.SCHEMA, state.SCHEMA, mark.SCHEMA, setup_store.SCHEMA, store.SCH
 
 class UnreadableError(Exception):
     """Names the first thing that this release cannot read."""
+
+
+class WouldPublishError(Exception):
+    """Names the first result that needs a token today, and that this release would serve to anyone."""
 
 
 def connect() -> Session:
@@ -89,7 +100,8 @@ def check_tables(session: Session) -> None:
             )
 
 
-def check_entries(session: Session) -> None:
+def check_entries(session: Session) -> dict[tuple[str, str], Any]:
+    """Returns the state of each agreement, by its namespace and reference."""
     agreements = defaultdict(list)
     query = "SELECT idx, leaf, record FROM leaves LEFT JOIN records USING (idx) ORDER BY idx"
     for namespace, index, leaf, record in rows_of(session, "leaves", query):
@@ -98,11 +110,13 @@ def check_entries(session: Session) -> None:
         if entry.kind == "register":
             agreements[namespace, entry.agreement].append(entry)
     # A newer release may also allow known events in a new order.
+    states = {}
     for (namespace, reference), entries in agreements.items():
         from zkp_nb.verification.register.rules import AgreementState  # Not every release has a register.
 
         with reading(f"the history of the agreement {reference} in {namespace}"):
-            AgreementState(entries)
+            states[namespace, reference] = AgreementState(entries)
+    return states
 
 
 def check_files(session: Session) -> None:
@@ -128,28 +142,58 @@ def parse_file(content: bytes) -> None:
                 ReceiptFile.parse(bundle.read(name, MAX_READ_BYTES))
 
 
-def check_unpublished(session: Session) -> None:
-    query = (
-        "SELECT name FROM register_flags WHERE starts_with(name, 'unpublished ')"
-        " AND EXISTS (SELECT FROM register_flags WHERE name = 'public') LIMIT 1"
-    )
-    for namespace, _ in rows_of(session, "register_flags", query):
-        from zkp_nb.server.register.tables import RegisterTables
-
-        if not hasattr(RegisterTables, "is_unpublished"):
-            raise UnreadableError(
-                f"which results of {namespace} are unpublished, so its public register would serve them again."
-            )
+def why_withheld(agreement: Any, result: Any, *, is_strict: bool) -> str:
+    """Returns why today's release keeps a result from the public, apart from a flag; "" if it does not."""
+    handovers = set(result.event.handovers)
+    for entry in agreement.entries:
+        if getattr(entry.event, "withdraws", None) in handovers:
+            return "its data was withdrawn"
+        statement = getattr(entry.event, "statement", None)
+        if is_strict and getattr(statement, "unaccepted", None) and statement.id in handovers:  # type: ignore[union-attr]
+            return "its custodian has not accepted its privacy findings"
+    return ""
 
 
-def check(session: Session) -> int:
+def would_serve(agreement: Any, result: Any, *, is_unpublished: bool, strictness: str) -> bool:
+    """Whether this release's own rule gives a result to a reader without a token."""
+    from zkp_nb.server.register.service import Register
+
+    if not hasattr(Register, "restriction"):
+        return True
+    security = SecuritySection()
+    if strictness != "default":
+        security = security.model_copy(update={"strict_register": strictness == "strict"})
+    node = SimpleNamespace(settings=SimpleNamespace(security=security))
+    register: Any = SimpleNamespace(_node=node, is_unpublished=lambda _: is_unpublished)
+    return not Register.restriction(register, agreement, result, is_for_page=False)
+
+
+def check_withheld(session: Session, agreements: dict[tuple[str, str], Any], now: str, before: str) -> None:
+    flags = set(rows_of(session, "register_flags", "SELECT name FROM register_flags"))
+    for (namespace, reference), agreement in agreements.items():
+        if (namespace, "public") not in flags:
+            continue
+        for result in (entry for entry in agreement.entries if hasattr(entry.event, "handovers")):
+            is_unpublished = (namespace, f"unpublished {reference} {result.position}") in flags
+            cause = why_withheld(agreement, result, is_strict=now != "lax")
+            cause = "its custodian unpublished it" if is_unpublished else cause
+            if cause and would_serve(agreement, result, is_unpublished=is_unpublished, strictness=before):
+                raise WouldPublishError(
+                    f"register/{reference}/{result.position}.result of {namespace}, although {cause}."
+                )
+
+
+def check(session: Session, now: str = "default", before: str = "default") -> int:
     """Prints the outcome, and returns the exit code."""
     session.read_only = True
     try:
         check_tables(session)
-        check_entries(session)
+        agreements = check_entries(session)
         check_files(session)
-        check_unpublished(session)
+        check_withheld(session, agreements, now, before)
+    except WouldPublishError as error:
+        print(f"After the rollback, anyone could download {error}", file=sys.stderr)
+        return EXIT_WOULD_PUBLISH
     except UnreadableError as error:
         print(f"The earlier release cannot read {error}", file=sys.stderr)
         return EXIT_UNREADABLE
@@ -160,6 +204,6 @@ def check(session: Session) -> int:
 if __name__ == "__main__":
     try:
         with connect() as connection:
-            sys.exit(check(connection))
+            sys.exit(check(connection, *sys.argv[1:]))
     except (psycopg.Error, ZkpError) as failure:
         sys.exit(f"The database cannot be read: {failure}")

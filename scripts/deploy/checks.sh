@@ -93,6 +93,16 @@ choose_backup() { # a function that tries a location and sets trial_output, then
     echo "Restoring from $restore_from."
 }
 
+readonly close_register="run 'zkp namespaces close NAMESPACE' on a node. With Compose, put ./deploy.sh before it."
+
+strictness() { # of the register, by the settings on standard input, as check_data.py takes it
+    case $(sed -En 's/^[^#]*strict_register"? *= *(true|false).*/\1/p') in
+        true) echo strict ;;
+        false) echo lax ;;
+        *) echo default ;;
+    esac
+}
+
 check_before_rollback() { # a function that runs check_data.py in the earlier image
     local status=0
     [ -z "$unchecked" ] || return 0
@@ -100,6 +110,7 @@ check_before_rollback() { # a function that runs check_data.py in the earlier im
     case $status in
         0) ;;
         3) fail "The stored data has a newer format than the earlier release can read. Nothing was changed. Stay on this release or a later one: correct its settings, and run $deploy" ;;
+        4) fail "The rollback would publish a result that now needs a token. Nothing was changed. To go back all the same, first make that register private: $close_register" ;;
         *) fail "The stored data could not be checked. Nothing was changed. If no client has used the newer release, run: $deploy rollback --unchecked" ;;
     esac
 }
@@ -110,6 +121,7 @@ check_after_rollback() { # The newer nodes took entries until the last of them w
     case $status in
         0) ;;
         3) fail "The earlier release now runs, but has found data of a newer format. Deploy the newer release again: $deploy" ;;
+        4) fail "The earlier release now runs, and serves a result that needed a token. Make that register private at once: $close_register" ;;
         *) warn "The stored data could not be checked after the rollback." ;;
     esac
 }

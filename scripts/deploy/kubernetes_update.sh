@@ -187,14 +187,15 @@ saved_secret() { sed -n "s/.*\"$2\":\"\([^\"]*\)\".*/\1/p" <<<"${saved[secret/zk
 check_cluster_data() { # in $earlier_image
     kubectl create configmap check-data --from-file scripts/deploy/check_data.py --dry-run=client -o yaml | apply || return
     kube delete job check-data --ignore-not-found --cascade=foreground || return
-    render k8s/update/check-data.yaml | sed "s|image: .*|image: $earlier_image|" | kube apply -f - || return
+    render k8s/update/check-data.yaml |
+        sed -e "s|image: .*|image: $earlier_image|" -e "s|^\( *- \)/check/check_data.py$|&\n\1$strictness_now\n\1$strictness_before|" | kube apply -f - || return
     wait_for_job check-data
     [[ $job_status =~ ^[0-9]+$ ]] || return
     return "$job_status"
 }
 
 rollback_cluster() {
-    local object content before earlier_image changes_release='' source=unfinished chosen=()
+    local object content before earlier_image needs_check='' strictness_now strictness_before source=unfinished chosen=()
     local -A saved
     [ -n "$(field secret/zkp-ledger-unfinished .kind)" ] || source=previous
     before=$(secret_value "$source" snapshot)
@@ -202,9 +203,12 @@ rollback_cluster() {
     while read -r object content; do saved[${object,,}]=$content; done <<<"$before"
     earlier_image=$(sed -n 's/.*"image":"\([^"]*\)".*/\1/p' <<<"${saved[deployment/zkp-ledger-primary]}")
     for object in deployment/zkp-ledger-{primary,secondary}; do
-        [ "$(field "$object" '.spec.template.spec.containers[0].image')" = "$earlier_image" ] || changes_release=yes
+        [ "$(field "$object" '.spec.template.spec.containers[0].image')" = "$earlier_image" ] || needs_check=yes
     done
-    [ -z "$changes_release" ] || check_before_rollback check_cluster_data
+    strictness_now=$(field configmap/zkp-ledger-config '.data.production\.toml' | strictness)
+    strictness_before=$(strictness <<<"${saved[configmap/zkp-ledger-config]//\\n/$'\n'}")
+    [ "$strictness_now" = "$strictness_before" ] || needs_check=yes
+    [ -z "$needs_check" ] || check_before_rollback check_cluster_data
     DB_PASSWORD=$(password_in "$(saved_secret secrets database-url)")
     JWT_SECRET=$(saved_secret secrets jwt-secret)
     JWT_SECRET_PREVIOUS=$(saved_secret options JWT_SECRET_PREVIOUS)
@@ -222,7 +226,7 @@ rollback_cluster() {
     update_workloads restore_object "${chosen[@]}"
     trap - EXIT
     kube delete secret "zkp-ledger-$source"
-    [ -z "$changes_release" ] || deploy="ZKP_TAG=ITS_TAG $deploy" check_after_rollback check_cluster_data
+    [ -z "$needs_check" ] || deploy="ZKP_TAG=ITS_TAG $deploy" check_after_rollback check_cluster_data
     report_cluster
     echo "config/production.toml and your exported variables are unchanged. Correct them before you deploy again."
 }

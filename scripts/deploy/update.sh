@@ -150,11 +150,11 @@ up() {
 check_data() { # in the node image with the tag $target, and with the deployed secrets
     local name
     for name in "${secrets[@]}"; do local -x "$name=${stored[$name]:-unused}"; done
-    ZKP_IMAGE_TAG=$target once --entrypoint python zkp-ledger-primary - <scripts/deploy/check_data.py
+    ZKP_IMAGE_TAG=$target once --entrypoint python zkp-ledger-primary - "$strictness_now" "$strictness_before" <scripts/deploy/check_data.py
 }
 
 rollback() {
-    local name image target=previous rejected changes_release=''
+    local name image target=previous rejected deployed=$history/current needs_check='' strictness_now strictness_before
     [ ! -e "$history/unfinished" ] || target=current
     [ -d "$history/$target" ] || fail "There is no earlier deployment to go back to."
     for image in "${images[@]}"; do
@@ -164,8 +164,12 @@ rollback() {
     stack=$history/$target/compose.yml
     read_env_file .env
     read_containers
-    is_same_image "${images[0]}" "$target" latest || changes_release=yes
-    [ -z "$changes_release" ] || check_before_rollback check_data
+    is_same_image "${images[0]}" "$target" latest || needs_check=yes
+    [ "$target" = previous ] || deployed=config # An unfinished update has not recorded its settings.
+    strictness_now=$(strictness <"$deployed/production.toml")
+    strictness_before=$(strictness <"$history/$target/production.toml")
+    [ "$strictness_now" = "$strictness_before" ] || needs_check=yes
+    [ -z "$needs_check" ] || check_before_rollback check_data
     # This shell may still export the mistake.
     unset "${stack_options[@]}" "${secrets[@]}"
     # The number of Dask workers is not a part of an update, so it stays.
@@ -199,5 +203,5 @@ rollback() {
     tool import-certificate <"$history/current/certificate.pem"
     setup setup
     up
-    [ -z "$changes_release" ] || check_after_rollback check_data
+    [ -z "$needs_check" ] || check_after_rollback check_data
 }

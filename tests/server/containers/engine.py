@@ -188,7 +188,7 @@ class Engine(socketserver.TCPServer):
                 if trial is None:
                     raise RefusedError("it is stale")
                 return "Restorable: {} entries on timeline {}; a remark.\n".format(*trial)
-            case [name, "-"]:
+            case [name, "-", *_]:
                 return f"checked in {self._image(self._tagged(name, variables))} with {variables['DB_PASSWORD']}\n"
             case ["setup", "next-step", *_]:
                 with (

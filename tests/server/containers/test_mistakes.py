@@ -146,7 +146,11 @@ def test_a_rollback_changes_nothing_unless_the_earlier_image_reads_the_data(serv
     del server.engine.containers["grafana"]  # So the earlier deployment has no password for it.
     assert server.deploy(DB_PASSWORD="new") == 0, server.output
     before = state()
-    for code, message in (("3", "has a newer format"), ("1", "rollback --unchecked")):
+    for code, message in (
+        ("3", "has a newer format"),
+        ("4", "zkp namespaces close"),
+        ("1", "rollback --unchecked"),
+    ):
         assert server.deploy("rollback", FAILS="--entrypoint python", CODE=code) == 1
         assert message in server.output
         assert state() == before
@@ -154,6 +158,18 @@ def test_a_rollback_changes_nothing_unless_the_earlier_image_reads_the_data(serv
     checks = [line for line in server.output.splitlines() if line.startswith("checked in")]
     assert checks == ["checked in by hand with new", "checked in by hand with p"]
     assert images(server) == {"by hand"}
+
+
+def test_a_rollback_to_a_lax_register_is_checked_under_the_same_release(server):
+    settings = server.checkout / "config/production.toml"
+    strict = settings.read_text()
+    settings.write_text(strict.replace("strict_register = true", "strict_register = false"))
+    assert server.deploy() == 0, server.output
+    settings.write_text(strict)
+    assert server.deploy() == 0, server.output
+    assert server.deploy("rollback", FAILS="- strict lax", CODE="4") == 1
+    assert "would publish a result" in server.output
+    assert settings.read_text() == strict
 
 
 @pytest.mark.slow("workflows")
