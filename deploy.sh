@@ -38,7 +38,7 @@ On the Kubernetes cluster of the current kubectl context.
 Options of restore:
   --list                   Only show what each location holds
   --restore-from=LOCATION  Try only s3://BUCKET, a folder (Compose) or pvc://CLAIM (Kubernetes)
-  --wal-from=FOLDER        Also use a copy of a server's pg_wal; see Missing entries in docs/backups.md
+  --wal-from=FOLDER        Also use a copy of a server's pg_wal; see Missing entries in docs/deployment.md
   --accept-loss            Restore even if signed entries are missing; the log then never signs again
   --to-time TIME, --timeline N, --backup LABEL    See scripts/disaster-recovery.sh --help
 rollback --unchecked goes back without reading the data first, such as while the database is down.
@@ -263,7 +263,7 @@ report_ledger() { # a node's answer to `log-state`, the public address, and the 
             ;;
         incomplete)
             echo "The restored ledger can be read at $2, but it ACCEPTS NO ENTRY, because it lacks entries that were signed."
-            echo "To restore the longest history: $deploy restore. If they are lost, see Missing entries in docs/backups.md."
+            echo "To restore the longest history: $deploy restore. If they are lost, see Missing entries in docs/deployment.md."
             ;;
         *) warn "The services at $2 are healthy, but no node could say whether the log accepts entries." ;;
     esac
@@ -385,7 +385,7 @@ locate_wal() { # sets the options that mount the folder of --wal-from, and passe
     [ -n "$wal_from" ] || return 0
     if [[ $wal_from != /opt/zkp-ledger/* || -d $wal_from ]]; then
         [[ $folder == /* ]] || folder=$caller/$folder
-        [ -d "$folder" ] || fail "There is no folder $wal_from on this server. Copy a server's pg_wal to it; see Missing entries in docs/backups.md."
+        [ -d "$folder" ] || fail "There is no folder $wal_from on this server. Copy a server's pg_wal to it; see Missing entries in docs/deployment.md."
         [[ $folder != *:* ]] || fail "Docker cannot mount $folder, because its path has a colon."
         wal_mount=(--volume "$folder:/opt/zkp-ledger/wal:ro,z")
         folder=/opt/zkp-ledger/wal

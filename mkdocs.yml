@@ -51,47 +51,25 @@ validation:
 not_in_nav: |
   tutorials/*.md
 nav:
-  - Home: index.md
+  - Start: index.md
   - Check in your browser: check-receipts.html
-  - Tutorials:
-      - tutorials/00-a-frames-trail.md
-      - tutorials/01-a-signed-story.md
-      - All tutorials: tutorials/index.md
-  - Track, sign, deliver, check:
+  - Frames:
       - notebook.md
-      - signers.md
       - trails.md
       - disclosure.md
-  - Prove more:
-      - steps-and-facts.md
-      - scripts.md
+      - supported.md
       - models.md
       - large-tables.md
-      - integrations.md
-  - Publish or check a story:
+  - Stories and methods:
       - publishing.md
-      - sites.md
-      - audit.md
-  - Agree on a method:
-      - four-steps.md
       - methods.md
-      - standard-methods.md
-      - custodians.md
-      - register.md
-  - Run a server:
+  - Servers:
       - server.md
       - deployment.md
-      - backups.md
-      - regions.md
-      - ceremony.md
   - Reference:
-      - supported.md
-      - reference/operations.md
-      - tables.md
-      - catalogue.md
-      - reference/policy.md
+      - Policies, variables and Python: reference/index.md
       - reference/commands.md
-      - reference/python.md
+      - reference/operations.md
       - benchmarks.md
       - compatibility.md
       - security.md
@@ -174,6 +152,18 @@ nav:
           - specification/http-api.md
           - specification/stack.md
           - specification/telemetry.md
+      - Limits and rare cases:
+          - specification/tracking.md
+          - specification/disclosure-limits.md
+          - specification/code-limits.md
+          - specification/claim-limits.md
+          - specification/large-limits.md
+          - specification/story-limits.md
+          - specification/method-limits.md
+          - specification/standard-settings.md
+          - specification/policies.md
+          - specification/runbooks.md
+          - specification/earlier-releases.md
       - Retired:
           - specification/retired/index.md
           - specification/retired/columns.md

@@ -1,5 +1,5 @@
 #!/usr/bin/env bash
-# Rebuilds the ledger from its backups. See docs/backups.md.
+# Rebuilds the ledger from its backups. See docs/deployment.md#backups.
 set -euo pipefail
 root=$(cd "$(dirname "$0")/.." && pwd)
 read -ra zkp <<<"${ZKP:-zkp}"

@@ -14,7 +14,7 @@ import click
 import pytest
 
 import zkp_nb as zkp
-from tests.stories.methods.guides import GUIDES, code_blocks
+from tests.stories.methods.guides import FOUR_STEPS, GUIDES, code_blocks
 from zkp_nb.cli import cli
 from zkp_nb.notebook.magics import ZkpMagics
 
@@ -24,14 +24,14 @@ PAGES = [
     *sorted((ROOT / "docs").rglob("*.md")),
 ]
 NOT_GUIDES = {
-    # Their commands need servers or a download. The job `backups` runs those for a local cluster.
-    *("backups", "ceremony", "deployment", "regions", "register"),
+    # Its commands need servers. The job `backups` runs those for a local cluster.
+    "deployment",
     # Their commands run benchmarks and tests.
     *("benchmarks", "testing"),
     # Its examples are parts of the package's source.
     "extending",
-    # A test of its own runs it.
-    "four-steps",
+    # A test of its own runs its first part.
+    FOUR_STEPS,
 }
 
 
@@ -69,7 +69,7 @@ def test_the_site_builds_and_fetches_nothing(tmp_path: Path) -> None:
         parser = Fetched()
         parser.feed(page.read_text("utf-8"))
         assert parser.found == [], page.name
-    claims = (tmp_path / "site" / "catalogue.html").read_text("utf-8")
+    claims = (tmp_path / "site" / "models.html").read_text("utf-8")
     assert 'id="zkp_nb.proving.claims.columns.fill_nulls"' in claims
 
 
@@ -127,7 +127,7 @@ def test_tests_in_the_text_exist() -> None:
 
 def unknown_words(line: str) -> list[str]:
     """The subcommand or the options of a command line that `zkp` does not have."""
-    words = line.partition(" #")[0].partition("&&")[0].split()
+    words = line.split()
     command: click.Command = cli
     while isinstance(command, click.Group) and words and re.fullmatch(r"[a-z][a-z-]*", words[0]):
         if words[0] not in command.commands:
@@ -137,11 +137,54 @@ def unknown_words(line: str) -> list[str]:
     return [word for word in words if word.startswith("--") and word.partition("=")[0] not in options]
 
 
+def command_lines(text: str, program: str) -> list[str]:
+    """The arguments of each call of a program in a page's code, also after `&&` and over several lines."""
+    lines = []
+    for block, inline in re.findall(r"^ *```\w*\n(.*?)^ *```|`([^`\n]+)`", text, re.M | re.S):
+        code = (block or inline).replace("\\\n", " ")
+        code = re.sub(r"""(?<= )("[^"\n]*"|'[^'\n]*')""", "TEXT", code)
+        lines += re.findall(rf"(?:^|[ (]|bin/){re.escape(program)} ([^\n|&;#)]*)", code, re.M)
+    return lines
+
+
+def calls(program: str) -> set[tuple[str, str]]:
+    """The arguments of each call of a program in the documentation, with its page."""
+    lines = {(page.name, line) for page in PAGES for line in command_lines(page.read_text("utf-8"), program)}
+    assert lines, program
+    return lines
+
+
+def test_every_call_in_a_page_is_seen() -> None:
+    page = "Run `zkp log`.\n```sh\ncd a && K=$(zkp key show)\nzkp sign --by 'A & B' \\\n--yes # --no\n```\n"
+    lines = [line.split() for line in command_lines(page, "zkp")]
+    assert lines == [["log"], ["key", "show"], ["sign", "--by", "TEXT", "--yes"]]
+
+
 def test_commands_and_options_in_the_text_exist() -> None:
     assert unknown_words("key crate") == ["crate"]
     assert unknown_words("check out --signer KEY --singer KEY") == ["--singer"]
-    lines = mentioned(r"(?m)(?:`|^|^\$ )zkp ([^`\n|]*)")
-    assert {(page, line) for page, line in lines if unknown_words(line)} == set()
+    assert {(page, line) for page, line in calls("zkp") if unknown_words(line)} == set()
+
+
+@pytest.mark.skipif(sys.platform == "win32", reason="these scripts are for a POSIX shell")
+@pytest.mark.parametrize("script", ["./deploy.sh", "scripts/disaster-recovery.sh"])
+def test_options_of_the_scripts_in_the_text_exist(script: str) -> None:
+    # `deploy.sh token` and `deploy.sh restore` pass their options on.
+    usages = [
+        subprocess.check_output(["bash", path, "--help"], cwd=ROOT, text=True)
+        for path in (script, "scripts/disaster-recovery.sh")
+    ]
+    known = {"--help", "--role", *re.findall(r"--[a-z][a-z-]*", "".join(usages))}
+    for page, line in calls(script):
+        own_words = re.split(r"\b(?:compose|zkp) | -- ", line)[0]
+        assert set(re.findall(r"--[a-z][a-z-]*", own_words)) <= known, (page, line)
+
+
+def test_the_guides_keep_to_their_budget() -> None:
+    for_developers = {"architecture.md", "design.md", "extending.md", "testing.md", "CONTRIBUTING.md"}
+    guides = [page for page in PAGES if "specification" not in page.parts and page.name not in for_developers]
+    guides.remove(ROOT / "docs/reference/commands.md")
+    assert sum(len(page.read_text("utf-8").split()) for page in guides) <= 40_000
 
 
 def test_the_python_reference_has_every_export() -> None:
@@ -160,7 +203,7 @@ def test_the_examples_of_every_guide_are_run() -> None:
     names = {
         page.relative_to(ROOT / "docs").with_suffix("").as_posix() for page in pages if code_blocks(page)
     }
-    assert names - NOT_GUIDES == set(GUIDES)
+    assert names - NOT_GUIDES == {name for name in GUIDES if "#" not in name}
 
 
 @pytest.mark.parametrize("path", sorted((ROOT / "notebooks").glob("*.ipynb")), ids=lambda path: path.stem)

@@ -9,7 +9,7 @@ groups:
         labels: {severity: page}
         annotations:
           summary: The log is not what was signed. Nothing more is signed.
-          todo: Change nothing in the database. Look in the nodes' logs for the entry, then repair it as docs/backups.md describes.
+          todo: Change nothing in the database. Look in the nodes' logs for the entry, then repair it as docs/specification/runbooks.md describes.
 
       - alert: LedgerDown
         expr: (sum(zkp_node_ready) or vector(0)) == 0
@@ -166,14 +166,14 @@ groups:
         labels: {severity: ticket}
         annotations:
           summary: There has been no backup of the database for two days.
-          todo: Read the backup scheduler's log (journalctl -u zkp-backup); see docs/backups.md.
+          todo: Read the backup scheduler's log (journalctl -u zkp-backup); see docs/deployment.md#backups.
 
       - alert: BackupFailed
         expr: max by (repository) (zkp_backup_failed) == 1
         labels: {severity: ticket}
         annotations:
           summary: "The last backup, verification or copy of WAL failed in the repository {{ $labels.repository }}."
-          todo: Read the backup scheduler's log (journalctl -u zkp-backup); see docs/backups.md.
+          todo: Read the backup scheduler's log (journalctl -u zkp-backup); see docs/deployment.md#backups.
 
       - alert: BackupDamaged
         expr: time() - max by (repository) (zkp_backup_damaged_time_seconds) < 86400
@@ -202,14 +202,14 @@ groups:
         labels: {severity: page}
         annotations:
           summary: The database was restored from a backup, and accepts no entries.
-          todo: Run zkp backups resume with your readers' newest checkpoints; see docs/backups.md.
+          todo: Run zkp backups resume with your readers' newest checkpoints; see docs/deployment.md#backups.
 
       - alert: PromotedDatabaseFenced
         expr: max(zkp_promotion_fenced) == 1
         labels: {severity: page}
         annotations:
           summary: A database server was promoted after etcd was lost. It may lack entries, and accepts no new ones.
-          todo: Copy the data folders of the servers that are still down. Then see "Losing etcd" in docs/backups.md.
+          todo: Copy the data folders of the servers that are still down. Then see "Losing etcd" in docs/deployment.md.
 
       - alert: SetupDiffers
         expr: zkp_setup_differs == 1

@@ -36,8 +36,8 @@ def on_files(files: Files, config: MkDocsConfig) -> Files:
 
 
 def on_page_markdown(markdown: str, *, page: Any, **_: Any) -> str:
-    """Completes the catalogue, and leads links to the repository's root to the site's pages of the same content."""
-    if page.file.src_uri == "catalogue.md":
+    """Appends the claims to their page, and leads links to the repository's root to the site's own pages."""
+    if page.file.src_uri == "models.md":
         markdown += f"\n{_claims()}"
     depth = page.file.src_uri.count("/")
     up = "../" * depth

@@ -34,7 +34,7 @@ check_cluster() {
     [[ ${ZKP_ROLLOUT_SECONDS:-1} =~ ^[1-9][0-9]*$ ]] || problems+=("ZKP_ROLLOUT_SECONDS is not a positive number.")
     [[ ${ZKP_SIZE:-small} =~ ^(small|standard)$ ]] || problems+=("ZKP_SIZE is neither small nor standard.")
     [[ ${ZKP_REGIONS:-1} =~ ^[13]$ ]] \
-        || problems+=("ZKP_REGIONS is neither 1 nor 3. With two regions, see Two regions in docs/regions.md.")
+        || problems+=("ZKP_REGIONS is neither 1 nor 3. With two regions, see Two regions in docs/deployment.md.")
     command -v kubectl >/dev/null || problems+=("kubectl is not installed. See https://kubernetes.io/docs/tasks/tools/")
     report
     kubectl config current-context >/dev/null 2>&1 || fail "kubectl has no current context. Choose one: kubectl config use-context NAME"
@@ -288,7 +288,7 @@ restore_cluster() {
         || fail "The backup needs the secrets it was made with: ./deploy.sh kubernetes import-secrets < ledger-secrets.yaml"
     if [ -n "$wal_from" ]; then
         [[ $restore_from == pvc://* && $wal_from == "$own_backups"/* ]] \
-            || fail "On Kubernetes, a restore reads no folder of this machine. Copy the pg_wal into a server's backup volume as $own_backups/pg_wal, and add --restore-from=pvc://CLAIM --wal-from=$own_backups/pg_wal. See Missing entries in docs/backups.md."
+            || fail "On Kubernetes, a restore reads no folder of this machine. Copy the pg_wal into a server's backup volume as $own_backups/pg_wal, and add --restore-from=pvc://CLAIM --wal-from=$own_backups/pg_wal. See Missing entries in docs/deployment.md."
         restore_options+=("--wal-from=$wal_from")
     fi
     if [ -n "$has_location" ]; then

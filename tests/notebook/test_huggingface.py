@@ -16,7 +16,7 @@ from zkp_nb.notebook import session
 
 pytestmark = pytest.mark.slow("workflows")
 
-TABLES = Path(__file__).parents[2] / "docs" / "tables.md"
+TABLES = Path(__file__).parents[2] / "docs" / "supported.md"
 
 SALES = pd.DataFrame(
     {

@@ -1,4 +1,4 @@
-"""Verified receipts in the formats of other tools. See docs/integrations.md.
+"""Verified receipts in the formats of other tools. See docs/large-tables.md#exports.
 
 Each function imports its library when it is called, so only the extras that are used need to be installed.
 """

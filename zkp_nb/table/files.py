@@ -1,4 +1,4 @@
-"""Data files to Arrow tables: chooses the reader for a path (docs/tables.md#reading-files)."""
+"""Data files to Arrow tables: chooses the reader for a path (docs/supported.md#reading-files)."""
 
 from __future__ import annotations
 

@@ -129,7 +129,7 @@ def from_frame(
 ) -> Table:
     """Canonical table of a frame: equal data give equal cells, whatever the library or the physical types.
 
-    Without declarations every column gets its natural type (docs/tables.md). The result is a snapshot.
+    Without declarations every column gets its natural type (docs/supported.md). The result is a snapshot.
 
     Args:
         frame: pandas or polars DataFrame or Series, dataset of Hugging Face or pyarrow, or any table with the Arrow

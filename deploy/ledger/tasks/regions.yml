@@ -6,7 +6,7 @@
     that: problems | length == 0
     fail_msg: >-
       {{ problems | join(' ') }} Put each of at least three machines into a region of its own.
-      With only two regions, remove every ledger_region, and see "Two regions" in docs/regions.md.
+      With only two regions, remove every ledger_region, and see "Two regions" in docs/deployment.md.
     quiet: true
   run_once: true
 - name: The backups outlive any one region

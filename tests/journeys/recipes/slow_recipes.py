@@ -1,4 +1,4 @@
-"""The recipes of docs/integrations.md, run by DVC and Dagster themselves. The job `integrations` installs those."""
+"""The recipes of docs/large-tables.md, run by DVC and Dagster themselves. The job `integrations` installs those."""
 
 from __future__ import annotations
 
@@ -13,11 +13,11 @@ import pytest
 
 import zkp_nb as zkp
 
-PAGE = (Path(__file__).parents[3] / "docs" / "integrations.md").read_text("utf-8")
+PAGE = (Path(__file__).parents[3] / "docs" / "large-tables.md").read_text("utf-8")
 
 
 def recipe(heading: str) -> str:
-    return re.search(rf"^## {heading}\n.*?^```\w+\n(.*?)^```", PAGE, re.M | re.S)[1]
+    return re.search(rf"^### {heading}\n.*?^```\w+\n(.*?)^```", PAGE, re.M | re.S)[1]
 
 
 def run(*command: str) -> str:

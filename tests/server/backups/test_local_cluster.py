@@ -12,6 +12,7 @@ from pathlib import Path
 
 import pytest
 
+from tests.stories.methods.guides import FOUR_STEPS, guide_blocks
 from zkp_nb.cli import run
 from zkp_nb.errors import ZkpError
 from zkp_nb.server.deploy.local import backups, layout, programs
@@ -21,13 +22,20 @@ DOCS = Path(__file__).parents[3] / "docs"
 PREVIOUS = os.environ.get("ZKP_NB_PREVIOUS")
 
 
-def shell_blocks(page):
-    return re.findall(r"^```sh\n(.*?)^```", (DOCS / page).read_text(), re.M | re.S)
+def cluster_blocks():
+    return re.findall(r"^```sh\n(.*?)^```", (DOCS / "deployment.md").read_text(), re.M | re.S)
 
 
 def deployment_block(words):
-    (block,) = (block for block in shell_blocks("deployment.md") if words in block)
+    (block,) = (block for block in cluster_blocks() if words in block)
     return block
+
+
+def backup_blocks():
+    """The manual's commands that back a local cluster up, restore it, and prove on."""
+    blocks = cluster_blocks()
+    first = blocks.index(deployment_block("zkp cluster backup"))
+    return blocks[first : first + 3]
 
 
 def run_script(blocks, home, python=sys.executable):
@@ -39,7 +47,7 @@ def run_script(blocks, home, python=sys.executable):
 
 def pay_gap_on_the_cluster(*before_the_manual):
     """The four steps, with the commands that deployment.md puts before its third step."""
-    prepare, agree, sign, prove, check = shell_blocks("four-steps.md")
+    prepare, agree, sign, prove, check = (code for _, code in guide_blocks(FOUR_STEPS))
     prepare = prepare.removeprefix(". .venv/bin/activate\n").replace("mktemp -d", "mktemp -d -p ~")
     connect = deployment_block("ZKP_NB_PROVER=remote")
     return [f"cd '{DOCS.parent}'", prepare, agree, sign, *before_the_manual, connect, prove, check]
@@ -48,7 +56,7 @@ def pay_gap_on_the_cluster(*before_the_manual):
 @pytest.mark.timeout(1800)  # it starts a cluster twice, beside the drill and other jobs
 def test_the_manual_restores_every_acknowledged_entry(home, capsys):
     failover = deployment_block("zkp cluster kill primary")
-    back_up, restore, prove_on = shell_blocks("backups.md")[:3]
+    back_up, restore, prove_on = backup_blocks()
     too_early = "! zkp prove loans.csv --claim 'max(\"amount\")' 2> fenced.txt"
     restore = restore.replace("zkp cluster resume", f"{too_early}\nzkp cluster resume")
     script = [
@@ -97,7 +105,7 @@ def test_the_manual_restores_every_acknowledged_entry(home, capsys):
 def test_an_update_is_rolled_back_with_every_entry(home):
     """The clients stay on the previous release, as the manual says."""
     cluster = f"'{sys.executable}' -m zkp_nb.cli cluster"
-    back_up, _, prove_on = shell_blocks("backups.md")[:3]
+    back_up, _, prove_on = backup_blocks()
     script = [
         back_up, "zkp cluster down",
         f"{cluster} up", "zkp prove loans.csv --claim 'sum(\"amount\")'", f"{cluster} backup",

@@ -201,7 +201,7 @@ def test_backups_with_more_than_the_server_are_restored(stack, operator, client)
 
 def test_the_manuals_copy_of_a_servers_wal_completes_the_backups(stack, operator, client):
     _, newest = lose_all_but_a_server_with_more(operator, client, "only-in-the-wal")
-    manual = (ROOT / "docs/backups.md").read_text()
+    manual = (ROOT / "docs/deployment.md").read_text()
     (commands,) = re.findall(r"```sh\n([^`]*--wal-from pg_wal\n)```", manual)
     printed = operator.shell(commands.replace("sudo ", ""))
     resume_and_go_on(operator, client, printed, newest, "after-the-wal")

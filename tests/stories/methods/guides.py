@@ -1,4 +1,8 @@
-"""The guides whose examples test_manual.py runs, with what each takes for granted and what it must achieve."""
+"""The guides whose examples test_manual.py runs, with what each takes for granted and what it must achieve.
+
+A page may have several parts, each of which starts afresh. `PAGE#HEADING` names the part from that heading to the
+page's next part in `GUIDES`, and `PAGE` names the part at its top.
+"""
 
 import re
 from pathlib import Path
@@ -14,16 +18,38 @@ class Guide(NamedTuple):
     """Cells that run before them, between blank lines. They can call `fixture(NAME)` and `setenv(NAME, VALUE)`."""
 
 
+def _blocks(text):
+    return re.findall(r"^```(python|sh)\n(.*?)^```", text, re.M | re.S)
+
+
 def code_blocks(page):
-    return re.findall(r"^```(python|sh)\n(.*?)^```", (ROOT / page).read_text("utf-8"), re.M | re.S)
+    return _blocks((ROOT / page).read_text("utf-8"))
+
+
+def _start(name, text):
+    heading = name.partition("#")[2]
+    return text.index(f"\n## {heading}\n") if heading else 0
+
+
+def guide_text(name):
+    page = name.partition("#")[0]
+    text = (ROOT / f"docs/{page}.md").read_text("utf-8")
+    start = _start(name, text)
+    starts = [_start(part, text) for part in GUIDES if part.startswith(f"{page}#")]
+    end = min((other for other in starts if other > start), default=len(text))
+    return text[start:end]
 
 
 def guide_blocks(name):
-    if name == "server":  # Its other examples need a running server.
-        return [(language, code) for language, code in code_blocks("docs/server.md") if "Ledger.open" in code]
+    blocks = _blocks(guide_text(name))
+    if name == "server":  # Its other examples need a running server or a download.
+        return [(language, code) for language, code in blocks if "Ledger.open" in code]
     # The job `integrations` installs Dagster, and runs its recipe.
-    return [(language, code) for language, code in code_blocks(f"docs/{name}.md") if "dagster" not in code]
+    return [(language, code) for language, code in blocks if "dagster" not in code]
 
+
+FOUR_STEPS = "methods"
+"""The part with the pay gap job, which `run_pay_gap` runs in a shell."""
 
 LOANS = """
 loans = pd.DataFrame({"id": range(30), "age": range(8, 38), "income": range(100, 130), "state": "CA"})
@@ -49,7 +75,7 @@ OWN_CACHE = "setenv('ZKP_NB_CACHE', str(fixture('tmp_path') / '.cache'))\n"
 PAY_NOTEBOOK = f"""
 import nbformat
 shutil.copy(ROOT / "notebooks/staff.csv", ".")
-cell = nbformat.v4.new_code_cell({guide_blocks("publishing")[0][1]!r})
+cell = nbformat.v4.new_code_cell({code_blocks("docs/publishing.md")[0][1]!r})
 nbformat.write(nbformat.v4.new_notebook(cells=[cell]), "pay.ipynb")
 """
 VISITS_AND_NAMES = """
@@ -64,26 +90,9 @@ visits.groupby(visits["name"].str[:1]).size().rename("n").to_csv("initials.csv")
 """
 
 GUIDES = {
-    "audit": Guide(
-        """
-assert audit.status == "confirmed" and "13.6" in Path("confirmed.ipynb").read_text("utf-8")
-assert zkp.verify("adults.zkp", table=adults, opening="adults.opening").ok
-assert "Credit model" in Path("model.html").read_text("utf-8")
-test.zkp.prove(zkp.sum("ill")).save("sum.zkp")
-"timestamps" in Path("sum.zkp").read_text("utf-8")
-""",
-        "shutil.copytree(fixture('pay_gap') / 'union', '.', dirs_exist_ok=True)"
-        + LOANS
-        + TEST_SET
-        + """
-receipt = adults.zkp.prove(zkp.filter("age >= 18"), parents=loans)
-scored = pd.DataFrame({"label": [0, 1] * 10, "predicted": [0, 1, 1, 1] * 5, "income": range(20)})
-scored.zkp.prove(zkp.confusion("label", "predicted"), zkp.mean("income")).save("model.zkp")
-""",
-    ),
-    "catalogue": Guide("adults.zkp.verify().exact", LOANS),
+    "models": Guide("adults.zkp.verify().exact", LOANS),
     "reference/commands": Guide("'119.5' in str(zkp.trace('.'))", LOANS),
-    "custodians": Guide(
+    "methods#Hand over and prove": Guide(
         "len(list(Path('slips').glob('*.slip'))) == 60",
         OWN_CACHE
         + """
@@ -103,9 +112,7 @@ assert "explode" in Path("out.source").read_text()
 assert zkp.verify("out/by_region.csv.zkp").exact
 "output rule is proven" in str(zkp.audit("checked"))
 """,
-        KEY
-        + """
-pd.DataFrame({"age": range(20), "ward": 1}).to_csv("patients.csv", index=False)
+        """
 words = pd.DataFrame({"text": ["a b", "c d"]})
 %zkp_track on
 
@@ -121,7 +128,7 @@ size = session.project().ledger.size
         "zkp.check_result('out', signers=Path('editor.pub').read_text().strip()).verdict == 'confirmed'",
         OWN_CACHE + "shutil.copy(ROOT / 'notebooks/staff.csv', '.')",
     ),
-    "integrations": Guide("zkp.trace(folder).came_from('adults', 'loans')"),
+    "large-tables#Exports": Guide("zkp.trace(folder).came_from('adults', 'loans')"),
     "large-tables": Guide(
         """
 statuses = [line.status for line in project.log()]
@@ -148,7 +155,7 @@ pq.write_to_dataset(pa.table({"age": range(40)}), "loans")
 """,
     ),
     "server": Guide("KnownLogs.open().knows(ledger.key)", "setenv('ZKP_NB_PROJECT', '.zkp')" + TEST_SET),
-    "methods": Guide(
+    "methods#Agree": Guide(
         """
 assert "60.0%" in Path("confirmed.ipynb").read_text("utf-8")
 method = zkp.Method.read("pay_gap.method")
@@ -164,7 +171,7 @@ flights = {"day": 1, "carrier": "UA", "origin": ["EWR", "JFK"] * 300, "dep_delay
 pd.DataFrame(flights).to_csv("departures.csv", index=False)
 """,
     ),
-    "models": Guide(
+    "models#Regressions": Guide(
         """
 assert "[proven]" in str(card) and "Training: Its gradient is within" in str(card)
 assert ranking.notes.unproven == ()
@@ -173,11 +180,11 @@ zkp.trace("receipts").came_from("model predictions", "visits").exact
 """
     ),
     "notebook": Guide("totals.zkp.verify().exact and zkp.check_result('out').verdict == 'draft'", OWN_CACHE),
-    "steps-and-facts": Guide(
+    "notebook#Prove a step or a fact": Guide(
         "receipt.status == 'proven' and len(zkp.verify('out/by_state.csv.zkp').published.rows) == 2",
         OWN_CACHE,
     ),
-    "scripts": Guide(
+    "notebook#Prove a script": Guide(
         """
 verdict = zkp.verify("costly.parquet.zkp")
 verdict.exact and len(verdict.published.rows) == 2
@@ -188,34 +195,20 @@ verdict.exact and len(verdict.published.rows) == 2
         "Path('pay.result.html').exists() and zkp.check_result('pay.result').trace.published",
         OWN_CACHE + PAY_NOTEBOOK,
     ),
-    "sites": Guide(
+    "publishing#Give a story a link": Guide(
         "'The source was wrong' in ''.join(page.read_text() for page in Path('docs').glob('register/*/*.html'))",
         OWN_CACHE + PAY_NOTEBOOK,
     ),
     "trails": Guide(
         """
-from tests.stories.results.conftest import party
-with party("editor"):
-    editor = zkp.create_key("editor@example.org")
-    zkp.sign_request("staff.request", "Compared with the export")
-assert "Nobody has signed `staff`" in zkp.check_result("train.html").summary
-%zkp_track off
-list(zkp.adopt_signatures("staff.signed", signer=editor).statements) == ["staff"] and zkp.check_result(
-    "train.html", table="train.parquet", opening="train.opening"
-).to_json()["trail"]["file"]
+editor = Path("editor.pub").read_text().strip()
+assert editor in Path("site/.well-known/zkp-signers.json").read_text()
+assert zkp.check_result("out", signers=editor).verdict == "confirmed"
+zkp.check_result("train.html", table="train.parquet", opening="train.opening").to_json()["trail"]["file"]
 """,
         OWN_CACHE + 'shutil.copy(ROOT / "notebooks/staff.csv", ".")',
     ),
-    "signers": Guide(
-        """
-assert "The export lacked June" in Path("site/.well-known/zkp-signers.json").read_text()
-story = zkp.check_result("pay.result").method
-(statement,) = story.sources["staff"].signatures
-zkp.check_result("pay.result", story.agreement_id, signers=statement.key).verdict == "confirmed"
-""",
-        OWN_CACHE + PAY_NOTEBOOK,
-    ),
-    "reference/policy": Guide(
+    "reference/index": Guide(
         "scored.zkp.verify().exact and 'min_rows = 20' in Path('policy.toml').read_text()",
         TEST_SET
         + """
@@ -226,10 +219,10 @@ QUERY = "SELECT ill, CASE WHEN income > cutoff THEN 1 ELSE 0 END AS guess FROM t
 scored = zkp.sql(QUERY, test=test, weights=weights)
 """,
     ),
-    "standard-methods": Guide(
-        "'quartiles' in zkp.Method.read('uk-gender-pay-gap.agreement').outputs and 'categories' in method.outputs",
+    "methods#Standard methods": Guide(
+        "'quartiles' in zkp.Method.read('uk-gender-pay-gap.agreement').outputs",
         KEY + TO + OWN_CACHE + "shutil.copy(ROOT / 'docs/examples/payroll.xlsx', '.')\n",
     ),
     "supported": Guide("orphans.zkp.verify().exact and receipt.verify().exact and claimed.verify().exact"),
-    "tables": Guide("zkp.verify('stock.zkp').exact"),
+    "supported#Reading files": Guide("zkp.verify('stock.zkp').exact"),
 }

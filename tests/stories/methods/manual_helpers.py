@@ -9,7 +9,7 @@ import pytest
 
 from tests.notebook.conftest import notebook as notebook
 from tests.proving.distributed.conftest import client as client
-from tests.stories.methods.guides import ROOT, code_blocks
+from tests.stories.methods.guides import FOUR_STEPS, ROOT, guide_blocks
 from tests.table.sources.conftest import catalog as catalog
 from tests.verification.auditing.conftest import authority as authority
 
@@ -26,7 +26,7 @@ def run_shell(code, env, cwd=None, python=sys.executable):
 
 
 def run_pay_gap(folder, python=sys.executable):
-    blocks = [code for _, code in code_blocks("docs/four-steps.md")]
+    blocks = [code for _, code in guide_blocks(FOUR_STEPS)]
     script = f"echo {NEXT_STEP}\n".join(blocks)
     script = script.removeprefix(". .venv/bin/activate\n").replace("$(mktemp -d)", '"$WORK"')
     env = {name: value for name, value in os.environ.items() if not name.startswith("ZKP_NB_")}

@@ -6,13 +6,12 @@ import shlex
 import shutil
 from pathlib import Path
 
-import nbformat
 import pytest
 
 import zkp_nb as zkp
 from tests.notebook.conftest import notebook as notebook
 from tests.proving.distributed.conftest import client as client
-from tests.stories.methods.guides import GUIDES, ROOT, code_blocks, guide_blocks
+from tests.stories.methods.guides import FOUR_STEPS, GUIDES, ROOT, code_blocks, guide_blocks, guide_text
 from tests.stories.methods.manual_helpers import NEXT_STEP, run_pay_gap, run_shell
 from tests.stories.results.conftest import repack
 from tests.stories.results.step_output_helpers import MAX_LINES, beside_figures, beside_method
@@ -21,8 +20,8 @@ from tests.verification.auditing.conftest import authority as authority
 from zkp_nb import cli
 from zkp_nb.notebook import session
 
-NOT_RUN = re.compile(r"^(pip install|.*python benchmarks/|zkp export log --witness).*\n", re.M)
-"""Lines that install packages, take minutes, or need the server of the job `witness`."""
+NOT_RUN = re.compile(r"^pip install.*\n", re.M)
+"""Lines that install packages."""
 
 
 ENVIRONMENT = {
@@ -80,18 +79,14 @@ def test_the_readme_works_in_its_order(notebook, tmp_path, monkeypatch):
     monkeypatch.setenv("ZKP_NB_DATA", str(tmp_path / ".data"))
     monkeypatch.delenv("ZKP_NB_SIGNING_KEY", raising=False)
     shutil.copy(ROOT / "notebooks/staff.csv", ".")
-    _, _, prove, track, ask, sign, check, story, publish = (code for _, code in code_blocks("README.md"))
+    _, _, prove, track, ask, sign, check = (code for _, code in code_blocks("README.md"))
     for cell in (prove, track, ask):
         notebook.run(cell)
     run_shell(sign, os.environ)
     for cell in (prove, track):
         notebook.run(cell)
     run_shell(check, os.environ)
-    nbformat.write(nbformat.v4.new_notebook(cells=[nbformat.v4.new_code_cell(story)]), "story.ipynb")
-    run_shell(publish, os.environ)
-    story_id = zkp.check_result("story.result").method.agreement_id
     editor = Path("editor.pub").read_text().strip()
-    assert zkp.check_result("story.result", story_id, signers=editor).verdict == "confirmed"
     assert zkp.check_result("out", signers=editor).verdict == "confirmed"
 
 
@@ -112,7 +107,7 @@ def test_the_four_steps_print_few_lines_and_the_manual_quotes_the_verdict(pay_ga
     assert len(beside_method(agreed)) <= MAX_LINES
     after_method = others[0][others[0].index("The method reads") :]
     assert [len(beside_figures(text)) <= MAX_LINES for text in (after_method, *others[1:])] == [True] * 3
-    (quote,) = re.findall(r"```text\n(.*?)```", (ROOT / "docs/four-steps.md").read_text("utf-8"), re.DOTALL)
+    (quote,) = re.findall(r"```text\n(.*?)```", guide_text(FOUR_STEPS), re.DOTALL)
     for fragment in re.split(r"\n|\.\.\.", quote):
         assert fragment in others[-1]
 

@@ -81,7 +81,7 @@ def test_a_date_is_its_first_instant_in_utc(tmp_path, authority, written):
 
 
 def test_the_example_in_the_manual_has_only_placeholders_to_fill_in(tmp_path, release, authority):
-    manual = (Path(__file__).parents[3] / "docs" / "reference" / "policy.md").read_text("utf-8")
+    manual = (Path(__file__).parents[3] / "docs" / "reference" / "index.md").read_text("utf-8")
     example = re.findall(r"^```toml\n(.*?)^```", manual, re.M | re.S)[0]
     (tmp_path / "tsa-root.pem").write_bytes(authority.root.read_bytes())
     example = re.sub(r"<id of \w+>", "0" * 64, example)

@@ -271,7 +271,7 @@ def test_a_long_step_is_shortened_but_whole_in_json(sender):
 
 def example_policy(sender, train):
     """Commits the tables of the manual's policy and proves them disjoint. Returns the policy and its query."""
-    manual = (Path(__file__).parents[3] / "docs" / "reference" / "policy.md").read_text("utf-8")
+    manual = (Path(__file__).parents[3] / "docs" / "reference" / "index.md").read_text("utf-8")
     example = tomllib.loads(re.findall(r"^```toml\n(.*?)^```", manual, re.M | re.S)[0])
     sender.commit("test", PATIENTS.drop(columns="guess"))
     sender.commit("train", train)

@@ -1,4 +1,4 @@
-"""Chooses whether a new column of strings is packed or hashed (docs/tables.md, packed strings).
+"""Chooses whether a new column of strings is packed or hashed (docs/supported.md, packed strings).
 
 String functions and order are cheap on packed columns, and committing many distinct strings is cheap on hashed ones.
 Columns that may be compared with each other get one type, because converting between the encodings proves SHA-256.

@@ -13,7 +13,7 @@ together: 1                   # how many machines are changed at once; more than
 restoring: false              # whether the machines are installed for restore.yml, and so have no database yet
 powers: ""                    # a file of `zkp ceremony` on this machine: the set-up with which the nodes prove
 
-# With both of these there are backups; `backups: true` gives local ones alone. See docs/backups.md.
+# With both of these there are backups; `backups: true` gives local ones alone. See docs/deployment.md#backups.
 # s3_access_key and s3_secret_key belong into the vault.
 s3_endpoint: ""
 s3_bucket: ""

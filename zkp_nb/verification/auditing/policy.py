@@ -1,4 +1,4 @@
-"""An audit policy: whom the reader trusts, and what receipts must show. See `docs/reference/policy.md`.
+"""An audit policy: whom the reader trusts, and what receipts must show. See `docs/reference/index.md`.
 
 A rule that is misread would pass silently, so unknown keys, empty lists and ambiguous values are errors.
 """

@@ -263,7 +263,7 @@ def test_every_kind_of_statement_has_its_size_in_the_specification() -> None:
 
 
 def test_every_claim_is_in_the_catalogue() -> None:
-    text = (Path(__file__).parents[4] / "docs" / "catalogue.md").read_text()
+    text = (Path(__file__).parents[4] / "docs" / "models.md").read_text()
     assert [name for name in claims.__all__ if name not in claims.ALIASES and f"`{name}`" not in text] == []
 
 

@@ -122,7 +122,7 @@ def test_the_workbook_of_the_guide_gives_the_printed_gaps():
     )
     gaps = rows_of(evaluate(method.outputs["gaps"], {"payroll": frame}))
     printed = "\n".join(f"| {measure:21} | {percent:7} |" for measure, percent in gaps)
-    assert f"percent |\n{printed}\n\n" in (docs / "standard-methods.md").read_text("utf-8")
+    assert f"percent |\n{printed}\n\n" in (docs / "methods.md").read_text("utf-8")
 
 
 def test_categories_and_ids_get_one_spelling(read):
