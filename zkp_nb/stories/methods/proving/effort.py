@@ -13,7 +13,7 @@ from zkp_nb.proving.statements.plans.shared import BYTES_PER_CELL, local_cell_li
 from zkp_nb.util.memory import available_memory
 from zkp_nb.util.reason_kinds import warning_note
 
-# Rough figures for the machine of docs/benchmarks.md. The work on cells uses all cores, and that on columns one.
+# Rough figures for two cores of a 2 GHz Intel Xeon. The work on cells uses all cores, and that on columns one.
 _SECONDS_PER_CELL: Final = 3e-6
 _SECONDS_PER_COLUMN: Final = 6e-3
 _BASE_BYTES: Final = 400_000_000
