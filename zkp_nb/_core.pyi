@@ -153,6 +153,15 @@ class Bases:
     def read(path: str | PathLike[str], progress: Progress | None = None) -> Bases:
         """What :meth:`write` wrote, not yet checked."""
 
+    @staticmethod
+    def install_file(
+        path: str | PathLike[str], folder: str | PathLike[str], progress: Progress | None = None
+    ) -> Srs:
+        """Reads and installs a file. The later lanes of its deepest grid are decoded and checked on first use.
+
+        The call that first needs them raises :class:`Rejected` if they are wrong.
+        """
+
     @property
     def grids(self) -> tuple[int, list[int]]:
         """The lanes of the deepest grid, and the depths, ascending."""

@@ -288,12 +288,23 @@ def current_srs(
         return srs
     except _core.Interrupted as error:
         raise ProvingInterrupted("Making the setup was stopped.", todo="Run it again to go on.") from error
+    except _core.Rejected as error:
+        raise wrong_bases(error) from None
     except (_core.CoreError, OSError) as error:
         raise SetupError(
             "The setup cannot be used.",
             why=str(error),
             todo=f"See that {folder} can be written and has room, or name another folder in ZKP_NB_CACHE.",
         ) from error
+
+
+def wrong_bases(cause: Exception) -> SetupError:
+    """The error for points of an installed setup that fail their check when they are first needed."""
+    return SetupError(
+        "The setup's points for a table of this size are wrong, so they were not used.",
+        why=str(cause),
+        todo="Ask for the file that brought the setup again, and repeat the command with it.",
+    )
 
 
 def check_grid(srs: Srs, depth: int, lanes: int) -> None:

@@ -127,7 +127,8 @@ def public_start(path: str | PathLike[str]) -> str:
 def use(path: str | PathLike[str], progress: Progress | None = None) -> str:
     """Checks the trusted setup in a file, and uses it for everything that this user commits from now on.
 
-    The points for large tables are computed from a copy of its powers of tau when they are first needed.
+    The points for large tables are computed from a copy of its powers of tau, or are unpacked and checked, when they
+    are first needed.
 
     Returns:
         Its `srs_id`.
@@ -149,8 +150,11 @@ def install(path: str | PathLike[str], progress: Progress | None = None) -> str:
         digest = file_digest(file)
         if srs_id := installed_from(digest, held_lanes(file)):
             return srs_id
-        points = _core.Bases.read(file, progress) if holds_bases(file) else _core.Ceremony.read(file)
-        srs_id = points.install(setups_folder(), progress).srs_id.hex()
+        if holds_bases(file):
+            setup = _core.Bases.install_file(file, setups_folder(), progress)
+        else:
+            setup = _core.Ceremony.read(file).install(setups_folder(), progress)
+        srs_id = setup.srs_id.hex()
         if file_digest(file) == digest:  # Somebody may have contributed to the file meanwhile.
             remember_installed(digest, srs_id)
     return srs_id

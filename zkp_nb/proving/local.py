@@ -20,7 +20,7 @@ from zkp_nb.formats.cells.encoding import Cells
 from zkp_nb.progress import Progress, stage
 from zkp_nb.proving.engine_errors import EngineFault, fault_of
 from zkp_nb.proving.protocol import CommittedTable, Task
-from zkp_nb.srs import MIN_DEPTH, check_mixed_sizes, current_srs, is_unmade, table_depth
+from zkp_nb.srs import MIN_DEPTH, check_mixed_sizes, current_srs, is_unmade, table_depth, wrong_bases
 from zkp_nb.table import Table
 from zkp_nb.util.interruption import interruptible
 from zkp_nb.util.threads import map_in_threads
@@ -57,11 +57,15 @@ class LocalProver:
 
     @contextmanager
     def _loading_bases(self, rows: int) -> Iterator[None]:
-        """Reads the stored bases for a table in the background. An error recurs when they are needed."""
+        """Reads the stored bases for a table in the background. Other errors than wrong points recur later."""
         depth = table_depth(rows)
         with ThreadPoolExecutor(1) as thread:
-            thread.submit((self._srs or self.srs()).prepare, depth, Extent(depth, rows).lanes)
-            yield
+            loading = thread.submit((self._srs or self.srs()).prepare, depth, Extent(depth, rows).lanes)
+            try:
+                yield
+            finally:
+                if isinstance(error := loading.exception(), _core.Rejected):
+                    raise wrong_bases(error) from None
 
     def has_no_setup_yet(self) -> bool:
         """Whether its setup is a development setup that has yet to be generated."""

@@ -182,7 +182,7 @@ def _extracted_setup(bundle: Bundle, scratch: Path) -> Path:
 
 
 def _checked_setup(bases: Path, name: str, progress: Progress | None) -> bytes:
-    """Returns the verification key, once every point has been checked against it."""
+    """Returns the verification key, once the setup is installed. Its later lanes are checked on first use."""
     try:
         ceremony.install(bases, stage(progress, "set-up"))
     except SetupError as error:

@@ -196,7 +196,7 @@ def _checked_seed(file: Path, table: Table, record: DatasetRecord, trail: TrailA
 
 
 def _installed_setup(file: Path, scratch: Path, record: DatasetRecord, chain: Chain) -> Path | None:
-    """Installs the setup of a record, which checks every point. Returns the copy of its file, if it came with one."""
+    """Installs the setup of a record. Returns the copy of its file, if it came with one."""
     if not (chain.is_under_signers_setup and file.is_file()):
         if not installed_has_room(record.srs_id, record.n_rows):
             raise _Broken(*(_NO_SETUP if chain.is_under_signers_setup else _NO_PUBLIC_SETUP))

@@ -45,6 +45,20 @@ impl Bases {
         })
     }
 
+    #[staticmethod]
+    #[pyo3(signature = (path, folder, progress=None))]
+    fn install_file(
+        py: Python<'_>,
+        path: PathBuf,
+        folder: PathBuf,
+        progress: Progress<'_>,
+    ) -> PyResult<Srs> {
+        let srs = run_with_progress(py, &pool::ALL, progress, |task| {
+            SetupBases::install_file(&path, &folder, task)
+        })?;
+        Ok(Srs { srs: srs.into() })
+    }
+
     fn write(&self, py: Python<'_>, path: PathBuf) -> PyResult<()> {
         run_with_progress(py, &pool::ALL, None, |_| self.0.write(&path))
     }

@@ -12,6 +12,7 @@ mod ptau;
 mod record;
 
 pub use bases::SetupBases;
+pub(crate) use bases::{LaterLanes, POINT_BYTES};
 pub use certificate::{Participants, Start, members};
 pub use powers::Powers;
 pub use ptau::read as read_ptau;

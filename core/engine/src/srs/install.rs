@@ -1,7 +1,7 @@
 //! Installs a setup from its bases, or from its powers. Powers are stored, and grids grow from them on demand.
 
 use super::{KEY_FILE, Kind, Srs, WINDOW, WINDOWS, lagrange, lock, missing, unusable};
-use crate::ceremony::SetupBases;
+use crate::ceremony::{POINT_BYTES, SetupBases};
 use crate::domain::BLINDING;
 use crate::error::Result;
 use crate::key::VerificationKey;
@@ -58,7 +58,13 @@ impl Srs {
     }
 
     /// As [`Srs::install`], from checked bases. Other lanes that the folder already has are kept.
-    pub(crate) fn install_bases(folder: &Path, bases: &SetupBases, task: &Task) -> Result<Self> {
+    /// `later` has the encoded points of further whole files of the deepest grid, which are not checked yet.
+    pub(crate) fn install_bases(
+        folder: &Path,
+        bases: &SetupBases,
+        later: &[[u8; POINT_BYTES]],
+        task: &Task,
+    ) -> Result<Self> {
         std::fs::create_dir_all(folder).map_err(|e| unusable(folder, e))?;
         let key = VerificationKey::parse(bases.key().bytes())?;
         let shapes = key.shapes;
@@ -68,6 +74,15 @@ impl Srs {
             for lanes in kind.files(shapes, kind.held(shapes, bases.lanes())) {
                 let cells = lanes.start * kind.points()..lanes.end * kind.points();
                 srs.write_lanes(kind, &lanes, &bases.points_of(kind)[cells])?;
+                task.step(0)?;
+            }
+        }
+        let (kind, depth) = (Kind::Grid(shapes.deepest()), shapes.deepest());
+        let files = kind.files(shapes, bases.lanes() + later.len() / depth);
+        for lanes in files.filter(|lanes| lanes.start >= bases.lanes()) {
+            if !is_readable(&srs.part(kind, &lanes)) {
+                let start = (lanes.start - bases.lanes()) * depth;
+                srs.write_packed(kind, &lanes, &later[start..][..lanes.len() * depth])?;
                 task.step(0)?;
             }
         }
@@ -99,7 +114,9 @@ impl Srs {
         }
         let kind = Kind::Grid(shapes.deepest());
         let files = kind.files(shapes, shapes.lanes);
-        let stored = files.take_while(|lanes| self.part(kind, lanes).0.exists());
+        // In this order, since another process may write the points and then delete the packed file.
+        let stored = files
+            .take_while(|lanes| self.is_packed(kind, lanes) || self.part(kind, lanes).0.exists());
         // Without its first file it is not small but damaged, which reading it will report.
         stored.last().map_or(shapes.lanes, |lanes| lanes.end)
     }
@@ -116,7 +133,8 @@ impl Srs {
         Kind::all(shapes).all(|kind| {
             let is_usable = |lanes: Range<usize>| {
                 let part = self.part(kind, &lanes);
-                is_readable(&part)
+                self.is_packed(kind, &lanes)
+                    || is_readable(&part)
                     || (has_powers && self.can_defer(kind, &lanes) && !part.0.exists())
             };
             kind.files(shapes, kind.held(shapes, deep)).all(is_usable)

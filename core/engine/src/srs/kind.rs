@@ -108,6 +108,11 @@ impl Kind {
         first.min(self.lanes(shapes))
     }
 
+    /// The lanes of its first file.
+    pub fn first_file(self, shapes: Shapes) -> Range<usize> {
+        0..self.first(shapes)
+    }
+
     /// The lane ranges of the files that cover `lanes` lanes.
     pub fn files(self, shapes: Shapes, lanes: usize) -> impl Iterator<Item = Range<usize>> {
         let all = self.lanes(shapes);

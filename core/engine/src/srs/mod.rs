@@ -4,6 +4,7 @@ mod install;
 mod kind;
 mod lagrange;
 mod lanes;
+mod packed;
 pub(crate) mod trapdoor;
 
 pub(crate) use kind::Kind;
@@ -302,12 +303,14 @@ impl Srs {
     /// The progress units of computing the points of one file.
     fn work(&self, kind: Kind, lanes: &Range<usize>) -> u64 {
         match kind {
+            _ if self.is_packed(kind, lanes) => 2 * (lanes.len() * kind.points()) as u64,
             Kind::Grid(depth) if self.tau.is_none() => lagrange::work(depth, lanes.len()),
             _ => (lanes.len() * kind.points()) as u64,
         }
     }
 
-    /// The points of one file. If it is missing or damaged, they are computed from the trapdoor or the stored powers.
+    /// The points of one file. If it is missing or damaged, they are unpacked, or computed from the trapdoor or the
+    /// stored powers.
     fn points_of_file(
         &self,
         kind: Kind,
@@ -316,16 +319,23 @@ impl Srs {
         task: &Task,
     ) -> Result<Vec<G1Affine>> {
         let part = self.part(kind, lanes);
-        self.file(&part, announced, task, || {
-            task.expect(self.work(kind, lanes) - announced);
+        let is_packed = self.is_packed(kind, lanes);
+        let points = self.file(&part, announced, is_packed, task, || {
+            task.expect(self.work(kind, lanes).saturating_sub(announced));
             match (self.tau, kind) {
                 (Some(tau), _) => {
                     multiples(&Zeroizing::new(kind.scalars(tau, lanes.clone())), task)
                 }
+                (None, Kind::Grid(depth)) if is_packed => self.unpack(depth, lanes, task),
                 (None, Kind::Grid(depth)) => self.grid_from_powers(depth, lanes, task),
                 (None, _) => Err(missing(&part.0)),
             }
-        })
+        })?;
+        if is_packed {
+            // Another process may have deleted it, and one that stays only takes room.
+            let _ = std::fs::remove_file(self.packed_path(kind, lanes));
+        }
+        Ok(points)
     }
 
     /// The file of some lanes.
@@ -347,7 +357,7 @@ impl Srs {
             return Ok(Vec::new());
         }
         let part = self.near_part(kind);
-        self.file(&part, 0, task, || {
+        self.file(&part, 0, false, task, || {
             let tau = self.tau.ok_or_else(|| missing(&part.0))?;
             task.expect(part.1.count as u64);
             let points = Zeroizing::new(kind.scalars(tau, 0..lanes));
@@ -375,6 +385,7 @@ impl Srs {
         &self,
         part: &(PathBuf, Part),
         announced: u64,
+        is_packed: bool,
         task: &Task,
         compute: impl FnOnce() -> Result<Vec<G1Affine>>,
     ) -> Result<Vec<G1Affine>> {
@@ -388,7 +399,7 @@ impl Srs {
         if let Some(points) = known()? {
             return Ok(points);
         }
-        if self.tau.is_none() && !self.powers_part().0.exists() {
+        if self.tau.is_none() && !is_packed && !self.powers_part().0.exists() {
             return Err(missing(&part.0));
         }
         let _lock = lock(&self.folder)?;

@@ -7,8 +7,10 @@ mod generate;
 #[cfg(test)]
 mod tests;
 
+pub(crate) use check::LaterLanes;
+
 use crate::encoding::{g1_to_bytes, points_from_bytes};
-use crate::error::{Result, argument};
+use crate::error::{Error, Result, argument};
 use crate::key::{Shapes, VerificationKey};
 use crate::srs::{Kind, Srs, unusable};
 use crate::store::write_atomically;
@@ -19,7 +21,7 @@ use zkp_kernels::G1Affine;
 use zkp_kernels::affine::BATCH;
 
 const MAGIC: &[u8; 16] = b"zkp-grid-bas/1\0\0";
-const POINT_BYTES: usize = 32;
+pub(crate) const POINT_BYTES: usize = 32;
 const DAMAGED: &str = "it is damaged, or it is no file of bases";
 
 /// A verification key with the points that a prover needs. Nothing is trusted before [`SetupBases::check`].
@@ -29,6 +31,8 @@ pub struct SetupBases {
     lanes: usize,
     /// Each kind, lane by lane.
     points: Vec<G1Affine>,
+    /// This process computed the points from their secret, so they need no check.
+    is_own: bool,
 }
 
 impl SetupBases {
@@ -44,7 +48,12 @@ impl SetupBases {
         for kind in Kind::all(shapes) {
             points.extend(srs.by_lane(kind, kind.held(shapes, lanes), task)?);
         }
-        Ok(SetupBases { key, lanes, points })
+        Ok(SetupBases {
+            key,
+            lanes,
+            points,
+            is_own: false,
+        })
     }
 
     /// The verification key.
@@ -66,13 +75,30 @@ impl SetupBases {
         &self.points[start..start + count(kind)]
     }
 
-    /// Checks the bases, and then installs them in a subfolder named after the setup's id.
+    /// Checks the bases unless they were just generated, and then installs them in a subfolder named after the setup's id.
     ///
     /// # Errors
     /// Those of [`SetupBases::check`], and [`crate::Error::Setup`] if the folder cannot be written.
     pub fn install(&self, folder: &Path, task: &Task) -> Result<Srs> {
-        self.check(task)?;
-        Srs::install_bases(&folder.join(self.key.hex_id()), self, task)
+        if !self.is_own {
+            self.check(task)?;
+        }
+        Srs::install_bases(&folder.join(self.key.hex_id()), self, &[], task)
+    }
+
+    /// As [`SetupBases::read`] and [`SetupBases::install`], for the first lanes of the deepest grid. The others are
+    /// stored as they are, and are decoded and checked when they are first needed.
+    ///
+    /// # Errors
+    /// Those of both.
+    pub fn install_file(path: &Path, folder: &Path, task: &Task) -> Result<Srs> {
+        let bytes = std::fs::read(path).map_err(|e| unusable(path, e))?;
+        let (key, _, encoded) = split(&bytes).ok_or_else(|| unusable(path, DAMAGED))?;
+        let lanes = Kind::Grid(key.shapes.deepest()).first_file(key.shapes).end;
+        let (first, later) = encoded.split_at(point_count(key.shapes, lanes));
+        let bases = Self::decode(path, key, lanes, first, task)?;
+        bases.check(task)?;
+        Srs::install_bases(&folder.join(bases.key.hex_id()), &bases, later, task)
     }
 
     /// Writes the bases to a file atomically.
@@ -99,17 +125,42 @@ impl SetupBases {
     pub fn read(path: &Path, task: &Task) -> Result<Self> {
         let bytes = std::fs::read(path).map_err(|e| unusable(path, e))?;
         let (key, lanes, encoded) = split(&bytes).ok_or_else(|| unusable(path, DAMAGED))?;
-        let mut points = vec![G1Affine::identity(); encoded.len()];
-        task.expect(points.len() as u64);
-        let batches = points.par_chunks_mut(BATCH).zip(encoded.par_chunks(BATCH));
-        batches.try_for_each(|(points, encoded)| {
-            for (point, decoded) in points.iter_mut().zip(points_from_bytes(encoded)) {
-                *point = decoded.ok_or_else(|| unusable(path, DAMAGED))?;
-            }
-            task.step(points.len() as u64)
-        })?;
-        Ok(SetupBases { key, lanes, points })
+        Self::decode(path, key, lanes, encoded, task)
     }
+
+    fn decode(
+        path: &Path,
+        key: VerificationKey,
+        lanes: usize,
+        encoded: &[[u8; POINT_BYTES]],
+        task: &Task,
+    ) -> Result<Self> {
+        task.expect(encoded.len() as u64);
+        let points = decode_points(encoded, task, &|| unusable(path, DAMAGED))?;
+        Ok(SetupBases {
+            key,
+            lanes,
+            points,
+            is_own: false,
+        })
+    }
+}
+
+/// Decodes points, with one unit of progress for each. `damaged` gives the error for one that is not on the curve.
+fn decode_points(
+    encoded: &[[u8; POINT_BYTES]],
+    task: &Task,
+    damaged: &(dyn Fn() -> Error + Sync),
+) -> Result<Vec<G1Affine>> {
+    let mut points = vec![G1Affine::identity(); encoded.len()];
+    let batches = points.par_chunks_mut(BATCH).zip(encoded.par_chunks(BATCH));
+    batches.try_for_each(|(points, encoded)| {
+        for (point, decoded) in points.iter_mut().zip(points_from_bytes(encoded)) {
+            *point = decoded.ok_or_else(damaged)?;
+        }
+        task.step(points.len() as u64)
+    })?;
+    Ok(points)
 }
 
 /// The key, the lanes and the encoded points of a file.

@@ -2,7 +2,6 @@
 
 use super::generate::logarithms;
 use super::*;
-use crate::Error;
 use crate::ceremony::certificate::{certify_with_secret, key_logarithms};
 use crate::ceremony::record::Record;
 use crate::ceremony::{Powers, members};
@@ -38,6 +37,7 @@ fn bases_with_key(tau: Fr, change: impl Fn(&mut [Fr])) -> SetupBases {
         key,
         lanes: HELD,
         points: multiples(&scalars, &Task::default()).unwrap(),
+        is_own: false,
     }
 }
 
