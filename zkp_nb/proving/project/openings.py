@@ -15,6 +15,7 @@ from zkp_nb.proving import CommittedTable, Prover
 from zkp_nb.proving.project.setups import Setups
 from zkp_nb.proving.project.workspace import Workspace
 from zkp_nb.proving.runner import Job, Runner, Site
+from zkp_nb.proving.vault import Vault
 from zkp_nb.receipt import Dataset
 from zkp_nb.srs import DEVELOPMENT, known_key, srs_id_of
 from zkp_nb.verification.openings import AnyOpening, Opening, opened_table
@@ -32,6 +33,7 @@ _SERVER_SETUP: Final = (
     "`zkp cluster setup FILE` on a local cluster, `zkp setup cluster FILE` on any other, or `zkp ceremony use FILE` "
     "and a restart on a single node."
 )
+_PROOF_NOTE: Final = "opening proof "
 _ASK_AGAIN: Final = "Use the table, the receipt and the opening that were sent together, unchanged."
 
 
@@ -45,7 +47,7 @@ def make_opening(workspace: Workspace, prover: Prover, frame: object, progress: 
         )
     if not record.partitions:
         table = workspace.tables[workspace.resolve(record)]
-        return _open_table(workspace.tables.setups, table, progress)
+        return _open_table(workspace.tables.setups, workspace.tables.vault, table, progress)
     dataset = frame if isinstance(frame, Dataset) else workspace.recorder.dataset(record)
     partitions = workspace.streams.commit_partitioned(workspace, dataset, None, progress).partitions
     proofs = Runner(prover, progress).results(
@@ -55,19 +57,28 @@ def make_opening(workspace: Workspace, prover: Prover, frame: object, progress: 
     return Opening(version=3, dataset=record.id, seed=seeds.hex(), proof=b"".join(proofs).hex())
 
 
-def _open_table(setups: Setups, held: CommittedTable, progress: Progress | None) -> Opening:
+def _open_table(setups: Setups, vault: Vault, held: CommittedTable, progress: Progress | None) -> Opening:
     """A signer could forge an opening under their own setup, so the author then signs the values too."""
     record = held.record
-    with setups.scope():
-        setups.choose([record.srs_id])
-        proof = setups.open(held, progress)
-    opening = Opening(dataset=record.id, seed=held.seed.hex(), proof=proof.hex())
+    proof = vault.note(_PROOF_NOTE + record.id) or _prove_opening(setups, vault, held, progress)
+    opening = Opening(dataset=record.id, seed=held.seed.hex(), proof=proof)
     if not setups.signed.is_signers(record.srs_id):
         return opening
     cells = opened_table(held.table, record, held.seed).columns
     return opening.model_copy(
         update={"version": 4, "seal": ValuesSeal.of(record.id, cells, required_signer())}
     )
+
+
+def _prove_opening(setups: Setups, vault: Vault, held: CommittedTable, progress: Progress | None) -> str:
+    """Returns the proof of an opening in hex. It depends only on the dataset, so the vault keeps it with the seed."""
+    record = held.record
+    with setups.scope():
+        setups.choose([record.srs_id])
+        proof = setups.open(held, progress).hex()
+        if setups.current_id() == record.srs_id:  # Under any other setup it does not verify.
+            vault.put_note(_PROOF_NOTE + record.id, record.id, proof)
+    return proof
 
 
 def _prove_partition_opening(site: Site, partition: Partition) -> bytes:
