@@ -115,6 +115,7 @@ nav:
           - specification/strict.md
           - specification/floats.md
           - specification/shortcuts.md
+          - specification/lean-circuits.md
           - specification/distributions.md
           - specification/trees.md
           - specification/regression.md

@@ -6,6 +6,7 @@ import pandas as pd
 import pytest
 
 from tests.circuits.statements.plans.building import S, T, select
+from tests.circuits.statements.plans.lean.helpers import deduplicated
 from tests.circuits.statements.plans.shuffles_helpers import FIRST_TWO
 from tests.server.conftest import serving, token
 from zkp_nb.errors import LedgerError, StatementError
@@ -42,6 +43,18 @@ def test_a_shuffle_is_summed_only_if_the_server_reads_that(settings, tmp_path, m
     table = pd.DataFrame({"x": [10, 11, 12, 13, 14]})
     with serving(create_app(settings())) as url:
         receipt = prove_through(url, tmp_path / "project", FIRST_TWO, table, table.sample(2, random_state=0))
+    assert receipt.verify().exact
+    assert receipt.file.version == written
+
+
+@pytest.mark.slow("server")
+@pytest.mark.parametrize(("newest", "written"), [(11, 6), (12, 12)])
+def test_a_large_step_is_lean_only_if_the_server_reads_that(settings, tmp_path, monkeypatch, newest, written):
+    state_newest_format(monkeypatch, newest)
+    table = pd.DataFrame({"x": range(5000), "k": [row * row % 701 for row in range(5000)]})
+    with serving(create_app(settings())) as url:
+        output = table.drop_duplicates("k")[["x"]]
+        receipt = prove_through(url, tmp_path / "project", deduplicated(), table, output)
     assert receipt.verify().exact
     assert receipt.file.version == written
 

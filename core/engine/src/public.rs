@@ -1,7 +1,8 @@
-//! Public columns: masks and row indices (specification: argument, section 5).
+//! Public columns: masks, row indices and powers (specification: argument, section 5).
 
+use crate::domain::powers;
 use crate::program::Extent;
-use ark_ff::AdditiveGroup;
+use ark_ff::{AdditiveGroup, Field};
 use serde::Deserialize;
 use std::ops::Range;
 use zkp_kernels::{FieldBackend, Fr};
@@ -11,6 +12,7 @@ use zkp_kernels::{FieldBackend, Fr};
 pub enum Kind {
     Mask,
     Index,
+    Powers,
 }
 
 /// A structured column that the verifier evaluates by itself.
@@ -18,6 +20,8 @@ pub enum Kind {
 pub struct Public {
     pub kind: Kind,
     pub extent: Extent,
+    /// The scalar node whose powers it holds, if it is of that kind.
+    pub base: Option<usize>,
 }
 
 impl Public {
@@ -41,9 +45,16 @@ impl Public {
         self.extent.rows % self.extent.data()
     }
 
+    /// The value of its base, given those of all scalar nodes; 1 for a mask or an index.
+    fn base_value(&self, scalars: &[Option<Fr>]) -> Fr {
+        // Parsing made sure that the node is scalar.
+        (self.base).map_or(Fr::ONE, |node| scalars[node].unwrap_or_default())
+    }
+
     /// What multiplies each lane's Lagrange polynomial, as `(constant, per-lane factor, partial)`
     /// given by cells: lane `j < j0` has `constant + j * slope`, lane `j0` has `partial`.
-    fn cells(&self, depth: usize) -> [Vec<Fr>; 3] {
+    /// Of powers, lane `j < j0` has `constant` times `base^(D' j)`.
+    fn cells(&self, depth: usize, base: Fr) -> [Vec<Fr>; 3] {
         let (data, rest, j0) = (self.extent.data(), self.rest(), self.full_lanes());
         let fill = |n: usize, cell: &dyn Fn(usize) -> u64| -> Vec<Fr> {
             (0..depth)
@@ -57,15 +68,30 @@ impl Public {
                 fill(data, &|_| data as u64),
                 fill(rest, &|i| (data * j0 + i) as u64),
             ],
+            Kind::Powers => {
+                let before = base.pow([(data * j0) as u64]);
+                let mut constant = powers(base, data);
+                let mut partial: Vec<Fr> = constant[..rest].iter().map(|x| before * x).collect();
+                constant.resize(depth, Fr::ZERO);
+                partial.resize(depth, Fr::ZERO);
+                [constant, fill(0, &|_| 0), partial]
+            }
         }
     }
 
     /// The three polynomials in `Z` from which all lanes are built. `of` converts each from its values on the
     /// program's `H_A`.
-    pub fn along_depth<T>(&self, depth: usize, of: impl FnMut(Vec<Fr>) -> T) -> AlongDepth<T> {
-        let [constant, slope, partial] = self.cells(depth).map(of);
+    pub fn along_depth<T>(
+        &self,
+        depth: usize,
+        scalars: &[Option<Fr>],
+        of: impl FnMut(Vec<Fr>) -> T,
+    ) -> AlongDepth<T> {
+        let base = self.base_value(scalars);
+        let [constant, slope, partial] = self.cells(depth, base).map(of);
         AlongDepth {
             public: *self,
+            ratio: base.pow([self.extent.data() as u64]),
             constant,
             slope,
             partial,
@@ -73,7 +99,7 @@ impl Public {
     }
 
     /// The public column at `(Z, X)`, from the Lagrange polynomials of both axes there.
-    pub fn at_point(&self, depth: &Axis, lanes: &Axis) -> Fr {
+    pub fn at_point(&self, depth: &Axis, lanes: &Axis, scalars: &[Option<Fr>]) -> Fr {
         let (data, rest, j0) = (self.extent.data(), self.rest(), self.full_lanes());
         let (full, part) = (depth.sum(data), depth.sum(rest));
         let last = lanes.at(j0);
@@ -84,6 +110,12 @@ impl Public {
                 d * lanes.weighted(j0) * full
                     + lanes.sum(j0) * depth.weighted(data)
                     + last * (d * Fr::from(j0 as u64) * part + depth.weighted(rest))
+            }
+            Kind::Powers => {
+                let base = self.base_value(scalars);
+                let ratio = base.pow([data as u64]);
+                lanes.power_sum(j0, ratio) * depth.power_sum(data, base)
+                    + last * ratio.pow([j0 as u64]) * depth.power_sum(rest, base)
             }
         }
     }
@@ -117,6 +149,11 @@ impl Axis {
         self.sums[n]
     }
 
+    /// The sum of the first `n` values, each times `base` to the power of its index.
+    fn power_sum(&self, n: usize, base: Fr) -> Fr {
+        (0..n).rfold(Fr::ZERO, |sum, i| sum * base + self.at(i))
+    }
+
     /// The sum of the first `n` values, each times its index: `n` times their sum, minus the prefix sums of lengths 1
     /// to `n`.
     fn weighted(&self, n: usize) -> Fr {
@@ -138,6 +175,8 @@ fn running(values: impl Iterator<Item = Fr>) -> Vec<Fr> {
 #[derive(Clone)]
 pub struct AlongDepth<T> {
     public: Public,
+    /// The factor from one lane to the next, which is 1 unless it holds powers.
+    ratio: Fr,
     constant: T,
     slope: T,
     partial: T,
@@ -160,7 +199,7 @@ impl AlongDepth<Fr> {
         (0..lanes)
             .map(|j| {
                 let v = value;
-                value += self.slope;
+                value = value * self.ratio + self.slope;
                 match j.cmp(&j0) {
                     std::cmp::Ordering::Less => v,
                     std::cmp::Ordering::Equal => self.partial,
@@ -193,7 +232,10 @@ impl<T: Clone> AlongDepth<Vec<T>> {
         }
         let wanted = &mut buffer[range.clone()];
         wanted.clone_from_slice(&self.constant[range.clone()]);
-        backend.add_scaled(wanted, &self.slope[range.clone()], Fr::from(lane as u64));
+        match self.public.kind {
+            Kind::Powers => backend.scale(wanted, self.ratio.pow([lane as u64])),
+            _ => backend.add_scaled(wanted, &self.slope[range.clone()], Fr::from(lane as u64)),
+        }
         buffer
     }
 }
@@ -206,12 +248,15 @@ mod tests {
 
     const LANES: usize = 1024;
 
-    fn cell(p: &Public, lane: usize, i: usize) -> u64 {
+    const BASE: u64 = 7;
+
+    fn cell(p: &Public, lane: usize, i: usize) -> Fr {
         let m = lane * p.extent.data() + i;
         match p.kind {
-            _ if i >= p.extent.data() || m >= p.extent.rows => 0,
-            Kind::Mask => 1,
-            Kind::Index => m as u64,
+            _ if i >= p.extent.data() || m >= p.extent.rows => Fr::ZERO,
+            Kind::Mask => Fr::ONE,
+            Kind::Index => Fr::from(m as u64),
+            Kind::Powers => Fr::from(BASE).pow([m as u64]),
         }
     }
 
@@ -231,14 +276,16 @@ mod tests {
             (16, 7777),
             (4, 1),
         ] {
-            for kind in [Kind::Mask, Kind::Index] {
+            for kind in [Kind::Mask, Kind::Index, Kind::Powers] {
+                let scalars = [Some(Fr::from(BASE))];
                 let p = Public {
                     kind,
                     extent: Extent { depth: own, rows },
+                    base: (kind == Kind::Powers).then_some(0),
                 };
-                let along = p.along_depth(16, |cells| cells);
+                let along = p.along_depth(16, &scalars, |cells| cells);
                 let at_z = p
-                    .along_depth(16, |cells| {
+                    .along_depth(16, &scalars, |cells| {
                         cells.iter().zip(&lz).map(|(c, l)| *c * l).sum::<Fr>()
                     })
                     .lanes(LANES);
@@ -246,14 +293,14 @@ mod tests {
                 let mut value = Fr::ZERO;
                 for j in 0..LANES {
                     let lane = along.lane(Portable, j, &(0..zero.len()), &mut buffer, &zero);
-                    let expected: Vec<Fr> = (0..16).map(|i| Fr::from(cell(&p, j, i))).collect();
+                    let expected: Vec<Fr> = (0..16).map(|i| cell(&p, j, i)).collect();
                     assert_eq!(lane, expected);
                     assert!(j < p.first_zero_lane() || lane == zero);
                     let at: Fr = expected.iter().zip(&lz).map(|(c, l)| *c * l).sum();
                     assert_eq!(at_z[j], at);
                     value += at * lx[j];
                 }
-                assert_eq!(p.at_point(&axes[0], &axes[1]), value);
+                assert_eq!(p.at_point(&axes[0], &axes[1], &scalars), value);
             }
         }
     }

@@ -288,7 +288,7 @@ fn combine(
     let publics: Vec<Fr> = program
         .publics
         .iter()
-        .map(|p| p.at_point(&lz, &lx))
+        .map(|p| p.at_point(&lz, &lx, &scalars))
         .collect();
     let powers_of = |x: Fr, n: usize| powers(x, n + 1);
     let chis = powers_of(chi, program.sums.len());

@@ -15,7 +15,7 @@ from tests.circuits.differential.choices import OPTIONS
 from tests.circuits.differential.comparison import Verdict, compare
 from tests.circuits.differential.generator import draw_case
 from tests.circuits.differential.shrinking import shrink
-from zkp_nb.circuits.plans.circuit import LATEST
+from zkp_nb.circuits.plans.circuit import LATEST, LEAN
 
 GRADES = ("exact", "weak", "refused", "false", "crashed")
 WITNESS_SAMPLE = 10
@@ -59,11 +59,15 @@ class Report:
         return "\n".join(lines)
 
 
-def search(seeds, version=LATEST):
-    """Compares the case of each seed, and prints a reduced case for each fault."""
+def search(seeds, version=None):
+    """Compares the case of each seed, and prints a reduced case for each fault. By default two versions alternate."""
     report = Report()
     for seed in seeds:
-        case, options = draw_case(seed), {"version": version, "checks_witness": seed % WITNESS_SAMPLE == 0}
+        case = draw_case(seed)
+        options = {
+            "version": version or (LATEST, LEAN)[seed % 2],
+            "checks_witness": seed // 2 % WITNESS_SAMPLE == 0,
+        }
         report.add(comparison := compare(case, **options))
         if comparison.verdict in (Verdict.ROUNDING, Verdict.TIES):  # No proof backs these explanations.
             print(f"Seed {seed}: {comparison.verdict}", flush=True)
@@ -82,7 +86,7 @@ def main():
     parser = argparse.ArgumentParser(description=__doc__)
     parser.add_argument("--seed", type=int, default=0, help="of the first plan")
     parser.add_argument("--plans", type=int, default=5000)
-    parser.add_argument("--version", type=int, default=LATEST, help="of the lowering")
+    parser.add_argument("--version", type=int, help="of the lowering; by default 4 and 5 in turn")
     arguments = parser.parse_args()
     gc.freeze()  # With the default settings, the collector scans the imported modules again and again.
     gc.set_threshold(20_000)

@@ -18,6 +18,7 @@ from zkp_nb.circuits.plans.constraints import rows_of
 from zkp_nb.circuits.plans.floats.leeway import leeway_of
 from zkp_nb.circuits.plans.statement import PlanStatement, table_fields
 from zkp_nb.circuits.plans.values import EPOCH, of_column
+from zkp_nb.circuits.programs.builder import Builder
 from zkp_nb.circuits.programs.program import MAX_LARGE_PROOF
 from zkp_nb.formats.cells.encoding import hash_scalar
 from zkp_nb.formats.cells.packed import unpack_scalar
@@ -34,6 +35,15 @@ def check_witness(circuit):
     """The lowering checks equations and ranges as it goes. This checks the recorded constraints, lookups included."""
     small = (constraint for constraint in circuit.constraints if rows_of(constraint) <= MAX_CHECKED_ROWS)
     assert all(holds(circuit, constraint) for constraint in small), "the witness breaks a constraint"
+
+
+def check_inline_cells(statement, tables, expected):
+    """A server has only the statement and the tables, and must compute the same columns from them."""
+    data = {bound.dataset_id: bound.table for bound in tables}
+    again = statement._lower(Builder(records_of(*tables)), data).compact_cells(expected)
+    assert all(again[wire].tolist() == cells.tolist() for wire, cells in expected.items()), (
+        "other inline cells"
+    )
 
 
 def weaknesses(statement, records):
@@ -62,15 +72,17 @@ class SingleTableProver:
             check_witness(circuit)
         sources = {name: bound.source for name, bound in self.inputs.items()}
         with patch.object(
-            circuit, "witness_columns", dict
+            circuit, "witness_columns", lambda *_: {}
         ):  # Nothing is committed, so they need no encoding.
-            fields = Evaluation.of(circuit, ordered_by, output.source, MAX_LARGE_PROOF).fields
+            evaluation = Evaluation.of(circuit, ordered_by, output.source, MAX_LARGE_PROOF)
         statement = PlanStatement(
             inputs=tuple(bound.dataset_id for bound in self.inputs.values()),
             outputs=(output.dataset_id,),
             plan=self.plan,
-            **table_fields(self.plan, sources, output.source) | fields,
+            **table_fields(self.plan, sources, output.source) | evaluation.fields,
         )
+        if evaluation.inline_cells:
+            check_inline_cells(statement, [output, *self.inputs.values()], evaluation.inline_cells)
         return weaknesses(statement, records_of(output, *self.inputs.values()))
 
     def witness_result(self, schema):

@@ -112,9 +112,11 @@ class Columns:
         data = public.depth - 3
         over = dict(enumerate(self.depth_lagrange(z)))
         result = [0] * self.L
+        base = None if public.base is None else self.scalars()[public.base]
         for m in range(public.rows):
             i, j = m % data, m // data
-            result[j] += over[i] * (1 if public.kind == "mask" else m)
+            cell = 1 if public.kind == "mask" else m if public.kind == "index" else pow(base, m, ORDER)
+            result[j] += over[i] * cell
         return [v % ORDER for v in result]
 
     def depth_lagrange(self, z: int) -> list[int]:

@@ -80,6 +80,10 @@ class Builder:
     def mask(self, depth: int, rows: int) -> int:
         return self.public("mask", depth, rows)
 
+    def powers(self, base: int, depth: int, rows: int) -> int:
+        column = {"kind": "powers", "depth": depth, "rows": rows, "base": base}
+        return self.node("pub", self._add("public", column))
+
     def sel(self) -> int:
         """The mask of all data cells in the lanes of what is listed so far."""
         listed = [item for name in ("commitments", "public", "aux") for item in self.fields[name]]

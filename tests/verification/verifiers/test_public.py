@@ -17,11 +17,14 @@ def columns(draw: st.DrawFn) -> tuple[int, PublicColumn]:
     own = draw(st.sampled_from([4, 8, 16]))
     depth = draw(st.sampled_from([d for d in (4, 8, 16, 32) if d >= own]))
     rows = draw(st.integers(0, (own - 3) * LANES))
-    return depth, PublicColumn(draw(st.sampled_from(["mask", "index"])), own, rows)
+    kind = draw(st.sampled_from(["mask", "index", "powers"]))
+    return depth, PublicColumn(kind, own, rows, 0 if kind == "powers" else None)
 
 
-@given(columns(), st.integers(2, ORDER - 1), st.integers(2, ORDER - 1))
-def test_masks_and_indices(given_column: tuple[int, PublicColumn], beta: int, beta_lane: int) -> None:
+@given(columns(), st.integers(2, ORDER - 1), st.integers(2, ORDER - 1), st.integers(0, ORDER - 1))
+def test_masks_indices_and_powers(
+    given_column: tuple[int, PublicColumn], beta: int, beta_lane: int, base: int
+) -> None:
     depth, column = given_column
     if pow(beta, depth, ORDER) == 1 or pow(beta_lane, LANES, ORDER) == 1:
         return
@@ -29,10 +32,10 @@ def test_masks_and_indices(given_column: tuple[int, PublicColumn], beta: int, be
     over_lanes = lagrange_basis(axis_points(LANES), LANES, beta_lane)
     data = column.depth - 3
     expected = sum(
-        (1 if column.kind == "mask" else m) * over_depth[m % data] * over_lanes[m // data]
+        {"mask": 1, "index": m, "powers": base**m}[column.kind] * over_depth[m % data] * over_lanes[m // data]
         for m in range(column.rows)
     )
-    assert PublicColumns(depth, LANES, beta, beta_lane).value(column) == expected % ORDER
+    assert PublicColumns(depth, LANES, beta, beta_lane).value(column, {0: base}) == expected % ORDER
 
 
 def test_grids_are_nested() -> None:

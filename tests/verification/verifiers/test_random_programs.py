@@ -40,6 +40,8 @@ class Tables:
             self.expressions.append((b.aux(self.own, self.rows), self.aux[-1], 1))
         index = b.public("index", self.own, self.rows)
         self.expressions.append((index, list(range(self.rows)), 1))
+        powers = b.powers(b.constant(-3), self.own, self.rows)
+        self.expressions.append((powers, [(-3) ** row for row in range(self.rows)], 1))
         self.expressions.append((b.constant(7), [7] * self.rows, 0))
 
     def _values(self) -> list[int]:

@@ -9,7 +9,7 @@ from pydantic import BaseModel, Field, model_validator
 
 from zkp_nb.circuits.freedom import Cause, Freedom
 from zkp_nb.circuits.models.objectives import Objective
-from zkp_nb.circuits.plans.circuit import WIDTHS, Circuit
+from zkp_nb.circuits.plans.circuit import LEAN, WIDTHS, Circuit
 from zkp_nb.circuits.plans.statement import PlanStatement
 from zkp_nb.circuits.programs.builder import Builder
 from zkp_nb.circuits.statement import Records, register
@@ -60,6 +60,7 @@ class Trained(PlanStatement):
             or self.width not in WIDTHS
             or self.version < (3 if self.slack else 2)
             or self.renamed
+            or (self.inlines and self.version < LEAN)
         ):
             raise StatementError("A statement of kind 'trained' does not fit its objective.")
         return self

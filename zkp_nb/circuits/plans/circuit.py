@@ -17,7 +17,8 @@ from zkp_nb.circuits.plans import integers
 from zkp_nb.circuits.plans.constraints import Balance, Constraint, Copy, Side, Zero, cells_of
 from zkp_nb.circuits.plans.integers import Integers, Places
 from zkp_nb.circuits.plans.leaks import Choice, Leak, Reveals
-from zkp_nb.circuits.plans.terms import ONE, Term, Wire, evaluate, evaluate_words, lift, products_of
+from zkp_nb.circuits.plans.sign_bits import multiply_out
+from zkp_nb.circuits.plans.terms import ONE, Form, Term, Wire, evaluate, evaluate_words, lift, products_of
 from zkp_nb.circuits.programs.usage import Property
 from zkp_nb.errors import StatementError
 from zkp_nb.formats.cells.types import ColumnType
@@ -385,12 +386,30 @@ class Circuit:
         """The columns of the inputs and the output, for the prover."""
         return [column for table in self._tables.values() for column in table.columns]
 
-    def witness_columns(self) -> dict[int, tuple[Column, ...]]:
-        """The prover's witness columns by number of rows. Their types depend on the plan alone, so reveal nothing."""
+    def witness_wires(self) -> dict[int, list[Wire]]:
+        """All witness columns by number of rows."""
+        return {
+            rows: [Wire("", rows, number) for number in range(len(types))]
+            for rows, types in self.witness_types.items()
+        }
+
+    def compact_cells(self, wires: Iterable[Wire]) -> dict[Wire, Integers]:
+        """The cells of witness columns as they are stored, for the prover. Arithmetic needs them `widened`."""
+        return {wire: self._cells[wire] for wire in wires}
+
+    def witness_columns(
+        self, wires: Mapping[int, Sequence[Wire]] | None = None
+    ) -> dict[int, tuple[Column, ...]]:
+        """The prover's witness columns by number of rows. Their types depend on the plan alone, so reveal nothing.
+
+        Args:
+            wires: those to return; by default all.
+        """
         from zkp_nb.formats.cells.columns import Column, IntegerPart  # A verifier needs no cells.
 
-        def column(rows: int, number: int, type_: ColumnType) -> Column:
-            numbers = self._cells[Wire("", rows, number)]
+        def column(number: int, wire: Wire) -> Column:
+            rows, numbers = wire.rows, self._cells[wire]
+            type_ = self.witness_types[rows][wire.column]
             if rows > MANY_ROWS and type_.kind != "bool" and numbers.dtype != object:
                 part = IntegerPart("value", np.ascontiguousarray(numbers), is_wide=type_.wide)
                 return Column(f"w{number}", type_, False, (part,))
@@ -399,8 +418,8 @@ class Circuit:
             return Column.of(f"w{number}", type_, [np.ascontiguousarray(cells)], None)
 
         return {
-            rows: tuple(column(rows, *each) for each in enumerate(types))
-            for rows, types in self.witness_types.items()
+            rows: tuple(column(number, wire) for number, wire in enumerate(of_table))
+            for rows, of_table in (self.witness_wires() if wires is None else wires).items()
         }
 
 
@@ -414,6 +433,10 @@ class Space:
     def __init__(self, circuit: Circuit, rows: int) -> None:
         self.circuit, self.rows, self.held = circuit, rows, circuit.held.get(rows, rows)
         self._stored: dict[Term, Term] = {}
+        self.sign_bits: dict[Form, Term] = {}
+        """Bits that are proven on all rows to be `term >= 0`, each with its term."""
+        self._varying: dict[Term, Term] = {}
+        """The stored terms without their constants."""
         self._wide: dict[Term, Integers] = {}
         """The latest values that are Python integers, since a term is checked, measured and split in succession."""
 
@@ -489,11 +512,25 @@ class Space:
         return bit
 
     def stored(self, term: Term, *, is_word: bool = False) -> Term:
-        """A witness column that equals the term on every row."""
+        """A witness column that equals the term on every row; in a lean circuit, any such linear term."""
+        if self.circuit.is_lean and term not in self._stored and (known := self._linear_equivalent(term)):
+            return known.within(term.low, term.high)
         if term not in self._stored:
             allocate = self.word if is_word else self.wire
             stored = self._stored[term] = allocate(term.low, term.high, lambda: self.values(term))
             # Put together by hand: subtracting could store the term again.
             linear = ((*term.linear[0], (stored.linear[0][0][0], -1)), term.linear[1])
             self.circuit.add(Zero(self.rows, ONE, (Term(linear, 0, 0, self, term.products),)))
+            if self.circuit.is_lean:
+                self._varying[term - term.linear[1]] = stored - term.linear[1]
         return self._stored[term].within(term.low, term.high)
+
+    def _linear_equivalent(self, term: Term) -> Term | None:
+        """Returns a linear term with the same value on every row, if that needs no further column."""
+        if linear := multiply_out(term, self.sign_bits):
+            return linear
+        constant = term.linear[1]
+        for sign in (1, -1):
+            if known := self._varying.get((term - constant) * sign):
+                return known * sign + constant
+        return None

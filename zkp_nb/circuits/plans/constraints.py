@@ -16,7 +16,7 @@ from zkp_nb.circuits.plans.terms import ONE, Form, Term, Wire, evaluate, evaluat
 from zkp_nb.circuits.programs.builder import Builder
 from zkp_nb.circuits.programs.expr import Entry, Expr
 from zkp_nb.circuits.programs.pool import POOLED_ROWS
-from zkp_nb.circuits.programs.sources import Cell, Source
+from zkp_nb.circuits.programs.sources import Cell, Placed
 from zkp_nb.circuits.programs.witness import words
 from zkp_nb.formats.cells.encoding import Cells
 from zkp_nb.formats.plan.shuffles import Shuffle
@@ -124,10 +124,12 @@ class ShuffleRows(PublicRows):
 
     Attributes:
         is_summed: the program has a weighted sum of each column, and does not list them.
+        is_lean: the weights of that sum are powers, which need no helper.
     """
 
     shuffle: Shuffle
     is_summed: bool
+    is_lean: bool = False
 
     def rows(self) -> Iterable[tuple[int, ...]]:
         return zip(range(self.shuffle.rows), *self.shuffle.columns(), strict=True)
@@ -142,6 +144,7 @@ class Balance:
             linear amounts, so their fractions add up to one operand.
         is_product: the left sides differ only in their weights and in their keys 0, 1, ..., and so do the right ones.
         is_weighted: it may be compiled to weighted totals although it has several right sides.
+        is_shift: it relates each row of one space to the next, as `require_shift` does.
     """
 
     left: tuple[Side, ...]
@@ -150,6 +153,7 @@ class Balance:
     is_wiring: bool = False
     is_product: bool = False
     is_weighted: bool = False
+    is_shift: bool = False
 
     @cached_property
     def summed_sides(self) -> list[Side]:
@@ -324,8 +328,11 @@ class Compiler:
         if balance.is_product:
             self._builder.cancel(self._outer_product(balance.left) - self._outer_product([*balance.right]))
             return
+        if balance.is_shift:
+            self._add_shift(*balance.left, *balance.right)
+            return
         if isinstance(balance.right, ShuffleRows) and balance.right.is_summed:
-            self._add_shuffle_sums(balance.left[0], balance.right.shuffle)
+            self._add_shuffle_sums(balance.left[0], balance.right)
             return
         if self._plain is not None and not balance.split[1] and self._try_cheap_balance(balance):
             return
@@ -340,13 +347,21 @@ class Compiler:
             family.tally(self._source(side.rows), key, self._term_expr(side.weight) * amount, left=left)
         family.add_public(entries, self._builder.challenge("plan/delta"))
 
-    def _add_shuffle_sums(self, side: Side, shuffle: Shuffle) -> None:
+    def _add_shift(self, before_last: Side, after_first: Side) -> None:
+        """Adds a balance whose keys begin with a position, so that its rows can be compared in place."""
+        source, alpha = self._source(before_last.rows), self._builder.challenge("plan/alpha")
+        ahead, own = (self._fold(side.key[1:], alpha) for side in (before_last, after_first))
+        self._builder.equate_with_next_row(source, ahead, own)
+
+    def _add_shuffle_sums(self, side: Side, public: ShuffleRows) -> None:
         """Adds the balance of a shuffle. Its side has all rows, and as its key their number and witness columns."""
-        weights, sums = shuffle_sums(shuffle, self._witnesses[side.rows])
+        weights, sums = shuffle_sums(public.shuffle, self._witnesses[side.rows], by_powers=public.is_lean)
         for column, total in zip(side.key[1:], sums, strict=True):
-            self._builder.require_weighted_sum(
-                self._source(side.rows), self._term_expr(column), weights, total
-            )
+            source, value = self._source(side.rows), self._term_expr(column)
+            if public.is_lean:
+                self._builder.require_power_sum(source, value, weights.rho, total)
+            else:
+                self._builder.require_weighted_sum(source, value, weights, total)
 
     def _outer_product(self, sides: Sequence[Side]) -> Expr:
         weights = self._fold([side.weight for side in sides], self._builder.challenge("plan/alpha"))
@@ -389,7 +404,7 @@ class Compiler:
             )
         return True
 
-    def _source(self, rows: int) -> Source:
+    def _source(self, rows: int) -> Placed:
         return self._builder.table(self._tables[rows])
 
     def _cell(self, wire: Wire) -> Cell:
@@ -397,12 +412,16 @@ class Compiler:
         return source.columns[wire.column].cell(wire.part)
 
     def _values(self, term: Term, rows: int) -> Integers:
-        return evaluate(term, self._source(rows).extent.rows, lambda wire: cells_of(wire, self._table(wire)))
+        return evaluate(term, self._source(rows).extent.rows, self._cells)
 
     def _words(self, term: Term, rows: int) -> Integers:
-        return evaluate_words(
-            term, self._source(rows).extent.rows, lambda wire: cells_of(wire, self._table(wire), words)
-        )
+        return evaluate_words(term, self._source(rows).extent.rows, self._word_cells)
+
+    def _cells(self, wire: Wire) -> Integers:
+        return cells_of(wire, self._table(wire))
+
+    def _word_cells(self, wire: Wire) -> Integers:
+        return cells_of(wire, self._table(wire), words)
 
     def _table(self, wire: Wire) -> Table | None:
         return None if wire.part in ("index", "first") else self._cell(wire).source.table

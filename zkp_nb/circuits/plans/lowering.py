@@ -16,6 +16,7 @@ from zkp_nb.circuits.plans.floats.leeway import float32_casts, leeway_of
 from zkp_nb.circuits.plans.floats.measures import Measures
 from zkp_nb.circuits.plans.guide import Guide
 from zkp_nb.circuits.plans.joins import inner_join, outer_join
+from zkp_nb.circuits.plans.lean_filters import first_row_test, first_rows, shuffled_part, tested_row_number
 from zkp_nb.circuits.plans.meaning.resolution import resolve
 from zkp_nb.circuits.plans.ordering import Order, OrderNotShown, limit_rows
 from zkp_nb.circuits.plans.output import blame_column, require_output
@@ -311,6 +312,8 @@ class Lowering:
                 inputs, conditions = self._flatten_joins(plan)
                 if len(inputs) > MAX_JOINED:
                     raise Unsupported(f"A join may have at most {MAX_JOINED} tables.")
+                if self._circuit.is_lean:
+                    return self._lean_join(inputs, conditions, needed)
                 return inner_join([*map(self._lower, inputs)], conditions, needed)
             case op.Join():
                 left, right = map(self._lower, inputs_of(plan))
@@ -336,6 +339,24 @@ class Lowering:
                 guide = Guide(relation.rows, relation.columns, self._shown[plan])
                 site = self._tie_site(plan, "a limit", relation.select(needed))
                 return limit_rows(relation, plan.keys, plan.offset, plan.limit, guide.is_shown, site)
+
+    def _lean_join(self, inputs: Sequence[Plan], conditions: list[Expr], needed: Collection[str]) -> Relation:
+        """Like `inner_join`, but a condition that has a lean circuit takes it."""
+        relations = []
+        for child in inputs:
+            relation = None
+            is_own_window = isinstance(child, op.Window) and not self._is_shared(child)
+            if is_own_window and (measure := tested_row_number(child, conditions, needed)):
+                check_measure(measure, in_window=True)
+                if relation := first_rows(self._lower(child.input), child.partition, measure):
+                    conditions = [test for test in conditions if test != first_row_test(measure)]
+                    self._tie_site(child, "a window", {})
+            relations.append(relation or self._lower(child))
+        sort = top_sort(self._plan)
+        place = sort.keys[0].expr if sort and sort.keys and len(relations) == 1 else None
+        if place and (part := shuffled_part(relations[0], place, conditions)):
+            return part
+        return inner_join(relations, conditions, needed)
 
     def _stack(self, relations: Sequence[Relation]) -> Relation:
         return reduce(union, relations)

@@ -13,6 +13,7 @@ from zkp_nb.circuits.plans.floats.leeway import Decision
 from zkp_nb.circuits.plans.functions import difference
 from zkp_nb.circuits.plans.integers import Integers, Places
 from zkp_nb.circuits.plans.keys import Groups, copy_terms, look_up
+from zkp_nb.circuits.plans.neighbours import next_row_terms
 from zkp_nb.circuits.plans.relation import Relation
 from zkp_nb.circuits.plans.rows import Rows
 from zkp_nb.circuits.plans.strings.order import sort_key
@@ -150,6 +151,18 @@ class Order:
         number = self.values[0].number
         return number - number.linear[1] == rows.space.index
 
+    def with_position_packed(self, rows: Rows) -> Order:
+        """Returns the same order with one number for the row number and the value before it, if they fit 64 bits."""
+        if len(self.values) < 2 or self.blurs:
+            return self
+        *leading, value, position = self.values
+        last = Order((position,), 1)
+        is_position = last.is_physical_order(rows) or last.reversed().is_physical_order(rows)
+        span = (value.number.high - value.number.low + 1) * rows.count
+        if not is_position or value.divisor != ONE or max(span, value.number.size * rows.count) > 2**64:
+            return self
+        return replace(self, values=(*leading, Value("number", value.number * rows.count + position.number)))
+
     def terms(self) -> list[Term]:
         """The linear terms that make it up."""
         return terms_of(dict(enumerate(self.values)))
@@ -267,10 +280,13 @@ def require_ascending(rows: Rows, order: Order, site: Site) -> None:
         return
     rows.circuit.check_whole()
     before_last, after_first = rows.where(space.first(space.rows - 1)), rows.where(1 - space.first(1))
-    following = copy_terms(terms, space, space, lambda: np.append(np.arange(1, space.rows), -1))
-    rows.circuit.balance(
-        [before_last.side([space.index + 1, *following])], [after_first.side([space.index, *terms])]
-    )
+    if rows.circuit.is_lean:
+        following = next_row_terms(space, terms)
+    else:
+        following = copy_terms(terms, space, space, lambda: np.append(np.arange(1, space.rows), -1))
+        rows.circuit.balance(
+            [before_last.side([space.index + 1, *following])], [after_first.side([space.index, *terms])]
+        )
 
     def find_ties() -> Ties:
         places = np.arange(space.rows)

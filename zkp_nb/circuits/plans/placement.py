@@ -4,17 +4,23 @@ from __future__ import annotations
 
 from collections.abc import Callable, Iterable, Sequence
 from functools import cache
+from typing import Final
 
 from zkp_nb.circuits.plans.constraints import Copy, Zero
 from zkp_nb.circuits.plans.integers import Places
 from zkp_nb.circuits.plans.keys import copy_terms
+from zkp_nb.circuits.plans.neighbours import count_before
 from zkp_nb.circuits.plans.ordering import Order, require_ascending
+from zkp_nb.circuits.plans.permutations import part_of
 from zkp_nb.circuits.plans.rows import Rows
-from zkp_nb.circuits.plans.terms import ONE, ZERO, Term, Wire
+from zkp_nb.circuits.plans.terms import ONE, ZERO, Term, Wire, lift
 from zkp_nb.circuits.plans.ties import Site, Ties
 from zkp_nb.circuits.programs.sources import SourceColumn
 from zkp_nb.errors import StatementFalse
 from zkp_nb.util.arrays import np
+
+_MAX_THINNING: Final = 4
+"""If the output has fewer than one in this many rows, proving its order is cheaper than counting the live rows."""
 
 
 class Placement:
@@ -74,11 +80,74 @@ class Placement:
             circuit.balance([left], [target.side([*theirs, *moved, target.space.index + start])], copies)
             self.site.is_open = False
             return moved
+        if circuit.is_lean:
+            return self._move_rows(target, ours, theirs, sent, places, copies)
         carried = [*sent, *self.order.terms()]
         moved = copy_terms(carried, rows.space, target.space, places)
         circuit.balance([rows.side([*ours, *carried])], [target.side([*theirs, *moved])], copies)
         require_ascending(target, self.order.of_terms(moved[len(sent) :]), self.site)
         return moved[: len(sent)]
+
+    def _move_rows(
+        self, target: Rows, ours: Sequence[Term], theirs: Sequence[Term], sent: Sequence[Term],
+        places: Callable[[], Places], copies: tuple[Copy, ...],
+    ) -> list[Term]:  # fmt: skip
+        """The general case of `require_rows` (specification, lean circuits: moving rows)."""
+        rows = self.rows
+        moved = copy_terms(sent, rows.space, target.space, places)
+        ours, theirs = [*ours, *sent], [*theirs, *moved]
+        if destination := self._destination(target.count):
+            if rows.circuit.proving and not self.has_rows_at(
+                places(), target, [(destination, target.space.index)]
+            ):
+                raise StatementFalse("The table does not have the rows that the plan gives, in their order.")
+            left, right = rows.side([*ours, destination]), target.side([*theirs, target.space.index])
+            rows.circuit.balance([left], [right], copies)
+            self.site.is_open = False
+            return moved
+        order = self.order.with_position_packed(rows)
+        terms = order.terms()
+        in_output = self._terms_in_output(terms, target)
+        carried = [term for term in terms if term not in in_output]
+        copied = copy_terms(carried, rows.space, target.space, places)
+        rows.circuit.balance([rows.side([*ours, *carried])], [target.side([*theirs, *copied])], copies)
+        in_output |= zip(carried, copied, strict=True)
+        output_order = order.of_terms([in_output[term].within(term.low, term.high) for term in terms])
+        if self.order.is_key(rows) and all(value.divisor == ONE for value in order.values):
+            target.note_key([value.number for value in output_order.values])
+        require_ascending(target, output_order, self.site)
+        return moved
+
+    def _destination(self, count: int) -> Term | None:
+        """Returns the output row of each live row, if that is cheaper to prove than the order of the output.
+
+        The caller must add the balance between this term and the row numbers of the output, which has `count` rows.
+        """
+        rows, order = self.rows, self.order
+        if order.blurs or not order.values or order.values[0].divisor != ONE:
+            return None
+        place = order.values[0].number
+        if (part := part_of(rows, place)) and part.end - part.start == count:
+            part.is_listed = True
+            return place - part.start
+        if order.is_physical_order(rows) and _MAX_THINNING * count >= rows.count:
+            return count_before(rows)
+        return None
+
+    def _terms_in_output(self, terms: Sequence[Term], target: Rows) -> dict[Term, Term]:
+        """Returns those linear terms that read only copied columns, each as a term of the output's own cells."""
+        pairs = zip(*self.copied_terms(target), strict=True)
+        shown = {ours.wire: theirs.wire for ours, theirs in pairs if ours.wire and theirs.wire}
+        in_output = {}
+        for term in terms:
+            wires, constant = term.linear
+            if all(wire._replace(step=1) in shown for wire, _ in wires):
+                summands = (
+                    target.space.term(shown[wire._replace(step=1)]._replace(step=wire.step), 0, 0) * factor
+                    for wire, factor in wires
+                )
+                in_output[term] = sum(summands, lift(constant))
+        return in_output
 
     def _live_range_start(self, count: int) -> int | None:
         """The first live row, if exactly `count` consecutive rows are live and the output keeps their order."""

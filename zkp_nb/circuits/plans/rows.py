@@ -14,7 +14,7 @@ from zkp_nb.circuits.plans.circuit import SMALL, WIDTHS, Space, TooNarrow
 from zkp_nb.circuits.plans.constraints import IsZero, Nonnegative, Side, Zero
 from zkp_nb.circuits.plans.integers import Integers
 from zkp_nb.circuits.plans.leaks import Leak, exponent_range_leak
-from zkp_nb.circuits.plans.terms import LIMIT, ONE, ZERO, Form, Term, all_bits, lift, overflow_error
+from zkp_nb.circuits.plans.terms import LIMIT, ONE, ZERO, Term, all_bits, lift, overflow_error
 from zkp_nb.circuits.programs.ranges import MAX_WIDTH
 from zkp_nb.circuits.programs.size_classes import limb_bits
 from zkp_nb.errors import StatementFalse
@@ -50,16 +50,11 @@ class Rows:
             self if bit == ONE else Rows(self.space, self._merge_intervals(all_bits([self.live, bit])), self)
         )
 
-    @property
-    def _known_sign_bits(self) -> dict[Form, Term]:
-        """Bits that are proven on all rows of the space to be `term >= 0`, each with its term."""
-        return self.circuit.once(("signs", self.count), dict[Form, Term])
-
     def _merge_intervals(self, bit: Term) -> Term:
         """A conjunction in which the two ends of an interval are one factor, which lowers its degree."""
         if bit.linear != ZERO.linear or len(bit.products) != 1 or bit.products[0][0] != 1:
             return bit
-        signs, factors = self._known_sign_bits, [*bit.products[0][1]]
+        signs, factors = self.space.sign_bits, [*bit.products[0][1]]
         for a, b in combinations([form for form in factors if form in signs], 2):
             total = (signs[a] + signs[b]).constant
             # The terms cannot both be negative, so one of the bits is 1, and a b = a + b - 1.
@@ -230,7 +225,7 @@ class Rows:
                 self._require_limbs(flat + (1 - bit) * (1 << width), width)
                 self._note_bound(term, 1 << width)
                 if self.live == ONE:
-                    self._known_sign_bits.update({bit.linear: flat, (1 - bit).linear: -1 - flat})
+                    self.space.sign_bits.update({bit.linear: flat, (1 - bit).linear: -1 - flat})
             self._known["sign", term] = bit
         return cast("Term", self._known["sign", term])
 

@@ -19,6 +19,8 @@ from zkp_nb.formats.plan.shuffles import Shuffle
 SUMMED_SHUFFLES_FORMAT: Final = 11
 """The format version of a statement whose shuffles are summed."""
 
+_BLOCK_ROWS: Final = 1024
+
 
 class ShuffleSums(NamedTuple):
     """The weights of a shuffle's rows, and the weighted sum of each of its `columns`."""
@@ -28,15 +30,30 @@ class ShuffleSums(NamedTuple):
 
 
 @lru_cache(maxsize=8)
-def shuffle_sums(shuffle: Shuffle, witness_id: str) -> ShuffleSums:
-    """What the columns of a shuffle must add up to, if they are in the witness table with this id."""
+def shuffle_sums(shuffle: Shuffle, witness_id: str, *, by_powers: bool = False) -> ShuffleSums:
+    """What the columns of a shuffle must add up to, if they are in the witness table with this id.
+
+    Args:
+        by_powers: the weight of a row is `rho` to the power of its number.
+    """
     text = f"zkp_nb/shuffle/v1 {witness_id} {shuffle.rows} {shuffle.seed} {shuffle.draw} {shuffle.recipe}"
     weights = Weights(gamma=_hash_to_field(f"gamma {text}"), rho=_hash_to_field(f"rho {text}"))
-    return ShuffleSums(weights, tuple(_weighted_sum(column, weights) for column in shuffle.columns()))
+    add_up = _power_sum if by_powers else _weighted_sum
+    return ShuffleSums(weights, tuple(add_up(column, weights) for column in shuffle.columns()))
 
 
 def _hash_to_field(text: str) -> int:
     return int.from_bytes(sha512(text.encode()).digest(), "big") % FIELD_MODULUS
+
+
+def _power_sum(cells: Sequence[int], weights: Weights) -> int:
+    """The sum of `cell rho^row`. Blocks share their powers, so only one sum of each block is reduced."""
+    *powers, block_factor = weights.powers(min(_BLOCK_ROWS, len(cells)) + 1)
+    total = 0
+    for start in reversed(range(0, len(cells), _BLOCK_ROWS)):
+        block_sum = sum(map(mul, powers, cells[start : start + _BLOCK_ROWS]))
+        total = (total * block_factor + block_sum) % FIELD_MODULUS
+    return total
 
 
 def _weighted_sum(cells: Sequence[int], weights: Weights) -> int:

@@ -8,6 +8,7 @@ from zkp_nb.circuits.plans.circuit import Circuit
 from zkp_nb.circuits.plans.constraints import Balance, ShuffleRows
 from zkp_nb.circuits.plans.integers import Places
 from zkp_nb.circuits.plans.keys import look_up
+from zkp_nb.circuits.plans.permutations import note_permutation
 from zkp_nb.circuits.plans.rows import Rows
 from zkp_nb.circuits.plans.terms import ONE, Term
 from zkp_nb.circuits.plans.values import Value
@@ -53,6 +54,10 @@ def shuffle_position(rows: Rows, position: Value, *settings: Value) -> Value:
     )
     if rank:
         rows.require_zero(listed_rank[0] - keys[1].number)
+    # Distinct positions on all rows of the shuffle's space take each place once.
+    is_whole = rows.live == ONE and rows.space is table.space
+    if is_whole and rows.is_key([position.number - position.number.linear[1]]):
+        note_permutation(rows, new_place)
     return Value("number", new_place)
 
 
@@ -73,8 +78,9 @@ def _shuffle_table(circuit: Circuit, shuffle: Shuffle) -> tuple[Rows, list[Term]
         columns = [rows.space.word(0, shuffle.rows - 1, lambda: np.array(shuffle.columns()[0], np.int64))]
         if shuffle.classes:
             columns.append(rows.space.word(0, shuffle.rows, lambda: np.array(shuffle.columns()[1], np.int64)))
-        public = ShuffleRows(shuffle, circuit.sums_shuffles)
+        public = ShuffleRows(shuffle, circuit.sums_shuffles, circuit.is_lean)
         circuit.add(Balance((rows.side([rows.space.index, *columns]),), public))
         rows.note_key(columns[:1])
+        note_permutation(rows, columns[0])
         known[shuffle] = rows, columns
     return known[shuffle]

@@ -3,10 +3,12 @@
 from __future__ import annotations
 
 from collections.abc import Collection, Iterable, Iterator, Mapping, Sequence
+from contextlib import AbstractContextManager
 from dataclasses import replace
-from functools import lru_cache, partial
+from functools import cache, lru_cache, partial
 from itertools import groupby
-from typing import Annotated, Any, ClassVar, Final, NamedTuple, Self
+from typing import TYPE_CHECKING, Annotated, Any, ClassVar, Final, NamedTuple, Self
+from weakref import WeakKeyDictionary
 
 from pydantic import (
     Field,
@@ -39,6 +41,7 @@ from zkp_nb.circuits.plans.freedoms import (
     shuffle_notes,
     tie_freedoms,
 )
+from zkp_nb.circuits.plans.inlining import InlineCells, InlineCompiler, WitnessLayout
 from zkp_nb.circuits.plans.lowering import Lowering
 from zkp_nb.circuits.plans.quantizing import find_quantize_calls, settings_of
 from zkp_nb.circuits.plans.shortcuts import SHORTCUTS_FORMAT, shortcuts_of
@@ -73,6 +76,12 @@ from zkp_nb.formats.plan.text import describe
 from zkp_nb.formats.plan.ties import number_tie_sites, ties_in_order
 from zkp_nb.util.reasons import Reason
 from zkp_nb.util.shared_work import shared_by
+
+if TYPE_CHECKING:
+    from zkp_nb.table import Table
+
+_INLINE_CELLS: Final[WeakKeyDictionary[Table, tuple[object, InlineCells]]] = WeakKeyDictionary()
+"""Those of the latest statement about each output, with its `_witness_key`."""
 
 _MAX_PLAIN: Final = 128
 """Plain columns that one constraint reads as operands of their own. With many more it would fit no proof."""
@@ -147,6 +156,7 @@ class PlanStatement(Lowered):
         shortcuts: the ascending numbers of the sites at which it takes one; from version 3 on.
         sums_shuffles: its programs hold a weighted sum of each shuffle, and no list; from version 3 on.
         shares: the bounds of a split or a sample that follow from a row count; from version 3 on.
+        inlines: it has one program, which commits most witness columns itself; from version 5 on.
     """
 
     kind: ClassVar[str] = "plan"
@@ -174,6 +184,7 @@ class PlanStatement(Lowered):
     shortcuts: tuple[int, ...] = Field(default=(), exclude_if=lambda sites: not sites)
     sums_shuffles: bool = Field(default=False, exclude_if=lambda sums: not sums)
     shares: tuple[tuple[int, str], ...] = Field(default=(), exclude_if=lambda shares: not shares)
+    inlines: bool = Field(default=False, exclude_if=lambda inlines: not inlines)
 
     @field_validator("plan", mode="before")
     @classmethod
@@ -212,6 +223,8 @@ class PlanStatement(Lowered):
             )
         if (self.sums_shuffles or self.shares) and self.version < 3:
             raise StatementError("Summed shuffles and shares need version 3 of a plan.")
+        if self.inlines and self.version < LEAN:
+            raise StatementError("Inline columns need version 5 of a plan.")
         if self.sums_shuffles and not shuffles_of(self.plan):
             raise StatementError("A plan without a shuffle has none to sum.")
         if self.tight_windows and not self.strict:
@@ -420,8 +433,10 @@ class PlanStatement(Lowered):
         """The constraints of a circuit over its witness tables, and over these inputs and outputs."""
         sources = [builder.table(each) for each in self.witnesses]
         shapes = [(it.extent.rows, [(each.type, each.nullable) for each in it.columns]) for it in sources]
+        layout = WitnessLayout(circuit) if self.inlines else None
         if shapes != [
-            (rows, [(each, False) for each in types]) for rows, types in circuit.witness_types.items()
+            (rows, [(circuit.witness_types[rows][wire.column], False) for wire in wires])
+            for rows, wires in (layout.tabled if layout else circuit.witness_wires()).items()
         ]:
             raise StatementError("The witness tables of the statement do not fit its plan.")
         for (dataset, number), proven in circuit.proven_types.items():
@@ -429,6 +444,9 @@ class PlanStatement(Lowered):
         witnesses = {each.extent.rows: each.dataset for each in sources}
         tables = {each.extent.rows: each.dataset for each in named} | witnesses
 
+        if layout:
+            task = partial(self._add_inline, circuit, layout, witnesses, tables)
+            return [SizedTask(max(map(rows_of, circuit.constraints), default=1), task)]
         if self.version > 1:
             return sized_tasks(
                 circuit,
@@ -440,6 +458,35 @@ class PlanStatement(Lowered):
         from zkp_nb.legacy.plans.version_1 import packed_tasks
 
         return packed_tasks(circuit, witnesses, tables, self.narrow)
+
+    def _add_inline(
+        self, circuit: Circuit, layout: WitnessLayout, witnesses: Mapping[int, str], tables: Mapping[int, str],
+        builder: Builder,
+    ) -> None:  # fmt: skip
+        """Adds all constraints to one program."""
+        cells = cache(lambda: self._inline_cells(layout, builder))
+        compiler = InlineCompiler(builder, witnesses, tables, layout, cells)
+        for constraint in circuit.constraints:
+            with _untyped_scope(builder, circuit, constraint):
+                compiler.add(constraint)
+
+    def _inline_cells(self, layout: WitnessLayout, builder: Builder) -> InlineCells:
+        """Computes them again from the tables, unless this process has made the statement."""
+        sources = self._input_and_output_tables(builder)
+        tables = {source.dataset: source.table for source in sources if source.table is not None}
+        key, cells = _INLINE_CELLS.get(tables[self.outputs[0]], (None, {}))
+        if key == self._witness_key:
+            return cells
+        return self._lower(builder, tables).compact_cells(layout.inline)
+
+    def keep_inline_cells(self, output: Table, cells: InlineCells) -> None:
+        """Saves a prover in this process from computing them again, for as long as the output's table lives."""
+        _INLINE_CELLS[output] = self._witness_key, cells
+
+    @property
+    def _witness_key(self) -> object:
+        """What its witness depends on. The statement of an operation has the same as that of its plan."""
+        return [getattr(self, name) for name in PlanStatement.model_fields if name != "witnesses"]
 
     def _input_and_output_tables(self, builder: Builder) -> list[Source]:
         return [builder.table(dataset, may_be_empty=True) for dataset in (*self.inputs, *self.outputs)]
@@ -460,7 +507,10 @@ class PlanStatement(Lowered):
         Raises:
             StatementError: the plan does not fit the records, or the other fields do not fit the plan.
         """
-        circuit = Circuit(self.width, self.choices, version=self.version)
+        return self._lower(builder, None)
+
+    def _lower(self, builder: Builder, tables: Mapping[str, Table] | None) -> Circuit:
+        circuit = Circuit(self.width, self.choices, tables, self.version)
         circuit.hides_magnitudes, circuit.is_strict = self.hides_magnitudes, self.strict
         circuit.published_order, circuit.scans = self.published_order, self.scans
         circuit.has_tight_windows = self.tight_windows
@@ -527,9 +577,8 @@ def sized_tasks(
 
     def task(constraint: Constraint, plain: frozenset[Wire], builder: Builder) -> None:
         wires = {*wires_of(constraint)}
-        keys = {(wire.dataset, wire.column) for wire in wires} & circuit.untyped
         plain = plain if len(wires & plain) <= _MAX_PLAIN else frozenset()
-        with builder.copy_scope([builder.table(dataset).columns[number] for dataset, number in keys]):
+        with _untyped_scope(builder, circuit, constraint):
             Compiler(builder, witnesses, tables, plain).add(constraint)
 
     tasks: list[Task] = []
@@ -543,6 +592,14 @@ def sized_tasks(
             parts = split_balance(constraint, split_for) if split_for else [constraint]
             tasks += [SizedTask(rows[constraint], partial(task, part, plain)) for part in parts]
     return tasks
+
+
+def _untyped_scope(
+    builder: Builder, circuit: Circuit, constraint: Constraint
+) -> AbstractContextManager[None]:
+    """Inside it, a program does not rely on the types of the untyped columns that the constraint reads."""
+    keys = {(wire.dataset, wire.column) for wire in wires_of(constraint)} & circuit.untyped
+    return builder.copy_scope([builder.table(dataset).columns[number] for dataset, number in keys])
 
 
 def table_fields(plan: Plan, sources: Mapping[str, Source], output: Source) -> dict[str, Any]:

@@ -17,6 +17,7 @@ from zkp_nb.circuits.programs.assembly import Assembly
 from zkp_nb.circuits.programs.expr import Expr
 from zkp_nb.circuits.programs.families import Family
 from zkp_nb.circuits.programs.positional import Side, Weights
+from zkp_nb.circuits.programs.program import Extent
 from zkp_nb.circuits.programs.ranges import Values
 from zkp_nb.circuits.programs.selectors import Selectors
 from zkp_nb.circuits.programs.sources import Placed, Source, SourceColumn
@@ -41,7 +42,25 @@ class Builder(Selectors, Assembly):
         # Separate masks restrict it to the rows of the stretches.
         self._sums[None, self._in_place.difference(self, (left, right)), self.constant(0)] = None
 
-    def require_weighted_sum(self, source: Source, value: Expr, weights: Weights, total: int) -> None:
+    def equate_with_next_row(self, source: Placed, ahead: Expr, value: Expr) -> None:
+        """Constrains `ahead` on each row but the last to equal `value` on the next row."""
+        for expr in (ahead, value):
+            self.check_extent(source, expr)
+        rho, (depth, rows) = self.challenge("shift/rho"), source.extent
+        before_last = self.row_powers(Extent(depth, rows - 1), rho) * rho
+        after_first = self.row_powers(source.extent, rho) - self.mask(Extent(depth, 1))
+        self.cancel(before_last * ahead - after_first * value)
+
+    def require_power_sum(self, source: Placed, value: Expr, base: int, total: int) -> None:
+        """Constrains the sum of `value base^row` over a table's rows to be a constant.
+
+        The base must be hashed from the commitments of all columns of the value.
+        """
+        self.check_extent(source, value)
+        powers = self.row_powers(source.extent, self.constant(base))
+        self._sums[None, powers * value, self.constant(total)] = None
+
+    def require_weighted_sum(self, source: Placed, value: Expr, weights: Weights, total: int) -> None:
         """Constrains the values of a table's rows to add up to a constant, each with the weight of its position."""
         self.check_extent(source, value)
         weighted = self._in_place.weigh_rows(self, source, value, weights)
@@ -74,7 +93,7 @@ class Builder(Selectors, Assembly):
 
     def nonnegative(
         self,
-        source: Source,
+        source: Placed,
         expr: Expr,
         width: int,
         weight: Expr | int = 1,
@@ -89,7 +108,7 @@ class Builder(Selectors, Assembly):
         self._ranges.nonnegative(self, Values(source, expr, self._graph.lift(weight), cells), width)
 
     def pooled_range_check(
-        self, source: Source, expr: Expr, width: int, weight: Expr, cells: Callable[[], Words], *, exact: bool
+        self, source: Placed, expr: Expr, width: int, weight: Expr, cells: Callable[[], Words], *, exact: bool
     ) -> None:
         """`range` if `exact`, and otherwise `nonnegative`, but the limbs of all tiny tables share one column."""
         self._ranges.shared_range(self, Values(source, expr, weight, cells), width, exact=exact)

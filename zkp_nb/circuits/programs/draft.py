@@ -105,8 +105,13 @@ class Draft:
         """1 on the first rows of a grid."""
         return self._public_column("mask", extent)
 
-    def _public_column(self, kind: str, extent: Extent) -> Expr:
-        public = Public(kind, extent)
+    def row_powers(self, extent: Extent, base: Expr) -> Expr:
+        """A scalar to the power of the row number on the first rows of a grid, and 0 elsewhere."""
+        assert base.scalar
+        return self._public_column("powers", extent, base)
+
+    def _public_column(self, kind: str, extent: Extent, base: Expr | None = None) -> Expr:
+        public = Public(kind, extent, base)
         if public not in self._public:
             column = self._public[public] = self._graph.leaf("pub", len(self._public))
             self._homes[column] = extent

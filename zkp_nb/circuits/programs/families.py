@@ -56,7 +56,7 @@ class Family:
         self._builder.check_extent(source, value)
         self.fractions.append((0 - numerator, self._gamma + value))
 
-    def tally(self, source: Source, value: Expr, amount: Expr, *, left: bool) -> None:
+    def tally(self, source: Placed, value: Expr, amount: Expr, *, left: bool) -> None:
         """Each row adds its amount to the total of its value; the totals of both sides are compared for each
         value.
 
@@ -72,7 +72,7 @@ class Family:
         """What `tally` multiplies the amount of a public value by."""
         return self._builder.inverse(self._gamma + value)
 
-    def subtract(self, source: Source, total: Expr) -> None:
+    def subtract(self, source: Placed, total: Expr) -> None:
         """`tally` on the right for several public values: `total` sums each amount times its `reciprocal`."""
         self._builder.check_extent(source, total)
         self.fractions.append((0 - self._builder.apply_mask(source, total), self._builder.constant(1)))

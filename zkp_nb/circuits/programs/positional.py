@@ -13,7 +13,7 @@ from typing import TYPE_CHECKING, Final, NamedTuple
 
 from zkp_nb.circuits.programs.expr import Expr
 from zkp_nb.circuits.programs.program import Extent
-from zkp_nb.circuits.programs.sources import Source
+from zkp_nb.circuits.programs.sources import Placed
 from zkp_nb.formats.cells.encoding import FIELD_MODULUS
 
 if TYPE_CHECKING:
@@ -35,7 +35,7 @@ class Stretch(NamedTuple):
 class Side(NamedTuple):
     """The value of each row on some stretches of a table."""
 
-    source: Source
+    source: Placed
     value: Expr
     stretches: Sequence[Stretch]
 
@@ -112,7 +112,7 @@ class InPlace:
         left, right = (self._weigh_side(builder, side, bits) for side in sides)
         return left - right
 
-    def weigh_rows(self, builder: Builder, source: Source, value: Expr, weights: Weights) -> Expr:
+    def weigh_rows(self, builder: Builder, source: Placed, value: Expr, weights: Weights) -> Expr:
         """The value of each row of a table, times the weight of its row number."""
         rows = source.extent.rows
         pieces = list(_split_at_blocks([Stretch(0, rows, 0)], block_bits(rows)))
@@ -127,7 +127,7 @@ class InPlace:
         blocks = _piecewise_constant(builder, source, [(piece, powers[piece.block]) for piece in pieces])
         return blocks * side.value * helper
 
-    def _helper(self, builder: Builder, source: Source, pieces: Sequence[Piece], gamma: Expr) -> Expr:
+    def _helper(self, builder: Builder, source: Placed, pieces: Sequence[Piece], gamma: Expr) -> Expr:
         depth = source.extent.depth
         for weight in self.weights:
             if weight.gamma is gamma and weight.covers(depth, pieces):
@@ -153,7 +153,7 @@ def _split_at_blocks(stretches: Iterable[Stretch], bits: int) -> Iterator[Piece]
             start = stop
 
 
-def _piecewise_constant(builder: Builder, source: Source, values: Iterable[tuple[Piece, Expr]]) -> Expr:
+def _piecewise_constant(builder: Builder, source: Placed, values: Iterable[tuple[Piece, Expr]]) -> Expr:
     """A public column: on each piece its value, a scalar, and 0 elsewhere."""
     zero = builder.constant(0)
     ends: dict[int, Expr] = {}

@@ -137,10 +137,11 @@ class Extent(NamedTuple):
 
 @dataclass(frozen=True)
 class Public:
-    """A public column: `mask` or `index` of an extent."""
+    """A public column: `mask` or `index` of an extent, or the `powers` of a scalar `base`."""
 
     kind: str
     extent: Extent
+    base: Expr | None = None
 
 
 @dataclass(frozen=True)
@@ -246,7 +247,7 @@ class Program:
         """The serialized document: sorted keys, no whitespace, ASCII.
 
         Nodes are numbered in order of first need, operands before what uses them: the terms of the
-        operands, then fractions, constraints and sums, each depth first and left to right.
+        operands, then fractions, constraints, sums and the bases of powers, each depth first and left to right.
         """
         return self._json
 
@@ -278,6 +279,11 @@ class Program:
             {"mask": sum_.mask, "expr": nodes.number(sum_.expr), "value": nodes.number(sum_.value)}
             for sum_ in self.sums
         ]
+        public = [
+            {"kind": column.kind, "depth": column.extent.depth, "rows": column.extent.rows}
+            | ({} if column.base is None else {"base": nodes.number(column.base)})
+            for column in self.public
+        ]
         document = {
             "version": 1 if self.proof_bytes <= MAX_PROOF else 2,
             "depth": self.depth,
@@ -285,7 +291,7 @@ class Program:
                 {"dataset": c.dataset, "column": c.column, "part": c.part, "depth": at.depth, "rows": at.rows}
                 for c, at in zip(self.commitments, self.extents, strict=True)
             ],
-            "public": [{"kind": p.kind, "depth": p.extent.depth, "rows": p.extent.rows} for p in self.public],
+            "public": public,
             "challenges": list(self.challenges),
             "operands": operands,
             "aux": [{"label": a.label, "depth": a.extent.depth, "rows": a.extent.rows} for a in self.aux],

@@ -2,11 +2,13 @@
 
 from __future__ import annotations
 
+from collections.abc import Mapping, Sequence
 from functools import cached_property
 from hashlib import sha256
 from typing import TypeVar
 
 from zkp_nb.circuits.plans.circuit import Circuit
+from zkp_nb.circuits.plans.terms import Wire
 from zkp_nb.circuits.statement import Statement
 from zkp_nb.errors import StatementError
 from zkp_nb.formats.cells.columns import IntegerPart, held_cells
@@ -35,9 +37,9 @@ class _WitnessTable(Table):
         return tuple(sha256(column.data[0].data).digest() for column in self.columns)
 
 
-def witness_tables_of(circuit: Circuit) -> list[Table]:
-    """The witness tables of a circuit that was built with the data."""
-    spaces = circuit.witness_columns().items()
+def witness_tables_of(circuit: Circuit, wires: Mapping[int, Sequence[Wire]] | None = None) -> list[Table]:
+    """The witness tables of a circuit that was built with the data; by default with all of its witness columns."""
+    spaces = circuit.witness_columns(wires).items()
     return [_WitnessTable(circuit.space(rows).held, columns) for rows, columns in spaces]
 
 

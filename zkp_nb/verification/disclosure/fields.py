@@ -61,7 +61,7 @@ _FIELDS: Final = {
         Rule.type RunningExtreme.greatest RunningSum.whole Sample.size Scaled.digits SemiJoin.anti Shift.difference
         SortKey.descending SortKey.nulls_first Sorted.descending Taken.input TotalsChecksum.extremes
         TotalsChecksum.fractions TotalsChecksum.keys Variances.ddof Shape.bias SortKey.breaks_ties
-        PlanStatement.shares PlanStatement.sums_shuffles""",
+        PlanStatement.inlines PlanStatement.shares PlanStatement.sums_shuffles""",
     Role.NAME: """Auc.score ColumnTypes.null_flags Dependency.dependents GroupExtremes.values Grouped.values
         Melt.kept Melt.value Melt.variable PlaceLag.place PlanStatement.renamed Quotient.left Quotient.right
         Predict.model

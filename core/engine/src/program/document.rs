@@ -7,7 +7,7 @@ use crate::domain::{BLINDING, LANES, MAX_DEPTH, MIN_DEPTH};
 use crate::error::{Error, Result, argument};
 use crate::public::{Kind, Public};
 use ark_ff::AdditiveGroup;
-use serde::Deserialize;
+use serde::{Deserialize, Deserializer};
 use serde_json::Value;
 use zkp_kernels::Fr;
 
@@ -51,6 +51,13 @@ struct PublicDocument {
     kind: Kind,
     depth: usize,
     rows: usize,
+    #[serde(default, deserialize_with = "not_null")]
+    base: Option<usize>,
+}
+
+/// Reads a field that may be absent, but not `null`.
+fn not_null<'de, D: Deserializer<'de>>(field: D) -> std::result::Result<Option<usize>, D::Error> {
+    usize::deserialize(field).map(Some)
 }
 
 #[derive(Deserialize)]
@@ -160,6 +167,7 @@ impl Document {
                     Ok(Public {
                         kind: p.kind,
                         extent,
+                        base: p.base,
                     })
                 })
                 .collect::<Result<_>>()?,
@@ -243,6 +251,17 @@ impl Document {
             }
             Ok(node)
         };
+        for (i, public) in self.public.iter().enumerate() {
+            let what = format!("public column {i}");
+            if public.base.is_some() != (public.kind == Kind::Powers) {
+                return argument(format!(
+                    "{what}: only powers have a base, and they need one"
+                ));
+            }
+            if let Some(base) = public.base {
+                scalar(base, program, &what)?;
+            }
+        }
         for (i, operand) in self.operands.iter().enumerate() {
             let what = format!("operand {i}");
             for (node, commitment) in &operand.terms {

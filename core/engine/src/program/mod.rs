@@ -442,6 +442,26 @@ mod tests {
     }
 
     #[test]
+    fn only_powers_have_a_base_and_it_is_a_scalar() {
+        let with = |kind: &str, base: Option<Value>| {
+            let mut p = program();
+            p["public"][1]["kind"] = json!(kind);
+            if let Some(base) = base {
+                p["public"][1]["base"] = base;
+            }
+            parse(&p)
+        };
+        assert!(with("powers", Some(json!(8))).is_ok());
+        assert!(with("powers", None).is_err());
+        for base in [json!(2), json!(5), json!(10), Value::Null] {
+            assert!(with("powers", Some(base)).is_err());
+        }
+        for base in [json!(1), Value::Null] {
+            assert!(with("index", Some(base)).is_err());
+        }
+    }
+
+    #[test]
     fn degrees_are_bounded() {
         for (factors, refused) in [(15, false), (16, true)] {
             let mut p = program();

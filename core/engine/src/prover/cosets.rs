@@ -124,7 +124,7 @@ impl<P: FieldBackend> Shard<'_, P> {
                 coset,
             }
         };
-        let on_axis = Publics::new(backend, program);
+        let on_axis = Publics::new(backend, program, scalars);
         let coefficients = on_axis.coefficients(backend, domain);
         let sums = sum_degree(program);
         let on_coset = |c: usize| {
@@ -137,7 +137,7 @@ impl<P: FieldBackend> Shard<'_, P> {
             })
         };
         let mut passes = parallel::map(cosets.shifts.len(), &on_coset);
-        let cells = Publics::new(backend, program).by_lanes();
+        let cells = Publics::new(backend, program, scalars).by_lanes();
         let few = |class| matches!(class, Class::Constraints(degree) if degree <= BLINDING);
         passes.push(pass(cells, None, &few));
         passes

@@ -57,8 +57,9 @@ pub struct Publics<P: FieldBackend> {
 
 impl<P: FieldBackend> Publics<P> {
     /// On the axis.
-    pub fn new(backend: P, program: &Program) -> Self {
-        let along = |p: &Public| p.along_depth(program.depth, |cells| load(backend, &cells));
+    pub fn new(backend: P, program: &Program, scalars: &[Option<Fr>]) -> Self {
+        let along =
+            |p: &Public| p.along_depth(program.depth, scalars, |cells| load(backend, &cells));
         Publics {
             columns: program.publics.iter().map(along).collect(),
             on_axis: true,

@@ -120,7 +120,7 @@ impl<P: FieldBackend> Shard<'_, P> {
             let numerators = (0..count).filter(|f| degrees[*f].is_some());
             numerators.flat_map(|f| [f, count + f]).collect()
         };
-        let publics = Publics::new(backend, self.program);
+        let publics = Publics::new(backend, self.program, scalars);
         let terms = Evaluation::new(backend, self.program, scalars, &roots, publics, wanted);
         let all = HelperFractions {
             terms,

@@ -183,7 +183,7 @@ impl<P: FieldBackend> Shard<'_, P> {
                 .filter(weighed)
                 .collect::<Vec<_>>()
         };
-        let publics = Publics::new(backend, self.program);
+        let publics = Publics::new(backend, self.program, scalars);
         let terms = Evaluation::new(backend, self.program, scalars, &roots, publics, wanted);
         let inverses = Inverses::new(scalars[lookups.gamma].unwrap_or(Fr::ZERO), lookups.size);
 

@@ -74,7 +74,7 @@ impl<P: FieldBackend> Shard<'_, P> {
         }
         let roots = self.sum_roots();
         let wanted = |lane: usize, degrees: &[Option<usize>]| self.roots_of_lane(lane, degrees);
-        let publics = Publics::new(backend, self.program).by_lanes();
+        let publics = Publics::new(backend, self.program, scalars).by_lanes();
         let terms = Evaluation::new(backend, self.program, scalars, &roots, publics, wanted);
         let found = terms.all_segments().flat_map(|s| s.roots());
         let places: BTreeSet<Option<MaskInterior>> = found.map(|r| self.inside(r)).collect();
@@ -125,7 +125,7 @@ impl<P: FieldBackend> Shard<'_, P> {
         let (backend, depth, data) = (self.backend, self.program.depth, self.grid.data());
         let packs = depth / P::WIDTH;
         let roots = &self.program.constraints;
-        let publics = Publics::new(backend, self.program);
+        let publics = Publics::new(backend, self.program, scalars);
         let constraints =
             Evaluation::new(backend, self.program, scalars, roots, publics, |_, d| {
                 present(d)

@@ -71,8 +71,8 @@ def test_the_sum_of_forged_places_is_not_the_verifiers(monkeypatch):
     plan, forger = first_two([13, 14], places)
     programs = []
 
-    def forged_sums(shuffle, witness_id):
-        true = shuffle_sums(shuffle, witness_id)
+    def forged_sums(shuffle, witness_id, **options):
+        true = shuffle_sums(shuffle, witness_id, **options)
         programs.append(true.sums)
         return true._replace(sums=(weighted_sum(places, true.weights),))
 

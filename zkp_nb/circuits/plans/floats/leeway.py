@@ -114,6 +114,7 @@ class Leeway:
         allows_compact: the gadgets for large tables may be used.
         is_compact: the circuit depends on `allows_compact`. It is public.
         saw_float32: for the prover, whether the plan has met float32 values.
+        assumes_float32: the prover set that beforehand, which the statement does not show.
         has_probabilities: the plan has a distribution function, whose error is absolute however small its value.
         probability_columns: the numbers of the output columns that are computed from a tail probability.
         zero_columns: the output columns whose tolerance may be capped as that of a column of zeros.
@@ -129,6 +130,7 @@ class Leeway:
     doubts: list[Callable[[Arithmetic], bool]] = field(default_factory=list)
     roundings: list[Callable[[], bool]] = field(default_factory=list)
     saw_float32: bool = False
+    assumes_float32: bool = False
     has_probabilities: bool = False
     probability_columns: frozenset[int] = frozenset()
     zero_columns: set[str] = field(default_factory=set)

@@ -11,6 +11,8 @@ from weakref import WeakKeyDictionary, ref
 from zkp_nb.circuits.plans.circuit import (
     DEFAULT_WIDTH,
     LATEST,
+    LEAN,
+    LEAN_FORMAT,
     MANY_ROWS,
     USUAL,
     WIDTHS,
@@ -23,6 +25,7 @@ from zkp_nb.circuits.plans.circuit import (
 from zkp_nb.circuits.plans.floats import compact
 from zkp_nb.circuits.plans.floats.leeway import Arithmetic, leeway_of
 from zkp_nb.circuits.plans.floats.relative import TIGHT
+from zkp_nb.circuits.plans.inlining import InlineCells
 from zkp_nb.circuits.plans.lowering import Lowering, has_groups
 from zkp_nb.circuits.plans.ordering import OrderNotShown
 from zkp_nb.circuits.plans.shortcuts import SHORTCUTS_FORMAT, shortcuts_of
@@ -42,6 +45,7 @@ from zkp_nb.formats.plan.shuffles import shuffles_of
 from zkp_nb.formats.plan.tie_breaks import without_tie_breaks
 from zkp_nb.proving.bound_table import BoundTable, records_of
 from zkp_nb.proving.statements.plans import settings
+from zkp_nb.proving.statements.plans.one_program import inline_layout
 from zkp_nb.proving.statements.plans.published_order import count_ordering_keys
 from zkp_nb.proving.statements.plans.short_proofs import choose_scans
 from zkp_nb.proving.statements.witness_tables import WitnessTables, witness_tables_of
@@ -92,7 +96,9 @@ def evaluated(
     if scans == "none":
         published_order = 0
     elif is_scan:
-        lowest = LATEST  # Its aggregates are several times cheaper.
+        lowest = max(lowest, LATEST)  # Its aggregates are several times cheaper.
+    if not version and _allows_lean(tables):
+        lowest = LEAN
 
     def evaluate(widths: Sequence[int], *, withholds: bool, shortens: bool = False) -> tuple[Circuit, int]:
         try:
@@ -108,7 +114,7 @@ def evaluated(
                 shortens=shortens,
             )
         except TooManyConstraints:
-            if version or lowest == LATEST:
+            if version or lowest >= LATEST:
                 raise
         return _evaluated(
             plan, tables, output, LATEST, widths, 0, scans, withholds=withholds, shortens=shortens
@@ -155,6 +161,12 @@ def _allows_shortcuts(tables: Mapping[str, BoundTable]) -> bool:
     return is_free and _newest_format(tables) >= SHORTCUTS_FORMAT and settings.max_proof() == MAX_LARGE_PROOF
 
 
+def _allows_lean(tables: Mapping[str, BoundTable]) -> bool:
+    """Whether they may be taken like shortcuts, and a table is large. More verifiers read the other versions."""
+    is_large = any(table.table.n_rows > MANY_ROWS for table in tables.values())
+    return is_large and _allows_shortcuts(tables) and _newest_format(tables) >= LEAN_FORMAT
+
+
 def _newest_format(tables: Mapping[str, BoundTable]) -> int:
     """The newest format that the ledger and the prover of these tables read."""
     return max((table.newest_format for table in tables.values()), default=0)
@@ -197,7 +209,7 @@ def _evaluated(
         leeway = leeway_of(circuit)
         leeway.follow(arithmetic)
         leeway.allows_compact = allows_compact
-        leeway.saw_float32 |= assumes_float32
+        leeway.saw_float32 = leeway.assumes_float32 = assumes_float32
         try:
             return circuit, Lowering(circuit, plan, sources, output.source).run()
         except OrderNotShown:
@@ -258,12 +270,14 @@ class Evaluation(NamedTuple):
     """What a statement takes from the prover's circuit. Nothing in it depends on the ids of the datasets.
 
     Attributes:
+        inline_cells: the witness columns that are in no table.
         deviations: inside `withholding_choices`, a clause for each property of the data that it still reveals.
     """
 
     witnesses: list[Table]
     fields: dict[str, Any]
     deviations: Sequence[str] = ()
+    inline_cells: InlineCells | None = None
 
     @classmethod
     def of(cls, circuit: Circuit, ordered_by: int, output: Source, max_proof: int) -> Evaluation:
@@ -287,6 +301,9 @@ class Evaluation(NamedTuple):
             fields["splits_balances"] = any(
                 len(split_balance(constraint, max_proof)) > 1 for constraint in circuit.constraints
             )
+        if layout := inline_layout(circuit):
+            tables = witness_tables_of(circuit, layout.tabled)
+            return cls(tables, fields | {"inlines": True}, inline_cells=circuit.compact_cells(layout.inline))
         return cls(witness_tables_of(circuit), fields)
 
 
@@ -354,6 +371,8 @@ def state_plan(
             f"The step needs a receipt of format {statement.format_version}, which the server cannot read."
         )
         raise Unsupported(Reason(cause, "Upgrade the server, and prove the step again."))
+    if found.inline_cells:
+        statement.keep_inline_cells(output.table, found.inline_cells)
     return witnesses.committed(statement, *tables.values(), checks_fit=not settings.shares_proofs())
 
 

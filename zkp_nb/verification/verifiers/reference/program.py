@@ -30,11 +30,12 @@ _STRING: Final = re.compile(rb'"(?:[^"\\]|\\.)*"', re.DOTALL)
 
 @dataclass(frozen=True)
 class PublicColumn:
-    """`kind` is "mask" or "index"; a table's own depth and its rows."""
+    """`kind` is "mask", "index" or "powers"; a table's own depth and its rows; and for powers, a scalar node."""
 
     kind: str
     depth: int
     rows: int
+    base: int | None = None
 
 
 # Nodes are never changed. `frozen` would triple the time that it takes to make one.
@@ -137,6 +138,16 @@ class Program:
                     value = columns[node.kind][node.a]
             values.append(value % ORDER)
         return values
+
+    def bases(self, challenges: Sequence[int]) -> dict[int, int]:
+        """The value of each node whose powers are a public column."""
+        nodes = [column.base for column in self.public if column.base is not None]
+        if not nodes:
+            return {}
+        # They are scalars, so any columns will do.
+        zeros = [0] * max(self.columns, len(self.public))
+        values = self.evaluate(challenges, dict.fromkeys(("op", "aux", "h", "pub"), zeros))
+        return {node: values[node] for node in nodes}
 
     def linear_coefficients(self, values: Sequence[int], weights: Mapping[int, int]) -> list[int]:
         """The coefficient of each linear column in a weighted sum of nodes.
@@ -312,6 +323,9 @@ class _Reader:
             coefficient, commitment = self._as_pair(item, "a term")
             return scalar(coefficient, "a coefficient"), self._as_int(commitment, "term", len(commitments))
 
+        for column in public:
+            if column.base is not None:
+                scalar(column.base, "a base")
         for item in (*operands, *helpers):
             self._as_string(item["label"], "a label")
         fractions = [
@@ -414,6 +428,10 @@ class _Reader:
         self._read_depth_and_rows(fields)
 
     def _read_public(self, item: object) -> PublicColumn:
+        if isinstance(item, dict) and item.get("kind") == "powers":
+            fields = self._as_object(item, "kind depth rows base", "a column of powers")
+            base = self._as_int(fields["base"], "a base", _MAX_LIST)
+            return PublicColumn("powers", *self._read_depth_and_rows(fields), base)
         fields = self._as_object(item, "kind depth rows", "a public column")
         if fields["kind"] not in ("mask", "index"):
             _refuse("The kind of a public column is unknown.")

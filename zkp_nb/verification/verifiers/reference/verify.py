@@ -162,7 +162,8 @@ class Verification(Generic[Left, Right]):
     def public_values(self, program: Program, ch: dict[str, int]) -> list[int]:
         """The public columns at `(beta, beta')`."""
         columns = PublicColumns(program.depth, program.lanes, ch["beta"], ch["beta'"])
-        return [columns.value(column) for column in program.public]
+        bases = program.bases([ch[f"step 1, {i}"] for i in range(len(program.challenges))])
+        return [columns.value(column, bases) for column in program.public]
 
     def linearize(
         self, program: Program, y: Sequence[int], ch: dict[str, int], constraints: int

@@ -77,7 +77,10 @@ impl Coordinator<'_> {
         let publics: Vec<Polynomial> = (program.publics.iter())
             .map(|p| {
                 let at_beta = |cells: Vec<Fr>| Portable.dot(&cells, lagrange);
-                lanes.interpolate(p.along_depth(program.depth, at_beta).lanes(lanes.size))
+                lanes.interpolate(
+                    p.along_depth(program.depth, scalars, at_beta)
+                        .lanes(lanes.size),
+                )
             })
             .collect();
         let degree = |nodes: &mut dyn Iterator<Item = usize>| {
