@@ -5,7 +5,9 @@
 `block` is the longest that tracking's hooks hold up a cell of a tutorial, whose cells run without a pause. Its
 processor time is that of all threads meanwhile. `block:large` is the same for cells on a million rows while the prover
 is busy, so that all their steps stay pending. `cells:N` is a whole notebook of N steps. Each other case is the time to
-prove the last cell of a notebook. Runs and CHECKOUT are as in steps.py.
+prove the last cell of a notebook. `loop` is a million calls that touch no frame inside `zkp.track()`, and `loop:plain`
+the same without it. `memory:numbers` and `memory:text` change a frame of 48 MB in 60 cells while the prover is busy,
+and count the steps that still have their frame. Runs and CHECKOUT are as in steps.py.
 """
 
 from __future__ import annotations
@@ -16,6 +18,7 @@ import resource
 import time
 from collections import defaultdict
 from collections.abc import Sequence
+from contextlib import nullcontext
 from pathlib import Path
 from typing import Any, Final
 
@@ -94,6 +97,19 @@ _STEPS: Final = (
 )
 
 
+_LOOPS: Final = {"loop": True, "loop:plain": False}
+_FRAMES_OF_48_MB: Final = {
+    "memory:numbers": (
+        "pd.DataFrame(rng.integers(0, 1000, (750_000, 8)), columns=[*'abcdefgh'])",
+        "df = df + 1",
+    ),
+    "memory:text": (
+        "pd.DataFrame({'n': range(24_000), 'text': [rng.bytes(1000).hex() for _ in range(24_000)]})",
+        "df = df[df.n != {number}]",
+    ),
+}
+
+
 def run(shell: Any, *cells: str) -> Any:
     """Runs cells, and returns the value of the last."""
     for cell in cells:
@@ -144,6 +160,42 @@ def measure_large_block(shell: Any) -> dict[str, object]:
         return longest_block(shell, _LARGE_CELLS) | {"proven": "pending"}
 
 
+def measure_memory(shell: Any, frame: str, change: str) -> dict[str, object]:
+    """Changes a large frame in 60 cells while no step can be proven, and counts the steps that kept their frames."""
+    from zkp_nb.notebook import session
+    from zkp_nb.notebook.tracking.snapshots import Borrowed
+
+    run(shell, _START, _WAIT)
+    with session.lock:
+        figures = longest_block(
+            shell, [f"df = {frame}", *(change.format(number=number) for number in range(60))]
+        )
+        steps = [job.step for job in session.current_tracker()._worker.jobs() if job.step.parents]
+        kept = sum(not isinstance(step.frame, Borrowed) for step in steps)
+    return figures | {"proven": f"{kept} of {len(steps)} kept"}
+
+
+def _increment(number: int) -> int:
+    return number + 1
+
+
+def measure_loop(*, is_tracked: bool) -> dict[str, object]:
+    """The time for a million calls, while a frame is in a variable."""
+    import pandas as pd
+
+    import zkp_nb as zkp
+
+    with zkp.track() if is_tracked else nullcontext():
+        frame = pd.DataFrame({"age": range(100)})
+        frame.zkp.commit(quiet=True)
+        started, busy = time.perf_counter(), time.process_time()
+        total = 0
+        for _ in range(1_000_000):
+            total = _increment(total)
+        wall, cpu = time.perf_counter() - started, time.process_time() - busy
+    return {"wall": wall, "cpu": cpu, "proven": "no step"}
+
+
 def longest_block(shell: Any, cells: Sequence[str]) -> dict[str, object]:
     """Runs cells, and returns the longest time that one of them spent in the shell's events."""
     wall, cpu, trigger = defaultdict[int, float](float), defaultdict[int, float](float), shell.events.trigger
@@ -163,6 +215,10 @@ def longest_block(shell: Any, cells: Sequence[str]) -> dict[str, object]:
 
 def measure(shell: Any, case: str) -> dict[str, object]:
     """The times of a case, and what it has proven."""
+    if case in _LOOPS:
+        return measure_loop(is_tracked=_LOOPS[case])
+    if case in _FRAMES_OF_48_MB:
+        return measure_memory(shell, *_FRAMES_OF_48_MB[case])
     if case == _LARGE:
         return measure_large_block(shell)
     if case in TUTORIALS:
@@ -175,13 +231,13 @@ def measure(shell: Any, case: str) -> dict[str, object]:
 def main() -> None:
     parser = argparse.ArgumentParser(description=__doc__.splitlines()[0])
     parser.add_argument("--here", action="store_true", help=argparse.SUPPRESS)
-    options = parse_options(parser, [*NOTEBOOKS, *TUTORIALS, _LARGE, *LENGTHS])
+    options = parse_options(parser, [*NOTEBOOKS, *TUTORIALS, _LARGE, *LENGTHS, *_LOOPS, *_FRAMES_OF_48_MB])
     if options.here:
         figures = measure(InteractiveShell.instance(), options.cases[0])
         memory = resource.getrusage(resource.RUSAGE_SELF).ru_maxrss / 1024
         print(json.dumps(figures | {"memory": memory}))
     else:
-        columns = {"Wall (s)": "{wall:.2f}", "CPU (s)": "{cpu:.2f}", "Peak memory (MiB)": "{memory:,.0f}"}
+        columns = {"Wall (s)": "{wall:.2f}", "CPU (s)": "{cpu:.3f}", "Peak memory (MiB)": "{memory:,.0f}"}
         print_table(options, columns | {"Proven": "{proven}"}, __file__, "--here")
 
 

@@ -54,6 +54,7 @@ class Receipt:
         status: "proven", "asserted" (stated without proof) or "committed".
         timings: of the call that made it; empty for a receipt read from the ledger.
         notes: what the owner's vault adds to `disclosed`; empty for everyone else.
+        remedy: what would make it exact, if it is not because its code was not seen. It is not stored.
 
     Examples:
         >>> loans = pd.DataFrame({"age": [17, 40, 65]})
@@ -67,6 +68,7 @@ class Receipt:
     status: Status
     timings: Timings = field(default=Timings(), repr=False, compare=False)
     notes: Notes = field(default=Notes(), repr=False, compare=False)
+    remedy: str = field(default="", repr=False, compare=False)
 
     @classmethod
     def of(cls, file: ReceiptFile, timings: Timings = Timings(), notes: Notes | None = None) -> Receipt:
@@ -83,7 +85,7 @@ class Receipt:
 
     def __str__(self) -> str:
         line = f"{self.sentence} [{self.status}{'; weak' if self.weaknesses else ''}]"
-        return "\n".join([line, *why_no_proof(self.reason)])
+        return "\n".join([line, *why_no_proof(self.reason), *filter(None, [self.remedy])])
 
     @property
     def reason(self) -> str:

@@ -77,9 +77,8 @@ def test_functions_and_arguments(here: Path, tmp_path_factory: pytest.TempPathFa
     shutil.rmtree(here / ".zkp")
     said = trace(given)
     assert said.came_from("states", "people")
-    assert [each.sentence for each in said.table("adults").steps] == [
-        "`adults` is exactly the rows of `people` with age >= 21, in any order."
-    ]
+    (step,) = said.table("adults").steps
+    assert "FROM people WHERE age >= 21 ORDER BY rowid" in step.sentence
     for name in ("adults.parquet", "states.csv"):
         files = [f"{given / name}.zkp", "--table", str(given / name)]
         assert run(["verify", *files]) == 0
@@ -188,7 +187,7 @@ def test_what_cannot_be_followed_is_not_called_proven(here: Path) -> None:
         "often.to_parquet('often.parquet')\n"
     )
     outputs = _told("odd.py")["outputs"]
-    assert "with age > 40" in outputs["some.parquet"]["sentences"][0]
+    assert "WHERE age > 40" in outputs["some.parquet"]["sentences"][0]
     assert all(f"FROM part_{state}" in outputs["both.parquet"]["sentences"][0] for state in ("NY", "CA"))
     # It holds what `old` was made of.
     assert "age > 50" in outputs["young.parquet"]["sentences"][0]
@@ -305,7 +304,7 @@ def test_a_module_runs_as_with_python(here: Path) -> None:
         told = _zkp_run("--json", *words).stdout.splitlines()
         assert told[:-1] == plain.stdout.splitlines()
         (output,) = json.loads(told[-1])["outputs"]
-        assert "with age > 40" in output["sentences"][0]
+        assert "WHERE age > 40" in output["sentences"][0]
 
 
 @pytest.mark.usefixtures("here")

@@ -40,7 +40,7 @@ def committed() -> list[str]:
 def test_what_a_frame_was_made_from_needs_no_word(saved: Notebook) -> None:
     saved.run("adults = loans[loans.age >= 18]")
     assert saved.run("%zkp_prove adults").sentence == (
-        "`adults` is exactly the rows of `loans` with age >= 18, in any order."
+        "`adults` is exactly the result of SELECT age, income, grade FROM loans WHERE age >= 18 ORDER BY rowid."
     )
     assert committed() == ["adults", "loans"]
 
@@ -48,7 +48,7 @@ def test_what_a_frame_was_made_from_needs_no_word(saved: Notebook) -> None:
 def test_a_way_begins_with_what_was_read(saved: Notebook) -> None:
     saved.run("adults = loans[loans.age >= 18]")
     saved.run("dear = adults[adults.income > 2000]")
-    assert "rows of `loans`" in saved.run("%zkp_prove dear").sentence
+    assert "FROM loans WHERE" in saved.run("%zkp_prove dear").sentence
 
 
 @pytest.mark.slow("workflows")
@@ -59,7 +59,7 @@ def test_the_next_day_goes_on_where_the_last_one_ended(saved: Notebook) -> None:
     saved.run("import pandas as pd\ngrown = pd.read_parquet('adults.parquet')")
     saved.run("dear = grown[grown.income > 2000]")
     receipt: Any = saved.run("%zkp_prove dear")
-    assert receipt.sentence == "`dear` is exactly the rows of `adults` with income > 2000, in any order."
+    assert "FROM adults WHERE income > 2000" in receipt.sentence
     assert before in {each.id for each in receipt.datasets}
 
 
@@ -67,7 +67,7 @@ def test_what_is_committed_is_enough(saved: Notebook) -> None:
     saved.run("%zkp_commit loans")
     saved.run("adults = loans[loans.age >= 18]")
     saved.run("dear = adults[adults.income > 2000]")
-    assert "rows of `loans`" in saved.run("%zkp_prove dear").sentence
+    assert "FROM loans WHERE" in saved.run("%zkp_prove dear").sentence
     assert committed() == ["dear", "loans"]
 
 

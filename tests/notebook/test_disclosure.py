@@ -326,7 +326,7 @@ def test_settings(patients):
     patients.run("zkp.set_disclosure(label_rows=21)")
     assert dry_run(patients, PUBLIC["label"][0]).steps == WEAK
     patients.run("zkp.set_disclosure(label_rows=1)")
-    assert dry_run(patients, PRIVATE["unseen list"][0]).steps == ("filter",)
+    assert dry_run(patients, PRIVATE["unseen list"][0]).steps == PLAN
     with pytest.raises(ZkpError, match='any of "code", "values"'):
         patients.run("zkp.set_disclosure(publish=['all'])")
 

@@ -39,5 +39,7 @@ def test_steps_are_proven_when_there_is_room_again(notebook: Notebook) -> None:
     assert "%zkp_track wait tries again" in said
     assert repr(notebook.run("%zkp_track wait")) == "Tracking is on: 1 committed, 2 proven."
     sentences = [line.sentence for line in session.project().log() if line.status == "proven"]
-    assert sentences[1] == "`older` is exactly the rows of `ages` with age > 20, in any order."
+    assert (
+        sentences[1] == "`older` is exactly the result of SELECT age FROM ages WHERE age > 20 ORDER BY rowid."
+    )
     assert "age * 2 AS twice" in sentences[0]

@@ -1,12 +1,21 @@
 """Seeded pipelines run three ways: with tracking, without, and with a restart at a random cell.
 
-Tracking never gives a worse verdict than `prove()` alone, and the restart gives the same one. To run further
-pipelines, set `ZKP_NB_PIPELINES` to `FIRST_SEED:COUNT`.
+Tracking never gives a worse verdict than `prove()` alone, and the restart gives the same one. The same code
+also has the same steps under `zkp.track()` and `zkp run`. To run further pipelines,
+set `ZKP_NB_PIPELINES` to `FIRST_SEED:COUNT`.
 """
 
 from __future__ import annotations
 
+import ast
+import inspect
+import os
 import random
+import runpy
+import subprocess
+import sys
+import textwrap
+from pathlib import Path
 from typing import NamedTuple
 
 import pytest
@@ -66,7 +75,7 @@ def pipeline(draw):
     cells, old = [], "staff"
     steps = draw.choices(STEPS, k=draw.randint(2, 5))
     if draw.random() < 0.5:
-        # A filter's row order is proven only when a later step reads it, which a restart must not prevent.
+        # A later step reads the row order of a filter.
         steps = [
             *steps[:-2],
             draw.choice(FILTERS),
@@ -131,3 +140,50 @@ def test_tracking_is_never_worse_and_a_restart_changes_nothing(seed, tmp_path, m
     assert restarted == tracked, f"After a restart at cell {len(before_restart)}:\n{code}"
     if "thinned" not in code and "ewm" not in code and "sample" not in code and "split" not in code:
         assert tracked.is_exact, code
+
+
+def grades_and_steps():
+    """What a reader finds in the delivery of the working directory."""
+    trail = zkp.check_result("out").to_json()["trail"]
+    files = [file | {"frame": None} for file in trail["files"]]
+    return {"files": files} | {
+        name: trail[name] for name in ("steps_id", "steps", "exact", "unproven_columns")
+    }
+
+
+@pytest.mark.slow("workflows")
+@pytest.mark.parametrize("seed", range(FIRST_SEED, FIRST_SEED + COUNT))
+def test_a_notebook_a_block_and_a_script_have_the_same_steps(seed, tmp_path, monkeypatch):
+    cells, result = pipeline(random.Random(seed))
+    # A notebook has one step for each cell, and a script one for each statement.
+    statements = [ast.unparse(node) for cell in cells for node in ast.parse(cell).body]
+    statements = ["staff = pd.read_csv('../staff.csv')", *statements, f"zkp.deliver('out', result={result})"]
+    staff_table().to_csv(tmp_path / "staff.csv", index=False)
+    (tmp_path / "thinning.py").write_text(inspect.getsource(thinned))
+    monkeypatch.syspath_prepend(tmp_path)
+    monkeypatch.setenv("PYTHONPATH", str(tmp_path), prepend=os.pathsep)
+    start = f"{IMPORTS}import zkp_nb as zkp\nfrom thinning import thinned"
+    code = "\n".join(statements)
+    trails = {}
+
+    for way in ("notebook", "restarted"):
+        with kernel(tmp_path / "notebook", monkeypatch) as notebook:
+            for cell in (start, "%zkp_track on", *statements):
+                notebook.run(cell)
+        trails[way] = grades_and_steps()
+    scripts = {"block": f"with zkp.track():\n{textwrap.indent(code, '    ')}", "script": code}
+    for way, script in scripts.items():
+        (tmp_path / way).mkdir()
+        monkeypatch.chdir(tmp_path / way)
+        monkeypatch.setenv("ZKP_NB_PROJECT", str(tmp_path / way / "project"))
+        Path("job.py").write_text(f"{start}\n{script}\n")
+        if way == "block":
+            runpy.run_path(os.path.abspath("job.py"), run_name="__main__")
+            session.close()
+        else:
+            subprocess.run([sys.executable, "-m", "zkp_nb.cli", "run", "-q", "job.py"], check=True)
+        trails[way] = grades_and_steps()
+
+    for way, trail in trails.items():
+        assert trail == trails["notebook"], f"{way}:\n{code}"
+    assert trails["notebook"]["steps_id"] or not trails["notebook"]["exact"]

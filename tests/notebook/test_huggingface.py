@@ -58,8 +58,8 @@ def sales(notebook: Notebook, monkeypatch: pytest.MonkeyPatch) -> Notebook:
             "starts_with(city, 'K') OR ",
         ),
         ("sales.train_test_split(0.2, seed=1)['test']", "the owner chose the seed 1"),
-        ("sales.filter(is_large)", "with n * price > 99"),
-        ('zkp.sql("SELECT * FROM sales WHERE n > 3")', "exactly the rows of `sales` with n > 3"),
+        ("sales.filter(is_large)", "WHERE n * price > 99"),
+        ('zkp.sql("SELECT * FROM sales WHERE n > 3")', "FROM sales WHERE n > 3"),
         ("datasets.concatenate_datasets([sales, sales.shuffle(seed=1)])", "the owner chose the seed 1"),
         (
             "sales.train_test_split(0.2, seed=1)",
@@ -91,11 +91,11 @@ def test_the_example_of_the_documentation_runs(notebook: Notebook) -> None:
     (code,) = (each for each in blocks if "from datasets" in each)
     notebook.run(code)
     proven = [line.sentence for line in session.project().log() if line.status == "proven"]
+    assert "FROM chats WHERE" in proven.pop()
     assert proven == [
         "No messages of `parts['train']` occurs in `parts['test']`, nulls aside.",
         "Each row of `early` is in exactly one of `parts['train']` and `parts['test']`, and they have no other rows."
         " The assignment is not proven to be random, and duplicate rows can be in different parts.",
-        "`early` is exactly the rows of `chats` with user < 20, in any order.",
     ]
 
 

@@ -56,7 +56,7 @@ def test_an_existing_frame_is_traced_to_the_committed_one(committed, afterwards)
     committed.run(f"other = pd.DataFrame({{'x': range(9)}})\nsome = other.head(4)\n{afterwards}")
     committed.run("%zkp_track on")
     versions = steps(committed)
-    assert "`visits` with age >= 50" in versions["older"].receipt.sentence
-    assert "`older` with age >= 70" in versions["oldest"].receipt.sentence
+    assert "FROM visits WHERE age >= 50" in versions["older"].receipt.sentence
+    assert "FROM older WHERE age >= 70" in versions["oldest"].receipt.sentence
     assert (versions["other"].state, versions["some"].state) == ("committed", "proven")
     assert committed.run("%zkp_graph")

@@ -176,7 +176,7 @@ def test_a_correction_is_logged_only_on_request_and_with_consent(tracked):
 
 def test_a_frame_with_the_rows_of_an_earlier_one_has_its_own_step(tracked):
     settled(tracked, "but_one = staff[staff.number <= 7119]", "early = staff[staff.number < 7120]")
-    assert tracked.run("early.zkp.prove()").sentence.startswith(
-        "`early` is exactly the rows of `staff` with `number` <"
-    )
+    sentence = tracked.run("early.zkp.prove()").sentence
+    assert sentence.startswith("`early` is exactly")
+    assert "< 7120" in sentence
     assert "but_one" not in tracked.run("early.zkp.save_trail('early.html')").path.read_text()

@@ -88,7 +88,7 @@ def test_in_a_marimo_notebook(here: Path) -> None:
     subprocess.run(command, check=True, capture_output=True)
     shown = (here / "page.html").read_text("utf-8")
     shown = re.sub(r"\\u003C/?code\\u003E", "`", shown)
-    assert "`adults` is exactly the rows of `people` with age" in shown
+    assert "FROM people WHERE age" in shown
     assert "The mean of income in `adults`" in shown
     assert "Log entry" in shown  # which only a card has
 
@@ -98,6 +98,6 @@ def test_in_a_marimo_notebook(here: Path) -> None:
 def test_a_marimo_notebook_run_as_a_script() -> None:
     command = [sys.executable, "-m", "zkp_nb.cli", "run", "notebook.py"]
     done = subprocess.run(command, capture_output=True, text=True, check=True)
-    assert "`adults` is exactly the rows of `people` with age >= 18" in done.stderr
+    assert "FROM people WHERE age >= 18" in done.stderr
     assert "● people.csv: `people`, id " in done.stderr
     assert Path("adults.csv.opening").exists()

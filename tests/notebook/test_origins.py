@@ -316,3 +316,19 @@ def test_an_entry_is_signed_although_the_process_ended_just_after_logging_it(tmp
             project.commit(STAFF, "staff")
     with closing(zkp.Project(tmp_path / "project")) as project:
         assert len(project.commit(STAFF, "staff").receipt.file.signatures) == 1
+
+
+@pytest.mark.parametrize(
+    "frame",
+    ["pd.DataFrame({'n': range(25_000)})", "pd.DataFrame({'n': range(200), 'text': ['x' * 1000] * 200})"],
+)
+def test_pending_steps_count_all_that_they_keep_alive(tracked, files, monkeypatch, frame):
+    monkeypatch.setattr(snapshots, "MAX_PENDING_BYTES", 1_000_000)
+    with session.lock:
+        for cell in (f"wide = {frame}", *(f"wide = wide[wide.n != {number}]" for number in range(12))):
+            files.run(cell)
+        jobs = current()._worker.jobs()
+        values = [job.step.frame for job in jobs]
+        values += [value for job in jobs if job.snapshot for value in job.snapshot.state.variables.values()]
+        frames = {id(value): value for value in values if isinstance(value, pd.DataFrame)}
+        assert 700_000 < sum(frame.memory_usage(deep=True).sum() for frame in frames.values()) <= 1_000_000

@@ -126,7 +126,7 @@ def test_what_only_the_ledger_says_to_be_offspring_is_none_of_the_parents(told: 
 
 def test_the_frame_that_the_code_names_is_the_parent(told: Notebook) -> None:
     told.run("n = a.assign(z=1)\nn.zkp.commit()\nf = a[a.v > 5]\ng = f.head(3)")
-    assert told.run("f.zkp.prove()").sentence == "`f` is exactly the rows of `a` with v > 5, in any order."
+    assert "FROM a WHERE v > 5" in told.run("f.zkp.prove()").sentence
     assert "`a`" in told.run("f.zkp.prove(zkp.filter('v > 5'))").sentence
     assert parents(told.run("g.zkp.prove()")) == ["f"]
 
@@ -292,9 +292,7 @@ def test_code_about_frames_in_lists_and_dictionaries_is_read(told: Notebook) -> 
     told.run("months = [a, a.assign(v=a.v + 3)]\nparts = {'late': a[a.v > 9]}\nlong = pd.concat([a, a])")
     told.run("for each in (*months, *parts.values(), long): each.zkp.commit()")
     told.run("d = months[1][months[1].v > 7]\nparts['late']['w'] = parts['late'].v * 2")
-    assert told.run("d.zkp.prove()").sentence == (
-        "`d` is exactly the rows of `months[1]` with v > 7, in any order."
-    )
+    assert 'FROM "months[1]" WHERE v > 7' in told.run("d.zkp.prove()").sentence
     receipt = told.run("parts['late'].zkp.prove()")
     assert (receipt.exact, parents(receipt)) == (True, ["parts['late']"])
 

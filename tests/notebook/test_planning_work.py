@@ -87,21 +87,15 @@ def test_only_a_single_operation_on_a_large_table_is_looked_up(
 
 
 @pytest.mark.parametrize(
-    ("cell", "small", "large"),
+    "cell",
     [
-        ("sales[sales.units > 415]", "filter", "filter"),
-        ("sales.groupby('shop', as_index=False).units.sum()", "plan", "group-table"),
-        ("duckdb.sql('SELECT * FROM sales LEFT JOIN shops USING (shop)').df()", "plan", "left-join"),
-        ("duckdb.sql('SELECT * FROM sales JOIN shops USING (shop)').df()", "plan", "inner-join"),
-        ("duckdb.sql('SELECT * FROM sales UNION ALL SELECT * FROM more').df()", "plan", "concat"),
-        ("duckdb.sql('SELECT shop, rent FROM sales LEFT JOIN shops USING (shop)').df()", "plan", "plan"),
-        ("sales.merge(shops, on='shop')", "plan", "plan"),  # pandas defines the order of its rows
-        ("sales[sales.units > 415].sort_values('units', ascending=False)", "plan", "plan"),
+        "sales[sales.units > 415]",
+        "sales.groupby('shop', as_index=False).units.sum()",
+        "duckdb.sql('SELECT * FROM sales LEFT JOIN shops USING (shop)').df()",
+        "duckdb.sql('SELECT * FROM sales UNION ALL SELECT * FROM more').df()",
     ],
 )
-def test_the_cost_rule(notebook, evaluations, monkeypatch, cell, small, large):
+def test_code_that_has_a_plan_is_proven_by_it(notebook, evaluations, cell):
     notebook.set(shops=pd.DataFrame({"shop": [1, 2], "rent": [900, 750]}), more=SALES.tail(5) + 7)
     notebook.begin("import duckdb", "shops", "more").run(f"out = {cell}")
-    assert notebook.run("out.zkp.prove(dry_run=True)").steps == (small,)
-    monkeypatch.setattr(selection, "LARGE", len(SALES))
-    assert notebook.run("out.zkp.prove(dry_run=True)").steps == (large,)
+    assert notebook.run("out.zkp.prove(dry_run=True)").steps == ("plan",)

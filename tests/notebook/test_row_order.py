@@ -1,4 +1,4 @@
-"""A row order that a cheap statement left open is proven when a later step reads it."""
+"""A step whose code has a plan is proven once, with its row order."""
 
 from __future__ import annotations
 
@@ -34,25 +34,25 @@ def kinds():
     return [receipt.file.entry.statement["kind"] for receipt in proofs()]
 
 
-def test_the_order_of_filters_is_proven_once_and_only_when_it_is_read(prove):
-    cheap = [
+def test_the_order_of_filters_is_proven_with_their_rows(prove):
+    first = [
         prove("adults = loans[loans.age >= 18]"),
         prove("older = adults.assign(age=adults.age + 1)"),
         prove("rich = older[older.income > 1500]"),
         prove("total = rich.groupby('grade').income.sum()"),
     ]
-    assert kinds() == ["filter", "plan", "filter", "plan"]
+    assert kinds() == ["plan"] * 4
     top = prove("top = rich.head(3)")
     assert top.exact
     assert prove("sums = rich.assign(sum=rich.age.cumsum())").exact
-    assert kinds()[4:] == ["plan"] * 4
+    assert kinds() == ["plan"] * 6
 
     trace = zkp.trace(proofs())
     assert trace.ok
     assert trace.came_from("top", "loans").exact
     assert trace.unbroken("sums") == ("age", "income", "grade", "sum")
     assert {node.state for node in graph_of(session.project()).nodes} == {"committed", "proven"}
-    assert not zkp.trace([*cheap, top]).came_from("top", "loans").exact, "the order is proven, not assumed"
+    assert zkp.trace([*first, top]).came_from("top", "loans").exact
 
 
 def test_a_frame_in_another_order_than_its_code_gives_stays_open(notebook, prove):
@@ -60,7 +60,7 @@ def test_a_frame_in_another_order_than_its_code_gives_stays_open(notebook, prove
     notebook.set(adults=notebook.shell.user_ns["adults"][::-1])
     assert notebook.run("%zkp_prove adults").exact
     assert not prove("top = adults.head(3)").exact
-    assert kinds() == ["filter", "plan"]
+    assert kinds() == ["plan", "plan"]
 
 
 def test_a_copy_of_an_unrelated_table_proves_no_order(loans, notebook):
@@ -74,12 +74,18 @@ def test_a_copy_of_an_unrelated_table_proves_no_order(loans, notebook):
     assert not zkp.trace(receipts).came_from("top", project.dataset(loans).id).exact
 
 
-def test_the_order_of_a_large_group_by(prove, monkeypatch):
-    monkeypatch.setattr("zkp_nb.proving.planner.selection.LARGE", 16)
-    prove("totals = loans.groupby('grade', as_index=False).income.sum()")
-    assert prove("top = totals.head(2)").exact
-    assert kinds() == ["group-table", "plan", "plan"]
-    assert zkp.trace(proofs()).came_from("top", "loans").exact
+def test_tracking_adds_the_order_to_a_filter_that_was_logged_without_it(notebook, loans):
+    notebook.set(loans=loans)
+    session.project().prove(loans[loans.age >= 18], [zkp.filter("age >= 18")], name="adults", parents=loans)
+    for cell in (
+        "%zkp_track on",
+        "adults = loans[loans.age >= 18]",
+        "top = adults.head(13)",
+        "%zkp_track wait",
+    ):
+        notebook.run(cell)
+    assert kinds() == ["filter", "plan", "plan"]
+    assert notebook.run("top.zkp.prove()").exact
 
 
 def test_the_receipts_of_a_script_include_the_order(notebook, loans, tmp_path):

@@ -47,3 +47,26 @@ def test_fixed_effects_on_one_of_ten_stratified_splits_have_an_exact_chain(track
     assert audit.ok, audit
     assert "`effect` came from `towns` by 2 proven steps" in str(audit)
     assert "with fixed effects for `town` and `year`, clustered by `town`" in str(audit)
+
+
+@pytest.mark.slow("workflows")
+def test_a_pipeline_inside_a_column_transformer_is_proven(notebook, loans):
+    notebook.set(loans=loans)
+    fit = """
+from sklearn.compose import ColumnTransformer
+from sklearn.impute import SimpleImputer
+from sklearn.linear_model import LinearRegression
+from sklearn.pipeline import make_pipeline
+from sklearn.preprocessing import StandardScaler
+numbers = make_pipeline(SimpleImputer(), StandardScaler())
+model = make_pipeline(ColumnTransformer([("numbers", numbers, ["age"])]), LinearRegression())
+model.fit(loans[["age"]], loans.income % 7)
+"""
+    for cell in (
+        "%zkp_commit loans",
+        "%zkp_track on",
+        fit,
+        "scored = loans.assign(score=model.predict(loans[['age']]))",
+    ):
+        notebook.run(cell)
+    assert "not proven" not in repr(notebook.run("%zkp_track wait"))

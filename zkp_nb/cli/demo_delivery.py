@@ -2,6 +2,7 @@
 
 from __future__ import annotations
 
+import runpy
 import shutil
 from pathlib import Path
 from typing import Final
@@ -9,9 +10,7 @@ from typing import Final
 import pyarrow.parquet as pq
 
 from zkp_nb.notebook import session
-from zkp_nb.notebook.scripts.shell import ScriptShell
-from zkp_nb.notebook.shell import following_script
-from zkp_nb.notebook.tracking.tracker import tracker
+from zkp_nb.notebook.scripts.blocks import tracking_script
 
 FOLDER: Final = "training-set"
 SCRIPT: Final = "prepare.py"
@@ -29,20 +28,12 @@ zkp.deliver("{FOLDER}", X_train=X_train, y_train=y_train, X_test=X_test, y_test=
 
 
 def deliver_split() -> None:
-    """Runs the `CODE` with tracking, in the working directory. `zkp run` would need a process of its own."""
-    shell = ScriptShell()
-    variables: dict[str, object] = {}
-    with following_script(shell):
-        tracking = tracker(shell)
-        tracking.start()
-        try:
-            for line in CODE.splitlines():
-                exec(line, variables)  # noqa: S102 - the code is the constant above
-                shell.ran(line, variables)
-        finally:
-            tracking.stop()
-            session.tracking = None
-            session.close()
+    """Runs the `SCRIPT` of the working directory with tracking. `zkp run` would need a process of its own."""
+    try:
+        with tracking_script(lambda call, frame: None) as (_, follower), follower.following():
+            runpy.run_path(str(Path(SCRIPT).absolute()))
+    finally:
+        session.close()
 
 
 def write_reordered_copy(folder: Path) -> None:

@@ -33,6 +33,10 @@ _MOST_TABLES: Final = 10
     help="Folder for the receipts. Default: next to the tables. Without SCRIPT, for the tables too.",
 )
 @click.option(
+    "--deliver", type=data_file, metavar="FOLDER",
+    help="Also write the tables that the script saves as one delivery, which a colleague can continue.",
+)  # fmt: skip
+@click.option(
     "--method", type=data_file, metavar="FILE", help="Prove and publish the outputs of this method."
 )
 @click.option(
@@ -45,6 +49,9 @@ _MOST_TABLES: Final = 10
     help="Publish tables only with a proof of this output rule: opensafely, acro, or threshold=7,base=5,dominance=90.",
 )  # fmt: skip
 @click.option("--json", "as_json", is_flag=True, help="Print the summary as JSON on the last line of stdout.")
+@click.option(
+    "--details", is_flag=True, help="Also list the properties of the data that the proofs disclose."
+)
 @project_option
 @click.option("-q", "--quiet", is_flag=True, help="Show no progress bar and no summary.")
 def run(
@@ -52,11 +59,13 @@ def run(
     arguments: Sequence[str],
     module: bool,
     out: Path | None,
+    deliver: Path | None,
     method: Path | None,
     publish: Sequence[str],
     outputs_only: bool,
     rule: str | None,
     as_json: bool,
+    details: bool,
     folder: Path,
     quiet: bool,
 ) -> int:
@@ -82,16 +91,24 @@ def run(
     if outputs_only:
         os.environ["ZKP_NB_OUTPUTS_ONLY"] = "1"
     done = run_script(
-        script, arguments, module=module, out=out, quiet=quiet, method=method, publish=publish, rule=rule
+        script,
+        arguments,
+        module=module,
+        out=out,
+        quiet=quiet,
+        method=method,
+        publish=publish,
+        rule=rule,
+        deliver=deliver,
     )
     if as_json:
         click.echo(json.dumps(_run_document(done)))
-    elif not quiet or (done.code and done.tracking is None):
-        _print_run(done)
+    elif not quiet or (done.code and (done.tracking is None or deliver)):
+        _print_run(done, details=details)
     return done.code
 
 
-def _print_run(done: Followed) -> None:
+def _print_run(done: Followed, *, details: bool) -> None:
     """Says on stderr what a script read and wrote, as stdout is the script's own."""
     from zkp_nb.circuits.naming import fence
     from zkp_nb.verification.provenance.words import SHORT
@@ -118,26 +135,33 @@ def _print_run(done: Followed) -> None:
     if rest := Counter(_grade(each) for each in done.outputs[_MOST_TABLES:]):
         states = ", ".join(f"{number} {state}" for state, number in rest.items())
         say(f"and {rest.total()} tables more: {states}. --json tells all of them.", err=True)
-    print_disclosed(done.disclosed)
+    print_disclosed(done.disclosed, details=details or done.tracking is None)
     if done.disclosed.warnings and done.tracking is not None:
         say(
             "Note: --outputs-only logs no intermediate table. Use it in a new project: this log keeps its entries.",
             err=True,
         )
+    if done.delivery:
+        for line in repr(done.delivery).splitlines():
+            say(line, err=True)
     if done.trouble:
         say(f"Note: {done.trouble}", err=True)
     elif not done.outputs and not done.code:
         say("Note: No table was seen that the script wrote to a file, so there are no receipts.", err=True)
 
 
-def print_disclosed(disclosed: Disclosure) -> None:
-    """Says what the run made public: of each kind of item the first ones."""
+def print_disclosed(disclosed: Disclosure, *, details: bool = True) -> None:
+    """Says what the run made public: of each kind of item the first ones. Without `details`, properties are counted."""
     grouped: dict[str, list[str]] = {}
     for label, text in disclosed.rows():
         if label == "published":
             grouped.setdefault("in a receipt only", []).append(text.partition("\n")[0])
         elif label != "withheld":  # among the notes
             grouped.setdefault(label, []).append(text)
+    if not details and (properties := grouped.pop("property", None)):
+        grouped["properties of the data"] = [
+            f"{len(properties):,}, such as ranges of values; --details lists them."
+        ]
     if grouped:
         say("Public in the log and the receipts:", err=True)
     for label, texts in grouped.items():
@@ -179,6 +203,7 @@ def _run_document(done: Followed) -> dict[str, Any]:
         "inputs": files(done.inputs),
         "outputs": files(done.outputs),
         "steps": steps,
+        "delivery": str(done.delivery.path) if done.delivery else None,
         "trouble": done.trouble,
         "disclosed": done.disclosed.to_json(),
     }

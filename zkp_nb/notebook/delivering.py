@@ -29,10 +29,10 @@ from zkp_nb.formats.trails import (
 from zkp_nb.notebook import session
 from zkp_nb.notebook.attachments import Attached, read_attachments
 from zkp_nb.notebook.delivery_review import review_delivery
+from zkp_nb.notebook.frame_proofs import record_of
 from zkp_nb.notebook.replacing import earlier_delivery, replaced_files
-from zkp_nb.notebook.trails import SavedTrail, collect_trail, record_of
+from zkp_nb.notebook.trails import SavedTrail, collect_trail
 from zkp_nb.proving.project.signatures import signers_setups_folder
-from zkp_nb.proving.project.step import prove_row_order
 from zkp_nb.receipt import Dataset
 from zkp_nb.table.delivered import parquet_of
 from zkp_nb.util.git import keep_from_git
@@ -101,21 +101,23 @@ def write_delivery(
     attach: Attached = (),
     with_setup: bool = True,
     quiet: bool = False,
+    records: Mapping[str, DatasetRecord] | None = None,
 ) -> SavedTrail:
-    """Does what `deliver` does. The frames may also have the names of its options."""
+    """Does what `deliver` does. The frames may also have the names of its options.
+
+    Args:
+        records: those of the frames, if their steps are logged and no variable holds them any more.
+    """
     _check_frames(frames)
     target = _folder_path(folder)
     attached = read_attachments(attach)
     if target.exists():
         with _reserved(target):
             earlier_delivery(target, attached)  # It refuses a folder before anything is proven.
-    if session.tracking is not None and session.tracking.on:
-        session.tracking.expect_orders(frames.values())
     files = {name + DATA_SUFFIX: _parquet(name, frame) for name, frame in frames.items()}
-    records = {name: record_of(frame, name, quiet=quiet) for name, frame in frames.items()}
+    records = records or {name: record_of(frame, name, quiet=quiet) for name, frame in frames.items()}
     if label is not None:
         _check_label(label, records.values())
-    _prove_row_orders(records.values(), quiet=quiet)
     openings = _openings(records, quiet=quiet)
     delivered = (_described(name, files[name + DATA_SUFFIX], opening) for name, opening in openings.items())
     attachments = (Attachment.of(name, content) for name, content in attached.items())
@@ -215,14 +217,6 @@ def _parquet(name: str, frame: object) -> bytes:
         raise TableError(
             f"{fence(name)} cannot be delivered. {error.what}", why=error.why, todo=error.todo
         ) from None
-
-
-def _prove_row_orders(records: Iterable[DatasetRecord], *, quiet: bool) -> None:
-    """A reader pairs files by their row orders, and a colleague may split one."""
-    with session.watched(quiet) as progress:
-        workspace = session.project().workspace
-        for record in records:
-            prove_row_order(workspace, workspace.recorder.dataset(record), progress)
 
 
 def _openings(records: Mapping[str, DatasetRecord], *, quiet: bool) -> dict[str, Opening]:

@@ -2,17 +2,21 @@
 
 from __future__ import annotations
 
+import ast
 from collections.abc import Callable, Mapping, Sequence
 from contextlib import suppress
 from dataclasses import dataclass, field, replace
-from typing import TYPE_CHECKING, Any
+from typing import TYPE_CHECKING, Any, Final
+from weakref import WeakKeyDictionary
 
 from zkp_nb.errors import StatementError
+from zkp_nb.frontends.python.files import statements_of
 from zkp_nb.notebook.code.literals import RUN_TIME
+from zkp_nb.notebook.code.step_code import reading_calls
 from zkp_nb.notebook.shell import cells, current_shell, variables
 from zkp_nb.notebook.sql.calls import with_tables
 from zkp_nb.proving.planner.sources import ClassSizes, Layout, source_of
-from zkp_nb.proving.project.committed_tables import VariableAt
+from zkp_nb.proving.project.committed_tables import VARIABLE_SCOPE, VariableAt, VariableScope
 from zkp_nb.table.exports import is_of
 from zkp_nb.table.frames import as_frame
 
@@ -32,23 +36,27 @@ class PartlyTranslated(Exception):
     """Ends a step before anything is committed, because some of its code has no translation."""
 
 
-_layouts: dict[VariableAt, Layout] = {}
-"""Both threads read it. A key names a moment that is over, and a layout is a copy, so no later cell changes one."""
+_layouts_by_scope: Final = WeakKeyDictionary[VariableScope, dict[VariableAt, Layout]]()
+
+
+def _layouts() -> dict[VariableAt, Layout]:
+    """Both threads read them. A key names a moment that is over, and a layout is a copy, so no cell changes one."""
+    return _layouts_by_scope.setdefault(VARIABLE_SCOPE.get(), {})
 
 
 def remember_layout(variable: VariableAt, frame: object) -> None:
     """Notes the layout of a frame that a variable holds, which may change before code that read it is translated."""
-    _layouts[variable] = Layout.of(frame)
+    _layouts()[variable] = Layout.of(frame)
 
 
 def layout_of(variable: VariableAt) -> Layout:
     """The layout that was noted; one of no library if there is none."""
-    return _layouts.get(variable, Layout(None))
+    return _layouts().get(variable, Layout(None))
 
 
 def forget_layouts() -> None:
     """Forgets them all, when the projects of the session are closed."""
-    _layouts.clear()
+    _layouts_by_scope.clear()
 
 
 @dataclass(frozen=True)
@@ -60,7 +68,8 @@ class FromCode:
         labels: the columns of its frame.
         rows: how many a frame of pandas has.
         parents: the dataset that each variable held.
-        captured: the datasets that cells read from files, each with the cell and the code of the call.
+        captured: the datasets that cells read from files, each with the cell, the code of the call, and the columns
+            that it selected, if not all.
         files: datasets, with a variable of each, that the code may have read from a file unseen.
         max_seconds: reading it raises `TooCostly` if the proof is estimated to take longer.
         must_be_whole: reading it raises `PartlyTranslated` unless all rows and columns have a translation.
@@ -72,7 +81,7 @@ class FromCode:
     variables: Mapping[str, Any] = field(repr=False)
     labels: Sequence[Any] = field(repr=False)
     parents: Mapping[VariableAt, str]
-    captured: Sequence[tuple[int, str, Layout, str]] = field(default=(), repr=False)
+    captured: Sequence[tuple[int, str, Layout, str, tuple[str, ...]]] = field(default=(), repr=False)
     files: Mapping[str, VariableAt] = field(default_factory=dict)
     rows: int = 0
     max_seconds: float | None = None
@@ -108,9 +117,9 @@ class FromCode:
 
         def anchors_of(held: Mapping[VariableAt, str]) -> list[Anchor]:
             return [
-                Anchor(at.name, Moment(at.cell, at.line), committed(dataset_id, _layouts[at]))
+                Anchor(at.name, Moment(at.cell, at.line), committed(dataset_id, _layouts()[at]))
                 for at, dataset_id in held.items()
-                if at in _layouts
+                if at in _layouts()
             ]
 
         def other_anchors(is_wanted: Callable[[str, Moment], bool]) -> list[Anchor]:
@@ -121,11 +130,14 @@ class FromCode:
 
         anchors = anchors_of(self.parents)
         captured: dict[int, dict[str, list[Source]]] = {}
-        for cell, site, layout, dataset_id in self.captured:
+        code_cells = with_tables(self.cells)
+        for cell, site, layout, dataset_id, selected in self.captured:
+            if selected:
+                code_cells[cell - 1] = _with_selection(code_cells[cell - 1], site, selected)
             captured.setdefault(cell, {}).setdefault(site, []).append(committed(dataset_id, layout))
         until = Moment(*self.until)
         code = Code(
-            with_tables(self.cells),
+            code_cells,
             until,
             self.variables,
             anchors,
@@ -140,7 +152,7 @@ class FromCode:
             code = replace(code, class_sizes=ClassSizes(inputs.tables))
         # A followed script writes values from run time into its cells, where they look like literals.
         run_time = any(RUN_TIME in cell for cell in self.cells)
-        files = [committed(each, _layouts[at]) for each, at in self.files.items() if at in _layouts]
+        files = [committed(each, _layouts()[at]) for each, at in self.files.items() if at in _layouts()]
         found: list[Translation] = []
         for file in files:
             with suppress(StatementError):
@@ -165,6 +177,16 @@ class FromCode:
             )
             for each in found
         ]
+
+
+def _with_selection(cell: str, site: str, columns: Sequence[str]) -> str:
+    """Returns a cell in which a reading call, which stands for its whole file, is followed by a choice of columns."""
+    lines = [line.encode(errors="surrogatepass") for line in cell.split("\n")]
+    calls = (call for statement in statements_of(cell) for call in reading_calls(statement))
+    ends = [(call.end_lineno or 1, call.end_col_offset) for call in calls if ast.unparse(call) == site]
+    for line, column in sorted(ends, reverse=True):
+        lines[line - 1] = lines[line - 1][:column] + f"[{[*columns]!a}]".encode() + lines[line - 1][column:]
+    return b"\n".join(lines).decode(errors="surrogatepass")
 
 
 def from_code(

@@ -167,8 +167,8 @@ def evaluate(
             "If an id shows that they are no copies, name it with key=."
         )
 
-    if session.tracking is not None:
-        session.tracking.wait(needed=session.tracking.used_by_running_cell())
+    if tracker := session.current_tracker():
+        tracker.wait(needed=tracker.used_by_running_cell())
     with session.watched(quiet) as progress:
         project = session.project()
         project.workspace.gate.check_scope()

@@ -1,50 +1,56 @@
-"""Commits and proves the frames of this session when the user asks, from the code that has run so far."""
+"""Turns what the user asks for into jobs, from the code that has run so far. `JobProof` proves them at once."""
 
 from __future__ import annotations
 
 import sys
 from collections.abc import Callable, Collection, Iterator, Mapping, Sequence
-from contextlib import ExitStack, suppress
+from contextlib import ExitStack, nullcontext, suppress
 from dataclasses import replace
-from functools import partial
+from functools import cache, partial
 from typing import TYPE_CHECKING, Final
 
+from zkp_nb.circuits.naming import fence
 from zkp_nb.circuits.rows.subsets import MAX_SPLIT
-from zkp_nb.errors import ParentMissing, TableError
+from zkp_nb.errors import ParentMissing, StatementError, TableError
 from zkp_nb.notebook import session
 from zkp_nb.notebook.code.literals import query_literals
-from zkp_nb.notebook.derivations import FromCode, from_code
+from zkp_nb.notebook.iterations import cell_until_now
 from zkp_nb.notebook.noting import describe_step, note_commitment, note_of
 from zkp_nb.notebook.shell import (
+    current_script,
     current_shell,
     variables,
 )
 from zkp_nb.notebook.sql.running import Queried, queried
 from zkp_nb.notebook.state import at_this_moment, variable_of, written_for
-from zkp_nb.notebook.steps import FrameStep, eldest_parents, own_dataset, prove_step
-from zkp_nb.notebook.tracking.versions import is_followed
-from zkp_nb.notebook.unnamed import UNNAMED, as_variable, expression_of_frame, note_proof
+from zkp_nb.notebook.steps import own_dataset
+from zkp_nb.notebook.tracking.finished_steps import finished_step
+from zkp_nb.notebook.tracking.job_proofs import request_proof
+from zkp_nb.notebook.tracking.jobs import CapturedStep, Job, Request
+from zkp_nb.notebook.tracking.versions import Version, is_followed
+from zkp_nb.notebook.unnamed import UNNAMED, as_variable, expression_of_frame, note_proof, was_proven
 from zkp_nb.notebook.untracked_steps import UnsupportedStatements
 from zkp_nb.progress import Progress
 from zkp_nb.proving import claims
 from zkp_nb.proving.claim import Claim
 from zkp_nb.proving.disclosure.written import Written
+from zkp_nb.proving.project.chains import ancestor_steps
 from zkp_nb.proving.project.committed_tables import VariableAt
 from zkp_nb.proving.project.queries import Query
-from zkp_nb.proving.project.row_order import tables_with_unproven_order
+from zkp_nb.proving.project.read_back import is_result_of_a_step
 from zkp_nb.proving.vault.recipes import Recipe, save_recipe
 from zkp_nb.proving.vault.step_notes import StepNote
 from zkp_nb.receipt import Dataset, Receipt
+from zkp_nb.table import from_frame
 from zkp_nb.verification.auditing.versions import split_version
 from zkp_nb.verification.openings import AnyOpening
 from zkp_nb.verification.verdict import AnyReceipt, output_ids
 
 if TYPE_CHECKING:
     from zkp_nb.formats.records import DatasetRecord
-    from zkp_nb.proving.project.derivations import Derivation
 
-_FILES: Final = 4
-"""Without tracking: how many recent committed tables are tried as the content of a file that the code reads."""
+
+_UNNAMED_FRAME: Final = "frame"
 
 
 def commit(
@@ -59,8 +65,8 @@ def commit(
     with session.watched(quiet) as progress:
         dataset = session.project().commit(frame, name, scales=scales, widths=widths, progress=progress)
         note_commitment(session.project(), dataset.id)
-        if session.tracking is not None:
-            session.tracking.accept_as_source(dataset)
+        if tracker := session.current_tracker():
+            tracker.accept_as_source(dataset)
         return dataset
 
 
@@ -87,80 +93,174 @@ def prove(
         return prove_split(parts, parents=parents, quiet=quiet)
     note_proof(frame)
     named = [*parents] if isinstance(parents, (list, tuple)) else [parents]
+    if variable is None and not (wanted or named or name):
+        name = variable = _variable_for(frame)
     others = (other for claim in wanted if isinstance(claim, Claim) for other in claim.others)
     compared = (claim.compared.frame for claim in wanted if isinstance(claim, Claim) and claim.compared)
     is_plain = not (wanted or named or code) and name in (None, variable)
     session.wait_for(frame, *named, *others, *compared, quiet=quiet, tracks_new=is_plain)
     with session.watched(quiet) as progress, ExitStack() as stack:
-        session.project().workspace.gate.check_scope()
-        written = None
-        asked: Derivation | None = None
-        query = None if wanted or named else queried(frame)
-        known = None if wanted or named else _proven_by_tracking(frame)
-        if known and not (query and _lacks_a_table(known, query)):
-            return known
-        made_from: Mapping[VariableAt, str] = {}
-        if query is not None:
-            sources: dict[str, object] = {}
-            datasets = {
-                each: _commit_source(table, variable_of(table) or each, query, sources, progress)
-                for each, table in query.tables.items()
-            }
-            asked = Query(
-                query.query, {each: dataset.id for each, dataset in datasets.items()}, query.orders()
-            )
-        if not wanted and not named and query is None and variable is None:
-            variable = stack.enter_context(as_variable(expression or expression_of_frame()))
-        if not wanted and not named and query is None and variable is not None:
-            commit_beginnings(at_this_moment(variable), frame, progress)
-            _restore_order_plans(at_this_moment(variable), progress)
-            _prove_earlier_steps(at_this_moment(variable), frame, quiet=quiet)
-        recipe = _recipe_of(frame, variable, expression if query else "")
-        if variable and (not wanted or session.project().parentage.is_derived(at_this_moment(variable))):
-            _set_aside_earlier_code(frame, variable, name or variable, recipe)
-        if not wanted and variable is not None:
-            made_from = (
-                {} if named else session.project().parentage.parents_by_variable(at_this_moment(variable))
-            )
-            if asked is None:
-                ids = made_from or {at: it.id for at, it in _committed_variables(named)}
-                asked = in_python_code = from_code(variable, at_this_moment(variable), ids, frame)
-                if in_python_code and not ids:
-                    asked = replace(in_python_code, files=session.project().parentage.latest_sources(_FILES))
-            written = written_for(
-                variable, made_from or [at_this_moment(each) for each in map(variable_of, named) if each]
-            )
-        if variable == UNNAMED:  # The project finds the parents of a frame by its real variable.
-            parents = _records(made_from)
-        if query is not None and not made_from:
-            # No assignment to analyze, as in a script or in `zkp.sql(...).zkp.prove()`.
-            parents = [*query.tables.values()]
-            written = written if written and written.known else _written_query(query)
-
-        step = FrameStep(
-            frame, name, parents=parents, claims=wanted, derivation=asked, written=written, code=code
-        )
-        eldest = {at: made_from[at] for at in eldest_parents(session.project(), made_from)}
-        if eldest and variable is not None and isinstance(asked, FromCode):
-            step = replace(step, from_earlier=[partial(_step_from, step, asked, variable, eldest)])
+        project = session.project()
+        project.workspace.gate.check_scope()
+        request = Request(name, wanted, named)
+        if not (wanted or named):
+            query, known = queried(frame), _proven_by_tracking(frame)
+            if known and not (query and _lacks_a_table(known, query)):
+                return known
+            if query:
+                request = replace(request, query=_with_committed_tables(query, progress))
+            elif variable := variable or stack.enter_context(
+                as_variable(expression or expression_of_frame())
+            ):
+                commit_beginnings(at_this_moment(variable), frame, progress)
+                _prove_earlier_steps(at_this_moment(variable), frame, quiet=quiet)
+        capture = partial(_job_of, frame, variable, request, expression=expression, code=code)
         try:
-            receipt = prove_step(session.project(), step, progress)
+            return request_proof(capture(), project, progress).prove_request()
         except ParentMissing:
             if named or variable is None:
                 raise
-            commit_beginnings(at_this_moment(variable), frame, progress)
-            receipt = prove_step(session.project(), step, progress)
-        if (made_from or wanted or query) and len(outputs := output_ids(receipt.file.entry)) == 1:
-            save_recipe(session.project().workspace.tables.vault, outputs[0], recipe)
-        return receipt
+        commit_beginnings(at_this_moment(variable), frame, progress)
+        return request_proof(capture(), project, progress).prove_request()
 
 
-def untracked_recipe(frame: object, variable: str) -> Recipe:
-    """Returns the recipe of a variable's frame. It is empty if tracking has found the frame, and has compared it."""
-    tracker = session.tracking
-    if tracker and tracker.on and variable != UNNAMED and not isinstance(tracker.version_of(frame), str):
-        return Recipe()
-    return Recipe(written_for(variable).statements)
+def record_of(frame: object, keyword: str = "", *, quiet: bool) -> DatasetRecord:
+    """Returns the record at which the trail of a frame or a dataset ends. A step that the log lacks is proven now.
+
+    Args:
+        keyword: its name in a call of `deliver`, which it also gets if no variable holds it.
+
+    Raises:
+        StatementError: only its values tell where it came from.
+    """
+    if isinstance(frame, Dataset):
+        return frame.record
+    variable = _variable_for(frame, keyword)
+    session.wait_for(frame, quiet=quiet, tracks_new=True)
+    if step := finished_step(frame):
+        return step.dataset.record
+    name, expression = variable or keyword or _UNNAMED_FRAME, expression_of_frame(keyword)
+
+    def attempt(*, is_proven: bool) -> tuple[Dataset | None, Dataset | None]:
+        """Returns the frame's own dataset, and the same again if it needs no further step."""
+        with session.lock, nullcontext(variable) if variable else as_variable(expression) as held:
+            job = _job_of(frame, held, Request(name))
+            proof = request_proof(job, session.project(), None)
+            dataset = proof.find_dataset()
+            is_derived = job.step.parents or (job.step.request and job.step.request.is_derived)
+            if not (is_proven or variable or is_derived):
+                _require_known_steps(frame, name, dataset)
+            return dataset, proof.finished_dataset()
+
+    dataset, finished = attempt(is_proven=False)
+    if finished:
+        return finished.record
+    receipt = prove(
+        frame, (), name=None if dataset else name, variable=variable, expression=expression, quiet=quiet
+    )
+    outputs = output_ids(receipt.file.entry)
+    if variable is None and len(outputs) == 1:  # Its values alone may lead to another dataset.
+        return receipt.file.records()[outputs[0]]
+    with session.lock:
+        dataset = attempt(is_proven=True)[0] or session.project().dataset(frame)
+    assert dataset
+    return dataset.record
+
+
+def _variable_for(frame: object, keyword: str = "") -> str | None:
+    """Returns the variable that holds a frame. In a tracked script, one without gets a variable now."""
+    if (script := current_script()) and variable_of(frame) is None:
+        script.name_frame(frame, keyword)
+    return variable_of(frame)
+
+
+def _require_known_steps(frame: object, name: str, dataset: Dataset | None) -> None:
+    """Raises for a frame without code, unless it is a source or the result of a query, or the user has proven it.
+
+    The trail of other code with equal values would disclose that code.
+    """
+    project = session.project()
+    if queried(frame) is not None:
+        return
+    if dataset is not None:
+        is_signed = dataset.id in project._setups.signed.by_id()
+        if is_signed or not is_result_of_a_step(project.workspace, dataset.id):
+            return
+        note = note_of(project, dataset.id)
+        if was_proven(frame) and not (project.parentage.variables(dataset.id) or (note and note.variable)):
+            return
+    todo = "Assign it to a variable outside any function, and pass that variable."
+    if current_shell() is None:
+        todo = "Put the code that makes it inside `with zkp.track():`, or run the script with `zkp run`."
+    raise StatementError(
+        f"The steps that made {fence(name)} are not known.",
+        why="No variable of the notebook or script holds it, and other code may have made the same values.",
+        todo=todo,
+    )
+
+
+def _job_of(
+    frame: object, variable: str | None, request: Request, *, expression: str = "", code: str = ""
+) -> Job:
+    """Captures the step to a frame from the nearest committed frames. It commits no table in between.
+
+    Args:
+        expression: gives the frame, if no variable holds it.
+    """
+    project, at = session.project(), at_this_moment(variable or "")
+    made_from = project.parentage.parents_by_variable(at) if variable else {}
+    is_derived = bool(variable) and project.parentage.is_derived(at)
+    recipe = _recipe_of(frame, variable, expression if request.query else "")
+    written = None
+    if request.parents and not request.claims:
+        made_from = dict(_committed_variables(request.parents)) if variable else {}
+    if request.claims:
+        made_from = {}  # The project looks for the parents that each claim needs.
+    elif variable:
+        named = [at_this_moment(name) for name in map(variable_of, request.parents) if name]
+        written = written_for(variable, named if request.parents else made_from)
+    if request.query and not made_from and (query := queried(frame)):
+        # No assignment to analyze, as in a script or in `zkp.sql(...).zkp.prove()`.
+        request = replace(request, parents=[*query.tables.values()])
+        written = written if written and written.known else _written_query(query)
+    held = _versions_of(made_from)
+    has_code = variable and current_shell() and not (request.claims or request.query)
+    step = CapturedStep(
+        frame=frame,
+        variable=at,
+        expression=at.name if has_code else "",
+        code=code,
+        parents=tuple(dict.fromkeys(held.values())),
+        held=held,
+        written=written,
+        recipe=recipe,
+        folder=project.folder,
+        running_cell=cell_until_now(),
+        request=replace(request, is_derived=is_derived, is_code_known=current_shell() is not None),
+    )
+    return Job(Version(request.name or at.name, parents=step.parents), step)
+
+
+def _versions_of(dataset_ids: Mapping[VariableAt, str]) -> dict[VariableAt, Version]:
+    """Returns a committed version for each variable's dataset."""
+    workspace = session.project().workspace
+    versions: dict[str, Version] = {}
+    for variable, dataset_id in dataset_ids.items():
+        if dataset_id not in versions:
+            dataset = workspace.recorder.dataset(workspace.tables[dataset_id].record)
+            versions[dataset_id] = Version(dataset.name, state="committed", dataset=dataset)
+        versions[dataset_id].variables += (variable,)
+    return {variable: versions[dataset_id] for variable, dataset_id in dataset_ids.items()}
+
+
+def _with_committed_tables(query: Queried, progress: Progress | None) -> Query:
+    """Commits the frames that a query reads, and returns the query over their datasets."""
+    sources: dict[str, object] = {}
+    dataset_ids = {
+        name: _commit_source(table, variable_of(table) or name, query, sources, progress).id
+        for name, table in query.tables.items()
+    }
+    return Query(query.query, dataset_ids, query.orders())
 
 
 def _recipe_of(frame: object, variable: str | None, expression: str) -> Recipe:
@@ -169,6 +269,14 @@ def _recipe_of(frame: object, variable: str | None, expression: str) -> Recipe:
         return untracked_recipe(frame, variable)
     with as_variable(expression) as unnamed:
         return untracked_recipe(frame, unnamed) if unnamed else Recipe()
+
+
+def untracked_recipe(frame: object, variable: str) -> Recipe:
+    """Returns the recipe of a variable's frame. It is empty if tracking has found the frame, and has compared it."""
+    tracker = session.current_tracker()
+    if tracker and tracker.on and variable != UNNAMED and not isinstance(tracker.version_of(frame), str):
+        return Recipe()
+    return Recipe(written_for(variable).statements)
 
 
 def _set_aside_earlier_code(frame: object, variable: str, name: str, recipe: Recipe) -> None:
@@ -181,24 +289,6 @@ def _set_aside_earlier_code(frame: object, variable: str, name: str, recipe: Rec
         own_dataset(project, frame, at_this_moment(name), parents, recipe)
 
 
-def _step_from(
-    step: FrameStep, code: FromCode, variable: str, parents: Mapping[VariableAt, str]
-) -> FrameStep:
-    """The same step from some of its parents, given by the ids of their datasets."""
-    return replace(
-        step,
-        parents=_records(parents),
-        derivation=replace(code, parents=parents),
-        written=written_for(variable, parents),
-        chosen=(),
-    )
-
-
-def _records(parents: Mapping[VariableAt, str]) -> list[DatasetRecord]:
-    tables = session.project().workspace.tables
-    return [tables[dataset_id].record for dataset_id in dict.fromkeys(parents.values())]
-
-
 def _prove_earlier_steps(variable: VariableAt, frame: object, *, quiet: bool) -> None:
     """Proves the frames before and after each unsupported statement on the way to a variable."""
     statements = UnsupportedStatements(
@@ -207,26 +297,6 @@ def _prove_earlier_steps(variable: VariableAt, frame: object, *, quiet: bool) ->
         lambda name, earlier: prove(earlier, (), variable=name, quiet=quiet),
     )
     statements.isolate(variable, frame)
-
-
-def _restore_order_plans(variable: VariableAt, progress: Progress | None) -> None:
-    """Reads the code of a variable's ancestors again, if an earlier session put off the proofs of their row order."""
-    workspace = session.project().workspace
-    if not (lost := workspace.lost_order_plans()):
-        return
-    for parent, dataset_id in session.project().parentage.parents_by_variable(variable).items():
-        frame, now = variables().get(parent.name), at_this_moment(parent.name)
-        if not is_followed(frame) or dataset_id not in workspace.tables.datasets_of(frame):
-            continue
-        if lost.isdisjoint(tables_with_unproven_order(workspace.ledger, [dataset_id], {})):
-            continue
-        if not session.project().parentage.is_derived(now):
-            continue
-        if dataset_id in lost:
-            prove(frame, (), variable=parent.name, quiet=True)  # It finds its entry in the log.
-        else:
-            commit_beginnings(now, frame, progress)
-            _restore_order_plans(now, progress)
 
 
 def _held_frames(other_than: object, is_table: Callable[[object], bool]) -> dict[VariableAt, object]:
@@ -257,20 +327,21 @@ def _commit_source(
     return dataset
 
 
-def _committed_variables(frames: Sequence[object]) -> Iterator[tuple[VariableAt, Dataset]]:
-    """The variables that hold some frames or datasets."""
+def _committed_variables(frames: Sequence[object]) -> Iterator[tuple[VariableAt, str]]:
+    """The variables that hold some frames or datasets, each with the id of its dataset."""
     for each in frames:
         if isinstance(each, Dataset):
-            yield from ((at, each) for at in session.project().parentage.variables(each.id))
+            yield from ((at, each.id) for at in session.project().parentage.variables(each.id))
         elif variable := session.project().workspace.variable_of(each):
-            yield variable, session.project().commit(each)
+            yield variable, session.project().commit(each).id
 
 
 def _proven_by_tracking(frame: object) -> Receipt | None:
     """The receipt that tracking proved for a frame, if any. For a part of a split it is the strongest one."""
-    version = (
-        "" if session.tracking is None or not session.tracking.on else session.tracking.version_of(frame)
-    )
+    if (step := finished_step(frame)) and step.receipt.status == "proven":
+        return step.receipt
+    tracker = session.current_tracker()
+    version = tracker.version_of(frame) if tracker and tracker.on else ""
     if isinstance(version, str) or version.state != "proven" or id(frame) not in version.explained:
         return None
     return version.receipt
@@ -290,7 +361,8 @@ def commit_beginnings(
 ) -> None:
     """Commits the source frames of a variable that this session has not committed, as after a kernel restart.
 
-    An intermediate frame counts as a source if it was committed before, unless its own source has been signed since.
+    An intermediate frame counts as a source if it was committed before, unless its own source has been signed since,
+    or the variable's logged step passes it by. So a second run gives the steps of the first.
     """
     committed = session.project().parentage.variables()
     held = _held_frames(frame, is_table)
@@ -298,6 +370,7 @@ def commit_beginnings(
     def sources(of: VariableAt, among: Collection[VariableAt]) -> Sequence[VariableAt]:
         return session.project().parentage.made_from([of], among).get(of, [])
 
+    logged_ancestors = cache(partial(_logged_ancestors, frame))
     everything, waiting, seen = committed | held.keys(), [variable], {variable}
     while waiting:
         of = waiting.pop()
@@ -308,19 +381,40 @@ def commit_beginnings(
             seen.add(each)
             # A source that cannot be committed is skipped; it must not fail the proof of this frame.
             with suppress(TableError):
-                if sources(each, everything) and not _can_begin(each, held[each], progress, is_table):
+                if sources(each, everything) and not _can_begin(
+                    each, held[each], logged_ancestors, progress, is_table
+                ):
                     waiting.append(each)
                 else:
                     session.project().commit(held[each], progress=progress)
 
 
+def _logged_ancestors(frame: object) -> set[str]:
+    """The ids of the tables from which logged steps lead to a frame's values."""
+    project = session.project()
+    if not is_followed(frame):
+        return set()
+    steps = (
+        step
+        for table in project.ids_of(from_frame(frame).digest)
+        for step in ancestor_steps(project.ledger, table)
+    )
+    return {table for step in steps if step.statement for table in step.statement.inputs}
+
+
 def _can_begin(
-    variable: VariableAt, frame: object, progress: Progress | None, is_table: Callable[[object], bool]
+    variable: VariableAt,
+    frame: object,
+    logged_ancestors: Callable[[], Collection[str]],
+    progress: Progress | None,
+    is_table: Callable[[object], bool],
 ) -> bool:
     """Whether a derived frame has a dataset from which a step may start."""
     project = session.project()
     recipe = untracked_recipe(frame, variable.name)
     if (dataset := own_dataset(project, frame, variable, (), recipe, is_derived=True)) is None:
+        return False
+    if logged_ancestors() and dataset.id not in logged_ancestors():
         return False
     if not project.workspace.tables.setups.signed.by_id():
         return True
@@ -378,16 +472,16 @@ def adopt(frame: object, receipt: AnyReceipt, opening: AnyOpening) -> Dataset:
     session.wait_for(frame)
     with session.lock:
         dataset = session.project().adopt(frame, receipt, opening)
-        if session.tracking is not None:
-            session.tracking.continue_from(frame, dataset)
+        if tracker := session.current_tracker():
+            tracker.continue_from(frame, dataset)
     return dataset
 
 
 def source_note(frame: object) -> StepNote | None:
     """Returns how the notebook got a frame, if it is a source and its code is known."""
-    if session.tracking is not None and session.tracking.on:
-        session.tracking.scan_running_cell()
-        version = session.tracking.version_of(frame)
+    if (tracker := session.current_tracker()) and tracker.on:
+        tracker.scan_running_cell()
+        version = tracker.version_of(frame)
         return None if isinstance(version, str) or version.parents else version.note
     if current_shell() is None:
         return None

@@ -31,8 +31,8 @@ def commit_model(model: object, name: str | None = None, *, quiet: bool = False)
         >>> zkp.commit_model(Ridge().fit([[1], [2], [4]], [2, 3, 7]), "model").columns
         ('coef_0', 'intercept_0')
     """
-    if session.tracking is not None:
-        session.tracking.wait(needed=session.tracking.behind(model))  # for the training tables
+    if tracker := session.current_tracker():
+        tracker.wait(needed=tracker.behind(model))  # for the training tables
     with watched(quiet) as progress:
         return find_or_commit_model(model, name, progress)
 

@@ -161,8 +161,8 @@ def lineage_receipts(
     """
     from zkp_nb.notebook import session
 
-    if session.tracking is not None:
-        session.tracking.wait(needed=() if frame is None else session.tracking.behind(frame))
+    if tracker := session.current_tracker():
+        tracker.wait(needed=() if frame is None else tracker.behind(frame))
     with session.lock:
         if frame is None and not (session.log_size() and _own_tables(session.project())):
             raise ReceiptError(
@@ -195,7 +195,8 @@ def _own_tables(project: Project) -> list[str]:
     from zkp_nb.notebook import session
     from zkp_nb.notebook.own_frames import notebook_now
 
-    notebook = notebook_now(project, session.tracking.versions() if session.tracking is not None else ())
+    tracker = session.current_tracker()
+    notebook = notebook_now(project, tracker.versions() if tracker else ())
     loaded = project.workspace.tables
     own = {*loaded, *project._streams, *notebook.of_this_run, *(notebook.frames or ())}
     # A large table may no longer be loaded, but its variables are remembered.

@@ -18,9 +18,10 @@ from typing import TYPE_CHECKING, Literal
 from zkp_nb._registration import register_accessors
 from zkp_nb.errors import StatementError, interrupted
 from zkp_nb.notebook.derivations import forget_layouts
+from zkp_nb.notebook.iterations import note_iteration
 from zkp_nb.notebook.noting import held_tables, note_new_tables
 from zkp_nb.notebook.own_frames import notebook_now
-from zkp_nb.notebook.shell import current_shell
+from zkp_nb.notebook.shell import current_script, current_shell
 from zkp_nb.notebook.state import RunningCode
 from zkp_nb.progress import Progress, progress_bar
 from zkp_nb.proving.disclosure.policy import Policy
@@ -47,7 +48,7 @@ if TYPE_CHECKING:
 _projects: dict[Path, Project] = {}
 
 tracking: Tracker | None = None
-"""The tracker of this session, set by `tracker`; None until tracking is first used."""
+"""The tracker of the notebook, set by `tracker`; None until tracking is first used. See `current_tracker`."""
 
 published: dict[tuple[str, int], Receipt] = {}
 """The receipts that this session published, by log and index. Reports need them, since the log lacks their values."""
@@ -59,6 +60,12 @@ _override: ContextVar[Project | None] = ContextVar("project", default=None)
 
 lock = threading.RLock()
 """Guards the project, which cells and the tracking thread both use."""
+
+
+def current_tracker() -> Tracker | None:
+    """Returns the tracker of this thread's script, or else the notebook's."""
+    script = current_script()
+    return script.tracker if script else tracking
 
 
 def project() -> Project:
@@ -103,7 +110,7 @@ def connect(
         True
     """
     opened = _switched_to(Project.connect(url, token, prover=prover, tell=tell))
-    if tracking is not None and tracking.on:
+    if (tracker := current_tracker()) and tracker.on:
         announce_uploads()
     return opened
 
@@ -182,8 +189,8 @@ def set_disclosure(
     """
     policy = Policy(label_rows, publish, is_outputs_only() if outputs_only is None else outputs_only)
     # Steps that tracking has found but not yet logged were run under the old settings.
-    if tracking is not None:
-        tracking.wait()
+    if tracker := current_tracker():
+        tracker.wait()
     with lock:
         project().policy = policy
     return policy
@@ -227,7 +234,8 @@ def _read_by_code(opened: Project) -> Project:
 
 
 def _tracked(dataset_id: str) -> Tracked:
-    return Tracked() if tracking is None else tracking.seen(dataset_id)
+    tracker = current_tracker()
+    return tracker.seen(dataset_id) if tracker else Tracked()
 
 
 def close() -> None:
@@ -277,17 +285,18 @@ def wait_for(*frames: object, quiet: bool = True, tracks_new: bool = False) -> N
     Args:
         tracks_new: it takes those of the running cell too, so that each frame hangs off the variable before it.
     """
-    if tracking is not None and tracking.on and not lock._is_owned():  # type: ignore[attr-defined]
+    note_iteration()
+    if (tracker := current_tracker()) and tracker.on and not lock._is_owned():  # type: ignore[attr-defined]
         if tracks_new:
-            tracking.scan_for(frames)
+            tracker.scan_for(frames)
         with progress_bar(quiet) as progress:
-            tracking.wait_for(frames, progress)
+            tracker.wait_for(frames, progress)
 
 
 def opening(frame: object, *, quiet: bool = False) -> Opening:
     """The opening of a committed frame's commitment; see `Project.opening`."""
-    if tracking is not None:
-        tracking.scan_running_cell()
+    if tracker := current_tracker():
+        tracker.scan_running_cell()
     wait_for(frame, quiet=quiet)
     with lock, progress_bar(quiet) as progress:
         return project().opening(frame, progress)
@@ -309,8 +318,9 @@ def graph(frame: object | None = None) -> GraphView:
         about = dataset.id
 
     def read(*, whole: bool = False) -> Graph:
-        versions = tracking.versions() if tracking is not None else ()
-        followed = versions if tracking is not None and tracking.follows(current_shell()) else ()
+        tracker = current_tracker()
+        versions = tracker.versions() if tracker else ()
+        followed = versions if tracker and tracker.follows(current_shell()) else ()
         with impatiently():
             opened = project()
             return graph_of(opened, versions, about, notebook_now(opened, followed), whole=whole)
@@ -335,7 +345,8 @@ def trail_of(receipt: Receipt) -> TrailSummary | None:
 
 def outdated_frames() -> dict[str, Outdated]:
     """By the id of each dataset that comes from a corrected cell, why it is out of date."""
-    outdated = tracking.present().outdated if tracking else {}
+    tracker = current_tracker()
+    outdated = tracker.present().outdated if tracker else {}
     return {version.dataset.id: why for version, why in outdated.items() if version.dataset}
 
 
@@ -344,9 +355,9 @@ def _receipt_of(entry: int) -> bytes:
 
 
 def _watch(changed: Callable[[], None]) -> Callable[[], None]:
-    if tracking is None:
+    if (tracker := current_tracker()) is None:
         return lambda: None
-    listeners = tracking.listeners
+    listeners = tracker.listeners
     listeners.append(changed)
     return lambda: listeners.remove(changed)
 

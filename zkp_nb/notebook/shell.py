@@ -7,9 +7,9 @@ import linecache
 import os
 import re
 import sys
-from collections.abc import Collection, Iterator, Mapping, Sequence
+from collections.abc import Callable, Collection, Iterator, Mapping, Sequence
 from contextlib import contextmanager
-from contextvars import ContextVar
+from contextvars import Context, ContextVar
 from dataclasses import dataclass, field
 from datetime import UTC, datetime
 from functools import lru_cache
@@ -21,6 +21,7 @@ from typing import Any, Final, NamedTuple
 from zkp_nb.frontends.python.files import moved_line, one_per_line, statements_of
 from zkp_nb.notebook.code.hidden_code import RunFile, assigning_output, with_output_names, with_run_files
 from zkp_nb.notebook.code.marimo import cells_of
+from zkp_nb.proving.project.committed_tables import VARIABLE_SCOPE, VariableScope
 from zkp_nb.proving.project.folders import project_folder
 from zkp_nb.proving.project.places import stored_path
 from zkp_nb.util.modules import imported
@@ -60,6 +61,22 @@ class _Page:
     earlier_paths: frozenset[str] = frozenset()
 
 
+@dataclass(eq=False)
+class ScriptShell:
+    """Stands for IPython's shell in tracked Python code, which is a notebook with one statement in each cell.
+
+    Attributes:
+        user_ns: the variables that were visible after the last statement.
+        tracker: its own `Tracker`.
+        name_frame: gives a variable to a frame that the running statement hands to zkp_nb, under a keyword or none.
+    """
+
+    cells: list[str] = field(default_factory=list)
+    user_ns: dict[str, Any] = field(default_factory=dict, repr=False)
+    tracker: Any = None
+    name_frame: Callable[[object, str], None] = lambda frame, keyword: None
+
+
 _stored_path: Final = lru_cache(maxsize=8)(stored_path)
 
 _latest = _LatestCell()
@@ -69,8 +86,8 @@ _runs: dict[int, CellRun] = {}
 """By position in `cells`, from 1."""
 _numbers: dict[str, int | None] = {}
 """The latest number of each cell, by its id."""
-_script: Any = None
-"""Stands for IPython's shell where a script is followed."""
+_script: Final = ContextVar[ScriptShell | None]("script", default=None)
+"""It takes the notebook's place in one thread, so that several threads can be tracked at once."""
 _last_cell: Final = ContextVar[str | None]("last_cell", default=None)
 
 
@@ -99,28 +116,36 @@ def _silent_cell(namespace: Mapping[str, object]) -> list[str]:
     return ["".join(linecache.getlines(running[0].f_code.co_filename))]
 
 
-def follow_script(shell: Any) -> None:
-    """Takes a script for the notebook of this session."""
-    global _script
-    _script = shell
-    watch_cells(shell)
-
-
 @contextmanager
-def following_script(shell: Any) -> Iterator[None]:
-    """As `follow_script`, for a process that goes on with other work afterwards."""
-    global _script
-    follow_script(shell)
+def as_notebook(script: ScriptShell) -> Iterator[None]:
+    """Takes a script for the notebook of this thread."""
+    outer_script, outer_scope = _script.get(), VARIABLE_SCOPE.get()
+    _script.set(script)
+    VARIABLE_SCOPE.set(VariableScope())
     try:
         yield
     finally:
-        _script = None
-        _cells.clear()
+        # A token would not do: a fixture or a generator may end in another context than it began in.
+        _script.set(outer_script)
+        VARIABLE_SCOPE.set(outer_scope)
+
+
+def context_of_session() -> Context:
+    """Returns the context for a thread that works for this thread's notebook or script. It has nothing else."""
+    context = Context()
+    context.run(_script.set, _script.get())
+    context.run(VARIABLE_SCOPE.set, VARIABLE_SCOPE.get())
+    return context
+
+
+def current_script() -> ScriptShell | None:
+    """Returns the script that is tracked in this thread, if any."""
+    return _script.get()
 
 
 def shell_of(shell: Any) -> Any:
     """What knows the code and the variables of this session: a script, if one is followed, else IPython's shell."""
-    return _script or shell
+    return _script.get() or shell
 
 
 def cells() -> list[str]:
@@ -142,12 +167,12 @@ def with_last_cell(code: str) -> Iterator[None]:
 
 def cell_run(position: int) -> CellRun:
     """Returns the run of the cell at a position in `cells`, which counts from 1 as in `VariableAt`."""
-    return _runs.get(position, CellRun())
+    return CellRun() if _script.get() else _runs.get(position, CellRun())
 
 
 def cell_runs() -> dict[int, CellRun]:
     """Returns all runs by their positions. Any thread may ask."""
-    return _runs.copy()
+    return {} if _script.get() else _runs.copy()
 
 
 def hear_of_notebook(name: str, cell_ids: Collection[str]) -> None:
@@ -214,6 +239,8 @@ def position_of(frame: FrameType, instruction: int | None = None) -> tuple[int, 
 
 
 def _typed_cells() -> list[str]:
+    if script := _script.get():
+        return [*map(untimed, script.cells)]
     shell = current_shell()
     return list(
         map(untimed, _cells or (shell.history_manager.input_hist_parsed if shell is not None else ()))
@@ -233,7 +260,7 @@ def untimed(cell: str) -> str:
 
 def script_arguments() -> list[str]:
     """The command-line arguments of the script being followed; empty in a notebook."""
-    return sys.argv[1:] if _script else []
+    return sys.argv[1:] if _script.get() else []
 
 
 def variables() -> Mapping[str, Any]:
@@ -271,12 +298,12 @@ def cell_frame() -> FrameType | None:
 
 def run_files() -> Sequence[RunFile]:
     """The files whose code is a part of the last of `cells`."""
-    return _latest.run_files
+    return () if _script.get() else _latest.run_files
 
 
 def outputs_read() -> Mapping[str, int]:
     """For each output such as `_` that the last of `cells` reads, the position of the cell that displayed it."""
-    return _latest.outputs
+    return {} if _script.get() else _latest.outputs
 
 
 def is_timed(frame: FrameType) -> bool:
@@ -302,11 +329,10 @@ def _marimo() -> Any:
 
 def _remember(info: Any) -> None:
     global _latest
+    if _script.get():  # Tracked code has run a cell, which is one statement of that code.
+        return
     shell = current_shell()
     cell = getattr(info, "transformed_cell", None) or shell.transform_cell(info.raw_cell)
-    if not hasattr(shell, "displayhook"):
-        _cells.append(cell)
-        return
     cell, files = with_run_files(cell)
     cell, names = with_output_names(cell)
     _latest = _LatestCell(True, files, _name_outputs(names, shell.user_ns))

@@ -1,14 +1,12 @@
-"""Proves one step of a session. `prove()` and tracking both describe the step in a `FrameStep`, and end here."""
+"""The calls to the project with which `JobProof` finds the dataset of a frame, and logs its step."""
 
 from __future__ import annotations
 
-from collections.abc import Callable, Collection, Sequence
-from contextlib import suppress
-from dataclasses import dataclass, field, replace
+from collections.abc import Collection, Sequence
+from dataclasses import dataclass, field
 from typing import TYPE_CHECKING
 
 from zkp_nb.frontends.python.files import statements_of
-from zkp_nb.notebook.derivations import FromCode, PartlyTranslated
 from zkp_nb.proving.project.chains import ancestor_steps
 from zkp_nb.proving.project.read_back import is_result_of_a_step
 from zkp_nb.proving.project.step import Chosen, Step
@@ -27,13 +25,7 @@ if TYPE_CHECKING:
 
 @dataclass(frozen=True, eq=False)
 class FrameStep:
-    """A frame with what is known of its making. All attributes but the last are as in `Project.prove`.
-
-    Attributes:
-        from_earlier: each gives the same step from earlier frames. A step sees only what its parents have committed,
-            and that can be too little: after `paid = staff.dropna()`, the labels that `paid.reset_index()` turns into
-            a column follow only from `staff`.
-    """
+    """The arguments of `Project.prove` for one attempt at a step."""
 
     frame: object = field(repr=False)
     name: str | None
@@ -44,7 +36,6 @@ class FrameStep:
     code: str = field(default="", repr=False)
     chosen: Chosen = None
     hints: Sequence[Claim] = ()
-    from_earlier: Sequence[Callable[[], FrameStep]] = ()
 
 
 def eldest_parents(project: Project, parents: Collection[VariableAt]) -> list[VariableAt]:
@@ -130,14 +121,7 @@ def _dataset_of_variable(
 
 
 def prove_step(project: Project, step: FrameStep, progress: Progress | None) -> Receipt:
-    """Logs the strongest statement about a step: an exact one from its parents or its sources, or else what holds."""
-    if step.from_earlier and isinstance(step.derivation, FromCode):
-        whole = replace(step, derivation=replace(step.derivation, must_be_whole=True), from_earlier=())
-        with suppress(PartlyTranslated):
-            return prove_step(project, whole, progress)
-        for earlier_step in step.from_earlier:
-            if not isinstance(receipt := prove_exactly(project, earlier_step(), progress), str):
-                return receipt
+    """Logs the strongest statement that holds about a step."""
     return project.prove(
         step.frame,
         step.claims,

@@ -6,25 +6,19 @@ from collections.abc import Collection, Iterator, Mapping, Sequence
 from dataclasses import dataclass, replace
 from os import PathLike
 from pathlib import Path
-from typing import TYPE_CHECKING, Final, Self
+from typing import TYPE_CHECKING, Self
 
 from zkp_nb.circuits.naming import fence
 from zkp_nb.circuits.wording import listed
-from zkp_nb.errors import LedgerError, ReceiptError, SetupError, StatementError
+from zkp_nb.errors import LedgerError, ReceiptError, SetupError
 from zkp_nb.formats.receipt import SUFFIX, ReceiptFile
 from zkp_nb.formats.records import DatasetRecord
 from zkp_nb.formats.trails import DeliveryContents, TrailManifest
 from zkp_nb.ledger.keys import required_signer
-from zkp_nb.notebook import frame_proofs, session, state
-from zkp_nb.notebook.noting import note_of
+from zkp_nb.notebook import session
+from zkp_nb.notebook.frame_proofs import record_of
 from zkp_nb.notebook.reporting import Report, needed_entries, without_steps
-from zkp_nb.notebook.sql.running import queried
-from zkp_nb.notebook.steps import own_dataset
 from zkp_nb.notebook.trail_reading import summarize_frames
-from zkp_nb.notebook.unnamed import as_variable, expression_of_frame, was_proven
-from zkp_nb.proving.project.read_back import is_result_of_a_step
-from zkp_nb.proving.vault.recipes import Recipe
-from zkp_nb.receipt import Dataset
 from zkp_nb.signing.author import ensure_key, unasked_author
 from zkp_nb.util.commands import shell_command
 from zkp_nb.util.files import save
@@ -35,7 +29,6 @@ from zkp_nb.verification.trails.chain import Chain
 from zkp_nb.verification.trails.checking import check_trail
 from zkp_nb.verification.trails.grading import sources_of
 from zkp_nb.verification.trails.verdict import TrailAudit
-from zkp_nb.verification.verdict import output_ids
 from zkp_nb.views.cards import card
 from zkp_nb.views.markup import Element
 from zkp_nb.views.page.trail_page import trail_page
@@ -44,8 +37,6 @@ from zkp_nb.views.trail_preview import TrailPreview
 if TYPE_CHECKING:
     from zkp_nb.ledger import LoggedEntry
     from zkp_nb.proving.project import Project
-
-_UNNAMED_FRAME: Final = "frame"
 
 
 @dataclass(frozen=True, repr=False, kw_only=True)
@@ -157,85 +148,6 @@ def _named_receipts(
         yield f"earlier-{number}{SUFFIX}", file
     for file in own:
         yield f"entry-{file.inclusion.index}{SUFFIX}", file
-
-
-def record_of(frame: object, keyword: str = "", *, quiet: bool) -> DatasetRecord:
-    """Returns the record of a frame or a dataset. A step that tracking has not proven is proven now.
-
-    Args:
-        keyword: its name in a call of `deliver`, which it also gets if no variable holds it.
-    """
-    if isinstance(frame, Dataset):
-        return frame.record
-    session.wait_for(frame, quiet=quiet, tracks_new=True)
-    expression = expression_of_frame(keyword)
-    own_name = state.variable_of(frame) or keyword or _UNNAMED_FRAME
-    with session.lock:
-        project = session.project()
-        dataset = _dataset_of(project, frame, own_name, expression)
-        is_ready = dataset is not None and not _lacks_step(project, dataset, frame)
-    if not is_ready:
-        variable = state.variable_of(frame)
-        name = None if dataset else own_name
-        receipt = frame_proofs.prove(
-            frame, (), name=name, variable=variable, expression=expression, quiet=quiet
-        )
-        outputs = output_ids(receipt.file.entry)
-        if variable is None and len(outputs) == 1:  # Its values alone may lead to another dataset.
-            return receipt.file.records()[outputs[0]]
-        with session.lock:
-            dataset = _dataset_of(project, frame, own_name, expression) or project.dataset(frame)
-    assert dataset
-    return dataset.record
-
-
-def _dataset_of(project: Project, frame: object, name: str, expression: str) -> Dataset | None:
-    """Returns a frame's own dataset. The trail of other code with equal values would disclose that code.
-
-    Raises:
-        StatementError: only its values tell where it came from.
-    """
-    if variable := project.workspace.variable_of(frame):
-        recipe = frame_proofs.untracked_recipe(frame, variable.name)
-        parents = project.parentage.parents_in_code(variable)
-        is_derived = project.parentage.is_derived(variable)
-        return own_dataset(project, frame, variable, parents, recipe, is_derived=is_derived)
-    with as_variable(expression) as unnamed:
-        parents = project.parentage.parents_in_code(state.at_this_moment(unnamed)) if unnamed else []
-        is_derived = bool(unnamed and project.parentage.is_derived(state.at_this_moment(unnamed)))
-        recipe = frame_proofs.untracked_recipe(frame, unnamed) if unnamed else Recipe()
-    dataset = own_dataset(project, frame, state.at_this_moment(name), parents, recipe, is_derived=is_derived)
-    if parents or (dataset and _needs_no_code(project, dataset, frame)):
-        return dataset
-    if is_derived or queried(frame) is not None:
-        return None  # Its parents are not committed yet.
-    raise StatementError(
-        f"The steps that made {fence(name)} are not known.",
-        why="No variable of the notebook or script holds it, and other code may have made the same values.",
-        todo="Assign it to a variable outside any function, and pass that variable.",
-    )
-
-
-def _needs_no_code(project: Project, dataset: Dataset, frame: object) -> bool:
-    """Whether a dataset is a source, or has its steps from the user's proof of this very frame and from no variable."""
-    if dataset.id in project._setups.signed.by_id() or not is_result_of_a_step(project.workspace, dataset.id):
-        return True
-    note = note_of(project, dataset.id)
-    has_variable = project.parentage.variables(dataset.id) or (note and note.variable)
-    return was_proven(frame) and not has_variable
-
-
-def _lacks_step(project: Project, dataset: Dataset, frame: object) -> bool:
-    """Whether the code derives a frame that was only committed, or was proven before its source was signed."""
-    variable = project.workspace.variable_of(frame)
-    if variable is None or dataset.id in project._setups.signed.by_id():
-        return False
-    parents = [parent for parent in project.parentage.parents_in_code(variable) if parent != dataset.id]
-    if not (parents or project.parentage.is_derived(variable)):
-        return False
-    steps = (logged.entry for logged in project.ledger.find(dataset.id, ("outputs",)))
-    has_step = any(project._setups.signed.may_rely_on(step, dataset.record.srs_id) for step in steps)
-    return not has_step or project.workspace.is_outdated(dataset.record, parents)
 
 
 def _receipts(project: Project, frames: Collection[DatasetRecord]) -> list[ReceiptFile]:

@@ -38,16 +38,22 @@ def expression_of_frame(keyword: str = "") -> str:
     Args:
         keyword: the frame's name in a call of `deliver`.
     """
-    nodes = [node for statement in _running_statements()[-1:] for node in _in_cell_scope(statement)]
-    values = [value for node in nodes for value in _frames_given(node, keyword)]
-    expressions = {ast.unparse(value) for value in values if not isinstance(value, ast.Name)}
-    return expressions.pop() if len(expressions) == 1 else ""
+    statements = running_statements()
+    given = frame_given_by(statements[-1], keyword) if statements else None
+    return ast.unparse(given) if given else ""
+
+
+def frame_given_by(statement: ast.stmt, keyword: str) -> ast.expr | None:
+    """Returns the expression that a statement hands to zkp_nb; None unless there is exactly one."""
+    values = [value for node in _in_cell_scope(statement) for value in _frames_given(node, keyword)]
+    expressions = {ast.unparse(value): value for value in values if not isinstance(value, ast.Name)}
+    return expressions.popitem()[1] if len(expressions) == 1 else None
 
 
 @contextmanager
 def as_variable(expression: str) -> Iterator[str | None]:
     """Lets the running statement assign an expression, and yields the variable; None if that cannot be done."""
-    statements = _running_statements()
+    statements = running_statements()
     if not (statements and expression) or _is_reassigned(expression, statements[:-1]):
         yield None
         return
@@ -76,7 +82,7 @@ def _in_cell_scope(node: ast.AST) -> Iterator[ast.AST]:
             yield from _in_cell_scope(child)
 
 
-def _running_statements() -> list[ast.stmt]:
+def running_statements() -> list[ast.stmt]:
     """The blocks around the cell's running line, outermost first, and its own statement; empty if that is none."""
     frame = cell_frame()
     if frame is None or not cells():

@@ -122,7 +122,6 @@ def signed_frame(tmp_path_factory):
             statement = have_signed(pd.read_csv("staff.csv"), "staff")
             with kernel("%zkp_track on", READ, *STEPS) as notebook:
                 notebook.run('older.zkp.save_trail("older.html")\nolder.zkp.save_opening("older")')
-                notebook.run("%zkp_track off")  # Saving it would add the proof of its order.
                 notebook.run('older.to_csv("older.csv", index=False)')
     return SimpleNamespace(folder=folder, editor=editor, author=author, statement=statement)
 

@@ -277,7 +277,7 @@ def test_a_step_that_names_a_person_can_be_rewritten_without_the_name(signed):
     named, unnamed = "rest = people[people.surname != 'Quokka0']", "rest = people[~people.is_director]"
     with kernel(TRACK, "people = pd.read_csv('people.csv')", named, "%zkp_track wait", unnamed) as notebook:
         shown = repr(notebook.run(SEND.format("rest")))
-    assert "is_director" in shown
+        assert "is_director" in notebook.run("rest.zkp.prove()").sentence
     assert "Quokka" not in shown
 
 

@@ -344,7 +344,7 @@ def test_a_signer_who_submits_steps_to_the_ledger(signed, server):
         failing = patch.object(project.workspace.recorder, "append", side_effect=LedgerError("It is away."))
         with failing as append, pytest.raises(LedgerError):
             notebook.run("paid.zkp.prove()")
-        entry = append.call_args.args[-1]
+        *witness_tables, entry = append.call_args.args
         junk = tuple(base64.b64encode(bytes(len(proof))).decode() for proof in entry.proof_bytes())
         statement = {"version": 1, "kind": "asserted", "witnesses": [], "parameters": {}, "results": {}}
         submitted = [
@@ -355,7 +355,7 @@ def test_a_signer_who_submits_steps_to_the_ledger(signed, server):
         ]
         key = srs.known_key(source.record.srs_id)
         with closing(RemoteLedger(server, token(sub="editor"), verification_key=lambda: key)) as ledger:
-            indices = ledger.extend(submitted, verifier=lambda *_: None)
+            indices = ledger.extend([*witness_tables, *submitted], verifier=lambda *_: None)[-2:]
         assert notebook.run("paid.zkp.prove()").index not in indices
         notebook.run('paid.zkp.save_trail("paid")')
     (receipt,) = parts_of("paid.html")[1]

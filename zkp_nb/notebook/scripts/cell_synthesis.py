@@ -70,6 +70,11 @@ def cell(statement: ast.stmt, names: Mapping[str, str], results: Results, values
     return ast.unparse(written)
 
 
+def item_of_loop(loop: ast.For, items: ast.expr, iteration: int, names: Mapping[str, str]) -> str:
+    """Returns the code that gives a loop's variables their values in one iteration, such as the rows of one fold."""
+    return f"{ast.unparse(expression(loop.target, names, {}))} = list({ast.unparse(items)})[{iteration}]"
+
+
 def expression(node: ast.expr | None, names: Mapping[str, str], results: Results) -> ast.expr:
     """An expression that was evaluated."""
     if node is None:

@@ -12,6 +12,7 @@ from zkp_nb.formats.methods.table_calls import TABLE_WRITERS, TRACKED_READERS
 from zkp_nb.table.exports import is_of
 
 FUNCTIONS: Final = TRACKED_READERS | TABLE_WRITERS
+UNSEEN: Final = object()
 
 
 @dataclass(frozen=True)
@@ -21,12 +22,26 @@ class FileCall:
     Attributes:
         function: its name.
         path: the path of the file.
-        written: the table that is written; None for a read.
+        written: the table that is written; None for a read, and `UNSEEN` if only the file was seen.
     """
 
     function: str
     path: str
     written: Any = None
+
+
+@dataclass(frozen=True)
+class Target:
+    """A file that a statement may write in native code, which no event shows.
+
+    Attributes:
+        before: its `state_of` before the statement.
+        rows: the code that gives the rows of a DuckDB query; empty if another library writes it.
+    """
+
+    path: str
+    before: object
+    rows: str = ""
 
 
 def file_call(frame: FrameType) -> FileCall | None:

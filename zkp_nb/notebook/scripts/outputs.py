@@ -78,6 +78,12 @@ def saved(file: Path, found: Version | Receipt | str, made: Mapping[str, Version
     return saved_steps(file, found.dataset.id, _steps(found.dataset.id, found.receipt, made), place)
 
 
+def unseen_output(file: Path) -> Output:
+    """Returns the output for a table that was written in a way which tracking does not follow."""
+    why = "Its frame was not seen. Give the path to to_parquet or to_csv of pandas, or to a writer of polars."
+    return Output(file, "failed", reasons=(why,))
+
+
 def published_receipt(file: Path) -> Receipt | None:
     """The receipt that the script itself saved with `df.zkp.publish`, after it last wrote the file."""
     place = Path(f"{file}{SUFFIX}")

@@ -9,26 +9,29 @@ import linecache
 import os
 import sys
 from collections.abc import Callable
-from contextlib import AbstractContextManager, nullcontext
+from contextlib import nullcontext
 from importlib.machinery import ModuleSpec
 from importlib.util import find_spec
 from pathlib import Path
 from types import ModuleType
-from typing import Final
+from typing import TYPE_CHECKING, Final
 
 from zkp_nb.errors import ZkpError
 from zkp_nb.frontends.python.script import Script, SourceText, notebook_names, read_source
+
+if TYPE_CHECKING:
+    from zkp_nb.notebook.scripts.tracer import Follower
 
 INTERRUPTED: Final = 130
 """Exit code after Ctrl-C."""
 
 
-def run_script(script: Script, follower: AbstractContextManager[object] | None = None) -> int:
+def run_script(script: Script, follower: Follower | None = None) -> int:
     """Runs the script and returns Python's exit code. Exceptions are printed as Python prints them.
 
     Args:
         script: a Python file, a module, or a notebook, whose cells then are one script.
-        follower: entered just before its first line. Without one, a notebook runs as it is compiled: without magics.
+        follower: follows it from its first line. Without one, a notebook runs as it is compiled: without magics.
 
     Raises:
         ZkpError: it cannot be read.
@@ -59,7 +62,9 @@ def run_script(script: Script, follower: AbstractContextManager[object] | None =
     sys.argv = [name, *script.arguments]
     try:
         code = compile(text, path, "exec", dont_inherit=True)
-        with follower or nullcontext():
+        if follower:
+            follower.adopt(path, vars(main))
+        with follower.following() if follower else nullcontext():
             exec(code, vars(main))  # noqa: S102 - this is what was asked for
     except SystemExit as end:
         return _exit_code(end)

@@ -7,11 +7,27 @@ from argparse import Namespace
 from collections.abc import Collection, Iterable, Mapping
 from dataclasses import dataclass, field
 from itertools import chain, count
-from types import FrameType, ModuleType
-from typing import Any
+from types import FrameType, FunctionType, ModuleType
+from typing import Any, Final
 
 from zkp_nb.notebook.scripts.cell_synthesis import Results, place
-from zkp_nb.notebook.scripts.source import Source, Sources, received, stored
+from zkp_nb.notebook.scripts.files import Target
+from zkp_nb.notebook.scripts.source import Function, Source, Sources, received, stored
+
+_WITHOUT_ATTRIBUTES: Final = frozenset({bool, int, float, str, list, tuple, dict, FunctionType, ModuleType})
+
+
+@dataclass
+class Loop:
+    """A `for` statement that is running.
+
+    Attributes:
+        items: the expression that it loops over, and `kept` the variables that only this expression has.
+    """
+
+    items: ast.expr
+    kept: dict[str, Any]
+    iteration: int = 0
 
 
 @dataclass(eq=False)
@@ -27,6 +43,9 @@ class Run:
         results: the return values of the calls in that statement.
         kept: variables of the functions that it called, which their return values refer to.
         returned: its return expression.
+        is_entry: code that is not tracked has started it.
+        previous: the statement before the running one.
+        targets: the files that the running statement may write in native code.
     """
 
     frame: FrameType
@@ -40,6 +59,10 @@ class Run:
     results: Results = field(default_factory=dict)
     kept: dict[str, Any] = field(default_factory=dict)
     returned: ast.expr | None = None
+    is_entry: bool = False
+    previous: ast.stmt | None = None
+    loops: dict[ast.stmt, Loop] = field(default_factory=dict)
+    targets: list[Target] = field(default_factory=list)
 
     @property
     def values(self) -> dict[str, Any]:
@@ -49,30 +72,39 @@ class Run:
         }
         for name, value in [*found.items()]:
             if self._has_attributes(value):
-                found |= {f"{name}.{attribute}": each for attribute, each in vars(value).items()}
+                found |= {
+                    f"{name}.{attribute}": each
+                    for attribute, each in [*object.__getattribute__(value, "__dict__").items()]
+                }
         return found
 
     def _has_attributes(self, value: object) -> bool:
-        if isinstance(value, (type, ModuleType)) or not hasattr(value, "__dict__"):
+        # Only types are asked, since a proxy may run code for any attribute.
+        kind = type(value)
+        if kind in _WITHOUT_ATTRIBUTES or issubclass(kind, type | ModuleType) or not kind.__dictoffset__:
             return False
-        return isinstance(value, Namespace) or self.sources.define(value)
+        return issubclass(kind, Namespace) or self.sources.define(value)
 
     @property
     def names(self) -> dict[str, str]:
         """Names of its variables in the notebook, and of such attributes: `Report_sales`."""
+        return self._names_of(self.values)
+
+    def _names_of(self, values: Mapping[str, Any]) -> dict[str, str]:
         found = dict(self.own)
-        for name in self.values:
+        for name in (name for name in values if "." in name):
             variable, _, attribute = name.partition(".")
-            if attribute:
-                kind = type(self.frame.f_locals[variable]).__name__
-                found[name] = f"{kind.lstrip('_')}_{attribute.lstrip('_')}"
+            kind = type(values[variable]).__name__
+            found[name] = f"{kind.lstrip('_')}_{attribute.lstrip('_')}"
         return found
 
     @property
     def variables(self) -> dict[str, Any]:
         """Its own and the kept variables, by their names in the notebook."""
-        names = self.names
-        return self.kept | {names.get(name, name): value for name, value in self.values.items()}
+        values = self.values
+        names = self._names_of(values)
+        kept = {name: value for loop in self.loops.values() for name, value in loop.kept.items()} | self.kept
+        return kept | {names.get(name, name): value for name, value in values.items()}
 
     def called(self, name: str) -> str:
         """The name of a variable in the notebook."""
@@ -85,7 +117,7 @@ class Run:
 
 
 def shared_names(
-    function: ast.FunctionDef, call: ast.Call, arguments: Mapping[str, ast.expr], above: Run
+    function: Function, call: ast.Call, arguments: Mapping[str, ast.expr], above: Run
 ) -> dict[str, str]:
     """Names in the notebook that a function's variables share with those of the code that calls it.
 

@@ -6,16 +6,20 @@ import ast
 import linecache
 import os
 import sys
-import sysconfig
 from collections.abc import Iterable, Iterator, Mapping
-from itertools import chain, pairwise
+from functools import lru_cache
+from itertools import chain, islice, pairwise
 from pathlib import Path
 from types import CodeType, FrameType
+from typing import Any, Final
 
+from zkp_nb.frontends.python.own_modules import is_own_file
 from zkp_nb.notebook.code.marimo import functions_of
 from zkp_nb.notebook.scripts.cell_synthesis import Place, is_compound, place
-from zkp_nb.util.installed import is_installed
 
+type Function = ast.FunctionDef | ast.AsyncFunctionDef
+
+_OURS: Final = Path(__file__).parents[2]
 _COMPREHENSIONS = (ast.ListComp, ast.GeneratorExp, ast.SetComp, ast.DictComp)
 _OWN_SCOPE = (ast.FunctionDef, ast.AsyncFunctionDef, ast.ClassDef, ast.Lambda)
 
@@ -28,10 +32,11 @@ class Source:
         shared: the statements that semicolons join, by the line that they share.
     """
 
-    def __init__(self, path: str) -> None:
-        self._tree = tree = ast.parse("".join(linecache.getlines(path)), path)
+    def __init__(self, path: str, text: str) -> None:
+        self.tree = tree = ast.parse(text, path)
+        self._lines: dict[Function | None, dict[int, ast.stmt]] = {}
         nodes = [*ast.walk(tree)]
-        functions = (each for each in nodes if isinstance(each, ast.FunctionDef))
+        functions = (each for each in nodes if isinstance(each, ast.FunctionDef | ast.AsyncFunctionDef))
         self._functions = {_first_line(each): each for each in functions}
         comprehensions = (each for each in nodes if isinstance(each, _COMPREHENSIONS))
         self.repeated = {
@@ -45,60 +50,65 @@ class Source:
             line, column = place(call)
             self._calls[line, (column or 0) - indents.get(call, 0)] = call
 
-    def statements(self, function: ast.FunctionDef | None) -> dict[int, ast.stmt]:
+    def statements(self, function: Function | None) -> dict[int, ast.stmt]:
         """The innermost statement on each line of a function, or of the file itself without its functions."""
-        if function is None:
-            cells = (self.statements(each) for each in functions_of(self._tree))
-            return dict(chain(_by_line(self._tree).items(), *(each.items() for each in cells)))
-        return _by_line(function)
+        if function not in self._lines:
+            scopes = [self.tree, *functions_of(self.tree)] if function is None else [function]
+            self._lines[function] = dict(chain.from_iterable(_by_line(scope).items() for scope in scopes))
+        return self._lines[function]
 
-    def function(self, code: CodeType) -> ast.FunctionDef | None:
+    def function(self, code: CodeType) -> Function | None:
         """The definition of a function that runs; None of a lambda, a class, a comprehension."""
         found = self._functions.get(code.co_firstlineno)
         return found if found is not None and found.name == code.co_name else None
 
     def call(self, frame: FrameType) -> ast.Call | None:
         """The call that a frame of this file is in."""
-        for at, (_, line, _, column) in enumerate(frame.f_code.co_positions()):
-            if at == frame.f_lasti // 2:
-                return self._calls.get((line, column))
-        return None
+        _, line, _, column = next(islice(frame.f_code.co_positions(), frame.f_lasti // 2, None))
+        return self._calls.get((line, column))
 
 
 class Sources:
-    """The user's own code: files in the script's folder, other than installed packages.
+    """The user's own code: any file of neither Python nor an installed package, and the package that is tracked."""
 
-    Attributes:
-        foreign: files that were looked up and are not the user's.
-    """
+    def __init__(self) -> None:
+        self._parsed: dict[str, Source] = {}
+        self._is_own: dict[str, bool] = {}
+        self._packages: list[Path] = []
 
-    def __init__(self, folder: Path) -> None:
-        self._folder = folder.resolve()
-        self._own: dict[str, Source] = {}
-        self.foreign = set[str]()
+    def adopt(self, file: str, members: Mapping[str, Any]) -> None:
+        """Counts a file as the user's, with its package, even if that is installed. `members` are its globals."""
+        if package := members.get("__package__"):
+            self._packages += Path(file).parents[package.count(".") :][:1]
+        self._is_own = {file: True} | {known: True for known, is_own in self._is_own.items() if is_own}
+
+    def has(self, file: str) -> bool:
+        """Whether a file is the user's. Any thread may ask."""
+        if (is_own := self._is_own.get(file)) is None:
+            path = Path(file)
+            is_adopted = any(map(path.is_relative_to, self._packages))
+            is_own = (
+                (is_adopted or is_own_file(file)) and not path.is_relative_to(_OURS) and os.path.isfile(file)
+            )
+            self._is_own[file] = is_own
+        return is_own
 
     def of(self, file: str) -> Source | None:
         """The parsed file; None if it is not the user's."""
-        if file in self.foreign:
+        if not self.has(file):
             return None
-        if file not in self._own:
-            if not self._is_own(Path(file)):
-                self.foreign.add(file)
-                return None
-            self._own[file] = Source(file)
-        return self._own[file]
+        if file not in self._parsed:
+            linecache.checkcache(file)
+            self._parsed[file] = _source_of(file, "".join(linecache.getlines(file)))
+        return self._parsed[file]
 
     def define(self, value: object) -> bool:
         """Whether the object's class is defined in the user's code."""
         module = sys.modules.get(type(value).__module__)
-        return self.of(getattr(module, "__file__", None) or "") is not None
+        return self.has(getattr(module, "__file__", None) or "")
 
-    def _is_own(self, file: Path) -> bool:
-        file = file.resolve()  # Python also resolves symlinks to find a script's modules
-        if not file.is_relative_to(self._folder) or not file.is_file():
-            return False
-        installed = (os.path.realpath(sysconfig.get_path(each)) for each in ("stdlib", "purelib", "platlib"))
-        return not any(map(file.is_relative_to, installed)) and not is_installed(str(file))
+
+_source_of: Final = lru_cache(maxsize=64)(Source)
 
 
 def _by_line(scope: ast.AST) -> dict[int, ast.stmt]:
@@ -142,7 +152,7 @@ def within(function: ast.AST) -> Iterator[ast.AST]:
             yield from within(child)
 
 
-def given(function: ast.FunctionDef, call: ast.Call) -> Mapping[str, ast.expr]:
+def given(function: Function, call: ast.Call) -> Mapping[str, ast.expr]:
     """The argument for each parameter, as far as the call passes them individually."""
     parameters = [each.arg for each in (*function.args.posonlyargs, *function.args.args)]
     if parameters[:1] in (["self"], ["cls"]):
@@ -155,7 +165,7 @@ def given(function: ast.FunctionDef, call: ast.Call) -> Mapping[str, ast.expr]:
     return found | {word.arg: word.value for word in call.keywords if word.arg}
 
 
-def received(function: ast.FunctionDef, call: ast.Call, statement: ast.stmt | None) -> Mapping[str, str]:
+def received(function: Function, call: ast.Call, statement: ast.stmt | None) -> Mapping[str, str]:
     """The function's variables that it returns, with the variables that get them: `part` and `adults`, where
     `adults = chosen(loans)` and `chosen` ends with `return part`.
     """
@@ -169,7 +179,8 @@ def received(function: ast.FunctionDef, call: ast.Call, statement: ast.stmt | No
     return {}
 
 
-def stored(function: ast.FunctionDef) -> set[str]:
+@lru_cache(maxsize=256)
+def stored(function: Function) -> set[str]:
     """The names that a function assigns."""
     names = (each for each in within(function) if isinstance(each, ast.Name))
     return {each.id for each in names if not isinstance(each.ctx, ast.Load)}

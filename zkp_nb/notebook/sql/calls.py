@@ -61,7 +61,7 @@ class _Reader:
                 text, given = self._text(query), {"self", *(word.arg for word in words)}
                 names = [
                     it
-                    for name in _tables(text)
+                    for name in dict.fromkeys([*_tables(text), *_replacements(query)])
                     if name not in given
                     for it in self._aliases.get(name, [name])
                 ]
@@ -82,12 +82,26 @@ class _Reader:
                 return "".join(map(self._text, parts))
             case ast.BinOp(left=left, op=ast.Add(), right=right):
                 return (self._text(left) + self._text(right))[:100_000]
+            case ast.Call(
+                func=ast.Attribute(value=inner, attr="replace" | "removeprefix" | "removesuffix" as method),
+                args=[ast.Constant(value=str()), *_] as given,
+            ) if len(given) == 1 + (method == "replace"):
+                return str(getattr(self._text(inner), method)(*map(self._text, given)))[:100_000]
             case (
                 ast.FormattedValue(value=inner)
                 | ast.Call(func=ast.Attribute(value=inner, attr="format" | "strip"))
             ):
                 return self._text(inner)
         return "0"
+
+
+def _replacements(query: ast.expr) -> Iterator[str]:
+    """Yields the quoted names that `replace` puts into a query, as a tracked script's does in place of files."""
+    for node in ast.walk(query):
+        match node:
+            case ast.Call(func=ast.Attribute(attr="replace"), args=[_, ast.Constant(value=str(name))]):
+                if re.fullmatch(r'"[^\W\d]\w*"', name) and not iskeyword(name[1:-1]):
+                    yield name[1:-1]
 
 
 @lru_cache(maxsize=4096)

@@ -17,11 +17,11 @@ from zkp_nb.circuits.wording import first_few, listed
 from zkp_nb.errors import LedgerError, ProvingInterrupted, VaultError, ZkpError
 from zkp_nb.notebook import session
 from zkp_nb.notebook.derivations import TooCostly
+from zkp_nb.notebook.shell import context_of_session
 from zkp_nb.notebook.tracking.isolation import Isolation, become_background, isolate_background
 from zkp_nb.notebook.tracking.job_proofs import JobProof, job_proof
-from zkp_nb.notebook.tracking.jobs import Job
+from zkp_nb.notebook.tracking.jobs import Job, bytes_held_by
 from zkp_nb.notebook.tracking.preloading import preload
-from zkp_nb.notebook.tracking.saved_frames import SavedFrames
 from zkp_nb.notebook.tracking.scheduling import Schedule
 from zkp_nb.notebook.tracking.snapshots import MAX_PENDING_BYTES
 from zkp_nb.notebook.tracking.versions import Version, Versions, can_say_more, committed, with_ancestors
@@ -70,7 +70,6 @@ class Worker:
         skipped_looks: how many displayed results were left out as looks.
         unwritten: jobs that failed because the vault or the ledger could not be written.
         unlogged: why the latest optional results were not logged, a line each.
-        saved: the frames that cells have saved. Their orders are proven when no job is ready.
     """
 
     def __init__(self, versions: Versions, count: Callable[[], None], redraw: Callable[[], None]) -> None:
@@ -93,7 +92,6 @@ class Worker:
         self.skipped_looks = 0
         self.unwritten: list[Job] = []
         self.unlogged: list[str] = []
-        self.saved = SavedFrames()
 
     def set_budget(self, budget: float | None) -> None:
         """See `Schedule.budget`. With one, the prover is loaded now, so that no later cell waits for that."""
@@ -115,7 +113,7 @@ class Worker:
 
     def put(self, jobs: Sequence[Job]) -> None:
         """Adds the jobs of a cell. Call it in the kernel's thread, which imports what they need."""
-        preload(job.step.file for job in jobs if job.step.file)
+        preload(receives=any(job.step.delivery for job in jobs))
         with self._editing() as schedule:
             for job in jobs:
                 insort(schedule.jobs, job, key=lambda queued: queued.number)
@@ -124,7 +122,7 @@ class Worker:
     def wait_for_room(self) -> None:
         """Waits until the pending jobs hold little memory, unless they cannot go on. Only a script may be held up."""
         with self._changed:
-            while sum(job.size for job in self._schedule.jobs) > MAX_PENDING_BYTES // 2:
+            while bytes_held_by(self._schedule.jobs) > MAX_PENDING_BYTES // 2:
                 if self.outage or not self._schedule.next_job():
                     return
                 self._changed.wait(0.1)
@@ -195,7 +193,6 @@ class Worker:
                 self._thread.join()
             self._thread = None
         self.unwritten.clear()
-        self.saved.clear()
         with self._editing() as schedule:
             for job in schedule.jobs:
                 self._cancel(job, self.outage.what if self.outage else _SWITCHED_OFF)
@@ -223,7 +220,9 @@ class Worker:
     def _start(self) -> None:
         isolate_background()
         if self._thread is None or not self._thread.is_alive():
-            self._thread = threading.Thread(target=self._work, name="zkp-tracking", daemon=True)
+            self._thread = threading.Thread(
+                target=self._work, name="zkp-tracking", daemon=True, context=context_of_session()
+            )
             self._thread.start()
 
     def _work(self) -> None:
@@ -231,20 +230,12 @@ class Worker:
         while not self._stop.is_set():
             if self._needs_redraw and (time.monotonic() >= self._next_redraw or not self._next_job()):
                 self._redraw_now()
-            if not (self.outage or self._next_job()):
-                self._prove_saved_orders()
             with self._changed:
                 job = self._next_job()
                 if job is None:
                     self._changed.wait(0.2)
                     continue
             self._run(job)
-
-    def _prove_saved_orders(self) -> None:
-        # As in `_run`, the thread outlives any error.
-        with suppress(BaseException), Watchdog(self._stop, math.inf).watching():
-            if self.saved.prove_orders(self._progress):
-                self._needs_redraw = True
 
     def _next_job(self) -> Job | None:
         with self._changed:
@@ -368,8 +359,6 @@ class Worker:
             watchdog = Watchdog(self._stop, self._schedule.time_limit(rows) - job.spent)
             with job_proof(job, project, self._versions, self._progress, max_seconds) as proof:
                 proof.allow_naming(self.logs_all or (job.is_needed and project.policy.names_people))
-                if self.saved.awaits_order(job, [*self._schedule.jobs]):
-                    proof.expect_order()
                 try:
                     with watchdog.watching():
                         self._prove(job, proof)

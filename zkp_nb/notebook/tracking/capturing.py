@@ -10,10 +10,11 @@ from operator import or_
 from typing import Any, NamedTuple
 
 from zkp_nb.notebook import session
+from zkp_nb.notebook.iterations import cell_until_now
 from zkp_nb.notebook.noting import SeenRead, describe_step
 from zkp_nb.notebook.state import SessionState
 from zkp_nb.notebook.tracking.digests import Digests
-from zkp_nb.notebook.tracking.jobs import CapturedStep, FileRead, Job
+from zkp_nb.notebook.tracking.jobs import CapturedStep, FileRead, Job, sizes_held_by
 from zkp_nb.notebook.tracking.reads import Read
 from zkp_nb.notebook.tracking.snapshots import Copier, SharedCopies
 from zkp_nb.notebook.tracking.versions import Version, Versions, with_ancestors
@@ -59,7 +60,7 @@ class JobMaker:
         shared: SharedCopies,
     ) -> None:
         self._state, self._versions, self._hashes, self._pending = state, versions, hashes, pending
-        self._copier = Copier(sum(job.size for job in pending), hashes.held, shared)
+        self._copier = Copier(sizes_held_by(pending), hashes.held, shared)
         self._jobs: list[Job] = []
 
     @cached_property
@@ -87,8 +88,8 @@ class JobMaker:
             snapshot = self._copier.snapshot(self._state, names)
             for job in derived:
                 job.snapshot = snapshot
-        if self._jobs:
-            self._jobs[-1].size = self._copier.spent
+        for job in self._jobs:
+            job.sizes = self._copier.sizes
         return self._jobs
 
     def corrects(self, making: Making, version: Version) -> bool:
@@ -122,9 +123,9 @@ class JobMaker:
         )
         if making.doubt and not parents:
             note = replace(note, doubt=making.doubt.cause, remedy=making.doubt.rewrite)
-        table = self._hashes.tables.get(version.digest)
+        copy = self._copier.frame_of_job(frame, version.digest)
         return CapturedStep(
-            frame=self._copier.frame_of_job(frame, version.digest),
+            frame=copy,
             rows=frame.shape[0],
             columns=_column_names(frame),
             variable=at,
@@ -140,10 +141,11 @@ class JobMaker:
             recipe=_recipe(version.digest, written, parents),
             note=note,
             folder=session.kept_folder(),
-            file=read.file if read and note.is_as_read else None,
+            delivery=read.delivery if read and (note.is_as_read or read.selected) else None,
             doubt=making.doubt,
-            table=table,
+            table=self._copier.table_of_job(self._hashes.tables.get(version.digest)),
             is_displayed=making.is_displayed,
+            running_cell=cell_until_now(),
             original=weakref.ref(frame),
         )
 

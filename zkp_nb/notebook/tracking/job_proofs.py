@@ -1,32 +1,33 @@
-"""Commits the frame of one job and proves its step, in the tracking thread. It reads only the job and the project."""
+"""Commits the frame of one job and proves its step. It reads only the job and the project.
+
+Every step of a session comes here: those that tracking finds, in its thread, and those that the user asks for.
+"""
 
 from __future__ import annotations
 
 import copy
 from collections.abc import Collection, Iterator, Mapping, Sequence
-from contextlib import contextmanager
+from contextlib import contextmanager, suppress
 from dataclasses import replace
 from functools import cached_property, partial
-from typing import TYPE_CHECKING, Final
+from typing import TYPE_CHECKING, Any, Final
 
 from zkp_nb.circuits.naming import fence
 from zkp_nb.circuits.statement import parse
 from zkp_nb.circuits.wording import listed
 from zkp_nb.errors import ZkpError
 from zkp_nb.formats.records import ProofEntry
-from zkp_nb.notebook.derivations import FromCode, derivation_of
+from zkp_nb.notebook.derivations import FromCode, PartlyTranslated, derivation_of
 from zkp_nb.notebook.noting import save_note
-from zkp_nb.notebook.state import SessionState
+from zkp_nb.notebook.state import SessionState, current_state
 from zkp_nb.notebook.steps import (
     FrameStep,
     assert_step,
-    begin_step,
     eldest_parents,
     own_dataset,
     prove_exactly,
     prove_step,
 )
-from zkp_nb.notebook.tracking.preloading import is_delivered
 from zkp_nb.notebook.tracking.snapshots import MAX_PENDING_BYTES, Borrowed
 from zkp_nb.notebook.tracking.versions import Version, Versions, committed
 from zkp_nb.proving import claims
@@ -51,6 +52,13 @@ if TYPE_CHECKING:
 _MOST_PARTS: Final = 5
 """The maximum number of other parts of a split."""
 
+_UNSEEN_FILES: Final = 4
+"""Without tracking: how many recent committed tables are tried as the content of a file that the code reads."""
+
+_UNTRACKED: Final = Reason(
+    "Its code was not seen, because it ran without tracking.",
+    "Put that code inside `with zkp.track():`, or run the script with `zkp run`.",
+)
 _NO_ROOM: Final = f"Pending steps may hold {MAX_PENDING_BYTES // 2**30} GiB of copies"
 _RUN_AGAIN: Final = "Run the cell again, with `%zkp_track wait` as its last line."
 
@@ -93,8 +101,13 @@ def job_proof(
         view.parentage, view.workspace = project.parentage, project.workspace
 
 
+def request_proof(job: Job, project: Project, progress: Progress | None) -> JobProof:
+    """Returns the attempt at a job that the user waits for. No cell runs meanwhile, so it reads the session itself."""
+    return JobProof(job, project, Versions(), current_state(), (), progress, None)
+
+
 class JobProof:
-    """One attempt at a job; see `job_proof`.
+    """One attempt at a job; see `job_proof` and `request_proof`.
 
     Args:
         missing: the variables that `state` lacks, since they were too large to copy and have changed.
@@ -110,7 +123,7 @@ class JobProof:
         versions: Versions,
         state: SessionState,
         missing: Sequence[str],
-        progress: Progress,
+        progress: Progress | None,
         max_seconds: float | None,
     ) -> None:
         self._version, self._captured, self._project, self._versions = (
@@ -123,7 +136,8 @@ class JobProof:
         frame = job.step.frame.copy() if isinstance(job.step.frame, Borrowed) else job.step.frame
         if frame is None:
             raise ZkpError(f"{_NO_ROOM}, so it was not copied, and it changed before its turn. {_RUN_AGAIN}")
-        self._frame = as_frame(frame)
+        self._request = job.step.request
+        self._frame: Any = frame if self._request else as_frame(frame)
         self._parents = committed(job.step.parents)
         if job.step.parents and not self._parents:
             raise ZkpError(f"It was made from {fence(job.step.parents[0].name)}, which is not logged.")
@@ -131,58 +145,82 @@ class JobProof:
     @cached_property
     def _known(self) -> Dataset | None:
         """The dataset that has the frame's content already. Empty tables are told apart by their names."""
-        return self._find_dataset() if len(self._frame) else None
+        return self.find_dataset() if self._request or len(self._frame) else None
 
-    def _find_dataset(self) -> Dataset | None:
-        is_named = self._version.name == self._captured.variable.name and not self._version.optional
-        parents = [parent.id for parent in self._parents if is_named and not self._captured.doubt]
+    def find_dataset(self) -> Dataset | None:
+        """Returns the frame's own dataset, if it has one by now; see `own_dataset`."""
+        captured, version = self._captured, self._version
+        variable, parents, is_derived = captured.variable, [parent.id for parent in self._parents], False
+        if self._request:
+            variable, is_derived = variable._replace(name=version.name), self._request.is_derived
+        elif version.name != variable.name or version.optional or captured.doubt:
+            parents = []
         return own_dataset(
-            self._project, self._frame, self._captured.variable, parents, self._captured.recipe
+            self._project, self._frame, variable, parents, captured.recipe, is_derived=is_derived
         )
 
     def allow_naming(self, is_allowed: bool) -> None:
         """Says whether the step may name a few people."""
         self._project.workspace.names_people = is_allowed
 
-    def expect_order(self) -> None:
-        """Says that a later job will need the step's row order."""
-        self._project.workspace.expects_order = True
-
     @cached_property
     def _step(self) -> FrameStep:
-        captured, variables = self._captured, self._state.variables
-        frames = tuple(variables[name] for name in captured.read_frames if name in variables)
-        return FrameStep(
+        captured, request, variables = self._captured, self._request, self._state.variables
+        written = captured.written
+        if written and captured.read_frames:
+            frames = (variables[name] for name in captured.read_frames if name in variables)
+            written = replace(written, frames=tuple(frames))
+        step = FrameStep(
             self._frame,
-            self._known.name if self._known else self._version.name,
+            request.name if request else (self._known or self._version).name,
             parents=self._parents,
             derivation=self._derivation,
-            written=replace(captured.written, frames=frames),
+            written=written,
             code=captured.code,
             chosen=partial(self._project.parentage.selection_parents, captured.variable),
         )
+        if request is None:
+            return step
+        step = replace(step, claims=request.claims, derivation=request.query or step.derivation)
+        if request.parents or not self._parents:
+            step = replace(step, parents=request.parents, chosen=None)
+        return step
 
     @cached_property
     def _derivation(self) -> FromCode | None:
         """The job's code, with the dataset ids of its inputs, which are committed by now."""
         captured, state = self._captured, self._state
-        if not captured.parents:
+        if not (captured.expression and (captured.parents or self._request)):
             return None
         ids = {at: version.dataset.id for at, version in captured.held.items() if version.dataset}
-        files = [(*file[:3], file.version.dataset.id) for file in captured.files if file.version.dataset]
+        cells = [*state.cells[:-1], captured.running_cell] if captured.running_cell else state.cells
         code = derivation_of(
-            captured.expression, captured.variable, ids, self._frame, state.cells, state.variables
+            captured.expression, captured.variable, ids, self._frame, cells, dict(state.variables)
         )
+        if self._request and not ids:
+            return replace(code, files=self._project.parentage.latest_sources(_UNSEEN_FILES))
+        files = [
+            (file.cell, file.site, file.layout, file.version.dataset.id, file.selected)
+            for file in captured.files
+            if file.version.dataset
+        ]
         return replace(code, captured=files, max_seconds=self._max_seconds)
 
     def receive(self) -> Reason | None:
         """Continues the trail of a frame that was read from a delivery, or returns why that cannot be done."""
-        file = self._captured.file
-        if file is None or not is_delivered(file):
+        if (delivery := self._captured.delivery) is None:
             return None
         from zkp_nb.signing.receiving import receive  # `preload` has imported it.
 
-        return receive(self._project, file, self._frame)
+        return receive(self._project, delivery.file, self._frame)
+
+    def finished_dataset(self) -> Dataset | None:
+        """Returns the dataset of a requested frame if a trail can end there: it is a source, or has its step."""
+        assert self._request
+        if (known := self._known) is None or known.id in self._project._setups.signed.by_id():
+            return known
+        is_derived = self._request.is_derived or any(parent.id != known.id for parent in self._parents)
+        return known if not is_derived or self.logged_receipt() else None
 
     def logged_receipt(self) -> Receipt | None:
         """The strongest receipt that the log has for the step already, if proving it again could say no more."""
@@ -192,21 +230,27 @@ class JobProof:
         ):
             return None
         receipts = filter(self._is_final, self._receipts_that_derive(known))
-        best = min(
-            receipts, key=lambda receipt: (not receipt.exact, receipt.status != "proven"), default=None
-        )
-        if best is not None:
-            self._restore_order_plan(known, best)
+        best = min(receipts, key=_weakness, default=None)
+        if best is not None and self._may_add_order(best):
+            ordered = prove_exactly(project, self._step, self._progress)
+            return best if isinstance(ordered, str) else ordered
         return best
 
     def _is_final(self, receipt: Receipt) -> bool:
-        """Whether the job could say no more than a logged step to its frame."""
-        if receipt.exact:
+        """Whether the job could say no more than a logged step to its frame. A request takes the user's own proof."""
+        if receipt.exact or self._request:
             return True
         if self._captured.doubt:
             return not self._is_known_source
         has_inputs = bool(receipt.file.entry.named()["inputs"])
         return has_inputs and self._project.source_of(receipt) == self._captured.code
+
+    def _may_add_order(self, receipt: Receipt) -> bool:
+        """Whether the code may prove the row order that a step has left open, as a filter of an earlier release has."""
+        if self._request or not (self._parents and receipt.exact) or _is_plan(receipt):
+            return False
+        outputs = output_ids(receipt.file.entry)
+        return not tables_with_unproven_order(self._project.ledger, outputs, {}).isdisjoint(outputs)
 
     @cached_property
     def _is_known_source(self) -> bool:
@@ -223,20 +267,6 @@ class JobProof:
         for logged in project.ledger.find(dataset.id, ("outputs",)):
             if project.workspace.tables.setups.signed.may_rely_on(logged.entry, dataset.record.srs_id):
                 yield project.receipt(logged.index)
-
-    def _restore_order_plan(self, dataset: Dataset, receipt: Receipt) -> None:
-        """Reads the code of a step that is logged already, if only that code can still prove its row order."""
-        workspace, entry = self._project.workspace, receipt.file.entry
-        if self._derivation is None or not isinstance(entry, ProofEntry) or dataset.id in workspace.deferred:
-            return
-        statement = parse(entry.statement)
-        if statement.is_plan or not all(table in workspace.tables for table in statement.inputs):
-            return
-        if dataset.id in tables_with_unproven_order(workspace.ledger, [dataset.id], {}):
-            parents = [workspace.tables[table].record for table in statement.inputs]
-            with workspace.tables.step_scope():
-                step = begin_step(self._project, replace(self._step, parents=parents), None)
-                step.restore_order_plan(replace(self._derivation, max_seconds=None), dataset.id)
 
     def is_look(self) -> bool:
         """Whether the frame is about a few people; see looks.py."""
@@ -270,15 +300,49 @@ class JobProof:
             return split if isinstance(receipt, str) else receipt
         if parts:
             step = replace(step, hints=[claims.split(*(part.dataset for part in parts))])
-        starts = filter(None, (self._sources_behind(), self._eldest_parents()))
-        step = replace(step, from_earlier=[partial(self._step_from, start) for start in starts])
-        receipt = prove_step(project, step, self._progress)
+        receipt = self._prove_from_best_start(step)
         if self._missing and not receipt.exact:
             names = listed(map(fence, self._missing))
             self._note_cause(
                 receipt, Reason(f"{_NO_ROOM}, so its cell's {names} could not be kept.", _RUN_AGAIN)
             )
         return receipt
+
+    def prove_request(self) -> Receipt:
+        """Proves what the user has asked for, even if the log has a step to the frame already."""
+        project, captured, request = self._project, self._captured, self._request
+        assert request
+        # The lookup sets the dataset of corrected code aside. It reads all cells of the frame, so most skip it.
+        may_be_corrected = captured.recipe.statements and (request.is_derived or not request.claims)
+        is_known_name = project.workspace.tables.vault.has_name(self._version.name)
+        if may_be_corrected and is_known_name and not project.workspace.streams.is_large(self._frame):
+            self.find_dataset()
+        receipt = self._prove_from_best_start(self._step)
+        outputs = output_ids(receipt.file.entry)
+        if len(outputs) == 1 and (request.claims or request.query or (self._parents and not request.parents)):
+            save_recipe(project.workspace.tables.vault, outputs[0], captured.recipe)
+        if outputs and not (receipt.exact or request.claims or request.query or request.is_code_known):
+            self._note_cause(receipt, _UNTRACKED)
+            return replace(receipt, remedy=str(_UNTRACKED))
+        return receipt
+
+    def _prove_from_best_start(self, step: FrameStep) -> Receipt:
+        """Proves a step from its parents, or from earlier frames if only then all its code can be translated.
+
+        A step sees only what its parents have committed, and that can be too little: after `paid = staff.dropna()`,
+        the labels that `paid.reset_index()` turns into a column follow only from `staff`.
+        """
+        project, code = self._project, step.derivation
+        if isinstance(code, FromCode) and not (self._request and self._request.parents):
+            starts = [*filter(None, (self._sources_behind(), self._eldest_parents()))]
+            with suppress(PartlyTranslated):
+                whole = replace(step, derivation=replace(code, must_be_whole=bool(starts)))
+                return prove_step(project, whole, self._progress)
+            for start in starts:
+                receipt = prove_exactly(project, self._step_from(start), self._progress)
+                if not isinstance(receipt, str):
+                    return receipt
+        return prove_step(project, step, self._progress)
 
     def _commit_source(self) -> Receipt:
         """Commits a frame that no logged frame went into. A saved copy of an earlier result gets a step from it."""
@@ -301,9 +365,9 @@ class JobProof:
     def settle(self, receipt: Receipt) -> str:
         """Gives the version its dataset and its receipt, and returns its public name."""
         project, version, name = self._project, self._version, self._step.name
-        version.dataset = self._find_dataset() if len(self._frame) else project.commit(self._frame, name)
+        version.dataset = self.find_dataset() if len(self._frame) else project.commit(self._frame, name)
         note = self._captured.note
-        if self._captured.doubt and receipt.status == "committed":
+        if note and self._captured.doubt and receipt.status == "committed":
             note = version.note = note.as_committed()
         if version.dataset is not None:
             save_note(project, version.dataset.id, note)
@@ -381,6 +445,15 @@ class JobProof:
             written=self._state.written_for(self._captured.variable.name, sources),
             chosen=(),
         )
+
+
+def _is_plan(receipt: Receipt) -> bool:
+    return isinstance(entry := receipt.file.entry, ProofEntry) and parse(entry.statement).is_plan
+
+
+def _weakness(receipt: Receipt) -> tuple[bool, ...]:
+    """Orders the receipts of one step, the strongest first. A plan also proves the row order."""
+    return not receipt.exact, receipt.status != "proven", not _is_plan(receipt)
 
 
 def _cell(version: Version) -> int | None:

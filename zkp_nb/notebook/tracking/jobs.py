@@ -1,8 +1,8 @@
-"""A job: all that passes from the kernel's thread to the tracking thread for one version of a frame."""
+"""A job: all that is needed to prove the step to one version of a frame. `JobProof` does that."""
 
 from __future__ import annotations
 
-from collections.abc import Callable, Mapping, Sequence
+from collections.abc import Callable, Iterable, Mapping, Sequence
 from dataclasses import dataclass, field
 from itertools import count
 from pathlib import Path
@@ -10,11 +10,14 @@ from typing import TYPE_CHECKING, Any, NamedTuple
 
 if TYPE_CHECKING:
     from zkp_nb.errors import ZkpError
+    from zkp_nb.notebook.tracking.deliveries import HeldDelivery
     from zkp_nb.notebook.tracking.snapshots import Snapshot
     from zkp_nb.notebook.tracking.versions import Version
+    from zkp_nb.proving.claim import Claim
     from zkp_nb.proving.disclosure.written import Written
     from zkp_nb.proving.planner.sources import Layout
     from zkp_nb.proving.project.committed_tables import VariableAt
+    from zkp_nb.proving.project.queries import Query
     from zkp_nb.proving.vault.recipes import Recipe
     from zkp_nb.proving.vault.step_notes import StepNote
     from zkp_nb.table import Table
@@ -22,12 +25,35 @@ if TYPE_CHECKING:
 
 
 class FileRead(NamedTuple):
-    """A table that a cell read from a file, and that went into a step before any variable held it."""
+    """A table that a cell read from a file, and that went into a step before any variable held it.
+
+    Attributes:
+        selected: as in `Read`.
+    """
 
     cell: int
     site: str
     layout: Layout
     version: Version
+    selected: tuple[str, ...] = ()
+
+
+@dataclass(frozen=True, eq=False)
+class Request:
+    """What the user has asked for by `prove()`, `deliver` or their like. The first three are as in `Project.prove`.
+
+    Attributes:
+        query: that of `zkp.sql`, which takes the place of the code.
+        is_derived: its code has read frames, even if none of them is committed.
+        is_code_known: false in plain Python without tracking.
+    """
+
+    name: str | None
+    claims: Sequence[Claim] = ()
+    parents: Sequence[object] = field(default=(), repr=False)
+    query: Query | None = field(default=None, repr=False)
+    is_derived: bool = False
+    is_code_known: bool = True
 
 
 @dataclass(frozen=True, eq=False)
@@ -35,40 +61,44 @@ class CapturedStep:
     """What a cell did to make a frame, as it was when the cell ended. No later cell changes it.
 
     Attributes:
-        frame: a copy, or a `Borrowed` frame.
-        expression: gives the frame after the code up to `variable`.
+        frame: a copy, or a `Borrowed` frame. A request is proven at once, so it has the frame itself.
+        expression: gives the frame after the code up to `variable`; empty if the code is not to be translated.
         parents: the versions that it was made from, the newest first; none for a source.
         held: the same, by the variables that held them.
-        written: the literals of its code, without `frames`.
+        written: the literals of its code, without `frames`; None leaves them to the project.
         read_frames: the variables of `Written.frames`.
         recipe: all that went into it.
         folder: that of the project.
-        file: the file of which it is the unchanged content, if tracking saw the call that read it.
+        running_cell: see `cell_until_now`.
+        delivery: that of the file of which it is the unchanged content, if tracking saw the call that read it.
         doubt: why its parents are suspected or unknown. The step is then asserted, unless its code proves it exactly.
         table: the frame's cells. While they are alive, rereading the frame only compares it with them.
         is_displayed: no variable holds it.
         original: the user's frame while it is alive, which is only compared by identity.
+        request: None if tracking has found the step.
     """
 
     frame: Any = field(repr=False)
-    rows: int
-    columns: frozenset[str]
     variable: VariableAt
     expression: str = field(repr=False)
     code: str = field(repr=False)
     parents: tuple[Version, ...]
     held: Mapping[VariableAt, Version]
-    files: Sequence[FileRead] = field(repr=False)
-    written: Written
-    read_frames: Sequence[str]
+    written: Written | None
     recipe: Recipe = field(repr=False)
-    note: StepNote = field(repr=False)
     folder: Path
-    file: Path | None
-    doubt: Reason | None
-    table: Table | None = field(repr=False)
-    is_displayed: bool
-    original: Callable[[], object] = field(repr=False)
+    running_cell: str = field(repr=False)
+    rows: int = 0
+    columns: frozenset[str] = frozenset()
+    files: Sequence[FileRead] = field(default=(), repr=False)
+    read_frames: Sequence[str] = ()
+    note: StepNote | None = field(default=None, repr=False)
+    delivery: HeldDelivery | None = None
+    doubt: Reason | None = None
+    table: Table | None = field(default=None, repr=False)
+    is_displayed: bool = False
+    original: Callable[[], object] = field(default=lambda: None, repr=False)
+    request: Request | None = None
 
 
 @dataclass(eq=False)
@@ -77,7 +107,7 @@ class Job:
 
     Attributes:
         snapshot: the session at the end of its cell; None for a source, which needs none.
-        size: the bytes that were copied for it.
+        sizes: the bytes of each copy that it keeps alive, by the `id` of that copy. Jobs may share one.
         after: further versions that it waits for.
         is_retry: an earlier job of its version was still pending. It runs only if that one is not exact.
         seconds: its estimated cost, once it has been postponed for that.
@@ -92,7 +122,7 @@ class Job:
     version: Version
     step: CapturedStep
     snapshot: Snapshot | None = None
-    size: int = 0
+    sizes: Mapping[int, int] = field(default_factory=dict)
     after: Sequence[Version] = ()
     is_retry: bool = False
     seconds: float = 0
@@ -117,10 +147,21 @@ class Job:
         """Lets the version stand for this job's step."""
         version, step = self.version, self.step
         version.parents, version.code, version.note = step.parents, step.code, step.note
-        version.constants, version.recipe = step.written.values, step.recipe
+        version.constants = step.written.values if step.written else frozenset()
+        version.recipe = step.recipe
         version.state, version.trouble, version.is_reported = "pending", "", False
         version.flaw, version.is_flawless = None, False
         version.explained.clear()
         if (frame := step.original()) is not None:
             version.explained[id(frame)] = frame
         self.is_retry = False
+
+
+def bytes_held_by(jobs: Iterable[Job]) -> int:
+    """Returns how much memory some jobs keep alive."""
+    return sum(sizes_held_by(jobs).values())
+
+
+def sizes_held_by(jobs: Iterable[Job]) -> dict[int, int]:
+    """Returns the `sizes` of some jobs together."""
+    return {copy: size for job in jobs for copy, size in job.sizes.items()}

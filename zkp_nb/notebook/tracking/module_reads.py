@@ -10,6 +10,7 @@ import ast
 import sys
 from collections.abc import Iterator, Mapping
 from contextlib import suppress
+from functools import partial
 from importlib.util import find_spec
 from pathlib import Path
 from types import FrameType
@@ -32,9 +33,19 @@ def begin(cell: str, namespace: Mapping[str, Any]) -> None:
         sys.settrace(_called)
 
 
+def begin_in_running_cell(cell: str) -> None:
+    """Starts to watch the rest of the cell that turns tracking on, whose calls could not be wrapped."""
+    nodes = [statement.node for statement in analyzed_statements(cell)]
+    if sys.gettrace() is None and any(any(reading_calls(node)) for node in nodes):
+        sys.settrace(_called_by_any_code)
+    else:
+        with suppress(Exception):  # tracking must not break the user's cell
+            begin(cell, variables())
+
+
 def end() -> None:
     """Stops watching."""
-    if sys.gettrace() is _called:
+    if sys.gettrace() in (_called, _called_by_any_code):
         sys.settrace(None)
 
 
@@ -63,9 +74,11 @@ def _file_of(module: str) -> str:
     return ""
 
 
-def _called(frame: FrameType, event: str, value: object) -> Any:
+def _called(frame: FrameType, event: str, value: object, *, watches_cells: bool = False) -> Any:
     """Python calls this for every call of a function, so it must reject the others quickly."""
-    if frame.f_code.co_name not in TRACKED_READERS or not (site := _site_of(frame)):
+    if frame.f_code.co_name not in TRACKED_READERS or not (
+        site := _site_of(frame, watches_cells=watches_cells)
+    ):
         return None
     seen = reads.watching(site)
     reads.noting_argument(frame.f_locals.get(frame.f_code.co_varnames[0]))
@@ -80,7 +93,10 @@ def _called(frame: FrameType, event: str, value: object) -> Any:
     return happened
 
 
-def _site_of(reader: FrameType) -> str:
+_called_by_any_code: Final = partial(_called, watches_cells=True)
+
+
+def _site_of(reader: FrameType, *, watches_cells: bool) -> str:
     """The code of the call in a module of the user's that has started a reader; "" if it was called elsewhere."""
     if not _is_in_library(reader):
         return ""
@@ -89,7 +105,10 @@ def _site_of(reader: FrameType) -> str:
         if caller.f_code.co_name in TRACKED_READERS:
             return ""
         caller = caller.f_back
-    if caller is None or caller.f_globals is variables() or not is_own_file(caller.f_code.co_filename):
+    if caller is None:
+        return ""
+    is_in_cell = caller.f_globals is variables()
+    if not (watches_cells if is_in_cell else is_own_file(caller.f_code.co_filename)):
         return ""
     for statement in statements_in_file(caller.f_code.co_filename):
         for call in reading_calls(statement):

@@ -5,14 +5,12 @@ tests/notebook/test_isolation.py names any module that is missing.
 
 from __future__ import annotations
 
-from collections.abc import Iterable
 from contextlib import suppress
 from functools import cache
 from importlib import import_module
 from pathlib import Path
 from typing import Final
 
-from zkp_nb.formats.trails import DATA_SUFFIX, TRAIL_FILE
 from zkp_nb.util.collector import collecting_rarely
 from zkp_nb.util.connection import current_connection
 from zkp_nb.util.modules import imported
@@ -63,16 +61,11 @@ _ONLY_WITH: Final = {
 _LIBRARIES: Final = frozenset().union(*_ONLY_WITH.values())
 
 
-def preload(files: Iterable[Path] = ()) -> None:
-    """Imports what the session's libraries, its connection and some files call for. Mostly nothing is left to do."""
+def preload(*, receives: bool = False) -> None:
+    """Imports what the session's libraries, its connection and a delivery call for. Mostly nothing is left to do."""
     _load(frozenset(filter(imported, _LIBRARIES)), uses_server=bool(current_connection().server))
-    if any(map(is_delivered, files)):
+    if receives:
         import_module("zkp_nb.signing.receiving")
-
-
-def is_delivered(file: Path) -> bool:
-    """Whether a file may be a part of a delivery."""
-    return file.suffix == DATA_SUFFIX and (file.parent / TRAIL_FILE).is_file()
 
 
 @cache

@@ -19,13 +19,14 @@ from typing import Any, Final, TypeVar
 from zkp_nb.frontends.python.files import reads_a_file, statements_of
 from zkp_nb.frontends.python.slicing import outside_functions
 from zkp_nb.notebook.shell import cell_frame, cells, run_files, running_line
+from zkp_nb.notebook.tracking.deliveries import HeldDelivery, hold_delivery, whole_file
 from zkp_nb.notebook.tracking.versions import copy_of, is_followed
 from zkp_nb.table.exports import is_of
 
 MAX_READS: Final = 64
 """Of one cell. Each is held in memory until the cell ends."""
 
-_MAX_SCANNED_CELLS: Final = 20_000_000
+MAX_SCANNED_CELLS: Final = 20_000_000
 """A larger table of polars' `scan_csv` and its like is not loaded, since the user may be avoiding just that."""
 
 # It needs no variable and imports nothing of ours, so a function that was defined under tracking goes on working after
@@ -48,21 +49,35 @@ class Read:
         line: of the cell, even if the call is in a function.
         frame: a copy, or polars' `LazyFrame`.
         argument: the path or the query that the call was given; empty if it is not known.
-        file: where that path led at the time, if it is a file.
+        delivery: that of its file, if it has one.
+        selected: the call gave only these columns of a delivered file. `frame` is then the whole file.
     """
 
     site: str = field(repr=False)
     line: int
     frame: Any = field(repr=False)
     argument: str = field(default="", repr=False)
-    file: Path | None = None
+    delivery: HeldDelivery | None = None
+    selected: tuple[str, ...] = ()
+
+    @classmethod
+    def of(cls, site: str, line: int, frame: Any, argument: str) -> Read:
+        """Captures what a call has just read."""
+        if not os.path.isfile(argument):
+            return cls(site, line, copy_of(frame), argument)
+        file = Path(argument).absolute()
+        files_read.add(file)
+        delivery = hold_delivery(file)
+        if delivery and "columns=" in site and (whole := whole_file(file, frame)) is not None:
+            return cls(site, line, whole, argument, delivery, tuple(frame.columns))
+        return cls(site, line, copy_of(frame), argument, delivery)
 
     def load(self) -> Any:
         """Returns the frame. A lazy one is read now; None if that fails, or if it is too large."""
         if not is_lazy(self.frame):
             return self.frame
         with suppress(Exception):  # The user's own query reports what is wrong with the file.
-            most_rows = _MAX_SCANNED_CELLS // len(self.frame.collect_schema())
+            most_rows = MAX_SCANNED_CELLS // len(self.frame.collect_schema())
             frame = self.frame.head(most_rows + 1).collect()
             return frame if len(frame) <= most_rows else None
         return None
@@ -115,11 +130,7 @@ def watching(site: str) -> Callable[[Value], Value]:
         is_innermost = reads is not None and len(reads) == before <= MAX_READS
         if is_innermost and (is_followed(value) or is_lazy(value)) and (line := _line_of(site)):
             assert reads is not None
-            argument = _local.argument
-            file = Path(argument).absolute() if os.path.isfile(argument) else None
-            if file:
-                files_read.add(file)
-            reads.append(Read(site, line, copy_of(value), argument, file))
+            reads.append(Read.of(site, line, value, _local.argument))
         return value
 
     return seen

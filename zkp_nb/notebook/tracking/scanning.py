@@ -45,7 +45,7 @@ from zkp_nb.proving.planner.sources import Layout
 from zkp_nb.proving.project import project_folder
 from zkp_nb.proving.project.committed_tables import VariableAt
 from zkp_nb.proving.project.signatures import signatures_revision
-from zkp_nb.table.frames import is_labelled_series
+from zkp_nb.table.frames import is_labelled_series, is_series
 
 _NONE: Final = frozenset[Version]()
 _UNLOGGED: Final = frozenset({Version("unlogged")})
@@ -116,6 +116,12 @@ class Scan:
         self._origins, self._worker, self._jobs = origins, worker, jobs
         self._moment = VariableAt("", len(state.cells), line)
         self.frames = frames_of(state.variables)
+        # A plain Series has a version only if it holds a delivered file, whose trail it must pass on.
+        self.frames |= {
+            name: series
+            for name in memory.seen
+            if is_series(series := state.variables.get(name)) and memory.holds(name, series)
+        }
         self._digests = hashes.of_variables(self.frames, dict(state.variables)) if origins.logs_steps else {}
         self._before = dict(memory.sources)
         self._now: dict[str, frozenset[Version]] = {}
@@ -141,6 +147,7 @@ class Scan:
         for number, (name, read) in enumerate(effects.files.items()):
             self._files.append(_File(name, cell=self._moment.cell, number=number, read=read))
             self._before[name] = frozenset(self._files[-1:])
+        self._add_delivered_columns(made)
         # Variables that already held their frame come first: after an in-place edit, only they know its old version.
         kept = [name for name in frames if name not in made and self._memory.holds(name, frames[name])]
         # A function has assigned these as globals. Their old frames must not enter the trails of the cell's results.
@@ -153,6 +160,17 @@ class Scan:
             except Exception as error:  # noqa: BLE001 - one odd frame must not hide the others
                 self._hashes.troubles[name] = f"not tracked ({type(error).__name__})."
         self._update_containers()
+
+    def _add_delivered_columns(self, made: Mapping[str, Made]) -> None:
+        """Adds to `frames` each Series that the cell took straight from a delivered file."""
+        for name, making in made.items():
+            series = self._state.variables.get(name)
+            files = (source for source in self._sources(making) if isinstance(source, _File))
+            if name in self.frames or not (self._origins.logs_steps and is_series(series)):
+                continue
+            if any(file.read and file.read.delivery for file in files):
+                self.frames[name] = series
+                self._digests[name] = self._hashes.of_frame(series)[0]
 
     def note_files(self, effects: CellEffects) -> None:
         """Adds the files of a cell that has ended to the origins."""
@@ -253,10 +271,13 @@ class Scan:
                 version = Version(_public(name), digest, twin=len(self._versions.with_content(digest)))
                 version = self._versions.setdefault(version.key, version)
             if self._lacks_job(version, sources) or (
-                made is not None and _may_be_signed_now(sources, version)
+                made is not None
+                and (_may_be_signed_now(sources, version) or self._may_move(version, sources))
             ):
                 self._jobs.add(version, frame, self._with_suspects(making, frame, version))
-            elif made is not None and self._shows_a_source(version, frame, making):
+            elif made is not None and (
+                self._shows_a_source(version, frame, making) or self._may_be_received(version, making.read)
+            ):
                 self._jobs.add(version, frame, making)
             elif made is not None and self._may_say_more(version, making):
                 self._jobs.add(version, frame, making, is_retry=version.state == "pending")
@@ -287,6 +308,18 @@ class Scan:
         if not version.has_unknown_origin or making.parents or id(frame) in version.explained:
             return False
         return self._with_suspects(making, frame, version).doubt is None
+
+    def _may_be_received(self, version: Version, read: Read | None) -> bool:
+        """Whether a delivery was read again whose trail could not be continued. It may be whole now."""
+        if read is None or read.delivery is None or self._jobs.has_job(version):
+            return False
+        return version.state == "asserted" and not version.parents
+
+    def _may_move(self, version: Version, sources: Collection[Version]) -> bool:
+        """Whether a logged version's parent is in the queue again, and so may get a dataset with a longer trail."""
+        if version.dataset is None or self._jobs.has_job(version) or not {*sources} & {*version.parents}:
+            return False
+        return any(source.dataset and self._jobs.has_job(source) for source in sources)
 
     def _may_say_more(self, version: Version, making: Making) -> bool:
         is_rerun = all(at.cell < self._moment.cell for at in version.variables)
@@ -321,12 +354,18 @@ class Scan:
         making = Making(self._at(name), name, made.code if made else "", sources)
         files = sorted((file for file in sources if isinstance(file, _File)), key=_order_of_reads)
         known = self._versions.of_variable(digest, name)
-        if files and known and known.state != "failed" and not _is_made_from_a_file(known, name):
+        is_settled = known and known.state != "failed" and not _is_made_from_a_file(known, name)
+        if (
+            files
+            and known
+            and is_settled
+            and not any(self._may_be_received(known, file.read) for file in files)
+        ):
             for file in files:
                 self._hash(file, loads=False)
             return making._replace(parents=_NONE)
         for file in files:
-            if self._hash(file) == digest:
+            if self._hash(file) == digest and not (file.read and file.read.selected):
                 return making._replace(parents=_NONE, read=file.read, cell_of_read=file.cell)
         for file in files:
             self._take_file(file, name)
@@ -348,13 +387,16 @@ class Scan:
         if (read := file.read) is None:
             return
         version = self._versions.get(file.digest)
-        if version is None or self._lacks_job(version, ()):
+        if version is None or self._lacks_job(version, ()) or self._may_be_received(version, read):
             name = file.name or (f"{variable}, as read" if is_written_name(variable) else "data")
             version = self._versions.setdefault(file.digest, Version(name, file.digest))
             self._jobs.add(
                 version, read.frame, Making(self._at(""), "", "", _NONE, read=read, cell_of_read=file.cell)
             )
-        file.taken, file.read = FileRead(file.cell, read.site, Layout.of(read.frame), version), None
+        file.taken, file.read = (
+            FileRead(file.cell, read.site, Layout.of(read.frame), version, read.selected),
+            None,
+        )
 
     def _update_containers(self) -> None:
         """Lets a list of tracked frames stand for their current versions, since they may have been edited in place."""

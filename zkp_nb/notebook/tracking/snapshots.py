@@ -28,18 +28,21 @@ from zkp_nb.notebook.sql.calls import with_tables
 from zkp_nb.notebook.state import SessionState
 from zkp_nb.notebook.tracking.change_detection import Held
 from zkp_nb.notebook.tracking.versions import copy_of
-from zkp_nb.table import from_frame
+from zkp_nb.table import Table, from_frame
 from zkp_nb.table.exports import is_of
 from zkp_nb.table.frames import is_matrix
 
 MAX_PENDING_BYTES: Final = 2 * 2**30
 """The most memory that the copies of all pending jobs take. A job that is alone may always copy its own frame."""
 
+_TABLES_UP_TO: Final = 8
+"""Jobs also keep their tables until this fraction of that memory is taken."""
+
 _MAX_ITEMS: Final = 1_000
 """The interpreter reads no item of a larger container."""
 
 _MAX_DEPTH: Final = 8
-"""A pipeline in a column transformer in a pipeline has its arrays at this depth."""
+"""Of containers inside each other. Each estimator counts anew, so a pipeline may be nested at any depth."""
 
 _MODEL_PACKAGES: Final = ("sklearn.", "xgboost.", "lightgbm.")
 _RECORD_MODULES: Final = ("__main__", "argparse", "types")
@@ -95,25 +98,43 @@ class Copier:
     """Makes the copies of one scan.
 
     Args:
-        pending: the bytes that earlier jobs hold.
+        pending: the sizes of the copies that earlier jobs hold, as in `Job.sizes`.
         held: what is known of a frame that this scan has hashed.
 
     Attributes:
-        spent: the bytes that it has copied.
+        sizes: the same for the copies that it has handed out.
     """
 
-    def __init__(self, pending: int, held: Callable[[object], Held | None], shared: SharedCopies) -> None:
+    def __init__(
+        self, pending: Mapping[int, int], held: Callable[[object], Held | None], shared: SharedCopies
+    ) -> None:
         self._pending, self._held, self._shared = pending, held, shared
+        self._total = sum(pending.values())
         self._copies: dict[int, Any] = {}
         self._attributes: Collection[str] = ()
-        self.spent = 0
+        self.sizes: dict[int, int] = {}
 
     def frame_of_job(self, frame: Any, digest: bytes) -> Any:
         """Returns a deep copy of a job's frame, or else a `Borrowed` one."""
         try:
-            return self._copy_data(frame, is_exempt=not (self._pending or self.spent))
+            made = self._copy_data(frame, is_exempt=not self._total)
         except _NoRoom:
             return Borrowed(frame, None if is_matrix(frame) or not len(frame) else digest)
+        if self._held(frame):  # A variable holds it, so no other object gets its `id` during this scan.
+            self._copies[id(frame)] = made
+        return made
+
+    def table_of_job(self, table: Table | None) -> Table | None:
+        """Returns a job's table if there is ample room. It only saves time, so the frames of later jobs come first."""
+        if table is None or self._total + table._nbytes > MAX_PENDING_BYTES // _TABLES_UP_TO:
+            return None
+        self._count(table, table._nbytes)
+        return table
+
+    def _count(self, copy: object, size: int) -> None:
+        if id(copy) not in self._pending and id(copy) not in self.sizes:
+            self._total += size
+        self.sizes[id(copy)] = size
 
     def snapshot(self, state: SessionState, names: Collection[str]) -> Snapshot:
         """Returns the snapshot for the steps of the last cell, and for those that lead to some variables."""
@@ -154,22 +175,25 @@ class Copier:
 
     def _copy_data_lazily(self, value: Any) -> Any:
         held = self._held(value)
+        if held is None or held.copy is None:
+            return self._copy_data(value)
         # A lazy copy costs nothing now, but keeps the old content alive after an edit.
-        if held is not None and held.copy is not None and self._pending + self.spent < MAX_PENDING_BYTES:
-            return held.copy
-        return self._copy_data(value)
+        size = self._pending.get(id(held.copy))
+        if size is None and self._total + (size := _size_of(value)) > MAX_PENDING_BYTES:
+            raise _NoRoom
+        self._count(held.copy, size)
+        return held.copy
 
     def _copy_data(self, value: Any, *, is_exempt: bool = False) -> Any:
-        key = self._key_of(value)
-        if key is not None and (known := self._shared.get(key)) is not None:
-            return known
-        size = _size_of(value)
-        if self._pending + self.spent + size > MAX_PENDING_BYTES and not is_exempt:
-            raise _NoRoom
-        self.spent += size
-        made = _deep_copy(value)
-        if key is not None:
-            self._shared[key] = made
+        key, size = self._key_of(value), _size_of(value)
+        made = None if key is None else self._shared.get(key)
+        if made is None:
+            if self._total + size > MAX_PENDING_BYTES and not is_exempt:
+                raise _NoRoom
+            made = _deep_copy(value)
+            if key is not None:
+                self._shared[key] = made
+        self._count(made, size)
         return made
 
     def _key_of(self, value: Any) -> Hashable | None:
@@ -211,7 +235,7 @@ class Copier:
             # The booster of an estimator is replaced by the next fit. One in a variable can be trained further.
             return copy.copy(value) if depth == _MAX_DEPTH else value
         if kind.__module__.startswith(_MODEL_PACKAGES) and hasattr(kind, "get_params"):
-            return self._fill(object.__new__(kind), value, vars(value), depth)
+            return self._fill(object.__new__(kind), value, vars(value))
         if kind.__module__ in _RECORD_MODULES and not callable(value):
             # An object of the user's own class could run their code, for example when it is freed.
             return self._fill(SimpleNamespace(), value, _stored_attributes(value), depth)
@@ -279,6 +303,8 @@ def _size_of(value: Any) -> int:
         return int(value.estimated_size())
     if isinstance(value, np.ndarray):
         return value.nbytes
+    if is_of(value, "pandas", "DataFrame", "Series"):
+        return int(np.sum(value.memory_usage(deep=True)))
     return 8 * int(getattr(value, "size", 0))
 
 

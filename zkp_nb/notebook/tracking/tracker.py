@@ -13,13 +13,15 @@ from collections import Counter
 from collections.abc import Callable, Collection, Iterator, Mapping, Sequence
 from contextlib import contextmanager, suppress
 from dataclasses import replace
-from typing import Any
+from functools import lru_cache, partial
+from types import FunctionType, ModuleType
+from typing import Any, Final, cast
 
 from zkp_nb.notebook import session
-from zkp_nb.notebook.code.lineage import Made
+from zkp_nb.notebook.code.lineage import Made, globals_read
 from zkp_nb.notebook.derivations import layout_of
 from zkp_nb.notebook.reruns import Present, present_of
-from zkp_nb.notebook.shell import cells, is_in_cell, shell_of
+from zkp_nb.notebook.shell import ScriptShell, cells, is_in_cell, shell_of
 from zkp_nb.notebook.state import (
     SessionState,
     at_this_moment,
@@ -34,7 +36,6 @@ from zkp_nb.notebook.tracking.digests import Digests, not_tracked
 from zkp_nb.notebook.tracking.earlier_steps import earlier_steps
 from zkp_nb.notebook.tracking.finished_cell import CellEffects, FinishedCell, effects_of
 from zkp_nb.notebook.tracking.origins import Origin, Origins
-from zkp_nb.notebook.tracking.saved_frames import saved_names
 from zkp_nb.notebook.tracking.scanning import Memory, Scan, frames_of
 from zkp_nb.notebook.tracking.shown import (
     is_plain_column,
@@ -49,11 +50,14 @@ from zkp_nb.proving.project.session_code import Tracked
 from zkp_nb.proving.project.signatures import signatures_revision
 from zkp_nb.receipt import Dataset
 from zkp_nb.table.frames import is_labelled_series, is_matrix
+from zkp_nb.util.graphs import reachable
 from zkp_nb.views.graph_nodes import outdated_sentence
+
+_PLAIN_TYPES: Final = frozenset({bool, int, float, str, type(None), FunctionType, ModuleType})
 
 
 class Tracker:
-    """Tracking of one IPython shell. Costs nothing until it is started.
+    """Tracking of one IPython shell or one script. Costs nothing until it is started.
 
     Attributes:
         listeners: called in the background after changes, to redraw the graph.
@@ -109,12 +113,16 @@ class Tracker:
         self.on = True
         for cell in cells():
             self._hashes.note_code(cell)
+        atexit.register(self.stop)
+        if isinstance(self._shell, ScriptShell):
+            return  # Its tracer calls `after_statement`.
         for event, hook in self._hooks():
             self._shell.events.register(event, hook)
-        # A script has no transformers: it is tracked statement by statement, also inside functions.
-        getattr(self._shell, "ast_transformers", []).append(self._watcher)
-        atexit.register(self.stop)
+        self._shell.ast_transformers.append(self._watcher)
         self._scan_unannounced(self._made_earlier(), is_first=True)
+        if is_cell_running_here():
+            reads.begin()
+            module_reads.begin_in_running_cell(cells()[-1])
 
     def _made_earlier(self) -> Mapping[str, Made]:
         """How the existing frames came from others. A parent that no variable holds gets its version here."""
@@ -138,12 +146,13 @@ class Tracker:
         if not self.on:
             return
         self.on = False
-        for event, hook in self._hooks():
-            self._shell.events.unregister(event, hook)
         atexit.unregister(self.stop)
-        with suppress(AttributeError, ValueError):
-            self._shell.ast_transformers.remove(self._watcher)
-        module_reads.end()
+        if not isinstance(self._shell, ScriptShell):
+            for event, hook in self._hooks():
+                self._shell.events.unregister(event, hook)
+            with suppress(ValueError):
+                self._shell.ast_transformers.remove(self._watcher)
+            module_reads.end()
         self._memory, self._interrupted, self._executions = Memory(), None, 0
         self._hashes.forget()
         self.origins.clear()
@@ -162,7 +171,6 @@ class Tracker:
             ConsentNeeded: a needed step names people, and the policy does not allow that.
         """
         self._worker.wait(progress, needed)
-        self._worker.saved.prove_orders(progress)
 
     def require_logged(self) -> None:
         """Raises `ZkpError` if a step has failed: the first time, and for as long as a variable depends on it."""
@@ -176,7 +184,7 @@ class Tracker:
 
     def behind(self, frame: object) -> Collection[Version]:
         """The version of a frame or a model, or else those that its code has read."""
-        if _can_have_version(frame) and isinstance(own := self.version_of(frame), Version):
+        if can_have_version(frame) and isinstance(own := self.version_of(frame), Version):
             return [own]
         if (name := variable_of(frame)) is None:
             return self.used_by_running_cell()
@@ -234,14 +242,13 @@ class Tracker:
 
     def wait_for(self, frames: Collection[object], progress: Progress | None = None) -> None:
         """Waits for the steps that lead to some frames, even deferred ones. A new frame may come from any variable."""
-        if not self._worker.has_budget:
+        if not self.logs_steps:
             return
-        tables = list(filter(_can_have_version, frames))
+        tables = list(filter(can_have_version, frames))
         if self._predate_a_signature(tables) and is_cell_running_here():
             self.scan_running_cell()  # It may have run their steps again, to start them at the signed table.
         unfinished = [job.version for job in self._worker.jobs() if job.version.state != "failed"]
         if not unfinished:
-            self._worker.saved.prove_orders(progress)
             return
         wanted: list[Version] = []
         needed: list[Version] = []
@@ -253,13 +260,6 @@ class Tracker:
                 wanted += (other for other in unfinished if not other.optional)
                 needed += self.behind(frame)
         self._worker.wait_for(wanted, needed, progress)
-        self._worker.saved.prove_orders(progress)
-
-    def expect_orders(self, frames: Collection[object]) -> None:
-        """Treats some frames as saved, since their row orders are about to be needed."""
-        versions = map(self.version_of, filter(_can_have_version, frames))
-        known = [version for version in versions if isinstance(version, Version)]
-        self._worker.saved.add(known, project_folder())
 
     def _predate_a_signature(self, frames: Collection[object]) -> bool:
         """Whether one of these frames, or a new one's parent, may have been proven before a reply was adopted."""
@@ -350,9 +350,8 @@ class Tracker:
         if executions > 1:  # Code that is no cell has run, and may have changed anything.
             self._scan_unannounced({}, code=cells()[:-1])
         reads.begin()
-        if hasattr(self._shell, "ast_transformers"):
-            with suppress(Exception):  # tracking must not break the user's cell
-                module_reads.begin(cells()[-1], self._shell.user_ns)
+        with suppress(Exception):  # tracking must not break the user's cell
+            module_reads.begin(cells()[-1], self._shell.user_ns)
 
     def _after(self, result: Any) -> None:
         module_reads.end()
@@ -368,8 +367,26 @@ class Tracker:
             self._interrupted = (
                 cell  # The stop button is obeyed, and the scan is repeated before the next cell.
             )
-        if not self._worker.has_budget:
+
+    def after_statement(self, files: Sequence[reads.Read] = ()) -> None:
+        """Takes the last cell of a script, which has read these files. It waits while the pending steps are large."""
+        if not self.on:
+            return
+        code = self._shell.cells[-1]
+        if files or not code or self._may_touch_frames(code):
+            self._scan_cell(FinishedCell(files), cells())
             self._worker.wait_for_room()
+        else:
+            self._hashes.note_code(code)
+
+    def _may_touch_frames(self, code: str) -> bool:
+        """Whether some code names a table, or a value that came from one. A scan takes far longer than this test."""
+        variables = self._shell.user_ns
+        names = reachable(_words_in(code), partial(globals_read, variables))
+        if any(map(self._memory.sources.get, names)):
+            return True
+        values = (variables.get(name) for name in names)
+        return any(can_have_version(value) for value in values if type(value) not in _PLAIN_TYPES)
 
     # -- scanning -----------------------------------------------------------------------------
 
@@ -400,11 +417,6 @@ class Tracker:
                 if self.logs_steps:
                     scan.take_others(effects, cell, takes_shown=self._displayed)
         self._memory = scan.memory(effects)
-        if self._worker.has_budget:  # Only a notebook has one.
-            saved = (
-                self._memory.sources.get(name, ()) for name in saved_names(code[-1]) if name in scan.frames
-            )
-            self._worker.saved.add(frozenset[Version]().union(*saved), project_folder())
 
     def _scan_unannounced(
         self, made: Mapping[str, Made], *, code: Sequence[str] | None = None, is_first: bool = False
@@ -436,13 +448,23 @@ class Tracker:
         self._undrawn = trouble
 
 
-def _can_have_version(value: object) -> bool:
+@lru_cache(maxsize=1024)
+def _words_in(code: str) -> frozenset[str]:
+    """Returns the names in some code, and the words in its strings, since a query may name a frame."""
+    return frozenset(re.findall(r"\w+", code))
+
+
+def can_have_version(value: object) -> bool:
+    """Whether a value is a frame, a Series or a matrix that tracking may prove."""
     return is_followed(value) or is_labelled_series(value) or is_plain_column(value) or is_matrix(value)
 
 
 def tracker(shell: Any) -> Tracker:
     """The tracker of a shell, made on first use."""
     shell = shell_of(shell)
+    if isinstance(shell, ScriptShell):
+        shell.tracker = shell.tracker or Tracker(shell)
+        return cast(Tracker, shell.tracker)
     if session.tracking is None or session.tracking._shell is not shell:
         session.tracking = Tracker(shell)
     return session.tracking
@@ -450,4 +472,4 @@ def tracker(shell: Any) -> Tracker:
 
 def current() -> Tracker | None:
     """The tracker of this session; None if tracking was never used."""
-    return session.tracking
+    return session.current_tracker()

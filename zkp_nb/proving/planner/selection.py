@@ -1,13 +1,12 @@
-"""The cost rule, which chooses between a plan and a physical operator.
+"""Compares the plan of some code with the single operations that the search finds in the data.
 
-The physical operators `filter`, `left-join`, `inner-join`, `group-table` and `concat` have circuits of their own. These
-are cheaper than a plan, but prove one operation, and not always the order of its rows.
+Code with a plan is proven by that plan. The search matters only where the plan cannot be public or does not fit.
 """
 
 from __future__ import annotations
 
 import operator
-from collections.abc import Callable, Sequence
+from collections.abc import Callable
 from functools import reduce
 from typing import Any, Final
 
@@ -23,7 +22,6 @@ from zkp_nb.formats.plan.operators import (
     Project,
     Scan,
     Sort,
-    Window,
     operators_of,
     tables_of,
 )
@@ -32,40 +30,10 @@ from zkp_nb.proving import claims
 from zkp_nb.proving.claim import Claim
 from zkp_nb.proving.planner.rewriting import sorted_lists
 
-LARGE: Final = 2**16
-"""Rows of an input from which on the cost of a proof counts."""
-
 _OPERATORS: Final[dict[str, Callable[..., Any]]] = {
     "=": operator.eq, "!=": operator.ne, "<": operator.lt, "<=": operator.le, ">": operator.gt, ">=": operator.ge,
     "+": operator.add, "-": operator.sub, "*": operator.mul,
 }  # fmt: skip
-
-
-def prefers_operator(readings: Sequence[Result | Plan], rows: int, *, is_filter: bool) -> bool:
-    """The cost rule: a filter at any size, and any other single operation on a large table unless it orders rows.
-
-    The search then finds the operator from the data. If it finds no exact one, the plan is proven.
-
-    Args:
-        rows: of the largest input.
-    """
-    is_unsorted = all(isinstance(reading, Result) and not _is_sorted(reading) for reading in readings)
-    if is_filter or rows < LARGE or not is_unsorted:
-        return is_filter
-    return not all(is_composite(reading) or _is_window_step(reading) for reading in readings)
-
-
-def _is_window_step(reading: Result | Plan) -> bool:
-    """Whether it only applies windows to one table, as `drop_duplicates` does. No physical operator does that."""
-    steps = [*operators_of(reading.plan if isinstance(reading, Result) else reading)]
-    if not all(isinstance(step, Scan | Project | Filter | Sort | Window) for step in steps):
-        return False
-    # Front ends number the rows of any filter with a window.
-    windows = (step for step in steps if isinstance(step, Window))
-    return any(
-        window.partition or any(measure.function != "row_number" for measure in window.measures)
-        for window in windows
-    )
 
 
 def filter_of(reading: Result | Plan, is_written: Callable[[str], bool]) -> Claim | None:

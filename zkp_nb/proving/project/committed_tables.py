@@ -10,9 +10,11 @@ import time
 from collections import OrderedDict
 from collections.abc import Callable, Collection, Iterable, Iterator, Mapping, Sequence
 from contextlib import contextmanager
+from contextvars import ContextVar
 from dataclasses import dataclass, replace
 from itertools import chain, count
 from typing import TYPE_CHECKING, Final, NamedTuple
+from weakref import WeakKeyDictionary
 
 from zkp_nb.circuits.naming import fence
 from zkp_nb.errors import TableError, reporting_memory
@@ -78,6 +80,13 @@ class VariableAt(NamedTuple):
     name: str
     cell: int = 0
     line: int = 0
+
+
+class VariableScope:
+    """Stands for one notebook or script. A `VariableAt` means nothing in another, even if both share a project."""
+
+
+VARIABLE_SCOPE: Final = ContextVar("variable scope", default=VariableScope())  # noqa: B039 - it has no state
 
 
 @dataclass(frozen=True)
@@ -156,7 +165,7 @@ class CommittedTables:
         self.replaced: set[str] = set()
         self._held: OrderedDict[str, CommittedTable] = OrderedDict()
         self._named: dict[str, bytes] = {}
-        self._variables: dict[str, set[VariableAt]] = {}
+        self._variables_by_scope = WeakKeyDictionary[VariableScope, dict[str, set[VariableAt]]]()
         self._unlogged: dict[str, DatasetRecord] = {}
         self._warned: set[str] = set()
 
@@ -263,6 +272,10 @@ class CommittedTables:
         self.setups.note_copied(dataset_id, copy.record.id)
         return copy.record.id
 
+    @property
+    def _variables(self) -> dict[str, set[VariableAt]]:
+        return self._variables_by_scope.setdefault(VARIABLE_SCOPE.get(), {})
+
     def variables(self, dataset_id: str) -> set[VariableAt]:
         """The variables that held its content when it was committed in this session."""
         return self._variables.get(dataset_id, set())
@@ -275,7 +288,7 @@ class CommittedTables:
         other._held.update((each, self._held[each]) for each in reversed([*self]))
         other._read_on_workers, other.packs_sources = self._read_on_workers, self.packs_sources
         other._named = {**self._named}
-        other._variables = {each: {*variables} for each, variables in self._variables.items()}
+        other._variables.update((each, {*variables}) for each, variables in self._variables.items())
         return other
 
     def evict_oldest(self) -> None:

@@ -49,8 +49,6 @@ class Copies:
 
     def _copy_derivation(self, dataset_id: str, copy_id: str) -> None:
         workspace = self._workspace
-        if order_plan := workspace.deferred.get(dataset_id):
-            workspace.deferred[copy_id] = order_plan
         entries = [logged.entry for logged in workspace.ledger.find(dataset_id, ("outputs",))]
         # A server under its own setup could otherwise have a false step proven again, and then sealed.
         own = [

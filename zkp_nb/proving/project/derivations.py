@@ -38,7 +38,7 @@ from zkp_nb.proving.planner.rewriting import (
     with_sorted_lists,
 )
 from zkp_nb.proving.planner.search import Fit, Search
-from zkp_nb.proving.planner.selection import filter_of, is_composite, prefers_operator
+from zkp_nb.proving.planner.selection import filter_of, is_composite
 from zkp_nb.proving.project.committed_tables import VariableAt
 from zkp_nb.table import Table, from_frame
 from zkp_nb.table.hidden_names import is_hidden
@@ -205,29 +205,6 @@ class FromHints:
         return [Reading(result, self.computed) for result in results]
 
 
-@dataclass(frozen=True)
-class Deferred:
-    """The readings of a step that was proven without its row order, kept for when a later step reads that.
-
-    It holds no frame and no variable of the session.
-
-    Attributes:
-        tables: the dataset id of each table that they scan.
-        columns: the names that the frame has.
-    """
-
-    kept: Sequence[Reading]
-    tables: Mapping[str, str]
-    written: Written
-    columns: Sequence[str]
-
-    def readings(self, inputs: Inputs) -> Sequence[Reading]:
-        """See `Derivation`."""
-        for name, dataset_id in self.tables.items():
-            inputs.add_dataset(dataset_id, name)
-        return self.kept
-
-
 class Planning:
     """The search for a plan of one step.
 
@@ -300,18 +277,6 @@ class Planning:
                     return True
         return False
 
-    def defer_order_proof(self, columns: Sequence[str]) -> Deferred | None:
-        """What is needed to prove the row order later; None if the code defines none."""
-        kept, scanned = list[Reading](), set[str]()
-        for reading in self.readings:
-            if isinstance(result := reading.result, Result) and result.order:
-                kept.append(
-                    Reading(result, reading.computed, reading.codes, reading.places, reading.disclosed)
-                )
-                scanned.update(tables_of(result.plan))
-        ids = {name: self.inputs.tables[name].dataset_id for name in scanned}
-        return Deferred(kept, ids, replace(self.written, frames=()), columns) if kept else None
-
     def make_computed_columns_opaque(self, reason: str) -> None:
         """Reduces the readings to the rows and the copied columns, for a plan that was too large."""
         copies = {Column(name=name) for bound in self.inputs.tables.values() for name in bound.table.names}
@@ -326,14 +291,6 @@ class Planning:
                     kept.append(replace(reading, result=replace(result, columns=columns)))
                     self._provenances[id(kept[-1])] = self._provenances[id(reading)]
         self.readings = kept
-
-    def prefers_operator(self, *, hinted: bool) -> bool:
-        """Whether the search goes before the plan: for a hint, or by the cost rule."""
-        if not self.readings:
-            return False
-        rows = max((bound.table.n_rows for bound in self.inputs.tables.values()), default=0)
-        results = [reading.result for reading in self.readings]
-        return hinted or prefers_operator(results, rows, is_filter=bool(self.filter_hints))
 
     @interruptible
     def fit(

@@ -1,4 +1,4 @@
-"""Lets a sort by a unique column give a proven row order, although that of its input cannot be proven any more.
+"""Lets a sort by a unique column give a proven row order, although that of its input is not proven.
 
 A front end ends every order with the positions of the input's rows, because libraries keep tied rows in that order.
 If there are no ties, the circuit proves so, and the step does not depend on those positions.
@@ -43,8 +43,7 @@ def without_lost_orders(workspace: Workspace, planned: Planned, subject: BoundTa
 
 
 def _is_order_lost(workspace: Workspace, dataset_id: str) -> bool:
-    unordered = tables_with_unproven_order(workspace.ledger, [dataset_id], {})
-    return dataset_id in unordered and unordered.isdisjoint(workspace.deferred)
+    return dataset_id in tables_with_unproven_order(workspace.ledger, [dataset_id], {})
 
 
 def _keys_of(node: Node) -> tuple[SortKey, ...]:

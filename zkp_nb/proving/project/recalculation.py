@@ -7,7 +7,7 @@ error, as it would if the code were one expression.
 
 from __future__ import annotations
 
-from collections.abc import Callable, Collection, Mapping
+from collections.abc import Collection, Mapping
 from contextlib import suppress
 from typing import TYPE_CHECKING, Final
 
@@ -41,14 +41,10 @@ class Recalculation:
 
     Args:
         tables: its inputs, by their names in its plans.
-        prove_as_plan: logs the plan of a table that a cheaper statement has made, if that plan is at hand.
     """
 
-    def __init__(
-        self, workspace: Workspace, tables: Mapping[str, BoundTable], prove_as_plan: Callable[[str], None]
-    ) -> None:
+    def __init__(self, workspace: Workspace, tables: Mapping[str, BoundTable]) -> None:
         self._workspace = workspace
-        self._prove_as_plan = prove_as_plan
         self._inputs = [
             table.dataset_id
             for table in tables.values()
@@ -122,9 +118,6 @@ class Recalculation:
         )
 
     def _plan_statement(self, dataset_id: str) -> PlanStatement:
-        if not isinstance(self._steps[dataset_id].statement, PlanStatement):
-            self._prove_as_plan(dataset_id)
-            self._read_steps()
         step = self._steps[dataset_id]
         if not (isinstance(step.statement, PlanStatement) and step.exact and step.kind != "trained"):
             raise Unsupported("An earlier step has no exact plan.")

@@ -30,7 +30,7 @@ from zkp_nb.proving.inference.empty import check_provable
 from zkp_nb.proving.project.chains import unproven_origin_notes
 from zkp_nb.proving.project.committed_tables import Content, Known
 from zkp_nb.proving.project.partitions.routing import file_name
-from zkp_nb.proving.project.row_order import order_sensitive_inputs, tables_with_unproven_order
+from zkp_nb.proving.project.row_order import tables_with_unproven_order
 from zkp_nb.proving.project.strategies import CopiedColumnsPlan, Evidence, Proposal, first_proposal
 from zkp_nb.proving.project.weakness import note_weakness
 from zkp_nb.proving.statements.conjunctions import conjunction
@@ -44,7 +44,7 @@ from zkp_nb.verification.verdict import output_ids
 if TYPE_CHECKING:
     from zkp_nb.proving.disclosure.screen import Screen
     from zkp_nb.proving.planner.search import Fit
-    from zkp_nb.proving.project.derivations import Deferred, Derivation, Planning
+    from zkp_nb.proving.project.derivations import Derivation, Planning
     from zkp_nb.proving.project.workspace import Workspace
 
 Chosen: TypeAlias = Collection[str] | Callable[[], Collection[str]] | None
@@ -135,8 +135,6 @@ class Step:
         self._gate.clear_claims(statements)
         parts = [part for statement in statements for part in statement.parts]
         steps = [part for part in parts if any(map(self._is_intermediate, part.outputs))]
-        for part in parts:
-            self.prove_deferred_row_orders(order_sensitive_inputs(part, self._workspace.records_of(part)))
         receipt = self._recorder.prove_all(
             [*steps, conjunction([part for part in parts if part not in steps])], self._progress
         )
@@ -159,15 +157,6 @@ class Step:
             for dataset_id in output_ids(receipt.file.entry):
                 note_weakness(self._workspace, dataset_id, why)
         return receipt
-
-    def restore_order_plan(self, derivation: Derivation | None, dataset_id: str) -> None:
-        """Lets a step that an earlier session proved without its row order prove that when a later step reads it."""
-        if planning := self._code_planning(derivation):
-            self._defer_order_proof(planning, dataset_id)
-
-    def _defer_order_proof(self, planning: Planning, dataset_id: str) -> None:
-        if deferred := planning.defer_order_proof(self._content.table.names):
-            self._workspace.defer_order_proof(dataset_id, deferred)
 
     def _prove_or_assert(self, derivation: Derivation | None, chosen: Chosen, code: str) -> Receipt:
         planning = self._code_planning(derivation)
@@ -221,7 +210,6 @@ class Step:
             written=self._written,
             search=cache(partial(self._search_origin, subject, code, chosen, made_from=bool(origins))),
             state_fit=partial(self._proposal_from_fit, subject),
-            prove_as_plan=self._prove_deferred_plan,
         )
 
     def _prove_origin(self, evidence: Evidence) -> Receipt | Found:
@@ -291,57 +279,14 @@ class Step:
                     raise ConsentNeeded(subject.name, f"names a few people by {fence(key)}")
                 if finding := correction_in(statement, subject.table, screen):
                     raise ConsentNeeded(subject.name, finding)
-        return self._prove_with_order(proposal, subject) or self._prove_proposal(proposal, subject)
-
-    def _prove_with_order(self, proposal: Proposal, subject: BoundTable) -> Receipt | None:
-        """Proves a filter by its plan at once, if its row order would need that second proof anyway."""
-        planning = proposal.order_plan
-        if not (self._workspace.expects_order and planning and planning.filter_hints) or self._hints:
-            return None
-        deferred = planning.defer_order_proof(self._content.table.names)
-        return self._prove_order_plan(subject.dataset_id, deferred) if deferred else None
+        return self._prove_proposal(proposal, subject)
 
     def _prove_proposal(self, proposal: Proposal, subject: BoundTable) -> Receipt:
         if (statement := proposal.statement) is None:
             return self._recorder.dataset(subject.record).receipt
         for earlier in proposal.earlier:
             self._recorder.prove(earlier, self._progress)
-        self.prove_deferred_row_orders(
-            order_sensitive_inputs(statement, self._workspace.records_of(statement))
-        )
-        receipt = self._recorder.prove(statement, self._progress)
-        if proposal.order_plan:
-            self._defer_order_proof(proposal.order_plan, subject.dataset_id)
-        return receipt
-
-    def prove_deferred_row_orders(self, tables: Collection[str]) -> None:
-        """Proves the plans of the earlier steps that left the row order of these tables open."""
-        deferred = self._workspace.deferred
-        while tables and deferred:
-            unordered = tables_with_unproven_order(self._workspace.ledger, tables, {})
-            dataset_id = next((table for table in deferred if table in unordered), None)
-            if dataset_id is None or unordered.isdisjoint(tables):
-                return
-            self._prove_deferred_plan(dataset_id)
-
-    def _prove_deferred_plan(self, dataset_id: str) -> None:
-        """Proves the plan of an earlier step whose statement left the row order open, if that plan is still at hand."""
-        step = self._workspace.deferred.pop(dataset_id, None)
-        if step is None or not all(table in self._tables for table in (dataset_id, *step.tables.values())):
-            return
-        self._prove_order_plan(dataset_id, step)
-
-    def _prove_order_plan(self, dataset_id: str, step: Deferred) -> Receipt | None:
-        subject = self._workspace.bind_with_parents(dataset_id, [*step.tables.values()], None)
-        planning = self._workspace.start_planning(step, subject, step.written)
-        # Without this proof the step that reads the order is still proven, though weak.
-        with suppress(EntryTooLarge, ReceiptError, OutOfMemory):
-            names = self._workspace.committed_names(dataset_id, step.columns)
-            fit = planning.fit(subject.table, subject.name, names)
-            proposal = fit and fit.planned.is_sorted and self._proposal_from_fit(subject, planning, fit)
-            if isinstance(proposal, Proposal):
-                return self._prove_proposal(proposal, subject)
-        return None
+        return self._recorder.prove(statement, self._progress)
 
     def _log_asserted(self, subject: BoundTable, origins: Sequence[str], code: str, search: Found) -> Receipt:
         entry = self._gate.asserted(subject, origins, code, search, self._written, self._hints)
@@ -359,7 +304,6 @@ class Step:
         if not fit:
             return (planning and planning.why) or "Its code could not be followed."
         read = {table for table in fit.planned.reads_order_of() if table in self._tables}
-        self.prove_deferred_row_orders(read)
         depends = not read.isdisjoint(tables_with_unproven_order(self._workspace.ledger, read, {}))
         return "It depends on a row order that is not proven." if depends else ""
 
@@ -456,19 +400,6 @@ class Step:
 
     def _is_intermediate(self, dataset_id: str) -> bool:
         return self._tables[dataset_id].record.made_for_a_proof
-
-
-def prove_row_order(workspace: Workspace, dataset: Dataset, progress: Progress | None = None) -> None:
-    """Proves the row order of a table that leaves this session, where earlier steps have put that off.
-
-    Only this session has the tables that it came from. Without the proof, a later split of it would be weak.
-    """
-    if not workspace.deferred or dataset.id not in workspace.tables:
-        return
-    with workspace.tables.step_scope():
-        Step(workspace, dataset, None, (), (), (), Written(), progress).prove_deferred_row_orders(
-            [dataset.id]
-        )
 
 
 def _state_claim(claim: Claim, subject: BoundTable) -> list[Statement]:

@@ -16,7 +16,6 @@ from zkp_nb.proving.claims.predicting import predictions
 from zkp_nb.proving.disclosure.search import Found
 from zkp_nb.proving.disclosure.written import Written
 from zkp_nb.proving.project.workspace import Workspace
-from zkp_nb.proving.setup_size import key_grids
 from zkp_nb.proving.statements.columns.flags import one_hot_claims
 from zkp_nb.table import Table
 from zkp_nb.util.interruption import interruptible
@@ -32,12 +31,10 @@ class Proposal(NamedTuple):
     Attributes:
         statement: None if the table's record already says everything.
         earlier: the statements that make its intermediate tables.
-        order_plan: can prove the row order later, if another step reads it.
     """
 
     statement: Statement | None
     earlier: Sequence[Statement] = ()
-    order_plan: Planning | None = None
 
 
 @dataclass(frozen=True)
@@ -50,7 +47,6 @@ class Evidence:
         code: the plans of its code; None without code, or if the code changed nothing.
         search: looks for one operation in the data. It is slow, and cached.
         state_fit: states a plan that fits, and commits its models and constants; or says why it cannot.
-        prove_as_plan: logs the deferred plan of an earlier table, given its id.
     """
 
     workspace: Workspace
@@ -63,7 +59,6 @@ class Evidence:
     written: Written
     search: Callable[[], Found]
     state_fit: Callable[[Planning, Fit | None], Proposal | str]
-    prove_as_plan: Callable[[str], None]
 
     @property
     def names(self) -> dict[str, str]:
@@ -75,13 +70,10 @@ class Evidence:
         records = self.workspace.records_of(statement)
         return not any(Chain((), records, {}).freedoms(part) for part in statement.parts if part.outputs)
 
-    def fits_setup(self, statement: Statement) -> bool:
-        """Whether the setup has the lanes for its programs. Even on a small table, 16-bit limbs take 1,075."""
-        tables = self.workspace.tables
-        named = (*statement.inputs, *statement.outputs, *statement.witnesses)
-        programs = statement.programs({table: tables[table].record for table in named})
-        lanes, _ = key_grids(tables.setups.verification_key())
-        return all(column.extent.lanes <= lanes for program in programs for column in program.aux)
+    def keeps_order(self, statement: Statement) -> bool:
+        """Whether the row order of a statement's result follows from those of its inputs."""
+        records = self.workspace.records_of(statement)
+        return all(part.order_sources(records) is not None for part in statement.parts if part.outputs)
 
 
 class Strategy(Protocol):
@@ -102,7 +94,7 @@ class RecalculatedPlan:
 
         if not (planned := plan_that_floats_decide(code.readings[0].result, code.inputs.tables)):
             return ""
-        recalculation = Recalculation(step.workspace, planned.tables, step.prove_as_plan)
+        recalculation = Recalculation(step.workspace, planned.tables)
         if not (recalculation.is_needed(planned) and (fit := code.fit(step.subject.table, names=step.names))):
             return ""
         try:
@@ -115,19 +107,16 @@ class RecalculatedPlan:
 
 
 class NamedOperator:
-    """An exact named kind, if the caller gave hints or the cost rule prefers a physical operator."""
+    """An exact named kind, if the caller gave hints and there is no code."""
 
     def propose(self, step: Evidence) -> Proposal | str:
-        is_preferred = step.code.prefers_operator(hinted=bool(step.hints)) if step.code else bool(step.hints)
-        if not (is_preferred and step.subject.parents and step.subject.table.n_rows):
+        if step.code or not (step.hints and step.subject.parents and step.subject.table.n_rows):
             return ""
         statement = step.search().statement
         # A join that also drops columns is two operations, and their plan proves the row order too.
         if not statement or not step.is_exact(statement) or getattr(statement.claimed, "reduced", False):
             return "No single operation gives exactly this table."
-        if step.code and not step.fits_setup(statement):
-            return ""  # A plan has larger proofs, which have room for narrower limbs.
-        return Proposal(statement, order_plan=step.code)
+        return Proposal(statement)
 
 
 class CodePlan:
@@ -186,7 +175,10 @@ class CompletedHints:
 
 
 class SearchedOperation:
-    """The one operation that the search finds in the data, even if it is not exact."""
+    """The one operation that the search finds in the data, even if it is not exact.
+
+    If it leaves only the row order open, a plan with a table of private constants proves that too.
+    """
 
     def propose(self, step: Evidence) -> Proposal | str:
         if not (statement := step.search().statement):
@@ -196,8 +188,14 @@ class SearchedOperation:
                 return "The operation that fits leaves out a table that the code read."
             if not step.is_exact(statement):
                 step.workspace.gate.explain(statement, f"No exact statement was found. {code.why}")
-        has_plan = code and code.needs_constants and step.is_exact(statement)
-        return Proposal(statement, order_plan=code if has_plan else None)
+        # The order of a summary is seldom read, and not worth the further source that its constants would be.
+        has_plan = code and code.needs_constants and statement.kind != "group-table"
+        if code and has_plan and step.is_exact(statement) and not step.keeps_order(statement):
+            fit = code.fit(step.subject.table, step.subject.name, step.names)
+            ordered = fit and fit.planned.is_sorted and step.state_fit(code, fit)
+            if isinstance(ordered, Proposal):
+                return ordered
+        return Proposal(statement)
 
 
 class PartialCodePlan:

@@ -3,9 +3,9 @@
 from __future__ import annotations
 
 from collections.abc import Callable, Container, Mapping, Sequence
-from dataclasses import dataclass, field, replace
+from dataclasses import dataclass, replace
 from functools import partial
-from typing import TYPE_CHECKING, Final
+from typing import TYPE_CHECKING
 
 from zkp_nb.circuits.statement import Records, Statement
 from zkp_nb.errors import SetupError, VaultError
@@ -33,9 +33,7 @@ from zkp_nb.table.frames import is_dask
 
 if TYPE_CHECKING:
     from zkp_nb.ledger.remote import RemoteLedger
-    from zkp_nb.proving.project.derivations import Deferred, Derivation, Planning
-
-_ORDER_NOTE: Final = "order plan "
+    from zkp_nb.proving.project.derivations import Derivation, Planning
 
 
 @dataclass(eq=False)
@@ -45,9 +43,7 @@ class Workspace:
     Attributes:
         parentage, published: as in `Project`.
         models: the claims so far that name a fitted model.
-        deferred: by dataset id, the plans that can prove a row order which a cheaper statement left open.
         names_people: whether steps may name a few people; None leaves that to the policy.
-        expects_order: a step's row order will be needed, so its proof is not put off.
     """
 
     ledger: Ledger | RemoteLedger
@@ -58,9 +54,7 @@ class Workspace:
     published: set[str]
     streams: Streams
     models: Sequence[Claim] = ()
-    deferred: dict[str, Deferred] = field(default_factory=dict)
     names_people: bool | None = None
-    expects_order: bool = False
 
     def __post_init__(self) -> None:
         self.tables.copy_of = Copies(self).copy_of
@@ -265,15 +259,6 @@ class Workspace:
             name,
             variable,
         )
-
-    def defer_order_proof(self, dataset_id: str, plans: Deferred) -> None:
-        """Keeps the plans that can prove a table's row order. The vault only notes that there are some."""
-        self.deferred[dataset_id] = plans
-        self.tables.vault.put_note(_ORDER_NOTE + dataset_id, dataset_id, dataset_id)
-
-    def lost_order_plans(self) -> set[str]:
-        """Ids of the tables whose plans were `deferred` once, and are not now, as after a restart."""
-        return {*self.tables.vault.notes(_ORDER_NOTE)} - self.deferred.keys()
 
     def code_literals(self, variable: VariableAt | None, frame: object) -> Written:
         """The literals in the code that produced a variable, which holds a frame or a path."""

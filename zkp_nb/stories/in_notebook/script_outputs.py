@@ -4,6 +4,7 @@ from __future__ import annotations
 
 import shutil
 from collections.abc import Iterator, Sequence
+from contextlib import ExitStack
 from dataclasses import dataclass, field, replace
 from pathlib import Path
 from tempfile import mkdtemp
@@ -50,11 +51,13 @@ class Job:
         script: None if a method runs by itself.
         read: the digest of the table in each file that the run has read.
         published: as in `PlainRun`.
+        session: keeps the code of a traced script known until its outputs are proven.
     """
 
     script: Script | None
     read: dict[Path, bytes] = field(default_factory=dict)
     published: set[Path] = field(default_factory=set)
+    session: ExitStack = field(default_factory=ExitStack)
 
     def run(self, out: Path | None, method: Method | None = None) -> tuple[int, list[WrittenTable], str]:
         """Its exit code, the tables that it wrote, and a note on how it ran. It logs nothing.
@@ -70,7 +73,7 @@ class Job:
             self.read.update(digests)
             return 0, tables, ""
         if method is None:
-            return self.finish(follow(self.script, snapshot, logs_steps=False))
+            return self.finish(self.session.enter_context(follow(self.script, snapshot, logs_steps=False)))
         notes: list[str] = []
         with plain_run(method) as run, stable_sorts(lambda: notes.append(_UNSTABLE_SORT)):
             code = run_script(self.script)
@@ -108,7 +111,11 @@ class Job:
         ran.tracking.stop()
         self.read.update({file: note for file, note in ran.read.items() if isinstance(note, bytes)})
         tables = [WrittenTable(file, *note) for file, note in ran.written.items() if isinstance(note, tuple)]
-        return ran.code, tables, ran.trouble
+        notes = [
+            ran.trouble,
+            *(f"{file.name} has no receipt, as its frame was not seen." for file in ran.unseen),
+        ]
+        return ran.code, tables, " ".join(filter(None, notes))
 
     def inputs(self, receipts: Sequence[Receipt]) -> Iterator[Input]:
         """The files that hold the sources of these receipts."""

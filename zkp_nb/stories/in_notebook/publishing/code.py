@@ -224,7 +224,7 @@ def _mask_cell(cell: str, mask: Mask) -> str:
 
 def _origins(frame: object, variable: str | None) -> list[Origin]:
     """The tables at which the code that led to a frame begins."""
-    workspace, tracking = session.project().workspace, session.tracking
+    workspace, tracking = session.project().workspace, session.current_tracker()
     is_tracked = tracking is not None and tracking.follows(current_shell())
     origins = [*tracking.origins] if tracking and is_tracked else [*_untracked_origins(frame, workspace)]
     held = {origin.variable for origin in origins if not origin.site}

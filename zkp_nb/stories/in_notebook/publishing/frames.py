@@ -43,9 +43,9 @@ def publish(frame: object, path: str | PathLike[str], method: AnyMethod | None, 
     agreed = runnable_method(method) if method is not None else run.method if run else None
     try:
         file.parent.mkdir(parents=True, exist_ok=True)
-        if session.tracking is not None:
+        if tracker := session.current_tracker():
             with progress_bar(quiet) as progress:
-                session.tracking.wait(progress, needed=session.tracking.behind(table))
+                tracker.wait(progress, needed=tracker.behind(table))
         with TemporaryDirectory(dir=file.parent) as scratch, session.watched(quiet) as progress:
             draft, is_csv = Path(scratch, file.name), file.suffix.lower() == ".csv"
             computation = (
