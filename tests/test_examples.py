@@ -87,7 +87,6 @@ def new_session(tmp_path: Path, monkeypatch: pytest.MonkeyPatch) -> Iterator[Non
     monkeypatch.chdir(tmp_path)
     monkeypatch.delenv("ZKP_NB_PROJECT", raising=False)
     monkeypatch.setattr(shell, "_cells", [])
-    monkeypatch.setattr(shell, "_script", None)
     monkeypatch.setattr(session, "tracking", None)
     InteractiveShell.clear_instance()
     yield
