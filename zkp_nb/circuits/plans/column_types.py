@@ -68,7 +68,8 @@ class ColumnTypes:
         )
         uses = column_uses(plan, {name: source.data_names for name, source in sources.items()})
         self._operands = {_key(sources[table].column(name)) for table, name in uses.operands}
-        read = self._operands | {_key(sources[table].column(name)) for table, name in uses.null_tested}
+        null_tested = {_key(sources[table].column(name)) for table, name in uses.null_tested}
+        read = self._operands | (set() if circuit.is_lean else null_tested)
         moved = set[tuple[str, int]]()
         self.copies = set[int]()
         """The numbers of the output columns that hold cells of an input column of the same type."""
@@ -80,6 +81,7 @@ class ColumnTypes:
                 is_plain = is_equal and not (own.nullable and uses.has_outer_join)
                 (moved if is_plain else read).add(_key(own))
         circuit.untyped |= moved - read
+        self._null_tested = null_tested
         self._windows: dict[tuple[str, int], tuple[Window | None, Term]] = {}
 
     def value(self, column: SourceColumn) -> Value:
@@ -111,10 +113,13 @@ class ColumnTypes:
             parts.setdefault((wire.dataset, wire.column), set()).add(wire.part)
         circuit.untyped -= self._windows.keys()
         typed = (parts.keys() | self._windows.keys()) - circuit.untyped - circuit.proven_types.keys()
+        # A lean circuit moves the values of such a column untyped, and relies only on its null flags.
+        flags = self._null_tested & circuit.untyped & parts.keys() if circuit.is_lean else set()
         # Not by dataset id: the witness is computed before the output has one.
-        for key in sorted(typed, key=lambda key: ([*self._sources].index(key[0]), key[1])):
+        for key in sorted(typed | flags, key=lambda key: ([*self._sources].index(key[0]), key[1])):
             column = self._sources[key[0]].columns[key[1]]
-            self._prove(column, only_nulls=parts.get(key) == {"null"} and key not in self._windows)
+            reads_only_nulls = parts.get(key) == {"null"} and key not in self._windows
+            self._prove(column, only_nulls=reads_only_nulls or key in flags)
 
     def _prove(self, column: SourceColumn, *, only_nulls: bool) -> None:
         rows, key = Rows(self._circuit.space(column.source.extent.rows)), _key(column)

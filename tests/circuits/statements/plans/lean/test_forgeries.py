@@ -3,10 +3,11 @@
 from functools import partial
 from itertools import permutations, product
 
+import numpy as np
 import pandas as pd
 import pytest
 
-from tests.circuits.statements.plans.building import K, S, T, X, by, number, ordered, select, where
+from tests.circuits.statements.plans.building import K, P, S, T, X, by, number, ordered, select, where
 from tests.circuits.statements.plans.forger import table
 from tests.circuits.statements.plans.forgeries_helpers import proven
 from tests.circuits.statements.plans.lean.helpers import (
@@ -24,11 +25,13 @@ from zkp_nb.circuits.plans import circuit, constraints, statement
 from zkp_nb.circuits.plans.constraints import Balance, Nonnegative, Zero
 from zkp_nb.circuits.plans.inlining import WitnessLayout
 from zkp_nb.circuits.plans.shuffle_sums import shuffle_sums
+from zkp_nb.circuits.plans.terms import Wire
+from zkp_nb.circuits.programs.usage import Property
 from zkp_nb.errors import ProofRejected
 from zkp_nb.formats.cells.encoding import FIELD_MODULUS
 from zkp_nb.formats.plan import operators as op
 from zkp_nb.formats.plan.expressions import call
-from zkp_nb.table import from_frame
+from zkp_nb.table import ColumnType, from_frame
 from zkp_nb.verification.verifiers import verify_all
 
 pytestmark = pytest.mark.standard
@@ -195,6 +198,38 @@ def test_a_sort_key_in_the_output_is_compared_in_place_and_keeps_its_type_proof(
     assert (honest.inputs["t"].dataset_id, 0) in honest.proven_types
     assert forge(plan, UNSORTED, table(k=[5, 3, 5])).violated() == [Nonnegative]
     assert forge(plan, UNSORTED, table(k=[3, 4, 5])).violated() == [Balance]
+
+
+PRESENT = op.Filter(input=T, predicate=call("not", call("is_null", K)))
+WITH_NULLS = table(k=[1, None, 3], x=[10, 11, 12])
+
+
+def test_a_column_that_is_only_tested_for_null_keeps_the_proof_of_its_flags():
+    forger = forge(select(ordered(PRESENT, P), K), WITH_NULLS, table(k=[1, 3]))
+    key = forger.inputs["t"].dataset_id, 0
+    assert forger.violated() == []
+    assert forger.proven_types == {key: Property.BOOLEAN_NULLS}
+    forger._cells[Wire(key[0], 3, 0, "null")] = np.array([0, 2, 0])
+    assert Zero in forger.violated()
+
+
+@pytest.mark.parametrize(
+    ("plan", "output"),
+    [
+        (select(ordered(where(PRESENT, ">", K, number(1)), P), K), table(k=[3])),
+        (select(ordered(PRESENT, P), K, x=call("neg", K)), table(k=[1, 3], x=[-1, -3])),
+        (
+            select(ordered(PRESENT, P), K),
+            from_frame(pd.DataFrame({"k": [1, 3]}), types={"k": ColumnType.integer(8)}),
+        ),
+    ],
+    ids=["compared", "computed with", "converted"],
+)
+def test_any_other_use_of_such_a_column_keeps_its_whole_type(plan, output):
+    forger = forge(plan, WITH_NULLS, output)
+    key = forger.inputs["t"].dataset_id, 0
+    assert key not in forger.untyped
+    assert Property.IN_RANGE in forger.proven_types[key]
 
 
 def test_the_places_of_a_shuffle_are_in_the_table_that_its_weights_are_hashed_from():
