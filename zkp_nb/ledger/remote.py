@@ -22,7 +22,7 @@ from zkp_nb.errors import LedgerError, LedgerInconsistent, ReceiptError
 from zkp_nb.formats.leaves import StoredEntry, wrap_entry_errors
 from zkp_nb.formats.merkle import leaf_hash, verify_inclusion
 from zkp_nb.formats.note import Checkpoint, VerifierKey, decode_base64, open_checkpoint
-from zkp_nb.formats.receipt import ReceiptFile
+from zkp_nb.formats.receipt import Inclusion, ReceiptFile
 from zkp_nb.formats.records import (
     DatasetEntry,
     DatasetRecord,
@@ -30,10 +30,12 @@ from zkp_nb.formats.records import (
     UnreadableEntry,
     canonical_json,
     canonical_object,
+    utc_now,
 )
 from zkp_nb.ledger.http import AnswerTooLarge, Http, Refused, newest_format_in, nonsense, safe_urls
 from zkp_nb.ledger.lineage import MAX_DATASETS
 from zkp_nb.ledger.log import MAX_BATCH, AnyEntry, Lineage, LoggedEntry, UnknownDataset, Verifier
+from zkp_nb.ledger.recent_entries import ORIGIN_ROLES, RecentEntries, with_roles
 from zkp_nb.ledger.remote_records import RecordCache
 from zkp_nb.util.encoding import decode_text
 from zkp_nb.util.files import data_folder, write_atomically
@@ -86,6 +88,7 @@ class RemoteLedger:
         self._verification_key = verification_key
         self._newest = 0
         self._records = RecordCache()
+        self.recent = RecentEntries()
         self._appended: dict[bytes, int] = {}  # the last batch, by leaf hash
         self._offered: dict[tuple[int, int | None], list[bytes]] = {}  # a consistency proof that came with it
         self._patience = patience
@@ -118,7 +121,8 @@ class RemoteLedger:
 
     @property
     def size(self) -> int:
-        """Number of entries that the newest checkpoint signs."""
+        """Number of entries that the newest checkpoint signs. What is read afterwards includes all of them."""
+        self.recent.clear()
         return self._known.observe(self).size
 
     def append(self, entry: AnyEntry, *, verifier: Verifier) -> int:
@@ -157,7 +161,11 @@ class RemoteLedger:
                 room = _BATCH_BYTES
             batches[-1].append(entry)
             room -= len(entry.canonical())
-        return tuple(index for batch in batches for index in self._submit(batch))
+        try:
+            return tuple(index for batch in batches for index in self._submit(batch))
+        except BaseException:
+            self.recent.clear()  # The server may have logged what it did not answer.
+            raise
 
     def index_of(self, entry: AnyEntry) -> int | None:
         """The index of exactly this entry; None if it is not in the log."""
@@ -190,7 +198,15 @@ class RemoteLedger:
             dataset: the id.
             roles: some of "dataset", "inputs", "outputs", "witnesses"; empty for any.
         """
-        return self._pages(f"/api/v1/datasets/{dataset}/entries", {"role": sorted(roles)}, 0, None)
+        if (known := self.recent.find(dataset, roles)) is not None:
+            return known
+        path = f"/api/v1/datasets/{dataset}/entries"
+        if not roles or not ORIGIN_ROLES.issuperset(roles):
+            return self._pages(path, {"role": sorted(roles)}, 0, None)
+        origin = self._pages(path, {"role": sorted(ORIGIN_ROLES)}, 0, None)
+        if (record := self._records.get(dataset)) and record.made_for_a_proof:
+            self.recent.note_origin(dataset, origin)
+        return with_roles(origin, dataset, roles)
 
     def lineage(self, datasets: Sequence[str]) -> Lineage:
         """The entries about these dataset ids, their ancestors and their descendants, as the server lists them."""
@@ -310,9 +326,25 @@ class RemoteLedger:
         indices = [_integer(each.get("index") if isinstance(each, dict) else None) for each in accepted]
         for entry, index, proof in zip(batch, indices, inclusions, strict=True):
             self._verify_inclusion(index, entry.leaf(), head, _hashes(proof))
+            self.recent.note_appended(LoggedEntry(index, entry, utc_now()))
+            if isinstance(entry, DatasetEntry):
+                receipt = self._dataset_receipt(entry, Inclusion.of(index, _hashes(proof)), note)
+                self.recent.note_receipt(entry.record.id, receipt)
         self._appended = {leaf_hash(entry.leaf()): index for entry, index in zip(batch, indices, strict=True)}
         self._records.note(batch)
         return indices
+
+    def _dataset_receipt(self, entry: DatasetEntry, inclusion: Inclusion, checkpoint: bytes) -> ReceiptFile:
+        """Returns the receipt of a dataset, which needs only what the server answers to its entry."""
+        return ReceiptFile(
+            version=max(entry.version, entry.record.receipt_version),
+            entry=entry,
+            datasets=(),
+            inclusion=inclusion,
+            checkpoint=checkpoint.decode(),
+            ledger_key=self.key,
+            created=utc_now(),
+        )
 
     def _submit_alone(self, entry: AnyEntry) -> int:
         body = canonical_object({"entry": entry.canonical(), **self._key_for([entry])})
@@ -321,6 +353,7 @@ class RemoteLedger:
         )
         self._check_included(index, entry.leaf())
         self._records.note([entry])
+        self.recent.note_appended(LoggedEntry(index, entry, utc_now()))
         return index
 
     def _key_for(self, entries: Sequence[AnyEntry]) -> dict[str, bytes]:

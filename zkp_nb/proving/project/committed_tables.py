@@ -622,8 +622,10 @@ class CommittedTables:
             save_recipe(self._vault, record.id, Recipe())
         if content.outline:
             content.outline.save(self._vault, record.id)
-        if not (labels or isinstance(self._ledger, Ledger)):
-            note_record(self._vault, record)  # The preview of a publication asks no server.
+        if not isinstance(self._ledger, Ledger):
+            self._ledger.recent.note_new(record.id)
+            if not labels:
+                note_record(self._vault, record)  # The preview of a publication asks no server.
         return Known(record, seed)
 
     def share_name(self, name: str, frame: object, content: Content) -> None:

@@ -80,5 +80,6 @@ def receipts_of(workspace: Workspace, frame: object) -> list[Receipt]:
             ids = workspace.tables.datasets_of(workspace.streams.rows(frame))
     if not ids:
         raise StatementError("This frame is not committed, so it has no history.", todo="Commit it first.")
+    size = workspace.ledger.size
     indices = {logged.index for dataset in ids for logged in workspace.ledger.find(dataset)}
-    return [workspace.recorder.receipt(index) for index in sorted(indices)]
+    return [workspace.recorder.receipt(index) for index in sorted(indices) if index < size]

@@ -1,6 +1,8 @@
 """Finds the earlier table that a new frame is probably a saved copy of, and says how the two differ.
 
 The vault holds no data, so it keeps an *outline* of each table: its row count, and the kind and digest of each column.
+It is found by each of those digests, so a search takes no longer as a project ages. A copy of an old table is found by
+any column that few later tables share. A table with other values is only compared with the newest of its shape.
 """
 
 from __future__ import annotations
@@ -16,6 +18,9 @@ from zkp_nb.table import Table
 from zkp_nb.util.reasons import Reason
 
 _NOTE: Final = "outline"
+_NEWEST: Final = 4
+"""How many tables a search gives for one column, one set of names, or one number of rows."""
+
 _SAVED_INDEX: Final = frozenset({"Unnamed: 0", ""})
 """What pandas and polars call the column in which `to_csv` writes an unnamed index."""
 
@@ -50,7 +55,14 @@ class Outline(Frozen):
     def save(self, vault: Vault, dataset_id: str) -> None:
         """Keeps it as the outline of a dataset."""
         note = self.model_copy(update={"dataset_id": dataset_id}).model_dump_json()
-        vault.put_note(f"{_NOTE} {self.n_rows} {_key_of(self.data_names)} {dataset_id}", dataset_id, note)
+        key = f"{_NOTE} {self.n_rows} {_key_of(self.data_names)} {dataset_id}"
+        vault.put_note(key, dataset_id, note, self._search_terms())
+
+    def _search_terms(self) -> set[str]:
+        return {*map(_column_term, self.digests.values()), self._names_term(), f"rows {self.n_rows}"}
+
+    def _names_term(self) -> str:
+        return f"names {_key_of(self.data_names)}"
 
     def changed_columns(self, earlier: Outline) -> list[str]:
         """Its columns that an earlier table lacks, or has with other values or in another type."""
@@ -68,17 +80,25 @@ class Outline(Frozen):
         """The number of its columns that an earlier table has too."""
         return len(self.digests) - len(self.changed_columns(earlier))
 
-    def lookalikes(self, vault: Vault) -> list[Outline]:
-        """The tables that have the same column names, or most of its columns. The most similar come first."""
-        same_rows = vault._notes_matching(f"{_NOTE} {self.n_rows} *")
-        same_names = vault._notes_matching(f"{_NOTE} * {_key_of(self.data_names)} *")
+    def lookalikes(self, vault: Vault, other_forms: Iterable[Outline] = ()) -> list[Outline]:
+        """The tables that have the same column names, or most of its columns. The most similar come first.
+
+        Args:
+            other_forms: of its columns, by which an earlier table is found too.
+        """
+        terms = self._search_terms().union(*(form._search_terms() for form in other_forms))
         similar = []
-        for note in dict.fromkeys([*same_rows, *same_names]):
+        for note in vault.newest_notes(terms, _NEWEST):
             earlier = Outline.model_validate_json(note)
             has_most_columns = 2 * self.count_equal_columns(earlier) > len(self.digests)
             if has_most_columns or earlier.data_names == self.data_names:
                 similar.append(earlier)
         return sorted(similar, key=self.similarity, reverse=True)
+
+    def is_common(self, vault: Vault, columns: Iterable[str]) -> bool:
+        """Whether so many tables have its names and each of these columns that a search by them may miss one."""
+        terms = [self._names_term(), *(_column_term(self.digests[name]) for name in columns)]
+        return all(len(vault.newest_notes([term], _NEWEST)) == _NEWEST for term in terms)
 
     def similarity(self, earlier: Outline) -> tuple[int, bool, bool]:
         """Sorts the tables that it may be a copy of."""
@@ -125,6 +145,10 @@ def _column_difference(name: str, kind: str, earlier_kind: str) -> Reason:
     if kind == earlier_kind:
         return Reason(other_values, "Read the file unchanged, and make corrections in a later statement.")
     return Reason(f"Column {quoted(name)} was of the type {earlier_kind}, and is now {kind}.", _USE_PARQUET)
+
+
+def _column_term(digest: str) -> str:
+    return digest[:16]
 
 
 def _key_of(names: Iterable[str]) -> str:

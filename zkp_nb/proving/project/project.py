@@ -113,7 +113,8 @@ class Project:
         self._vault = Vault.open(folder / FILE_NAME)
         self._ledger = ledger or Ledger.open(folder / LEDGER_FILE)
         self._logs = KnownLogs.open()
-        self._logs.observe(self._ledger)
+        if isinstance(self._ledger, Ledger):  # A remote one has done so itself.
+            self._logs.observe(self._ledger)
         self.endorser = Endorser(folder, self._ledger)
         self._prover: Prover = prover or LocalProver()
         self._setups = Setups(folder, self._vault, self._prover)

@@ -26,6 +26,7 @@ from zkp_nb.proving.disclosure.written import Written
 from zkp_nb.proving.project.chains import ancestor_steps
 from zkp_nb.proving.project.committed_tables import Content
 from zkp_nb.proving.project.outlines import Outline
+from zkp_nb.proving.vault import Vault
 from zkp_nb.table import Table, column_of, from_frame
 from zkp_nb.util.reasons import Reason
 from zkp_nb.util.text import printable
@@ -104,7 +105,7 @@ def continue_trail(
 
     if (outline := content.outline) is None or workspace.gate.policy.outputs_only:
         return False
-    for earlier in outline.lookalikes(workspace.tables.vault):
+    for earlier in _possible_originals(frame, outline, workspace.tables.vault):
         restored = _restore_table(frame, outline, earlier)
         if restored is None or not is_result_of_a_step(workspace, earlier.dataset_id):
             continue
@@ -123,6 +124,16 @@ def continue_trail(
                 step.prove_derivation(derivation, (), "")
                 return True
     return False
+
+
+def _possible_originals(frame: object, outline: Outline, vault: Vault) -> list[Outline]:
+    """Returns the tables that a frame may be a saved copy of, however old they are."""
+    times = [name for name, kind in outline.kinds.items() if kind in _TIME_KINDS]
+    if not outline.is_common(vault, outline.data_names.difference(times)):
+        return outline.lookalikes(vault)
+    # Only its dates may tell it from later tables, and those had another type.
+    forms = (Outline.of(form) for name in times for form, _ in _forms_of_dates(frame, name))
+    return outline.lookalikes(vault, forms)
 
 
 def is_result_of_a_step(workspace: Workspace, dataset_id: str) -> bool:

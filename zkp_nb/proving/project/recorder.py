@@ -196,7 +196,8 @@ class Recorder:
 
     def receipt(self, index: int, **seconds: float | None) -> Receipt:
         """The receipt of the entry at an index, with the fields of `Timings`."""
-        file = self._ledger.receipt(index)
+        file = None if isinstance(self._ledger, Ledger) else self._ledger.recent.receipt(index)
+        file = file or self._ledger.receipt(index)
         if (
             file.verification_key is None
             and len(file.setups) == 1

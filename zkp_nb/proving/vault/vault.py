@@ -30,10 +30,29 @@ _PRIVATE: Final = """
 """
 """The tables that version 2 adds."""
 
+_SEARCHES: Final = """
+    CREATE INDEX openings_by_name ON openings (name);
+    CREATE TABLE search_terms (term TEXT NOT NULL, note_key TEXT NOT NULL);
+    CREATE INDEX search_terms_by_term ON search_terms (term);
+"""
+"""What version 3 adds. An index is ordered by rowid within one term, so it gives the newest notes at once."""
+
+_TERMS_OF_STORED_OUTLINES: Final = """
+    INSERT INTO search_terms
+    SELECT term, key FROM (
+        SELECT notes.rowid AS age, substr(digest.value, 1, 16) AS term, notes.key AS key
+        FROM notes, json_each(notes.note, '$.digests') AS digest
+        WHERE notes.key GLOB 'outline *'
+        UNION SELECT rowid, 'names ' || substr(key, -81, 16), key FROM notes WHERE key GLOB 'outline *'
+        UNION SELECT rowid, 'rows ' || substr(key, 9, length(key) - 90), key FROM notes WHERE key GLOB 'outline *'
+    ) ORDER BY age;
+"""
+"""The terms that `Outline.save` would have given to the notes `outline ROWS NAMES DATASET` of version 2."""
+
 _SCHEMA: Final = Schema(
     label="vault",
     application_id=0x7A6B7076,  # "zkpv"
-    version=2,
+    version=3,
     script="""
         CREATE TABLE openings (
             dataset TEXT PRIMARY KEY,
@@ -47,9 +66,10 @@ _SCHEMA: Final = Schema(
         CREATE TABLE parents (dataset TEXT NOT NULL, place INTEGER NOT NULL, parent TEXT NOT NULL,
                               PRIMARY KEY (dataset, place));
     """
-    + _PRIVATE,
+    + _PRIVATE
+    + _SEARCHES,
     error=VaultError,
-    changes=(_PRIVATE,),
+    changes=(_PRIVATE, _SEARCHES + _TERMS_OF_STORED_OUTLINES),
 )
 
 
@@ -85,7 +105,7 @@ class Vault:
         """A new vault in that file, with everything that this one has."""
         copy = Vault.open(path)
         with self._database.reading() as ours, copy._database.writing() as theirs:
-            for table in ("openings", "parents", "sources", "notes"):
+            for table in ("openings", "parents", "sources", "notes", "search_terms"):
                 for row in ours.execute(f"SELECT * FROM {table} ORDER BY rowid"):
                     theirs.execute(f"INSERT INTO {table} VALUES ({', '.join('?' * len(row))})", row)
         return copy
@@ -207,10 +227,15 @@ class Vault:
             row = connection.execute(query, (dataset_id, code)).fetchone()
         return None if row is None else row[0]
 
-    def put_note(self, key: str, dataset_id: str, note: str) -> None:
-        """Keep a private note that belongs to a dataset, in place of any earlier one with that key."""
+    def put_note(self, key: str, dataset_id: str, note: str, terms: Iterable[str] = ()) -> None:
+        """Keep a private note that belongs to a dataset, in place of any earlier one with that key.
+
+        Args:
+            terms: by which `newest_notes` finds it.
+        """
         with self._database.writing() as connection:
             connection.execute("INSERT OR REPLACE INTO notes VALUES (?, ?, ?)", (key, dataset_id, note))
+            connection.executemany("INSERT INTO search_terms VALUES (?, ?)", [(term, key) for term in terms])
 
     def note(self, key: str) -> str | None:
         """The note with that key; None where there is none."""
@@ -230,11 +255,13 @@ class Vault:
             query = "SELECT dataset, note FROM notes WHERE key GLOB ? ORDER BY +rowid DESC"
             return [*connection.execute(query, (pattern,)).fetchall()]
 
-    def _notes_matching(self, pattern: str) -> list[str]:
-        """The notes whose keys match a pattern in which `*` stands for any text, the newest first."""
+    def newest_notes(self, terms: Iterable[str], limit: int) -> list[str]:
+        """Returns the notes that are among the newest few of any of these terms, the newest first."""
+        query = "SELECT rowid, note_key FROM search_terms WHERE term = ? ORDER BY rowid DESC LIMIT ?"
         with self._database.reading() as connection:
-            query = "SELECT note FROM notes WHERE key GLOB ? ORDER BY rowid DESC"
-            return [note for (note,) in connection.execute(query, (pattern,)).fetchall()]
+            matches = [row for term in terms for row in connection.execute(query, (term, limit)).fetchall()]
+        keys = dict.fromkeys(key for _, key in sorted(matches, reverse=True))
+        return [*filter(None, map(self.note, keys))]
 
     def forget(self, dataset_id: str) -> None:
         """Erase what is kept of a dataset, its seed also from the disk blocks of the file.
@@ -245,6 +272,8 @@ class Vault:
             VaultError: the file cannot be written.
         """
         with self._database.writing() as connection:
+            terms = "DELETE FROM search_terms WHERE note_key IN (SELECT key FROM notes WHERE dataset = ?)"
+            connection.execute(terms, (dataset_id,))
             for table in ("openings", "parents", "sources", "notes"):
                 connection.execute(f"DELETE FROM {table} WHERE dataset = ?", (dataset_id,))
         self._database.erase_log()

@@ -1,0 +1,105 @@
+"""A night's work does not grow with the age of its project, and old results are still found."""
+
+import sqlite3
+from contextlib import closing
+
+import httpx
+import pandas as pd
+import pytest
+
+import zkp_nb as zkp
+from tests.server.conftest import served as served
+from tests.server.conftest import settings as settings
+from tests.server.conftest import token
+from zkp_nb.formats.records import AssertedEntry
+from zkp_nb.proving.project import Project
+from zkp_nb.proving.project.outlines import Outline
+from zkp_nb.proving.project.read_back import is_result_of_a_step, why_new_source
+from zkp_nb.proving.vault import Vault
+from zkp_nb.table import from_frame
+
+LARGE = [zkp.filter("amount >= 100")]
+
+
+def sales_of(night):
+    return pd.DataFrame({"shop": range(6), "amount": [50, 150 + night, 250, 70, 300 + night, 400]})
+
+
+def run_night(project, sales):
+    project.commit(sales, "sales")
+    large = sales[sales.amount >= 100].reset_index(drop=True)
+    project.prove(large, LARGE, name="large", parents=sales)
+    return large
+
+
+@pytest.fixture
+def requests(monkeypatch):
+    paths, send = [], httpx.Client.send
+
+    def counted(client, request, **options):
+        paths.append(request.url.path)
+        return send(client, request, **options)
+
+    monkeypatch.setattr(httpx.Client, "send", counted)
+    return paths
+
+
+@pytest.mark.slow("server")
+def test_a_night_asks_the_server_little_and_no_more_as_the_project_ages(served, tmp_path, requests):
+    counts = []
+    for night in range(12):
+        with closing(Project.connect(served, token(), folder=tmp_path / "project")) as project:
+            requests.clear()
+            run_night(project, sales_of(night))
+            counts.append(len(requests))
+    assert counts[-1] <= counts[5] <= 8
+
+
+def test_a_history_has_what_a_teammate_has_just_logged(served, tmp_path):
+    with (
+        closing(Project.connect(served, token(), folder=tmp_path / "mine")) as mine,
+        closing(Project.connect(served, token(), folder=tmp_path / "theirs")) as theirs,
+    ):
+        source = mine.commit(sales_of(0), "sales")
+        assert source.receipt.verify().valid
+        result = theirs.commit(pd.DataFrame({"total": [1]}), "total")
+        statement = {"version": 1, "kind": "asserted", "inputs": [source.id], "outputs": [result.id]}
+        theirs.ledger.append(AssertedEntry(statement=statement, reason="by hand", code="x"), verifier=None)
+        assert [receipt.status for receipt in mine.history(source)] == ["committed", "asserted"]
+
+
+def test_an_old_result_that_only_its_dates_tell_apart_continues_its_trail(tmp_path):
+    def night_of(day):
+        return sales_of(0).assign(day=pd.Timestamp(2027, 1, day))
+
+    with closing(Project.open(tmp_path / "project")) as project:
+        run_night(project, night_of(1)).to_csv(tmp_path / "first.csv", index=False)
+        for day in range(2, 8):
+            run_night(project, night_of(day))
+    with closing(Project.open(tmp_path / "project")) as project:
+        copy = project.commit(pd.read_csv(tmp_path / "first.csv"), "copy")
+        assert is_result_of_a_step(project.workspace, copy.id)
+
+        changed = run_night(project, night_of(8)).assign(amount=[1, 2, 3, 4])
+    with closing(Project.open(tmp_path / "project")) as project:
+        reason = why_new_source(project.workspace, project.commit(changed, "changed").id)
+        assert "does not continue the trail of `large" in reason
+
+
+def test_the_outlines_of_a_vault_of_version_2_are_found(tmp_path):
+    outlines = [Outline.of(from_frame(sales_of(night))) for night in range(12)]
+    path = tmp_path / "vault.sqlite"
+    with closing(Vault.open(path)) as vault:
+        for number, outline in enumerate(outlines):
+            outline.save(vault, f"{number:064}")
+    with closing(sqlite3.connect(path)) as database:
+        terms = sorted(database.execute("SELECT * FROM search_terms"))
+        database.executescript(
+            "DROP TABLE search_terms; DROP INDEX openings_by_name; PRAGMA user_version = 2"
+        )
+
+    with closing(Vault.open(path)) as vault:
+        found = [int(outline.dataset_id) for outline in outlines[0].lookalikes(vault)]
+    assert found == [0, 11, 10, 9, 8]
+    with closing(sqlite3.connect(path)) as database:
+        assert sorted(database.execute("SELECT * FROM search_terms")) == terms
