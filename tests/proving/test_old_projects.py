@@ -8,9 +8,8 @@ import pandas as pd
 import pytest
 
 import zkp_nb as zkp
-from tests.server.conftest import served as served
-from tests.server.conftest import settings as settings
 from tests.server.conftest import token
+from tests.stories.register.conftest import running_node
 from zkp_nb.formats.records import AssertedEntry
 from zkp_nb.proving.project import Project
 from zkp_nb.proving.project.outlines import Outline
@@ -30,6 +29,12 @@ def run_night(project, sales):
     large = sales[sales.amount >= 100].reset_index(drop=True)
     project.prove(large, LARGE, name="large", parents=sales)
     return large
+
+
+@pytest.fixture
+def served(tmp_path):
+    with running_node(tmp_path / "node") as node:
+        yield node.url
 
 
 @pytest.fixture

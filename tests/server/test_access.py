@@ -27,6 +27,8 @@ ROLE_OF: tuple[tuple[str, str, tuple[str, ...]], ...] = (
     ("GET", "/api/v1/log", ("reader",)),
     ("GET", f"/api/v1/records?dataset={'0' * 64}", ("reader",)),
     ("GET", f"/api/v1/lineage?dataset={'0' * 64}", ("reader",)),
+    ("GET", "/api/v1/names?name=sales", ("reader",)),
+    ("GET", f"/api/v1/datasets/{'0' * 64}/relatives", ("reader",)),
     ("POST", "/api/v1/batches", ("submitter",)),
     ("GET", "/api/v1/checkpoint", ("reader",)),
     ("GET", "/api/v1/inclusion/0", ("reader",)),

@@ -3,10 +3,10 @@
 from __future__ import annotations
 
 import json
-from collections.abc import Sequence
-from contextlib import closing
+from collections.abc import Iterator, Sequence
+from contextlib import closing, contextmanager
 from pathlib import Path
-from typing import TYPE_CHECKING
+from typing import TYPE_CHECKING, cast
 
 import click
 
@@ -46,22 +46,28 @@ def log(limit: int, audited: Sequence[Path], as_json: bool, folder: Path) -> Non
 
     With ZKP_NB_SERVER, it reads that server, and needs no project.
     """
+    if audited and (as_json or not current_connection().server):
+        raise click.UsageError("--audit needs the ledger's address in ZKP_NB_SERVER, and excludes --json.")
+    with opened_ledger(folder) as ledger:
+        if audited:
+            _audit(cast("RemoteLedger", ledger), audited)
+        else:
+            _list(ledger, limit, as_json)
+
+
+@contextmanager
+def opened_ledger(folder: Path) -> Iterator[Ledger | RemoteLedger]:
+    """Yields the ledger of the server in ZKP_NB_SERVER, or else that of a project."""
     from zkp_nb.proving.project import is_project
 
     connection = current_connection()
-    server = connection.server
-    if audited and (as_json or not server):
-        raise click.UsageError("--audit needs the ledger's address in ZKP_NB_SERVER, and excludes --json.")
-    if server:
+    if connection.server:
         from zkp_nb.ledger.remote import RemoteLedger
 
-        with closing(RemoteLedger(server, connection.token)) as ledger:
-            if audited:
-                _audit(ledger, audited)
-            else:
-                _list(ledger, limit, as_json)
+        with closing(RemoteLedger(connection.server, connection.token)) as ledger:
+            yield ledger
     elif is_project(folder):
-        _list(open_project(folder).ledger, limit, as_json)
+        yield open_project(folder).ledger
     else:
         raise ZkpError(
             f"There is no project in {folder}.",
@@ -78,9 +84,11 @@ def _list(ledger: Ledger | RemoteLedger, limit: int, as_json: bool) -> None:
         return
     say(f"ledger {ledger.id}, {ledger.size:,} {'entry' if ledger.size == 1 else 'entries'}")
     say(f"key    {ledger.key}")
+    width = max((len(line.submitter) for line in lines), default=0)
     for line in lines:
         grade = grade_of_line(line)
-        say(f"{line.index:>6,}  {line.when:<20}  {SHAPES[grade]} {grade:<9}  {line.text}")
+        who = f"{line.submitter:<{width}}  " if width else ""
+        say(f"{line.index:>6,}  {line.when:<20}  {who}{SHAPES[grade]} {grade:<9}  {line.text}")
 
 
 def _audit(ledger: RemoteLedger, files: Sequence[Path]) -> None:

@@ -10,6 +10,7 @@ from typing import Annotated, TypeAlias
 from pydantic import ConfigDict, Field, TypeAdapter, ValidationError
 
 from zkp_nb.errors import LedgerError
+from zkp_nb.formats.deliveries import DeliveryEntry
 from zkp_nb.formats.documents import first_error_text, sha256_hex
 from zkp_nb.formats.records import (
     AssertedEntry,
@@ -23,12 +24,18 @@ from zkp_nb.formats.records import (
 from zkp_nb.formats.register import RegisterEntry
 
 StoredEntry: TypeAlias = Annotated[
-    DatasetEntry | ProofEntry | AssertedEntry | RegisterEntry, Field(discriminator="kind")
+    DatasetEntry | ProofEntry | AssertedEntry | DeliveryEntry | RegisterEntry, Field(discriminator="kind")
 ]
 """Any entry of a log, including those that a server writes for its register."""
 
 _Leaf: TypeAlias = (
-    DatasetEntry | ProofEntry | AssertedEntry | RegisterEntry | HashedDatasetLeaf | HashedProofLeaf
+    DatasetEntry
+    | ProofEntry
+    | AssertedEntry
+    | DeliveryEntry
+    | RegisterEntry
+    | HashedDatasetLeaf
+    | HashedProofLeaf
 )
 _LEAVES: TypeAdapter[_Leaf] = TypeAdapter(
     Annotated[_Leaf, Field(discriminator="kind")],

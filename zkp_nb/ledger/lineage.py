@@ -25,9 +25,13 @@ def lineage_of(reader: LogReader, datasets: Sequence[str]) -> tuple[list[int], b
     return sorted(found), True
 
 
-def ancestry_of(reader: LogReader, datasets: Sequence[str]) -> list[int]:
-    """The indices, ascending, of all steps to some datasets, and of the facts about the tables on the way."""
-    ancestors: dict[str, None] = {}
+def ancestry_of(reader: LogReader, datasets: Sequence[str], sources: Iterable[str] = ()) -> list[int]:
+    """The indices, ascending, of all steps to some datasets, and of the facts about the tables on the way.
+
+    Args:
+        sources: tables whose own origin is left out.
+    """
+    ancestors: dict[str, None] = dict.fromkeys(sources)
     found = {*_walk(reader, datasets, "outputs", "inputs", ancestors)}
     # A fact about floats is stated about a rounded copy.
     copies = [child for dataset in ancestors for child in reader.children_with_facts(dataset)]

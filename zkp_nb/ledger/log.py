@@ -19,6 +19,7 @@ from types import TracebackType
 from typing import Final
 
 from zkp_nb.errors import LedgerError, LedgerInconsistent
+from zkp_nb.formats.deliveries import DeliveryEntry
 from zkp_nb.formats.leaves import StoredEntry, parse_leaf
 from zkp_nb.formats.merkle import leaf_hash, verify_consistency, verify_inclusion
 from zkp_nb.formats.note import Checkpoint, open_checkpoint
@@ -41,6 +42,10 @@ from zkp_nb.ledger.store import LogReader, LogStore, LogWriter, StoredLeaf
 from zkp_nb.storage.sqlite import BUSY_TIMEOUT
 
 AnyEntry = DatasetEntry | ProofEntry | AssertedEntry
+"""An entry that has a receipt."""
+
+ClientEntry = AnyEntry | DeliveryEntry
+"""An entry that a client can append."""
 
 MAX_BATCH: Final = 256
 """Most entries in one request to a server."""
@@ -76,12 +81,14 @@ class LoggedEntry:
         entry: the entry.
         logged_at: when it was taken, RFC 3339 UTC; not covered by any proof.
         submitter: who submitted it, as a server reports it; empty if unknown. Not covered by any proof.
+        submitter_name: the same for people: the label of a key, or the subject of a token.
     """
 
     index: int
     entry: StoredEntry
     logged_at: str
     submitter: str = ""
+    submitter_name: str = ""
 
 
 @dataclass(frozen=True)
@@ -119,6 +126,8 @@ class _Submission:
 
     def datasets(self) -> list[str]:
         """Ids of the datasets that the entry names, each once, in its order."""
+        if isinstance(self.entry, DeliveryEntry):
+            return list(self.entry.tables)
         return list(dict.fromkeys(dataset for ids in self.named.values() for dataset in ids))
 
     def mentions(self) -> set[tuple[str, str]]:
@@ -181,11 +190,11 @@ class Ledger:
         with self._store.reading() as reader:
             return reader.size()
 
-    def append(self, entry: AnyEntry, *, verifier: Verifier) -> int:
+    def append(self, entry: ClientEntry, *, verifier: Verifier) -> int:
         """Append one entry; see `extend`. Returns its index."""
         return self.extend([entry], verifier=verifier)[0]
 
-    def extend(self, entries: Sequence[AnyEntry], *, verifier: Verifier) -> tuple[int, ...]:
+    def extend(self, entries: Sequence[ClientEntry], *, verifier: Verifier) -> tuple[int, ...]:
         """Append entries in one commit, all or none. Durable when this returns.
 
         An entry that is already in the log keeps its index. An entry may name datasets that precede it in the
@@ -204,11 +213,11 @@ class Ledger:
         self._verify_new(submissions, verifier)  # outside of the transaction: others may append meanwhile
         return tuple(placed.index for placed in self._commit(submissions, ()))
 
-    def extend_verified(self, entries: Sequence[AnyEntry], submitters: Sequence[str]) -> list[Placed]:
+    def extend_verified(self, entries: Sequence[ClientEntry], submitters: Sequence[str]) -> list[Placed]:
         """As `extend`, for entries that passed `verify_all`. The same commit records who submitted each."""
         return self._commit([_Submission.of(entry) for entry in entries], submitters)
 
-    def verify(self, entry: AnyEntry, *, verifier: Verifier) -> None:
+    def verify(self, entry: ClientEntry, *, verifier: Verifier) -> None:
         """Verify an entry as `append` would; one that is already in the log was verified when it was
         appended.
 
@@ -218,11 +227,11 @@ class Ledger:
         """
         self.verify_all([entry], verifier=verifier)
 
-    def verify_all(self, entries: Sequence[AnyEntry], *, verifier: Verifier) -> None:
+    def verify_all(self, entries: Sequence[ClientEntry], *, verifier: Verifier) -> None:
         """Verify entries as `extend` would; see `verify`."""
         self._verify_new([_Submission.of(entry) for entry in entries], verifier)
 
-    def index_of(self, entry: AnyEntry) -> int | None:
+    def index_of(self, entry: ClientEntry) -> int | None:
         """The index of exactly this entry; None if it is not in the log."""
         with self._store.reading() as reader:
             return reader.index_of(leaf_hash(entry.leaf()))
@@ -315,6 +324,8 @@ class Ledger:
             entry = _logged(_leaf_at(reader, index)).entry
             if isinstance(entry, RegisterEntry):
                 raise LedgerError(f"Entry {index} belongs to the register, and has no receipt.")
+            if isinstance(entry, DeliveryEntry):
+                raise LedgerError(f"Entry {index} records a delivery, and has no receipt.")
             steps = self._steps(reader, entry)
             datasets = []
             if not isinstance(entry, DatasetEntry):

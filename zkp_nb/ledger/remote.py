@@ -15,10 +15,11 @@ from contextlib import suppress
 from pathlib import Path
 from typing import Any, Final
 
-from pydantic import TypeAdapter
+from pydantic import TypeAdapter, ValidationError
 from tenacity import Retrying, retry_if_result, stop_after_delay, wait_fixed
 
 from zkp_nb.errors import LedgerError, LedgerInconsistent, ReceiptError
+from zkp_nb.formats.deliveries import DELIVERY_FORMAT
 from zkp_nb.formats.leaves import StoredEntry, wrap_entry_errors
 from zkp_nb.formats.merkle import leaf_hash, verify_inclusion
 from zkp_nb.formats.note import Checkpoint, VerifierKey, decode_base64, open_checkpoint
@@ -34,8 +35,9 @@ from zkp_nb.formats.records import (
 )
 from zkp_nb.ledger.http import AnswerTooLarge, Http, Refused, newest_format_in, nonsense, safe_urls
 from zkp_nb.ledger.lineage import MAX_DATASETS
-from zkp_nb.ledger.log import MAX_BATCH, AnyEntry, Lineage, LoggedEntry, UnknownDataset, Verifier
+from zkp_nb.ledger.log import MAX_BATCH, ClientEntry, Lineage, LoggedEntry, UnknownDataset, Verifier
 from zkp_nb.ledger.recent_entries import ORIGIN_ROLES, RecentEntries, with_roles
+from zkp_nb.ledger.relatives import MAX_PAGE, MAX_RELATIVES, Question, RelativesPage
 from zkp_nb.ledger.remote_records import RecordCache
 from zkp_nb.util.encoding import decode_text
 from zkp_nb.util.files import data_folder, write_atomically
@@ -125,7 +127,7 @@ class RemoteLedger:
         self.recent.clear()
         return self._known.observe(self).size
 
-    def append(self, entry: AnyEntry, *, verifier: Verifier) -> int:
+    def append(self, entry: ClientEntry, *, verifier: Verifier) -> int:
         """Append one entry, and check its inclusion in the log.
 
         A proof is verified here first, and again by the server. The request is idempotent, and is retried
@@ -141,13 +143,13 @@ class RemoteLedger:
         """
         return self.extend([entry], verifier=verifier)[0]
 
-    def extend(self, entries: Sequence[AnyEntry], *, verifier: Verifier) -> tuple[int, ...]:
+    def extend(self, entries: Sequence[ClientEntry], *, verifier: Verifier) -> tuple[int, ...]:
         """Append entries as `append` does, in as few requests as fit. Returns their indices.
 
         An entry may name datasets that precede it. Each request is logged whole or not at all.
         """
         preceding: dict[str, DatasetRecord] = {}
-        batches: list[list[AnyEntry]] = []
+        batches: list[list[ClientEntry]] = []
         room = 0
         for entry in entries:
             entry.leaf()  # refuses one that is too large
@@ -167,7 +169,7 @@ class RemoteLedger:
             self.recent.clear()  # The server may have logged what it did not answer.
             raise
 
-    def index_of(self, entry: AnyEntry) -> int | None:
+    def index_of(self, entry: ClientEntry) -> int | None:
         """The index of exactly this entry; None if it is not in the log."""
         leaf = entry.leaf()
         if (index := self._appended.get(leaf_hash(leaf))) is not None:
@@ -246,6 +248,35 @@ class RemoteLedger:
         self._records.note([entry])
         return entry.record
 
+    def named(self, name: str, limit: int) -> list[DatasetRecord]:
+        """The newest tables with a name or an id prefix, the newest first, as the server lists them."""
+        self._require_answers()
+        listed = self._http.json("/api/v1/names", params={"name": name, "limit": limit})
+        entries = map(_dataset_entry, _list(listed, "records"))
+        return [entry.record for entry in entries if isinstance(entry, DatasetEntry)]
+
+    def relatives(self, question: Question, start: int, size: int | None) -> RelativesPage:
+        """A page of the tables that came from a table, or that it came from, as the server lists them."""
+        self._require_answers()
+        query = {"direction": question.direction, "column": question.column, "start": start, "size": size}
+        params = {name: value for name, value in query.items() if value is not None}
+        try:
+            page = RelativesPage.model_validate(
+                self._http.json(f"/api/v1/datasets/{question.table}/relatives", params=params)
+            )
+        except ValidationError:
+            raise nonsense() from None
+        if page.next not in (None, start + MAX_PAGE) or start > MAX_RELATIVES:
+            raise nonsense()
+        return page
+
+    def _require_answers(self) -> None:
+        if self._newest_format < DELIVERY_FORMAT:
+            raise LedgerError(
+                "The server cannot answer what came from a table.",
+                todo="Ask its operator to upgrade every node, or give `zkp trace` the receipts.",
+            )
+
     def checkpoint(self, size: int | None = None) -> bytes:
         """The current signed checkpoint, or the one signed at `size`, as the server returns it.
 
@@ -301,7 +332,7 @@ class RemoteLedger:
         self._accept(receipt.checkpoint.encode())
         return receipt
 
-    def _submit(self, batch: Sequence[AnyEntry]) -> list[int]:
+    def _submit(self, batch: Sequence[ClientEntry]) -> list[int]:
         """Append a batch. The answer carries all proofs that the client needs, so it takes one request."""
         seen = self._newest
         listed = b"[" + b",".join(entry.canonical() for entry in batch) + b"]"
@@ -346,7 +377,7 @@ class RemoteLedger:
             created=utc_now(),
         )
 
-    def _submit_alone(self, entry: AnyEntry) -> int:
+    def _submit_alone(self, entry: ClientEntry) -> int:
         body = canonical_object({"entry": entry.canonical(), **self._key_for([entry])})
         index = _integer(
             self._http.json("/api/v1/entries", method="POST", content=body, headers=_JSON).get("index")
@@ -356,7 +387,7 @@ class RemoteLedger:
         self.recent.note_appended(LoggedEntry(index, entry, utc_now()))
         return index
 
-    def _key_for(self, entries: Sequence[AnyEntry]) -> dict[str, bytes]:
+    def _key_for(self, entries: Sequence[ClientEntry]) -> dict[str, bytes]:
         if self._verification_key is None or not any(isinstance(each, ProofEntry) for each in entries):
             return {}
         return {"verification_key": canonical_json(base64.b64encode(self._verification_key()).decode())}
@@ -460,7 +491,8 @@ def _logged(document: object) -> LoggedEntry:
     if not isinstance(document, dict) or not isinstance(document.get("logged_at"), str):
         raise nonsense()
     index, submitter = _integer(document.get("index")), str(document.get("submitter") or "")
-    return LoggedEntry(index, _entry(document.get("entry")), document["logged_at"], submitter)
+    name = str(document.get("submitter_name") or submitter)
+    return LoggedEntry(index, _entry(document.get("entry")), document["logged_at"], submitter, name)
 
 
 def _dataset_entry(record: object) -> StoredEntry:

@@ -32,7 +32,7 @@ class RecordCache:
             for entry in entries:
                 if isinstance(entry, DatasetEntry):
                     self._records[entry.record.id] = entry.record
-                elif entry.kind != "register":
+                elif entry.kind not in ("register", "delivery"):
                     self._expected |= {each: None for ids in entry.named().values() for each in ids}
             for kept in (self._records, self._expected):
                 for oldest in list(islice(kept, max(0, len(kept) - _CAPACITY))):

@@ -87,6 +87,11 @@ class LogRows:
     def submitters(self, indices: Sequence[int]) -> dict[int, str]:
         return dict(self._among("SELECT idx, subject FROM submitters WHERE idx", indices))
 
+    def submitter_names(self, indices: Sequence[int]) -> dict[int, str]:
+        named = "submitters LEFT JOIN submitter_names USING (subject)"
+        query = f"SELECT idx, coalesce(name, subject) FROM {named} WHERE idx"
+        return dict(self._among(query, indices))
+
     def leaves(self, start: int, limit: int) -> list[StoredLeaf]:
         rows = self._connection.execute(
             "SELECT idx, leaf_hash, leaf, record, logged_at FROM leaves LEFT JOIN records USING (idx)"
@@ -156,6 +161,7 @@ class LogRows:
         # Outside the versioned schema: older releases ignore the table, so they can run beside this one.
         execute = self._connection.execute
         execute("CREATE TABLE IF NOT EXISTS submitters (idx INTEGER PRIMARY KEY, subject TEXT NOT NULL)")
+        execute("CREATE TABLE IF NOT EXISTS submitter_names (subject TEXT PRIMARY KEY, name TEXT NOT NULL)")
         return execute("SELECT 1 FROM submitters LIMIT 1").fetchone() is not None
 
     def add_submitters(self, submitters: Sequence[tuple[int, str]]) -> None:
@@ -163,6 +169,12 @@ class LogRows:
             self._connection.executemany(
                 "INSERT INTO submitters VALUES (?, ?) ON CONFLICT DO NOTHING", submitters
             )
+
+    def name_submitter(self, subject: str, name: str) -> None:
+        self._connection.execute(
+            "INSERT INTO submitter_names VALUES (?, ?) ON CONFLICT (subject) DO UPDATE SET name = excluded.name",
+            (subject, name),
+        )
 
     def add_hashes(self, start: int, hashes: Sequence[bytes]) -> None:
         self._connection.executemany("INSERT INTO hashes VALUES (?, ?)", enumerate(hashes, start))

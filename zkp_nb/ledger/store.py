@@ -48,6 +48,9 @@ class LogReader(Protocol):
     def submitters(self, indices: Sequence[int]) -> dict[int, str]:
         """Who submitted these entries, by index; only after `LogWriter.prepare_submitters`."""
 
+    def submitter_names(self, indices: Sequence[int]) -> dict[int, str]:
+        """As `submitters`, with the name of each submitter whose name is known."""
+
     def leaves(self, start: int, limit: int) -> list[StoredLeaf]:
         """At most `limit` leaves from index `start`, ascending."""
 
@@ -87,6 +90,9 @@ class LogWriter(LogReader, Protocol):
 
     def add_submitters(self, submitters: Sequence[tuple[int, str]]) -> None:
         """Record who submitted entries, as (index, subject). The first record of an entry stands."""
+
+    def name_submitter(self, subject: str, name: str) -> None:
+        """Records what to call a submitter."""
 
     def add_hashes(self, start: int, hashes: Sequence[bytes]) -> None:
         """Append node hashes at positions `start` and following."""

@@ -130,6 +130,8 @@ def write_delivery(
     if with_setup:
         files |= _setup(next(iter(records.values())).srs_id)
     replaced = _write(target, files, trail)
+    with session.lock:
+        session.project().workspace.recorder.log_delivery(record.id for record in records.values())
     return SavedTrail.of(target, trail, _replacement_sentence(replaced, files), warnings)
 
 

@@ -206,7 +206,8 @@ def _own_tables(project: Project) -> list[str]:
 
 
 def _outputs(logged: LoggedEntry) -> Sequence[str]:
-    return () if logged.entry.kind == "register" else output_ids(logged.entry)
+    entry = logged.entry
+    return () if entry.kind == "register" or entry.kind == "delivery" else output_ids(entry)
 
 
 def needed_entries(

@@ -13,7 +13,7 @@ import json
 import re
 import secrets
 from collections.abc import Mapping
-from dataclasses import dataclass
+from dataclasses import dataclass, field
 from pathlib import Path
 from typing import Any, Final, Literal, get_args
 
@@ -27,6 +27,7 @@ from zkp_nb.server.problems import Problem
 from zkp_nb.server.settings import SecretsSection, SecuritySection, SettingsError
 from zkp_nb.server.state import ApiKey, NodeState
 from zkp_nb.util.encoding import decode_text
+from zkp_nb.util.text import printable
 
 Role = Literal["reader", "submitter", "prover", "auditor", "admin"]
 """reader: read the log; submitter: append entries; prover: run proving jobs; auditor: read the audit log and
@@ -42,11 +43,21 @@ _API_KEY: Final = re.compile(r"zkp_([0-9a-f]{16})_([A-Za-z0-9_-]{43})")
 _CHALLENGE: Final = {"WWW-Authenticate": 'Bearer realm="zkp"'}
 
 
+_LONGEST_NAME: Final = 100
+
+
 @dataclass(frozen=True)
 class Caller:
-    """An authenticated caller: a name that is safe to log, the roles in the home namespace, and those in each one."""
+    """An authenticated caller.
+
+    Attributes:
+        subject: an id that is safe to log.
+        name: the label of their key, or the `sub` of their token. Readers of their namespace see it.
+        roles, grants: the roles in the home namespace, and those in each one.
+    """
 
     subject: str
+    name: str = field(repr=False)
     roles: frozenset[Role]
     grants: Mapping[str, frozenset[Role]]
 
@@ -112,7 +123,7 @@ class Authenticator:
             raise _refused("The API key is not known.")
         if key.revoked is not None or (key.expires is not None and key.expires <= utc_now()):
             raise _refused("The API key is revoked or has expired.")
-        return self._granted(f"key:{key.id}", {key.namespace: key.roles})
+        return self._granted(f"key:{key.id}", key.label, {key.namespace: key.roles})
 
     def _by_jwt(self, text: str) -> Caller:
         algorithms = [_specified(name) for name in self._settings.jwt_algorithms]
@@ -128,11 +139,15 @@ class Authenticator:
             raise _refused("The token is refused: malformed.") from None
         granted = token.claims.get("roles")
         subject = hashlib.sha256(str(token.claims["sub"]).encode()).hexdigest()[:16]
-        return self._granted(f"jwt:{subject}", granted if isinstance(granted, dict) else {})
+        return self._granted(
+            f"jwt:{subject}", str(token.claims["sub"]), granted if isinstance(granted, dict) else {}
+        )
 
-    def _granted(self, subject: str, granted: Mapping[str, object]) -> Caller:
+    def _granted(self, subject: str, own_name: str, granted: Mapping[str, object]) -> Caller:
         grants = {name: roles for name, names in granted.items() if (roles := _roles(names))}
-        return Caller(subject, grants.get(self._namespace, frozenset()), grants)
+        return Caller(
+            subject, printable(own_name)[:_LONGEST_NAME], grants.get(self._namespace, frozenset()), grants
+        )
 
     def _keys(self) -> KeySet:
         """All keys that may sign now; the file is read again when it was changed."""

@@ -82,7 +82,7 @@ def allow(*roles: Role, public: bool = False, home: bool = False) -> Callable[..
         named: str | None = request.scope["state"].get("namespace")
         if header is None and public and node.settings.security.public_reads and named in (None, own.name):
             await node.count(address)
-            return Access("anonymous", "anonymous", own)
+            return Access("anonymous", "anonymous", own, is_anonymous=True)
         try:
             caller = await node.work(node.authenticator.caller, header)
         except Problem as problem:
@@ -101,7 +101,7 @@ def allow(*roles: Role, public: bool = False, home: bool = False) -> Callable[..
         owner = caller.subject if audited is own else f"{name}/{caller.subject}"
         await node.count(owner, audited, caller.subject)
         if namespace is not None and granted.intersection(roles) and (namespace is own or not home):
-            return Access(caller.subject, owner, namespace)
+            return Access(caller.subject, owner, namespace, name=caller.name)
         needs = " or ".join(roles)
         await node.work(audited.state.audit, "role missing", caller.subject, needs=needs)
         if namespace is None:
@@ -184,7 +184,8 @@ async def answer_for_ever(
 ) -> Response:
     """What this address will have for ever: from memory, where somebody has asked for it before."""
     node, scope = node_of(request), request.scope
-    address = f"{caller.namespace.name} {scope['path']}?{scope['query_string'].decode('latin-1')}"
+    audience = "anyone" if caller.is_anonymous else "readers"  # Only readers see who submitted an entry.
+    address = f"{caller.namespace.name} {audience} {scope['path']}?{scope['query_string'].decode('latin-1')}"
     body = node.cache.get(address)
     if body is None:
         made = await node.work(make)

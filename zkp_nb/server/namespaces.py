@@ -9,13 +9,14 @@ from __future__ import annotations
 import re
 import threading
 from collections.abc import Callable, Iterator
-from dataclasses import dataclass
+from dataclasses import dataclass, field
 from typing import Final
 
 from starlette.datastructures import URL, MutableHeaders
 from starlette.types import ASGIApp, Message, Receive, Scope, Send
 
 from zkp_nb.ledger import Ledger
+from zkp_nb.ledger.names import create_name_index
 from zkp_nb.ledger.store import LogStore
 from zkp_nb.server.checked_sizes import create_checked_sizes
 from zkp_nb.server.register.tables import RegisterTables
@@ -41,13 +42,25 @@ class Namespace:
         self.ledger = Ledger(self.store)
         self.state: NodeState = storage.state
         self.sequencer = Sequencer(Ledger(self.written), storage.marks, storage.state)
+        self._names: dict[str, str] = {}
         with storage.written.writing() as writer:
             RegisterTables(writer).create()
             create_checked_sizes(writer)
+            create_name_index(writer)
             if not writer.prepare_submitters() and (size := writer.size()):
                 # The log is older than this table; its audit log knows who submitted each entry.
                 for page in _audited_submitters(self.state):
                     writer.add_submitters([(index, subject) for index, subject in page if index < size])
+
+    def note_name(self, subject: str, name: str) -> None:
+        """Stores what to call a submitter."""
+        with self.written.writing() as writer:
+            writer.name_submitter(subject, name)
+        self._names[subject] = name
+
+    def knows_name(self, subject: str, name: str) -> bool:
+        """Whether this node has stored that name. Never blocks."""
+        return self._names.get(subject) == name
 
 
 def _audited_submitters(state: NodeState) -> Iterator[list[tuple[int, str]]]:
@@ -66,11 +79,15 @@ class Access:
         subject: a name that is safe to log.
         owner: the same, qualified by the namespace outside the home namespace; it owns jobs and a quota.
         namespace: where the request acts.
+        is_anonymous: it has no token, and reads under the setting `public_reads`.
+        name: as in `Caller`.
     """
 
     subject: str
     owner: str
     namespace: Namespace
+    is_anonymous: bool = False
+    name: str = field(default="", repr=False)
 
 
 class Namespaces:

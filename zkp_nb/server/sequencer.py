@@ -19,7 +19,7 @@ from typing import Final
 from zkp_nb.errors import LedgerInconsistent, ZkpError
 from zkp_nb.formats.note import Checkpoint, split_note
 from zkp_nb.ledger import Ledger
-from zkp_nb.ledger.log import AnyEntry, Placed
+from zkp_nb.ledger.log import ClientEntry, Placed
 from zkp_nb.server.backups.config import Fenced
 from zkp_nb.server.spans import span
 from zkp_nb.server.state import NodeState
@@ -31,7 +31,7 @@ MAX_BATCH: Final = 1024
 
 @dataclass(frozen=True)
 class _Waiting:
-    entries: Sequence[AnyEntry]
+    entries: Sequence[ClientEntry]
     subject: str
     placed: Future[list[Placed]] = field(default_factory=Future)
     context: Context = field(default_factory=copy_context)
@@ -68,7 +68,7 @@ class Sequencer:
         if self._thread.is_alive():
             self._thread.join()
 
-    async def append(self, entries: Sequence[AnyEntry], subject: str) -> list[Placed]:
+    async def append(self, entries: Sequence[ClientEntry], subject: str) -> list[Placed]:
         """Append verified entries in one commit; durable, and in the audit log, when this returns.
 
         Raises:
@@ -157,7 +157,7 @@ class Sequencer:
             places = iter(self._append(entries, subjects))
         return [[next(places) for _ in each.entries] for each in batch]
 
-    def _append(self, entries: Sequence[AnyEntry], subjects: Sequence[str]) -> list[Placed]:
+    def _append(self, entries: Sequence[ClientEntry], subjects: Sequence[str]) -> list[Placed]:
         self.check()
         # Verified by whoever submitted them: verifying takes time, and here everybody waits.
         places = self._ledger.extend_verified(entries, subjects)

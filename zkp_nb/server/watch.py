@@ -19,7 +19,9 @@ from typing import TYPE_CHECKING, Final, get_args
 from cryptography import x509
 
 from zkp_nb.errors import LedgerError, LedgerInconsistent
+from zkp_nb.formats.receipt import VERSION
 from zkp_nb.ledger.fsck import check_entries
+from zkp_nb.ledger.names import index_next_names
 from zkp_nb.server.format_check import FormatCheck
 from zkp_nb.server.jobs.model import State
 from zkp_nb.server.logs import describe, log
@@ -52,12 +54,16 @@ class Watch:
 
     Args:
         node: to look at.
+
+    Attributes:
+        newest_format: the newest format version that every node read at the last look.
     """
 
     def __init__(self, node: Node) -> None:
         self._node = node
         self._readings: dict[str, _Reading] = {}
         self.formats = FormatCheck(node.namespaces)
+        self.newest_format = VERSION
         self._term: int | None = None
         settings = node.settings
         node.metrics.registry.register(
@@ -73,6 +79,10 @@ class Watch:
             self._node.metrics.certificate.labels(use).set(expiry)
         self._node.metrics.log_read.set(math.nan)
         usage.observers.add(self._node.metrics.transaction_ended)
+        with suppress(
+            LedgerError
+        ):  # Before it listens, so that it announces no format that another node lacks.
+            self._look_at_members()
         with suppress(LedgerError):  # With a short log, the node is ready as soon as it listens.
             self.formats.advance(LOOK_SECONDS)
         self._thread.start()
@@ -107,12 +117,21 @@ class Watch:
         self._compare(has_etcd)
         with suppress(LedgerError):
             self._read_new_entries()
+        with suppress(LedgerError):
+            self._index_names()
         metrics.ready.set(not node.ready())
 
     def _read_new_entries(self) -> None:
         self.formats.advance(_READING_SECONDS)
         while not (self.formats.has_reached_end or self._ending.is_set()):
             self.formats.advance(_READING_SECONDS)
+
+    def _index_names(self) -> None:
+        """Keeps up with the logs, so that a question by name finds little left to index."""
+        deadline = time.monotonic() + _READING_SECONDS
+        for namespace in filter(None, map(self._node.namespaces.opened, self._readings)):
+            while time.monotonic() < deadline and index_next_names(namespace.written):
+                pass
 
     def _run(self) -> None:
         while True:
@@ -131,6 +150,7 @@ class Watch:
             metrics.leader.set(1)
             return
         members = node.members.all()
+        self.newest_format = min([VERSION, *(member.newest_format for member in members)])
         metrics.members.set(len(members))
         metrics.leader.set(bool(members) and members[0].name == node.settings.cluster.node_id)
         if members:

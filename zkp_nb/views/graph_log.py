@@ -215,11 +215,11 @@ class _Reader:
 
     def _describe(self, project: Project, logged: LoggedEntry) -> _Entry:
         entry = logged.entry
-        bare = _Entry(logged.index, logged.logged_at, printable(logged.submitter))
+        bare = _Entry(logged.index, logged.logged_at, printable(logged.submitter_name))
         if isinstance(entry, DatasetEntry):
             self._records[entry.record.id] = entry.record
             return replace(bare, records={entry.record.id: entry.record})
-        if entry.kind == "register":
+        if entry.kind == "register" or entry.kind == "delivery":
             return bare
         named = entry.named()
         mentioned = (table for tables in named.values() for table in tables)

@@ -25,6 +25,7 @@ SHAPES: Final = {
     "asserted": "~",
     "committed": "●",
     "filed": "■",
+    "delivered": "■",
     "refused": "✗",
     "pending": "…",
     "failed": "✗",

@@ -7,6 +7,8 @@ from functools import partial
 from typing import TYPE_CHECKING, Literal
 
 from zkp_nb.circuits.exactness import weaknesses
+from zkp_nb.circuits.naming import fence
+from zkp_nb.circuits.wording import listed
 from zkp_nb.errors import StatementError
 from zkp_nb.formats.records import DatasetEntry, ProofEntry
 from zkp_nb.ledger import Ledger, LoggedEntry
@@ -23,14 +25,15 @@ if TYPE_CHECKING:
 
 @dataclass(frozen=True)
 class LogLine:
-    """One entry of the ledger, for people."""
+    """One entry of the ledger, for people. `submitter` is the word of a server, and empty without one."""
 
     index: int
     when: str
-    status: Status | Literal["filed", "unreadable"]
+    status: Status | Literal["filed", "delivered", "unreadable"]
     sentence: str
     exact: bool = False
     reason: str = ""
+    submitter: str = ""
 
     @property
     def text(self) -> str:
@@ -53,7 +56,17 @@ def latest_log_lines(ledger: Ledger | RemoteLedger, limit: int) -> list[LogLine]
 def _log_line(ledger: Ledger | RemoteLedger, logged: LoggedEntry) -> LogLine | None:
     entry, named = logged.entry, logged.entry.named()
     if entry.kind == "register":
-        return LogLine(logged.index, logged.logged_at, "filed", event_sentence(entry.event))
+        return LogLine(
+            logged.index,
+            logged.logged_at,
+            "filed",
+            event_sentence(entry.event),
+            submitter=logged.submitter_name,
+        )
+    if entry.kind == "delivery":
+        names = listed(fence(ledger.dataset(table).name) for table in entry.tables)
+        sentence = f"A delivery holds {names}."
+        return LogLine(logged.index, logged.logged_at, "delivered", sentence, submitter=logged.submitter_name)
     if isinstance(entry, DatasetEntry) and entry.record.version == 5:
         return None  # A witness table. Those of earlier releases keep their lines.
     ids = () if isinstance(entry, DatasetEntry) else {dataset for role in named.values() for dataset in role}
@@ -66,6 +79,7 @@ def _log_line(ledger: Ledger | RemoteLedger, logged: LoggedEntry) -> LogLine | N
         sentence_of(entry, records),
         exact,
         asserted_reason(entry),
+        logged.submitter_name,
     )
 
 

@@ -58,6 +58,7 @@ from zkp_nb.verification.trust import Origin, setup_origin
 from zkp_nb.verification.verdict import AnyReceipt, read_receipt
 
 if TYPE_CHECKING:
+    from zkp_nb.ledger.questions import Relatives
     from zkp_nb.ledger.remote import RemoteLedger
     from zkp_nb.proving.project.derivations import Derivation
 
@@ -646,6 +647,43 @@ class Project:
             [(0, 'committed')]
         """
         return latest_log_lines(self._ledger, limit)
+
+    def descendants(self, table: str, *, column: str | None = None) -> Relatives:
+        """Returns the tables of the ledger that came from a table, or from one of its columns, the nearest first.
+
+        Each has its `name`, `id`, `rows`, `grade`, `made` and `deliveries`. Their proofs are verified. On a server,
+        the list has your teammates' tables too, and its names and dates are the server's word.
+
+        Args:
+            table: its name, or at least 16 digits of its id. Of a table's versions, a name means the newest.
+
+        Raises:
+            LedgerError: no table matches or several do, or the receipts do not bear the answer out.
+
+        Examples:
+            >>> project = zkp.Project("audit")
+            >>> loans = pd.DataFrame({"age": [17, 40, 65]})
+            >>> _ = project.commit(loans, "loans")
+            >>> _ = project.prove(loans.head(2), [zkp.slice(0, 2)], name="first", parents=loans)
+            >>> [(table.name, table.grade) for table in project.descendants("loans")]
+            [('first', 'proven')]
+        """
+        from zkp_nb.ledger.questions import Asker
+
+        return Asker(self._ledger).relatives(table, "descendants", column)
+
+    def ancestors(self, table: str) -> Relatives:
+        """Returns the tables of the ledger that a table came from, as `descendants` does.
+
+        Examples:
+            >>> project = zkp.Project("audit")
+            >>> _ = project.commit(pd.DataFrame({"age": [17, 40, 65]}), "loans")
+            >>> len(project.ancestors("loans"))
+            0
+        """
+        from zkp_nb.ledger.questions import Asker
+
+        return Asker(self._ledger).relatives(table, "ancestors")
 
     def receipt(self, index: int) -> Receipt:
         """Returns the receipt of the ledger entry at an index.

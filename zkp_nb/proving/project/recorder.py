@@ -4,7 +4,7 @@ from __future__ import annotations
 
 import base64
 import time
-from collections.abc import Mapping, Sequence
+from collections.abc import Iterable, Mapping, Sequence
 from contextlib import suppress
 from functools import partial
 from itertools import chain
@@ -12,6 +12,7 @@ from typing import TYPE_CHECKING, Final
 
 from zkp_nb.circuits.statement import Statement
 from zkp_nb.errors import EntryTooLarge, LedgerError
+from zkp_nb.formats.deliveries import DELIVERY_FORMAT, DeliveryEntry
 from zkp_nb.formats.records import (
     MAX_LARGE_ENTRY_BYTES,
     MAX_LEAF_BYTES,
@@ -177,6 +178,13 @@ class Recorder:
         if not self.is_dry and isinstance(self._ledger, Ledger):  # a remote one has done so itself
             self._logs.observe(self._ledger)
         return index
+
+    def log_delivery(self, dataset_ids: Iterable[str]) -> None:
+        """Logs that some tables were delivered together, unless a node of the server could not read that."""
+        if isinstance(self._ledger, Ledger) or self._ledger._newest_format >= DELIVERY_FORMAT:
+            self._ledger.append(DeliveryEntry.of(dataset_ids), verifier=self.verify)
+        if isinstance(self._ledger, Ledger):
+            self._logs.observe(self._ledger)
 
     def _dataset_record(self, table: str) -> DatasetRecord:
         return self._tables[table].record if table in self._tables else self._ledger.dataset(table)

@@ -2,13 +2,14 @@
 
 from __future__ import annotations
 
-from zkp_nb.server.api import admin, entries, health, jobs, log, register, submissions
+from zkp_nb.server.api import admin, entries, health, jobs, log, register, relatives, submissions
 
 routers = (
     health.router,
     log.router,
     submissions.router,
     entries.router,
+    relatives.router,
     register.router,
     jobs.router,
     admin.router,

@@ -26,7 +26,7 @@ from zkp_nb.server.http import (
     answer_json,
     node_of,
 )
-from zkp_nb.server.namespaces import Namespace
+from zkp_nb.server.namespaces import Access, Namespace
 from zkp_nb.server.problems import Problem, Responses, responses
 from zkp_nb.verification.trust import Origin, setup_origin
 
@@ -42,16 +42,21 @@ Limit = Annotated[int, Query(ge=1, le=MAX_PAGE)]
 DatasetIds = Annotated[
     list[Annotated[str, Field(pattern=r"^[0-9a-f]{64}$")]], Query(min_length=1, max_length=MAX_DATASETS)
 ]
-EntryKind = Literal["dataset", "proof", "asserted", "register"]
+EntryKind = Literal["dataset", "proof", "asserted", "delivery", "register"]
 EntryRole = Literal["dataset", "inputs", "outputs", "witnesses"]
 
 
 class EntryDocument(BaseModel):
-    """An entry. `logged_at` and `submitter` (null if unknown) are notes of the server; no proof covers them."""
+    """An entry. `logged_at` and `submitter` are notes of the server; no proof covers them.
+
+    `submitter_name` is the label of the submitter's key, or the `sub` of their token. Both are null if they are
+    unknown, or if the request has no token.
+    """
 
     index: int
     logged_at: str
     submitter: str | None = None
+    submitter_name: str | None = None
     entry: StoredEntry
 
 
@@ -115,21 +120,21 @@ async def list_entries(
 ) -> Response:
     """Entries from a cursor on. With `kind`, a page may be short before the log ends: see `next`."""
     node = node_of(request)
-    return answer_json(request, await node.work(_page, caller.namespace, start, limit, kind))
+    return answer_json(request, await node.work(_page, caller, start, limit, kind))
 
 
 @router.get("/proofs", response_model=PageDocument, responses=responses(), operation_id="listProofs")
 async def list_proofs(request: Request, caller: Reader, start: Start = 0, limit: Limit = 100) -> Response:
     """The proofs among the entries from a cursor on."""
     node = node_of(request)
-    return answer_json(request, await node.work(_page, caller.namespace, start, limit, "proof"))
+    return answer_json(request, await node.work(_page, caller, start, limit, "proof"))
 
 
 @router.get("/datasets", response_model=PageDocument, responses=responses(), operation_id="listDatasets")
 async def list_datasets(request: Request, caller: Reader, start: Start = 0, limit: Limit = 100) -> Response:
     """The datasets among the entries from a cursor on."""
     node = node_of(request)
-    return answer_json(request, await node.work(_page, caller.namespace, start, limit, "dataset"))
+    return answer_json(request, await node.work(_page, caller, start, limit, "dataset"))
 
 
 @router.get(
@@ -137,7 +142,7 @@ async def list_datasets(request: Request, caller: Reader, start: Start = 0, limi
 )
 async def get_entry(request: Request, caller: Reader, index: Index) -> Response:
     """One entry."""
-    return await answer_for_ever(request, caller, partial(_entry, caller.namespace, index))
+    return await answer_for_ever(request, caller, partial(_entry, caller, index))
 
 
 @router.get(
@@ -145,7 +150,7 @@ async def get_entry(request: Request, caller: Reader, index: Index) -> Response:
 )
 async def get_proof(request: Request, caller: Reader, index: Index) -> Response:
     """One entry, if it is a proof."""
-    return await answer_for_ever(request, caller, partial(_proof, caller.namespace, index))
+    return await answer_for_ever(request, caller, partial(_proof, caller, index))
 
 
 @router.get(
@@ -181,9 +186,7 @@ async def get_history(
 ) -> Response:
     """The entries that name a dataset, in any role or in those given."""
     node = node_of(request)
-    return answer_json(
-        request, await node.work(_history, caller.namespace, dataset_id, role or [], start, limit)
-    )
+    return answer_json(request, await node.work(_history, caller, dataset_id, role or [], start, limit))
 
 
 @router.get("/records", response_model=RecordList, responses=responses(), operation_id="listRecords")
@@ -195,7 +198,7 @@ async def list_records(request: Request, caller: Reader, dataset: DatasetIds) ->
 @router.get("/lineage", response_model=LineageDocument, responses=responses(), operation_id="getLineage")
 async def get_lineage(request: Request, caller: Reader, dataset: DatasetIds) -> Response:
     """The entries about these datasets, what they came from and what came from them."""
-    return answer_json(request, await node_of(request).work(_lineage, caller.namespace, dataset))
+    return answer_json(request, await node_of(request).work(_lineage, caller, dataset))
 
 
 @router.get(
@@ -230,21 +233,25 @@ def _document(logged: LoggedEntry) -> EntryDocument:
     return EntryDocument(index=logged.index, logged_at=logged.logged_at, entry=logged.entry)
 
 
-def _entry(namespace: Namespace, index: int) -> EntryDocument:
-    _require(namespace, index)
-    return _with_submitters(namespace, [_document(namespace.ledger.entry(index))])[0]
+def _entry(caller: Access, index: int) -> EntryDocument:
+    _require(caller.namespace, index)
+    return _with_submitters(caller, [_document(caller.namespace.ledger.entry(index))])[0]
 
 
-def _with_submitters(namespace: Namespace, documents: list[EntryDocument]) -> list[EntryDocument]:
-    with namespace.store.reading() as reader:
-        submitters = reader.submitters([each.index for each in documents])
+def _with_submitters(caller: Access, documents: list[EntryDocument]) -> list[EntryDocument]:
+    if caller.is_anonymous:
+        return documents
+    with caller.namespace.store.reading() as reader:
+        indices = [document.index for document in documents]
+        submitters, names = reader.submitters(indices), reader.submitter_names(indices)
     for each in documents:
         each.submitter = submitters.get(each.index)
+        each.submitter_name = names.get(each.index)
     return documents
 
 
-def _proof(namespace: Namespace, index: int) -> EntryDocument:
-    document = _entry(namespace, index)
+def _proof(caller: Access, index: int) -> EntryDocument:
+    document = _entry(caller, index)
     if not isinstance(document.entry, ProofEntry):
         raise Problem("not-found", f"Entry {index:,} is not a proof.")
     return document
@@ -258,10 +265,11 @@ def _require(namespace: Namespace, index: int) -> int:
     return size
 
 
-def _page(namespace: Namespace, start: int, limit: int, kind: EntryKind | None) -> PageDocument:
+def _page(caller: Access, start: int, limit: int, kind: EntryKind | None) -> PageDocument:
+    namespace = caller.namespace
     looked_at = listing(namespace.ledger, start, limit if kind is None else MAX_PAGE, _document)
     wanted = [each for each in looked_at if isinstance(each, Unreadable) or kind in (None, each.entry.kind)]
-    return _cut(namespace, wanted, limit, lambda: _after(namespace, start, len(looked_at)))
+    return _cut(caller, wanted, limit, lambda: _after(namespace, start, len(looked_at)))
 
 
 def _after(namespace: Namespace, start: int, looked_at: int) -> int | None:
@@ -269,29 +277,26 @@ def _after(namespace: Namespace, start: int, looked_at: int) -> int | None:
     return end if looked_at and end < namespace.ledger.size else None
 
 
-def _history(
-    namespace: Namespace, dataset: str, roles: list[EntryRole], start: int, limit: int
-) -> PageDocument:
+def _history(caller: Access, dataset: str, roles: list[EntryRole], start: int, limit: int) -> PageDocument:
+    namespace = caller.namespace
     _dataset(namespace, dataset)
     with namespace.store.reading() as reader:
         indices = [index for index in reader.naming(dataset, roles) if index >= start]
     found = [
         each for index in indices[: limit + 1] for each in listing(namespace.ledger, index, 1, _document)
     ]
-    return _cut(namespace, found, limit, lambda: None)
+    return _cut(caller, found, limit, lambda: None)
 
 
 def _cut(
-    namespace: Namespace,
+    caller: Access,
     found: list[EntryDocument | Unreadable],
     limit: int,
     otherwise: Callable[[], int | None],
 ) -> PageDocument:
     following = found[limit].index if len(found) > limit else otherwise()
     return PageDocument(
-        entries=_with_submitters(
-            namespace, [each for each in found[:limit] if isinstance(each, EntryDocument)]
-        ),
+        entries=_with_submitters(caller, [each for each in found[:limit] if isinstance(each, EntryDocument)]),
         next=following,
         unreadable=[each.index for each in found[:limit] if isinstance(each, Unreadable)],
     )
@@ -321,9 +326,9 @@ def _records(namespace: Namespace, datasets: list[str]) -> RecordList:
     return RecordList(records=records)
 
 
-def _lineage(namespace: Namespace, datasets: list[str]) -> LineageDocument:
-    found = namespace.ledger.lineage(datasets)
-    entries = _with_submitters(namespace, [_document(each) for each in found.entries])
+def _lineage(caller: Access, datasets: list[str]) -> LineageDocument:
+    found = caller.namespace.ledger.lineage(datasets)
+    entries = _with_submitters(caller, [_document(each) for each in found.entries])
     return LineageDocument(entries=entries, unreadable=found.unreadable, complete=found.complete)
 
 
@@ -335,6 +340,8 @@ def _receipt(cache: Cache, namespace: Namespace, index: int) -> bytes:
     entry = namespace.ledger.entry(index).entry
     if entry.kind == "register":
         raise Problem("not-found", f"Entry {index:,} belongs to the register, and has no receipt.")
+    if entry.kind == "delivery":
+        raise Problem("not-found", f"Entry {index:,} records a delivery, and has no receipt.")
     if isinstance(entry, DatasetEntry):
         srs_ids = {entry.record.srs_id}
     else:

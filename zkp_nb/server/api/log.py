@@ -13,7 +13,6 @@ from fastapi import APIRouter, Path, Query, Request
 from fastapi.responses import Response
 from pydantic import BaseModel
 
-from zkp_nb.formats.receipt import VERSION
 from zkp_nb.ledger import tree
 from zkp_nb.server.http import (
     BRIEF,
@@ -52,7 +51,7 @@ _BINARY: Final[Responses] = {
 
 
 class LogDocument(BaseModel):
-    """The log: its name, its public key (vkey), its number of entries, and the newest format that it takes."""
+    """The log: its name, public key (vkey) and number of entries, and the newest format that all its nodes read."""
 
     id: str
     key: str
@@ -80,10 +79,10 @@ class ConsistencyDocument(BaseModel):
 async def get_log(request: Request, caller: Reader) -> Response:
     """Name, key and size of the log."""
     ledger = caller.namespace.ledger
-    size = await node_of(request).work(lambda: ledger.size)
-    return answer_json(
-        request, LogDocument(id=ledger.id, key=ledger.key, size=size, newest_format=VERSION), BRIEF
-    )
+    node = node_of(request)
+    size = await node.work(lambda: ledger.size)
+    document = LogDocument(id=ledger.id, key=ledger.key, size=size, newest_format=node.watch.newest_format)
+    return answer_json(request, document, BRIEF)
 
 
 @router.get(

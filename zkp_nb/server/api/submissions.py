@@ -11,11 +11,12 @@ from fastapi.responses import Response
 from pydantic import BaseModel, ConfigDict, Field, ValidationError
 
 from zkp_nb.errors import LedgerError, SetupError
+from zkp_nb.formats.deliveries import DELIVERY_FORMAT
 from zkp_nb.formats.merkle import leaf_hash
 from zkp_nb.formats.note import NoteError, decode_base64
 from zkp_nb.formats.parsing import FailFastModel
-from zkp_nb.formats.records import DatasetEntry, Entry, ProofEntry, first_error_text
-from zkp_nb.ledger.log import MAX_BATCH, AnyEntry, UnknownDataset
+from zkp_nb.formats.records import DatasetEntry, ProofEntry, first_error_text
+from zkp_nb.ledger.log import MAX_BATCH, ClientEntry, UnknownDataset
 from zkp_nb.server.http import (
     IdempotencyKey,
     Submitter,
@@ -36,12 +37,15 @@ MAX_VERIFICATION_KEY: Final = 65_536
 """Longest verification key that is kept, in bytes."""
 
 
+Submitted = Annotated[ClientEntry, Field(discriminator="kind")]
+
+
 class _Body(FailFastModel):
     model_config = ConfigDict(extra="forbid")
 
     verification_key: str | None = None
 
-    def submitted(self) -> Sequence[AnyEntry]:
+    def submitted(self) -> Sequence[ClientEntry]:
         """Its entries."""
         raise NotImplementedError
 
@@ -49,9 +53,9 @@ class _Body(FailFastModel):
 class Submission(_Body):
     """An entry, and for a proof the setup's verification key (base64), unless the server was given it before."""
 
-    entry: Entry
+    entry: Submitted
 
-    def submitted(self) -> Sequence[AnyEntry]:
+    def submitted(self) -> Sequence[ClientEntry]:
         """Its entry."""
         return [self.entry]
 
@@ -62,10 +66,10 @@ class Batch(_Body):
     With `known_size`, the size of the last checkpoint that the client saw, the answer includes `evidence`.
     """
 
-    entries: Annotated[list[Entry], Field(min_length=1, max_length=MAX_BATCH)]
+    entries: Annotated[list[Submitted], Field(min_length=1, max_length=MAX_BATCH)]
     known_size: Annotated[int, Field(ge=0, le=2**53 - 1, strict=True)] | None = None
 
-    def submitted(self) -> Sequence[AnyEntry]:
+    def submitted(self) -> Sequence[ClientEntry]:
         """Its entries."""
         return self.entries
 
@@ -105,7 +109,7 @@ def _answers(model: type[BaseModel]) -> Responses:
     operation_id="submitEntry", responses=_answers(Accepted),
 )  # fmt: skip
 async def submit(request: Request, caller: Submitter, idempotency_key: IdempotencyKey = None) -> Response:
-    """Log a dataset record, a proof or an asserted change.
+    """Log a dataset record, a proof, an asserted change or a delivery.
 
     A proof is verified first; what does not verify is not logged. The answer is durable. The same entry has
     one index, however often it is sent.
@@ -165,12 +169,16 @@ def _parse(model: type[Body], body: bytes) -> tuple[Body, bytes | None]:
 
 
 async def _append(
-    node: Node, caller: Access, entries: Sequence[AnyEntry], key: bytes | None
+    node: Node, caller: Access, entries: Sequence[ClientEntry], key: bytes | None
 ) -> list[Accepted]:
     namespace = caller.namespace
+    if node.watch.newest_format < DELIVERY_FORMAT and any(entry.kind == "delivery" for entry in entries):
+        raise Problem("invalid", "A delivery can be logged once every node of the cluster is upgraded.")
     async with node.turn:
         if key is not None or not all(isinstance(each, DatasetEntry) for each in entries):
             await node.work(_verify, node, namespace, entries, key)
+        if not namespace.knows_name(caller.subject, caller.name):
+            await node.work(namespace.note_name, caller.subject, caller.name)
         with node.metrics.signing.time():
             places = await namespace.sequencer.append(entries, caller.subject)
     new = [entry for entry, placed in zip(entries, places, strict=True) if placed.new]
@@ -187,14 +195,14 @@ async def _append(
     ]
 
 
-def _uses(entry: AnyEntry, key: bytes) -> bool:
+def _uses(entry: ClientEntry, key: bytes) -> bool:
     """Whether this is the key of an entry's setup. For a proof, its verification shows that."""
     if isinstance(entry, DatasetEntry):
         return entry.record.srs_id == srs_id_of(key)
     return isinstance(entry, ProofEntry)
 
 
-def _verify(node: Node, namespace: Namespace, entries: Sequence[AnyEntry], key: bytes | None) -> None:
+def _verify(node: Node, namespace: Namespace, entries: Sequence[ClientEntry], key: bytes | None) -> None:
     records = any(isinstance(each, DatasetEntry) for each in entries)
     if key is not None and records and not any(_uses(each, key) for each in entries):
         raise SetupError("The verification key is not that of the setup which the record names.")

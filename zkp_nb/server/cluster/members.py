@@ -10,6 +10,7 @@ from dataclasses import dataclass
 from typing import TYPE_CHECKING, Final, Literal
 
 from zkp_nb.errors import LedgerError
+from zkp_nb.formats.receipt import VERSION
 from zkp_nb.server.jobs.model import node_of_worker
 from zkp_nb.server.logs import describe, log
 
@@ -25,6 +26,10 @@ _BEAT_SECONDS: Final = 2.0
 _FOLDER: Final = "nodes/"
 
 
+_FORMAT_OF_SILENT_NODES: Final = 11
+"""Nodes of 0.6.0 and earlier do not say which formats they read."""
+
+
 @dataclass(frozen=True)
 class Member:
     """A node that is there.
@@ -33,11 +38,13 @@ class Member:
         name: its `node_id`.
         state: whether it takes requests.
         since: etcd's revision when it came; the lowest one leads.
+        newest_format: the newest format version that it reads.
     """
 
     name: str
     state: Condition
     since: int
+    newest_format: int
 
 
 class Members:
@@ -114,9 +121,10 @@ class Members:
         """
         found = []
         for each in self._coordination.below(_FOLDER):
-            said = each.value.decode().partition(" ")[0]
+            said, *formats, _ = each.value.decode().split(" ")
             state: Condition = "draining" if said == "draining" else "running"
-            found.append(Member(each.key.removeprefix(_FOLDER), state, each.created))
+            newest_format = int(formats[0]) if formats else _FORMAT_OF_SILENT_NODES
+            found.append(Member(each.key.removeprefix(_FOLDER), state, each.created, newest_format))
         return found
 
     def _repeat(self, work: Callable[[], object]) -> None:
@@ -132,7 +140,7 @@ class Members:
             self._duties(self.absent)
 
     def _beat(self) -> None:
-        key, value = _FOLDER + self._name, f"{self._state()} {self._life}"
+        key, value = _FOLDER + self._name, f"{self._state()} {VERSION} {self._life}"
         began = time.monotonic()
         if self._lease is None or not self._coordination.keep(self._lease):
             self._lease = self._coordination.lease(LEASE_SECONDS)

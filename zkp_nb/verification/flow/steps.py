@@ -2,7 +2,7 @@
 
 from __future__ import annotations
 
-from collections.abc import Iterable, Set
+from collections.abc import Iterable, Sequence, Set
 from dataclasses import replace
 from typing import NamedTuple
 
@@ -64,6 +64,26 @@ def tainted_columns(steps: Iterable[Step], records: Records, *, by_choice: bool 
             tainted |= nodes
             tainted_tables.update(node.table for node in nodes)
     return {(node.table, node.column) for node in tainted if node.aspect is Aspect.VALUES}
+
+
+def reached_by_column(
+    steps: Iterable[tuple[Statement | None, Sequence[str], Sequence[str]]], records: Records, column: Cell
+) -> set[Cell]:
+    """Returns the columns that depend on one, given the statement, inputs and outputs of each step, parents first.
+
+    Whatever a step without a proof makes may depend on all that it reads.
+    """
+    table, name = column
+    reached = {Node(table, name), Node(table, name, Aspect.NULLS), Node(table, aspect=Aspect.DUPLICATES)}
+    for statement, inputs, outputs in steps:
+        if {node.table for node in reached}.isdisjoint(inputs):
+            continue
+        for output in outputs:
+            if statement is None or statement.kind == "rows-of":
+                reached |= _all_nodes(output, (own.name for own in records[output].columns))
+            else:
+                reached |= _tainted_nodes(statement, output, records, reached)
+    return {(node.table, node.column) for node in reached if node.aspect is Aspect.VALUES}
 
 
 def _all_nodes(table: str, names: Iterable[str]) -> set[Node]:
