@@ -9,7 +9,7 @@ import pyarrow.parquet as pq
 import pytest
 
 from tests.compatibility import fixtures
-from zkp_nb.circuits.kinds import OPERATION_MODULE_OF
+from zkp_nb.circuits.kinds import MODULE_OF, OPERATION_MODULE_OF
 from zkp_nb.server.backups import single
 from zkp_nb.verification.verdict import verify
 
@@ -31,7 +31,14 @@ def test_a_released_receipt_verifies(name: str) -> None:
 def test_every_new_kind_has_a_receipt() -> None:
     assert {*RECEIPTS} == {*PINNED}
     kinds = {kind for pin in PINNED.values() for kind in pin["kinds"]}
-    assert {*OPERATION_MODULE_OF, "plan", "partitioned", "trained", "sum", "mean"} - kinds == set()
+    assert {
+        *OPERATION_MODULE_OF.keys() & MODULE_OF.keys(),
+        "plan",
+        "partitioned",
+        "trained",
+        "sum",
+        "mean",
+    } - kinds == set()
 
 
 def test_a_record_keeps_the_version_of_its_source() -> None:

@@ -9,7 +9,7 @@ import pytest
 import zkp_nb as zkp
 from tests.compatibility import fixtures
 from tests.stories.methods.running import LENIENT, zkp_in
-from zkp_nb.circuits.kinds import OPERATION_MODULE_OF
+from zkp_nb.circuits.kinds import MODULE_OF, OPERATION_MODULE_OF
 
 FOLDER = Path(__file__).with_name("v6")
 FILES = fixtures.archived(FOLDER / "receipts.tar.xz")
@@ -37,7 +37,7 @@ def test_a_released_receipt_verifies(name):
 def test_every_kind_with_a_plan_has_a_receipt():
     assert {name for name in FILES if name.endswith(".zkp")} == {*PINNED}
     kinds = {kind for pin in PINNED.values() for kind in pin["kinds"]}
-    assert {*OPERATION_MODULE_OF, "plan", "partitioned", "trained"} - kinds == set()
+    assert {*OPERATION_MODULE_OF.keys() & MODULE_OF.keys(), "plan", "partitioned", "trained"} - kinds == set()
 
 
 @pytest.mark.quick

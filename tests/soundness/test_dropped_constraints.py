@@ -9,9 +9,11 @@ import random
 from functools import cache, partial
 from math import ceil
 
+import pandas as pd
 import pytest
 
-from tests.compatibility.examples import EXAMPLES
+import zkp_nb as zkp
+from tests.compatibility.examples import EXAMPLES, Frames
 from tests.soundness.partition_fact_search_helpers import few_exponents, limits_target, rounding_target  # noqa: F401
 from tests.soundness.search.buckets import BalanceTarget, BucketTarget
 from tests.soundness.search.circuit import Circuit
@@ -28,7 +30,15 @@ pytestmark = pytest.mark.slow("circuits")
 
 KINDS = sorted(MODULE_OF | OPERATION_MODULE_OF)
 
+
+def changes_target():
+    old = pd.DataFrame({"id": [1, 2, 3], "pay": [10, 20, None]})
+    new = pd.DataFrame({"id": [3, 2, 5, 6], "pay": [None, 21, 0, 7]})
+    return Target(Frames(new, [zkp.changes(old, "id")], None, [old], narrow=True))
+
+
 WITHOUT_EXAMPLE = {
+    "changes": changes_target,
     "plan": lambda: Target(PLANS["filter"]),
     "column-types": lambda: TypeTarget(typed_table("int16", nullable=True)),
     "partitioned": BalanceTarget,
@@ -39,8 +49,8 @@ WITHOUT_EXAMPLE = {
 }
 
 HARD_TO_SEARCH = (
-    "asof-join", "drop-duplicates", "key-flagged", "many-to-many-join", "place-lag", "semi-join", "stratified-split",
-    "total-between", "totals-checksum", "unstack", "with-totals",
+    "asof-join", "changes", "drop-duplicates", "key-flagged", "many-to-many-join", "place-lag", "semi-join",
+    "stratified-split", "total-between", "totals-checksum", "unstack", "with-totals",
 )  # fmt: skip
 """A short search notices less than a third of their constraints, so only one is required."""
 
@@ -78,6 +88,10 @@ def test_every_kind_has_a_target():
 @pytest.mark.parametrize("kind", [kind for kind in KINDS if kind != "trained"])
 def test_dropped_constraints_are_noticed(kind):
     assert_noticed(target_of_kind(kind), 1 if kind in HARD_TO_SEARCH else None)
+
+
+def test_no_changes_are_forged():
+    assert Search("changes", 300).run(changes_target()) is None
 
 
 @pytest.mark.slow("circuits")

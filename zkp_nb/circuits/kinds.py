@@ -112,9 +112,14 @@ _OPERATIONS: Final[Mapping[str, tuple[str, ...]]] = {
     # Joins and rows
     "joins": ("key-flagged", "many-to-many-join", "semi-join"),
     "rows": ("drop-duplicates", "slice"),
+
+    # Facts
+    "changes": ("changes",),
 }  # fmt: skip
 
 OPERATION_MODULE_OF: Final = {
     kind: f"{__package__}.operations.{module}" for module, kinds in _OPERATIONS.items() for kind in kinds
 }
 """The module of each kind that is proven as a plan. Its circuit in `MODULE_OF` only verifies released receipts."""
+
+KINDS: Final = frozenset(MODULE_OF.keys() | OPERATION_MODULE_OF.keys())

@@ -19,7 +19,7 @@ from pydantic_core import to_json
 
 from zkp_nb.circuits.compilation import LayoutCacheKey, Source, compile_programs, fastest_layouts
 from zkp_nb.circuits.freedom import Bound, Freedom
-from zkp_nb.circuits.kinds import MODULE_OF, OPERATION_MODULE_OF
+from zkp_nb.circuits.kinds import KINDS, MODULE_OF, OPERATION_MODULE_OF
 from zkp_nb.circuits.programs.builder import Builder
 from zkp_nb.circuits.programs.packing import Task
 from zkp_nb.circuits.programs.program import MAX_PROOF, Program, element_budget
@@ -480,7 +480,7 @@ def _class_of(kind: str) -> type[Statement]:
 
 
 def _read(kind: str, fields: Mapping[str, Any]) -> Statement:
-    if kind not in OPERATION_MODULE_OF or "plan" not in fields:
+    if kind in MODULE_OF and (kind not in OPERATION_MODULE_OF or "plan" not in fields):
         return _class_of(kind).model_validate_json(to_json(fields))
     from zkp_nb.circuits.operations.statement import OperationStatement  # It imports this module.
 
@@ -501,7 +501,7 @@ def parse(document: Mapping[str, Any], canonical: bytes = b"") -> Statement:
     if not isinstance(document, Mapping):
         raise StatementError("The statement is not a JSON object.")
     kind = document.get("kind")
-    if document.get("version") != VERSION or not isinstance(kind, str) or kind not in MODULE_OF:
+    if document.get("version") != VERSION or not isinstance(kind, str) or kind not in KINDS:
         raise UnknownStatement(
             "This version of zkp-nb does not know the kind or version of the statement.",
             why="It may have been written by a newer version.",

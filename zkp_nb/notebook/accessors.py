@@ -6,7 +6,7 @@ first use, which keeps `import zkp_nb` light.
 
 from __future__ import annotations
 
-from collections.abc import Mapping
+from collections.abc import Mapping, Sequence
 from functools import partial
 from typing import TYPE_CHECKING, Literal, overload
 
@@ -145,6 +145,21 @@ class ZkpAccessor:
             quiet=quiet,
         )
         return session.dry_run(proving) if dry_run else proving()
+
+    def changes(self, old: object, on: str | Sequence[str], *, quiet: bool = False) -> Receipt:
+        """Returns a receipt that proves how many rows were added, removed and changed since an earlier version.
+
+        It is short for `prove(zkp.changes(old, on))`, and shows no row.
+
+        Examples:
+            >>> old = pd.DataFrame({"id": [1, 2, 3], "pay": [10, 20, 30]})
+            >>> new = pd.DataFrame({"id": [1, 2, 4], "pay": [10, 25, 40]})
+            >>> print(new.zkp.changes(old, on="id"))
+            By id, `new` has 1 row added, 1 removed and 1 changed since `old`. These columns differ: pay in 1. [proven]
+        """
+        from zkp_nb.proving.claims import changes
+
+        return self.prove(changes(old, on), quiet=quiet)
 
     def verify(
         self,

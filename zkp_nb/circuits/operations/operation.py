@@ -11,7 +11,7 @@ from typing import ClassVar, TypeVar
 
 from zkp_nb.circuits.kinds import OPERATION_MODULE_OF
 from zkp_nb.circuits.programs.sources import Source
-from zkp_nb.circuits.statement import DocumentModel, KeysOf
+from zkp_nb.circuits.statement import DocumentModel, FormatVersion, KeysOf
 from zkp_nb.circuits.traits import Nulls, RowOrder
 from zkp_nb.formats.plan.operators import Plan
 
@@ -25,6 +25,8 @@ class Operation(DocumentModel):
     row_order: ClassVar[RowOrder] = RowOrder.OPEN
     null_rule: ClassVar[Nulls | None] = None
     commutes_with_rounding: ClassVar[bool] = False
+    result_fields: ClassVar[tuple[str, ...]] = ()
+    format_version: ClassVar[FormatVersion] = 1
 
     def plan(self, inputs: Sequence[Source], output: Source) -> Plan:
         """The plan whose result the output must be. It scans the inputs in their order, by the names of `table_name`.

@@ -15,7 +15,7 @@ from zkp_nb.circuits.operations.row_wise import RowWise
 from zkp_nb.circuits.plans.circuit import Circuit
 from zkp_nb.circuits.plans.statement import PlanStatement
 from zkp_nb.circuits.programs.builder import Builder
-from zkp_nb.circuits.statement import ROLES, KeysOf, Records
+from zkp_nb.circuits.statement import ROLES, FormatVersion, KeysOf, Records
 from zkp_nb.circuits.traits import Nulls, RowOrder
 from zkp_nb.circuits.wording import name_of
 from zkp_nb.errors import StatementError
@@ -54,7 +54,7 @@ class OperationStatement(PlanStatement):
     @classmethod
     def read(cls, kind: str, fields: Mapping[str, Any]) -> OperationStatement:
         """The statement with the roles and parameters of a document."""
-        if not isinstance(fields["plan"], Mapping):
+        if not isinstance(fields.get("plan"), Mapping):
             raise StatementError("The statement cannot be read.", why="Its plan is not a JSON object.")
         own = {name: value for name, value in fields.items() if name not in (*ROLES, "plan")}
         of_plan = {**fields["plan"], **{role: fields[role] for role in ROLES if role in fields}}
@@ -86,6 +86,14 @@ class OperationStatement(PlanStatement):
         return self.operation.commutes_with_rounding
 
     @property
+    def result_fields(self) -> tuple[str, ...]:  # type: ignore[override]
+        return self.operation.result_fields
+
+    @property
+    def format_version(self) -> FormatVersion:
+        return max(super().format_version, self.operation.format_version)
+
+    @property
     def claimed(self) -> BaseModel:
         return self.operation
 
@@ -110,11 +118,15 @@ class OperationStatement(PlanStatement):
         return self.plan
 
     def parameters(self) -> dict[str, Any]:
-        return self.operation.model_dump(mode="json", by_alias=True)
+        return self.operation.model_dump(mode="json", by_alias=True, exclude={*self.result_fields})
 
     def document(self) -> dict[str, Any]:
         document = super().document()
-        return document | {"parameters": self.parameters() | {"plan": document["parameters"]}}
+        results = self.operation.model_dump(mode="json", by_alias=True, include={*self.result_fields})
+        return document | {
+            "parameters": self.parameters() | {"plan": document["parameters"]},
+            "results": results,
+        }
 
     def freedoms(self, records: Records, names: Mapping[str, str]) -> Iterator[Freedom]:
         text = self.operation.tie_sentence([name_of(names, table) for table in self.inputs])

@@ -103,6 +103,7 @@ from zkp_nb.proving.claims.rows import (
     side_by_side,
     slice,
 )
+from zkp_nb.proving.claims.versions import changes
 from zkp_nb.proving.claims.windows import (
     bfill,
     difference,
@@ -128,6 +129,7 @@ __all__ = [
     "between",
     "bfill",
     "cast",
+    "changes",
     "chi_squared",
     "choose",
     "class_balance",

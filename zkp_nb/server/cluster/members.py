@@ -44,7 +44,7 @@ class Member:
     name: str
     state: Condition
     since: int
-    newest_format: int
+    newest_format: int = VERSION
 
 
 class Members:

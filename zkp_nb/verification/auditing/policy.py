@@ -27,7 +27,7 @@ from pydantic import (
 )
 
 from zkp_nb.circuits.freedom import Cause, Freedom
-from zkp_nb.circuits.kinds import MODULE_OF
+from zkp_nb.circuits.kinds import KINDS
 from zkp_nb.errors import LedgerError, MethodError, ZkpError
 from zkp_nb.formats.endorsements import WitnessKey
 from zkp_nb.formats.methods.document import AnyMethod, Method
@@ -117,8 +117,8 @@ def _parse_kind(text: str) -> str:
     claim, kind = text.replace("-", "_"), text.replace("_", "-")
     if claim in STATED_AS:
         return claim
-    if kind not in MODULE_OF or kind == "all":
-        hint = _spelling_hint(claim, [*STATED_AS, *(name.replace("-", "_") for name in MODULE_OF)])
+    if kind not in KINDS or kind == "all":
+        hint = _spelling_hint(claim, [*STATED_AS, *(name.replace("-", "_") for name in sorted(KINDS))])
         raise ValueError(f"is not a kind of statement or the name of a claim.{hint or _KINDS}")
     return kind
 

@@ -66,7 +66,7 @@ _FIELDS: Final = {
         Melt.kept Melt.value Melt.variable PlaceLag.place PlanStatement.renamed Quotient.left Quotient.right
         Predict.model
         Regression.target Scan.position Scan.table Stratified.label Unstack.value WeightedMeans.weight""",
-    Role.RESULT: "TotalsChecksum.limits TotalsChecksum.listed",
+    Role.RESULT: "ColumnChanges.changed TotalsChecksum.limits TotalsChecksum.listed",
     Role.CHOICE: """Filter.near FloatTerms.compact FloatTerms.floating FloatTerms.margins FloatTerms.tie_margin
         FloatTerms.relative FloatTerms.tolerances Part.choices Part.narrow Part.width PlanStatement.choices
         PlanStatement.narrow PlanStatement.ties PlanStatement.total_order PlanStatement.width Quotient.narrow
@@ -99,7 +99,10 @@ def field_key(model: type[BaseModel], field: str) -> str:
 @cache
 def role_of(model: type[BaseModel], field: str) -> Role | None:
     """The role of a field; None if it is not classified."""
-    if field in getattr(model, "result_fields", ()):
+    results = getattr(model, "result_fields", ())
+    if (
+        not isinstance(results, property) and field in results
+    ):  # The statement of an operation asks that operation.
         return Role.RESULT
     if role := _ROLE_OF.get(field_key(model, field)):
         return role

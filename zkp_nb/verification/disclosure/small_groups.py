@@ -23,7 +23,9 @@ _PARAMETER: Final = re.compile(
 )
 """The columns of a fitted estimator, by which its commitment is recognized before any step uses it."""
 
-_COUNTS: Final = frozenset({"rows", "count", "counts", "below", "above", "positive", "negative"})
+_COUNTS: Final = frozenset(
+    {"rows", "count", "counts", "below", "above", "positive", "negative", "added", "removed", "changed"}
+)
 """The fields of results that count rows."""
 
 

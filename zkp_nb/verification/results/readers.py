@@ -12,7 +12,7 @@ from dataclasses import dataclass, replace
 from decimal import Decimal
 from fractions import Fraction
 from itertools import pairwise
-from typing import TYPE_CHECKING, Any, Final, TypeVar
+from typing import TYPE_CHECKING, Any, Final, TypeVar, cast
 
 from zkp_nb.circuits.expressions.formula import predicate_text
 from zkp_nb.circuits.expressions.literals import exact_number
@@ -46,6 +46,8 @@ if TYPE_CHECKING:
     from zkp_nb.circuits.models.residuals import PredictionErrors
     from zkp_nb.circuits.models.roc import Auc
     from zkp_nb.circuits.models.t_test import TTest
+    from zkp_nb.circuits.operations.changes import Changes
+    from zkp_nb.circuits.operations.statement import OperationStatement
     from zkp_nb.circuits.rows.balance import Balance
 
 Found = Iterator[Result]
@@ -129,6 +131,16 @@ def _columns_of(fact: Statement) -> Sequence[str]:
 
 def _with_population_prefix(is_population: bool, metric: str) -> str:
     return f"population_{metric}" if is_population else metric
+
+
+@_register_reader("changes")
+def _read_changes(fact: OperationStatement, about: _Subject) -> Found:
+    changes = cast("Changes", fact.operation)
+    yield from about(
+        added=count(changes.added), removed=count(changes.removed), changed=count(changes.changed)
+    )
+    for counted in changes.by_column:
+        yield from about.for_columns(counted.column)(changed_values=count(counted.changed))
 
 
 @_register_reader("sum")

@@ -62,7 +62,7 @@ def test_an_operation_states_what_its_retired_circuit_did(name, variant, stored_
 @pytest.mark.slow("circuits")
 def test_every_operation_has_an_example():
     kinds = {Target(EXAMPLES[name].frames("narrow")).statement.kind for name in OPERATIONS}
-    assert kinds >= OPERATION_MODULE_OF.keys()
+    assert kinds >= OPERATION_MODULE_OF.keys() - {"changes"}  # It never had a circuit.
 
 
 def test_the_document_has_the_kind_and_parameters_of_the_claim():
