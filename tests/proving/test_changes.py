@@ -131,9 +131,14 @@ def test_no_witness_proves_wrong_counts(project, new, counts):
         prove(project, new.reset_index(drop=True), OLD, claim_of(stated(*counts), OLD))
 
 
+def test_a_small_count_gets_the_warning_of_other_counts(project):
+    old = pd.DataFrame({"id": range(30), "pay": 100})
+    receipt = prove(project, old.assign(pay=[101] + [100] * 29), old, zkp.changes(old, "id"))
+    assert "groups as small as 1 row" in str(receipt.disclosed)
+
+
 def test_a_proof_holds_for_its_own_counts_alone(project):
     receipt = prove(project, NEW, OLD, claim_of(stated(2, 1, 1, 1, 1), OLD))
-    assert "groups as small as 1 row" in str(receipt.disclosed)
     entry, records = receipt.file.entry, receipt.file.records()
     key = project.workspace.tables.setups.verification_key()
     verify_entry(entry, records, key, receipt.ledger_id)

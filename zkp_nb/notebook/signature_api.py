@@ -3,15 +3,16 @@
 from __future__ import annotations
 
 import os
-from collections.abc import Sequence
+from collections.abc import Mapping, Sequence
 from pathlib import Path
 from typing import TypeAlias
 
+from zkp_nb.circuits.naming import fence
 from zkp_nb.errors import MethodError
 from zkp_nb.notebook import frame_proofs, session, state
 from zkp_nb.progress import Progress, with_progress_bar
 from zkp_nb.receipt import Dataset
-from zkp_nb.signing.frame_requests import write_frame_request
+from zkp_nb.signing.frame_requests import FrameToSign, write_frame_request
 from zkp_nb.signing.requesting import SignatureRequest
 from zkp_nb.signing.setups import SetupChoice
 from zkp_nb.signing.signed_tables import adopt_file
@@ -23,7 +24,7 @@ _Path: TypeAlias = str | os.PathLike[str]
 @with_progress_bar
 @sharing_work()
 def request_signature(
-    path: _Path | object,
+    path: _Path | object = None,
     *,
     to: str | Sequence[str] = (),
     tables: str | Sequence[str] = (),
@@ -36,8 +37,9 @@ def request_signature(
     out: _Path | None = None,
     project: _Path | None = None,
     progress: Progress | None = None,
+    **frames: object,
 ) -> SignatureRequest:
-    """Returns a CONFIDENTIAL file with the data of a frame or a notebook, for a signer. Nothing is published.
+    """Returns a CONFIDENTIAL file with the data of frames or a notebook, for a signer. Nothing is published.
 
     Args:
         path: a frame; or the path of a saved notebook, which is RUN.
@@ -48,6 +50,8 @@ def request_signature(
         accept_warnings: send a notebook's files even if they have columns that it never loads.
         out: the file; by default the name of the notebook or the frame with `.request`.
         by, public, project, progress: as in `publish_notebook`.
+        frames: in place of `path`, several frames by their public names. They take one signing and one reply, and
+            the file is `sources.request` by default.
 
     Raises:
         ZkpError: no result can be proven, or a table is unknown.
@@ -59,16 +63,13 @@ def request_signature(
         >>> zkp.request_signature(loans).path.name
         'loans.request'
     """
-    if not isinstance(path, str | os.PathLike):
+    if frames or not isinstance(path, str | os.PathLike):
         if public:
             raise MethodError("A frame has no public files.", todo="Leave out public=.")
         with session.lock:
             return write_frame_request(
-                path,
-                state.variable_of(path),
-                frame_proofs.source_note(path),
+                _frames_to_sign(path, [tables] if isinstance(tables, str) else tables, frames),
                 to=to,
-                names=[tables] if isinstance(tables, str) else tables,
                 by=by,
                 organisation=organisation,
                 period=period,
@@ -95,6 +96,21 @@ def request_signature(
     request = read_request(options)
     with session.lock:
         return request.write_for_signer(request.prepare(Path(path), progress, can_ask=False), progress)
+
+
+def _frames_to_sign(frame: object, names: Sequence[str], named: Mapping[str, object]) -> list[FrameToSign]:
+    example = "zkp.request_signature(flights=flights, weather=weather)"
+    for name, value in named.items():
+        if value is None or isinstance(value, str | int | os.PathLike):
+            raise MethodError(f"{fence(name)} is neither an option nor a frame.", todo=f"Write {example}.")
+    if (frame is None) != bool(named) or (named and names):
+        raise MethodError("Give one frame or notebook, or several frames by name.", todo=f"Write {example}.")
+    if len(names) > 1:
+        raise MethodError("A frame is one table.", todo='Give it one name, as in tables="staff".')
+    given = [*named.items()] or [(next(iter(names), None), frame)]
+    return [
+        FrameToSign(own, name, state.variable_of(own), frame_proofs.source_note(own)) for name, own in given
+    ]
 
 
 def adopt(path: _Path, *, custodian: str | None = None) -> Dataset:

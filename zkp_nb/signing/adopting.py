@@ -37,6 +37,7 @@ from zkp_nb.signing.messages import (
     SignedTable,
     damaged,
     open_message,
+    setup_mark,
 )
 from zkp_nb.signing.plain_records import record_fault
 from zkp_nb.signing.requesting import PENDING_FILE, PendingRequest
@@ -119,7 +120,8 @@ def adopt_signatures(
         if signer is not None and any(table.statement.key != signer.strip() for table in message.tables):
             raise MethodError(f"{bundle.name} is signed with another key than the one that you gave.")
 
-        bases = _extracted_setup(bundle, scratch) if BASES in bundle.names else None
+        sent_bases = _extracted_setup(bundle, scratch) if BASES in bundle.names else None
+        bases = sent_bases or _known_setup(message, pending, folder)
         if bases:
             key = _checked_setup(bases, bundle.name, progress)
         else:
@@ -140,7 +142,7 @@ def adopt_signatures(
                     bundle.name, f"The dataset of {fence(table.name)} is not the one in the request."
                 )
         if not dry_run:
-            _keep(message, pending, bases, folder)
+            _keep(message, pending, sent_bases, folder)
             _delete_copies(copies, folder)
     statements = {table.name: table.statement for table in message.tables}
     return AdoptedSignatures(
@@ -179,6 +181,21 @@ def _extracted_setup(bundle: Bundle, scratch: Path) -> Path:
             todo="Ask the signer for the reply again.",
         )
     return bundle.extract(BASES, scratch)
+
+
+def _known_setup(reply: Reply, pending: PendingRequest, project: Path) -> Path | None:
+    """The project's file of the setup under which the signer has committed the tables; None if the author has."""
+    request, srs_id = pending.request, reply.tables[0].record.srs_id
+    offered = {table.dataset.record.id for table in request.tables if table.dataset}
+    if reply.tables[0].record.id in offered or setup_mark(request.id, srs_id) not in request.known_setups:
+        return None
+    file = signers_setups_folder(project) / f"{srs_id}.bases"
+    if not file.is_file():
+        raise SetupError(
+            "The reply leaves out the signer's trusted setup, which the project no longer has.",
+            todo="Restore it with `zkp key restore FILE`, or write a new request.",
+        )
+    return file
 
 
 def _checked_setup(bases: Path, name: str, progress: Progress | None) -> bytes:

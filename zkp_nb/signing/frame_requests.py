@@ -1,12 +1,12 @@
-"""Writes an author's request for a signature on a frame. It is the request of a story, with the values as its file."""
+"""Writes an author's request for a signature on some frames. It is that of a story, with the values as its files."""
 
 from __future__ import annotations
 
 import warnings
-from collections.abc import Sequence
+from collections.abc import Collection, Sequence
 from contextlib import suppress
 from pathlib import Path
-from typing import Any
+from typing import Any, NamedTuple
 
 import pyarrow as pa
 import pyarrow.parquet as pq
@@ -26,6 +26,7 @@ from zkp_nb.proving.project.kept_datasets import KeptDataset, find_datasets
 from zkp_nb.proving.project.source_files import ReadTable
 from zkp_nb.proving.vault.step_notes import StepNote
 from zkp_nb.signing.author import unasked_author
+from zkp_nb.signing.messages import MAX_TABLES
 from zkp_nb.signing.plain_records import record_fault
 from zkp_nb.signing.requesting import RequestTerms, SignatureRequest, TableToSign, send_request
 from zkp_nb.signing.setups import (
@@ -46,13 +47,34 @@ from zkp_nb.util.scratch import confidential_folder
 from zkp_nb.verification.auditing.versions import split_version
 
 
+class FrameToSign(NamedTuple):
+    """A frame of a request.
+
+    Attributes:
+        name: the public name that the user gave it, if any.
+        variable: that holds it, if any.
+        note: how the notebook got it, if it is a source. The signer is told whether it is a file or a query.
+    """
+
+    frame: object
+    name: str | None
+    variable: str | None
+    note: StepNote | None
+
+
+class _Values(NamedTuple):
+    """A frame in memory, with the datasets that the project has of it."""
+
+    rows: Any
+    table: Table
+    datasets: list[KeptDataset]
+    note: StepNote | None
+
+
 def write_frame_request(
-    frame: object,
-    variable: str | None,
-    note: StepNote | None,
+    frames: Sequence[FrameToSign],
     *,
     to: str | Sequence[str],
-    names: Sequence[str],
     by: str | None,
     organisation: str,
     period: str,
@@ -61,63 +83,84 @@ def write_frame_request(
     project: Path | None,
     progress: Progress | None,
 ) -> SignatureRequest:
-    """Writes the request for a frame that a variable may hold. The options are those of `request_signature`.
-
-    Args:
-        note: how the notebook got it, if it is a source. The signer is told whether it is a file or a query.
-    """
+    """Writes one request for some frames. The options are those of `request_signature`."""
     check_choice(setup)
-    rows = at_hand(frame)
-    table = from_frame(rows)
-    if not table.n_rows:
-        raise TableError("The frame has no rows, so there is nothing to sign.")
-    srs.table_depth(table.n_rows)  # It refuses a table that no setup holds.
+    if len(frames) > MAX_TABLES:
+        raise TableError(f"A request holds at most {MAX_TABLES} frames.", todo="Write several.")
     folder = project_folder(project)
-    datasets = find_datasets(folder, table.digest)
-    name = _public_name(variable, names, datasets)
-    target = bundle_path(out or Path(f"{file_stem(name)}.request"), "request")
+    by_name = dict(_named_values(frame, folder) for frame in frames)
+    title = next(iter(by_name))
+    stem = file_stem(title) if len(by_name) == 1 else "sources"
+    target = bundle_path(out or Path(f"{stem}.request"), "request")
     author = (by or "").strip() or unasked_author()
     terms = RequestTerms.read(target, to, author, organisation, period)
     replaces_another = target.exists()
+    largest = max(values.table.n_rows for values in by_name.values())
     with confidential_folder() as scratch:
-        file, read = _write_values(rows, table, name, scratch)
-        shared, kept = _shared_setup(table, datasets, folder, setup)
+        shared = _shared_setup(by_name.values(), largest, folder, setup)
         if shared is None and setup == "public":
-            shared = new_setup("public", table.n_rows, scratch, progress)
-        to_sign = TableToSign(file, read, origin=None, kept=kept, note=note)
-        send_request(terms, name, {name: to_sign}, folder, shared, table.n_rows, table.n_rows, progress)
+            shared = new_setup("public", largest, scratch, progress)
+        tables = {}
+        for number, (name, values) in enumerate(by_name.items()):
+            own_folder = scratch / str(number)  # Two names may give one file name.
+            own_folder.mkdir()
+            file, read = _write_values(values.rows, values.table, name, own_folder)
+            kept = _dataset_under(shared, values) if shared else None
+            tables[name] = TableToSign(file, read, origin=None, kept=kept, note=values.note)
+        send_request(terms, title, tables, folder, shared, largest, largest, progress)
     return SignatureRequest(
-        target, (name,), (), bool(terms.recipients), _is_of_frame=True, _replaces_another=replaces_another
+        target,
+        tuple(tables),
+        (),
+        bool(terms.recipients),
+        _is_of_frame=True,
+        _replaces_another=replaces_another,
     )
 
 
-def _public_name(variable: str | None, names: Sequence[str], datasets: Sequence[KeptDataset]) -> str:
+def _named_values(frame: FrameToSign, project: Path) -> tuple[str, _Values]:
+    rows = at_hand(frame.frame)
+    table = from_frame(rows)
+    if not table.n_rows:
+        subject = fence(frame.name) if frame.name else "The frame"
+        raise TableError(f"{subject} has no rows, so there is nothing to sign.")
+    srs.table_depth(table.n_rows)  # It refuses a table that no setup holds.
+    datasets = find_datasets(project, table.digest)
+    return _public_name(frame, datasets), _Values(rows, table, datasets, frame.note)
+
+
+def _public_name(frame: FrameToSign, datasets: Sequence[KeptDataset]) -> str:
     """The name that is given, or else that of the frame's dataset or of its variable."""
-    if len(names) > 1:
-        raise MethodError("A frame is one table.", todo='Give it one name, as in tables="staff".')
-    committed = [split_version(dataset.record.name)[0] for dataset in reversed(datasets)]
-    name = next(iter([*names, *committed]), variable or "data")
+    committed = split_version(datasets[-1].record.name)[0] if datasets else frame.variable or "data"
+    name = committed if frame.name is None else frame.name
     if not (0 < len(name) <= MAX_NAME and is_printable(name)):
         raise MethodError(f"The name of a table has 1 to {MAX_NAME} characters, all printable.")
     return name
 
 
 def _shared_setup(
-    table: Table, datasets: Sequence[KeptDataset], project: Path, choice: SetupChoice | None
-) -> tuple[UsableSetup | None, KeptDataset | None]:
-    """The setup under which a signer can take the author's own commitment, and the dataset that then keeps its id."""
-    public = default_setups("public", project, table.n_rows) if choice != "draft" else []
-    signers = signers_setups(project, table.n_rows) if choice != "public" else []
-    is_padded = Policy.from_environment().pads_sources
+    frames: Collection[_Values], rows: int, project: Path, choice: SetupChoice | None
+) -> UsableSetup | None:
+    """The setup under which a signer can take the author's own commitments, so that a dataset keeps its id."""
+    public = default_setups("public", project, rows) if choice != "draft" else []
+    signers = signers_setups(project, rows) if choice != "public" else []
     for setup in (*public, *signers):
-        for dataset in reversed(datasets):
-            with suppress(ZkpError):
-                if not record_fault(dataset.record, table, setup.srs_id, is_padded=is_padded):
-                    return setup, dataset
+        if any(_dataset_under(setup, values) for values in frames):
+            return setup
     if choice == "public":
-        return next(iter(public), None), None
+        return next(iter(public), None)
     in_use = srs.chosen()
-    return next((setup for setup in public if setup.srs_id == in_use), None), None
+    return next((setup for setup in public if setup.srs_id == in_use), None)
+
+
+def _dataset_under(setup: UsableSetup, values: _Values) -> KeptDataset | None:
+    """The newest dataset of a frame that a signer can take under a setup."""
+    is_padded = Policy.from_environment().pads_sources
+    for dataset in reversed(values.datasets):
+        with suppress(ZkpError):
+            if not record_fault(dataset.record, values.table, setup.srs_id, is_padded=is_padded):
+                return dataset
+    return None
 
 
 def _write_values(frame: Any, table: Table, name: str, folder: Path) -> tuple[Path, ReadTable]:

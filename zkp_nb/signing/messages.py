@@ -5,6 +5,7 @@ from __future__ import annotations
 import os
 from collections.abc import Iterator, Mapping, Sequence
 from contextlib import contextmanager
+from operator import not_
 from pathlib import Path
 from typing import Annotated, Final, Self, TypeAlias, TypeVar
 
@@ -15,7 +16,7 @@ from zkp_nb.circuits.naming import fence
 from zkp_nb.errors import ZkpError
 from zkp_nb.formats.bundles import MAX_READ_BYTES, Bundle, BundleError, Kind, write_bundle
 from zkp_nb.formats.datasets import MAX_NAME, DatasetRecord
-from zkp_nb.formats.documents import Frozen, first_error_text, is_printable
+from zkp_nb.formats.documents import Frozen, first_error_text, is_printable, sha256_hex
 from zkp_nb.formats.handovers import Label
 from zkp_nb.formats.signed_datasets import Key, SignerStatement
 from zkp_nb.signing.encryption import open_encrypted, write_encrypted
@@ -26,11 +27,13 @@ from zkp_nb.util.scratch import confidential_folder
 from zkp_nb.verification.openings import Opening
 
 MAX_TABLES: Final = 64
+MAX_KNOWN_SETUPS: Final = 64
 CONTRIBUTOR: Final = "the signer"
 """The name in a signer's setup. Their statement ties it to their key."""
 
 _RequestId: TypeAlias = Annotated[str, Field(pattern="^[0-9a-f]{32}$")]
 _Hex32: TypeAlias = Annotated[str, Field(pattern="^[0-9a-f]{64}$", repr=False)]
+_Mark: TypeAlias = Annotated[str, Field(pattern="^[0-9a-f]{64}$")]
 _Name: TypeAlias = Annotated[str, Field(min_length=1, max_length=MAX_NAME)]
 _Message = TypeVar("_Message", bound=Frozen)
 
@@ -75,6 +78,7 @@ class Request(Frozen):
         rows: the size of setup that the author needs, if the signer makes one.
         is_padded: the row counts of the tables stay private.
         verification_key: in base64, of the setup of the offered datasets; "" if there are none.
+        known_setups: the `setup_mark` of each signer's setup that the author has, so that a reply can leave it out.
     """
 
     id: _RequestId
@@ -86,6 +90,7 @@ class Request(Frozen):
     rows: Annotated[int, Field(ge=1, le=MAX_ROWS)]
     is_padded: bool = False
     verification_key: str = Field(default="", repr=False)
+    known_setups: tuple[_Mark, ...] = Field(default=(), max_length=MAX_KNOWN_SETUPS, exclude_if=not_)
     tables: Annotated[tuple[RequestedTable, ...], Field(min_length=1, max_length=MAX_TABLES)]
 
     @model_validator(mode="after")
@@ -101,6 +106,11 @@ class Request(Frozen):
         return self
 
 
+def setup_mark(request_id: str, srs_id: str) -> str:
+    """Returns how a request names a setup. Only someone who knows that setup can recognise it."""
+    return sha256_hex(f"{request_id} {srs_id}".encode())
+
+
 class SignedTable(Frozen):
     """A signed dataset, by its name in the request, with the seed that opens it."""
 
@@ -111,7 +121,7 @@ class SignedTable(Frozen):
 
 
 class Reply(Frozen):
-    """What a signer sends back. If they committed the tables, the archive also holds the bases of their setup."""
+    """What a signer sends back. The archive also holds the bases of their setup, if the author lacks them."""
 
     request: _RequestId
     tables: Annotated[tuple[SignedTable, ...], Field(min_length=1, max_length=MAX_TABLES)]

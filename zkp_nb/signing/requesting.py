@@ -29,14 +29,16 @@ from zkp_nb.signing.committing import commit_tables, offline_project, opening_of
 from zkp_nb.signing.data_files import enclosed_files, relative_path
 from zkp_nb.signing.encryption import check_stays_encrypted, encryption_key, parse_recipients
 from zkp_nb.signing.messages import (
+    MAX_KNOWN_SETUPS,
     MAX_QUERY,
     OfferedDataset,
     Request,
     RequestedTable,
     check_self_contained,
+    setup_mark,
     write_message,
 )
-from zkp_nb.signing.setups import UsableSetup, using_setup
+from zkp_nb.signing.setups import UsableSetup, signers_setups, using_setup
 from zkp_nb.table.files import data_file
 from zkp_nb.util.commands import shell_command
 from zkp_nb.util.files import path_from, write_private
@@ -173,8 +175,10 @@ def send_request(
     is_padded = Policy.from_environment().pads_sources
     offered = _offer(tables, project, shared, setup_rows, is_padded, progress) if shared else {}
     key = srs.known_key(shared.srs_id) if shared else None
+    request_id = os.urandom(16).hex()
+    known = [setup.srs_id for setup in signers_setups(project, largest_rows or 1)][:MAX_KNOWN_SETUPS]
     request = Request(
-        id=os.urandom(16).hex(),
+        id=request_id,
         title=title,
         author=ensure_key(terms.author),
         organisation=terms.organisation,
@@ -183,6 +187,7 @@ def send_request(
         rows=min(_ROOM * largest_rows, srs.MAX_ROWS) or 1,
         is_padded=is_padded,
         verification_key=base64.b64encode(key or b"").decode(),
+        known_setups=tuple(setup_mark(request_id, srs_id) for srs_id in known),
         tables=tuple(
             RequestedTable(
                 name=name,

@@ -31,7 +31,15 @@ from zkp_nb.signing.author import ensure_key
 from zkp_nb.signing.committing import commit_tables, offline_project
 from zkp_nb.signing.encryption import parse_recipients
 from zkp_nb.signing.inspecting import InspectedRequest, InspectedTable, open_request
-from zkp_nb.signing.messages import CONTRIBUTOR, Reply, Request, SignedTable, damaged, write_message
+from zkp_nb.signing.messages import (
+    CONTRIBUTOR,
+    Reply,
+    Request,
+    SignedTable,
+    damaged,
+    setup_mark,
+    write_message,
+)
 from zkp_nb.signing.plain_records import record_fault
 from zkp_nb.signing.records import OwnDataset, OwnSignature, own_setups_folder, own_signatures, usual_domain
 from zkp_nb.util.files import write_private
@@ -261,7 +269,8 @@ def _commit(
     for name, dataset in datasets.items():
         OwnDataset(record=dataset.record, seed=dataset.seed.hex()).save(purposes[name])
     (contribution,) = setup_trust(key_of_bases(bases)).contributions
-    return _Committed(datasets, contribution.id, bases)
+    is_known = setup_mark(request.id, srs_id) in request.known_setups
+    return _Committed(datasets, contribution.id, None if is_known else bases)
 
 
 def _purpose(request: Request, table: InspectedTable, srs_id: str) -> str:
