@@ -1,9 +1,13 @@
-"""Times a ten-step notebook in a project with 100 logged steps, and again when it has 3,000.
+"""Times the same work in a young project and in an old one.
 
-    python benchmarks/old_project.py [--steps 100 3000] [--folder FOLDER]
+    python benchmarks/old_project.py [--nights 10 2000] [--setting NUMBER ...] [--folder FOLDER]
+    python benchmarks/old_project.py --steps 100 3000 [--folder FOLDER]
 
-All steps come from the notebook's own signed source, with real proofs. Making them takes minutes, so name a folder to
-use the projects again. Each time is the median processor time of new kernels. Needs Linux.
+Each night commits a new source with the same columns, and proves a filter. The four settings are equal and growing
+numbers of rows, without a server and with one. With --steps, all steps come from one signed source instead.
+
+The proofs are real. Making them takes minutes, so name a folder to use the projects again. Each time is the median
+processor time of new kernels, without that of the server. Needs Linux.
 """
 
 from __future__ import annotations
@@ -12,11 +16,13 @@ import argparse
 import json
 import shutil
 import sys
+from collections.abc import Sequence
 from pathlib import Path
 from statistics import median
 from tempfile import TemporaryDirectory
 from typing import Final
 
+from nights import SETTINGS, Setting, aged_project, measure_night, project_megabytes
 from processes import run_cells, run_in
 
 REPEATS: Final = 3
@@ -99,23 +105,49 @@ def measure(project: Path) -> dict[str, float]:
     return seconds
 
 
+def print_steps(sizes: Sequence[int], work: Path) -> None:
+    """Prints the times of a notebook in projects with so many steps."""
+    projects = [project_with(steps, work) for steps in sizes]
+    turns = [[measure(project) for project in projects] for _ in range(REPEATS)]
+    print("| CPU (s) |", *(f"{steps:,} steps |" for steps in sizes))
+    print("|---|" + "---:|" * len(projects))
+    for name in TIMED:
+        medians = (median(run[name] for run in runs) for runs in zip(*turns, strict=True))
+        print(f"| {name} |", *(f"{seconds:.3f} |" for seconds in medians))
+
+
+def print_nights(setting: Setting, ages: Sequence[int], work: Path) -> None:
+    """Prints the times and the requests of a night in projects of some ages."""
+    projects = [aged_project(setting, nights, work) for nights in ages]
+    turns = [[measure_night(setting, project) for project in projects] for _ in range(REPEATS)]
+    print(f"\n| {setting.title}: CPU (s), requests |", *(f"After {nights:,} nights |" for nights in ages))
+    print("|---|" + "---:|" * len(projects))
+    for name in turns[0][0]:
+        cells = []
+        for runs in zip(*turns, strict=True):
+            seconds = median(run[name].seconds for run in runs)
+            cells.append(f"{seconds:.3f}, {max(run[name].requests for run in runs)} |")
+        print(f"| {name} |", *cells)
+    print("| The project's folder (MB) |", *(f"{project_megabytes(project):.1f} |" for project in projects))
+
+
 def main() -> None:
     parser = argparse.ArgumentParser(description=__doc__.splitlines()[0])
-    parser.add_argument("--steps", type=int, nargs="+", default=[100, 3000])
+    parser.add_argument("--nights", type=int, nargs="+", default=[10, 2000])
+    parser.add_argument("--setting", type=int, nargs="+", choices=range(len(SETTINGS)))
+    parser.add_argument("--steps", type=int, nargs="+", default=[])
     parser.add_argument("--folder", type=Path)
     options = parser.parse_args()
     if any(steps <= 0 or steps % 10 for steps in options.steps):
         parser.error("Each number of steps is a positive multiple of 10.")
     with TemporaryDirectory(prefix="zkp-bench-") as scratch:
-        work = options.folder or Path(scratch)
+        work = (options.folder or Path(scratch)).absolute()
         work.mkdir(parents=True, exist_ok=True)
-        projects = [project_with(steps, work) for steps in options.steps]
-        turns = [[measure(project) for project in projects] for _ in range(REPEATS)]
-    print("| CPU (s) |", *(f"{steps:,} steps |" for steps in options.steps))
-    print("|---|" + "---:|" * len(projects))
-    for name in TIMED:
-        medians = (median(run[name] for run in runs) for runs in zip(*turns, strict=True))
-        print(f"| {name} |", *(f"{seconds:.3f} |" for seconds in medians))
+        if options.steps:
+            print_steps(options.steps, work)
+            return
+        for number in options.setting or range(len(SETTINGS)):
+            print_nights(SETTINGS[number], options.nights, work)
 
 
 if __name__ == "__main__":
