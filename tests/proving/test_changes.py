@@ -162,7 +162,9 @@ def test_a_policy_can_require_that_no_signed_row_was_changed_or_removed(signed):
     ]
     with kernel("%zkp_track on", READ, *cells) as notebook:
         old_id = notebook.run("old.zkp.commit().id")
-        assert "0 removed and 0 changed since" in str(notebook.shown("same.zkp.changes(old, on='age')"))
+        assert "0 removed and 0 changed since" in str(
+            notebook.shown("display(same.zkp.changes(old, on='age'))")
+        )
 
     def audit(table, earlier):
         limits = {"changed": {"max": 0}, "removed": {"max": 0}}
