@@ -33,6 +33,7 @@ export class KernelGraph implements IDisposable {
   private _saved: IGraph | null | undefined;
   private _server = '';
   private _away = false;
+  private _limited = false;
   private _problem: ICell | null = null;
   private _wanted = false;
   private _whole = false;
@@ -81,6 +82,11 @@ export class KernelGraph implements IDisposable {
   /** Whether that server does not answer. */
   get isServerAway(): boolean {
     return this._comm !== null && this._away;
+  }
+
+  /** Whether a step waits for that server's rate limit. */
+  get isRateLimited(): boolean {
+    return this._comm !== null && this._limited;
   }
 
   /** Says whether anybody looks: the kernel draws only then. */
@@ -224,6 +230,7 @@ export class KernelGraph implements IDisposable {
     this._server = typeof content.data.server === 'string' ? content.data.server : '';
     this._problem = data.problem ?? null;
     this._away = content.data.away === true;
+    this._limited = content.data.limited === true;
     this._changed.emit();
   }
 

@@ -35,7 +35,8 @@ export class StatusItem extends Widget {
   private _show(): void {
     const counts = this._graphs.current?.counts ?? null;
     const server = this._graphs.current?.server ?? '';
-    const away = this._graphs.current?.isServerAway ? 'no answer from ' : '';
+    const limited = this._graphs.current?.isRateLimited ? 'waiting for the rate limit of ' : '';
+    const away = this._graphs.current?.isServerAway ? 'no answer from ' : limited;
     const ledger = server === '' ? '' : ` · ${away}${server}`;
     this._button.textContent = counts === null ? '' : `zkp: ${countWords(counts)}${ledger}`;
     const problem = this._graphs.current?.problem ?? null;

@@ -4,10 +4,14 @@ import threading
 from contextlib import closing, contextmanager, nullcontext
 from http.server import BaseHTTPRequestHandler, HTTPServer
 
+import httpx
 import pytest
 
+from tests.stories.register.conftest import member_of, running_node
+from tests.verification.trails.conftest import kernel
 from zkp_nb.ledger import waiting
 from zkp_nb.ledger.http import Http
+from zkp_nb.notebook import session
 from zkp_nb.progress import progress_bar, reporting_to
 
 
@@ -87,3 +91,29 @@ def test_a_terminal_shows_the_wait_unless_it_is_quiet(is_quiet, monkeypatch, cap
     with server_that_answers(lambda: next(statuses)) as http, surrounding_work:
         http.content("/")
     assert (waiting.RATE_LIMIT in capsys.readouterr().err) != is_quiet
+
+
+def test_tracking_says_that_it_waits_for_a_rate_limit(tmp_path, monkeypatch):
+    monkeypatch.setattr(waiting, "SILENT_SECONDS", 0)
+    monkeypatch.chdir(tmp_path)
+    was_shown, send = threading.Event(), httpx.Client.send
+
+    def refuse_entries(client, request, **options):
+        if request.method == "POST" and not was_shown.is_set():
+            return httpx.Response(429, headers={"Retry-After": "1"}, request=request)
+        return send(client, request, **options)
+
+    def show(stage, done, total):
+        if "rate limit" in stage:
+            was_shown.set()
+
+    with (
+        running_node(tmp_path / "node") as node,
+        member_of(node, "author"),
+        kernel("%zkp_track on") as notebook,
+    ):
+        monkeypatch.setattr(httpx.Client, "send", refuse_entries)
+        notebook.run("frame = pd.DataFrame({'x': range(20)})")
+        session.tracking.wait(show)
+        assert was_shown.is_set()
+        assert (session.tracking.is_rate_limited, session.log_size()) == (False, 1)

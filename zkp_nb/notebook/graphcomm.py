@@ -6,7 +6,8 @@ comm by its target name. Outside a kernel this costs nothing.
 
 The kernel's main thread never asks a server here, since all cells would wait with it.
 
-    kernel to page: {"counts": {state: number}, "server": url, "away": bool, "problem": [cell id, place] or null},
+    kernel to page: {"counts": {state: number}, "server": url, "away": bool, "limited": bool,
+        "problem": [cell id, place] or null},
                     while it is shown with "graph" (`graph_json`); {"receipt": entry} with the bytes of the `.zkp` file
     page to kernel: {"show": bool, "whole": bool}, {"receipt": entry}, {"notebook": file name, "cells": [id]}
 
@@ -186,6 +187,7 @@ class GraphComm:
             "problem": problem,
             "server": session.server_url(),
             "away": self._is_server_away,
+            "limited": self._tracker is not None and self._tracker.is_rate_limited,
         }
 
     def _send(self, state: dict[str, Any]) -> None:

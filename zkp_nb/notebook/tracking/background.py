@@ -15,6 +15,7 @@ from typing import Final
 from zkp_nb.circuits.naming import fence
 from zkp_nb.circuits.wording import first_few, listed
 from zkp_nb.errors import LedgerError, ProvingInterrupted, VaultError, ZkpError
+from zkp_nb.ledger.waiting import NO_ANSWER, RATE_LIMIT
 from zkp_nb.notebook import session
 from zkp_nb.notebook.derivations import TooCostly
 from zkp_nb.notebook.shell import context_of_session
@@ -26,7 +27,7 @@ from zkp_nb.notebook.tracking.scheduling import Schedule
 from zkp_nb.notebook.tracking.snapshots import MAX_PENDING_BYTES
 from zkp_nb.notebook.tracking.versions import Version, Versions, can_say_more, committed, with_ancestors
 from zkp_nb.notebook.trail_reading import graded_steps
-from zkp_nb.progress import Progress
+from zkp_nb.progress import Progress, reporting_to
 from zkp_nb.proving.disclosure.people import ConsentNeeded
 from zkp_nb.receipt import Receipt
 from zkp_nb.util.interruption import Cancelled, OutOfTime, Watchdog, impatiently
@@ -67,6 +68,7 @@ class Worker:
         isolation: must be told when the user's code runs.
         logs_all: looks are logged like any other step; see looks.py.
         outage: why the server is away. Until it is back, all jobs wait in their order.
+        is_rate_limited: the running job waits for the rate limit of the server.
         skipped_looks: how many displayed results were left out as looks.
         unwritten: jobs that failed because the vault or the ledger could not be written.
         unlogged: why the latest optional results were not logged, a line each.
@@ -89,6 +91,7 @@ class Worker:
         self.isolation = Isolation()
         self.logs_all = False
         self.outage: LedgerError | None = None
+        self.is_rate_limited = False
         self.skipped_looks = 0
         self.unwritten: list[Job] = []
         self.unlogged: list[str] = []
@@ -169,9 +172,7 @@ class Worker:
                 if self.outage is not None and self.outage is not earlier_outage:
                     raise self.outage
                 if progress is not None:
-                    progress(
-                        "Waiting for the server" if self.outage else "Proving steps", steps - left, steps
-                    )
+                    progress(self._activity(), steps - left, steps)
                 self._changed.wait(0.1)
             looks, self._logged_looks = self._logged_looks, []
             ancestors = with_ancestors(needed)
@@ -180,6 +181,11 @@ class Worker:
             print(printable(_looks_warning(looks)), file=sys.stderr, flush=True)
         if refusals:
             raise refusals[0]
+
+    def _activity(self) -> str:
+        if self.outage:
+            return "Waiting for the server"
+        return "Waiting for the server's rate limit" if self.is_rate_limited else "Proving steps"
 
     def stop(self) -> None:
         """Interrupts the running step, drops the queued ones, and ends the thread."""
@@ -360,12 +366,13 @@ class Worker:
             with job_proof(job, project, self._versions, self._progress, max_seconds) as proof:
                 proof.allow_naming(self.logs_all or (job.is_needed and project.policy.names_people))
                 try:
-                    with watchdog.watching():
+                    with watchdog.watching(), reporting_to(self._progress):
                         self._prove(job, proof)
                 except OutOfTime:
                     self._give_up(job, proof)
                 finally:
                     job.spent += watchdog.spent
+                    self.is_rate_limited = False
 
     def _prove(self, job: Job, proof: JobProof) -> None:
         if broken := proof.receive():
@@ -436,6 +443,11 @@ class Worker:
     def _progress(self, stage: str, done: int, total: int) -> None:
         if self._stop.is_set():
             raise ProvingInterrupted(_SWITCHED_OFF)
+        if stage != NO_ANSWER and self.is_rate_limited != (
+            stage == RATE_LIMIT
+        ):  # Another thread reports the first.
+            self.is_rate_limited = stage == RATE_LIMIT
+            self._count()
 
 
 def _looks_warning(names: Sequence[str]) -> str:

@@ -279,6 +279,11 @@ class Tracker:
         """Whether the pending steps wait for a server that does not answer."""
         return self._worker.outage is not None
 
+    @property
+    def is_rate_limited(self) -> bool:
+        """Whether the running step waits for the rate limit of its server."""
+        return self._worker.is_rate_limited
+
     def follows(self, shell: object) -> bool:
         """Whether it is on, and in this shell."""
         return self.on and self._shell is shell
