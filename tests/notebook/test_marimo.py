@@ -88,7 +88,7 @@ def test_in_a_marimo_notebook(here: Path) -> None:
     subprocess.run(command, check=True, capture_output=True)
     shown = (here / "page.html").read_text("utf-8")
     shown = re.sub(r"\\u003C/?code\\u003E", "`", shown)
-    assert "FROM people WHERE age" in shown
+    assert "FROM people\\nWHERE age" in shown
     assert "The mean of income in `adults`" in shown
     assert "Log entry" in shown  # which only a card has
 

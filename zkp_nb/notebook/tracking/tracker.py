@@ -390,8 +390,11 @@ class Tracker:
         names = reachable(_words_in(code), partial(globals_read, variables))
         if any(map(self._memory.sources.get, names)):
             return True
-        values = (variables.get(name) for name in names)
-        return any(can_have_version(value) for value in values if type(value) not in _PLAIN_TYPES)
+        others = {name: value for name, value in variables.items() if type(value) not in _PLAIN_TYPES}
+        if any(can_have_version(others[name]) for name in names if name in others):
+            return True
+        # A function may have got a frame without any code, as through `*args`.
+        return not all(self._memory.holds(name, frame) for name, frame in frames_of(others).items())
 
     # -- scanning -----------------------------------------------------------------------------
 
