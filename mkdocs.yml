@@ -114,6 +114,7 @@ nav:
           - specification/shared-circuits.md
           - specification/strict.md
           - specification/floats.md
+          - specification/time-windows.md
           - specification/shortcuts.md
           - specification/lean-circuits.md
           - specification/distributions.md

@@ -12,7 +12,7 @@ from tests.compatibility import fixtures, plan_features
 from zkp_nb.circuits.plans.circuit import LATEST
 
 PINS = {f"v{version}": fixtures.plan_pins(version) for version in range(1, LATEST + 1)}
-for group in "shared", "times", "shortcuts", "shuffles", "mixed":
+for group in "shared", "times", "shortcuts", "shuffles", "mixed", "features":
     stored = Path(__file__).with_name("plan_pins") / f"{group}.json.xz"
     PINS[group] = json.loads(lzma.decompress(stored.read_bytes()))
 DIGESTS = ("programs", "types", "steps", "transcript")
@@ -28,7 +28,7 @@ def test_a_released_plan_compiles_to_the_same_programs(version: str, name: str) 
 
 
 def test_every_feature_has_a_pin() -> None:
-    newest = [*PINS[f"v{LATEST}"].values(), *PINS["times"].values()]
+    newest = [*PINS[f"v{LATEST}"].values(), *PINS["times"].values(), *PINS["features"].values()]
     assert {pin["statement"]["parameters"]["version"] for pin in newest} == {LATEST}
     for pin in (*PINS["shuffles"].values(), *PINS["mixed"].values()):
         if pin["statement"]["parameters"]["version"] == LATEST:

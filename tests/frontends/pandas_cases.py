@@ -276,8 +276,8 @@ LOOPS = [
 
 PARTIAL = {
     "t.k.describe()": {"k"},
-    "t.assign(y=np.sin(t.n), z=t.n + 1)": {"y"},
-    "t.assign(y=t.x.ewm(span=2).mean())": {"y"},
+    "t.assign(y=np.tanh(t.n), z=t.n + 1)": {"y"},
+    "t.assign(y=t.x.ewm(span=2).std())": {"y"},
     't[["x", "n"]].assign(x=t.x.cumprod())': {"x"},
     't.assign(y=np.random.default_rng(0).random(10)).groupby("g").agg(a=("y", "sum"), b=("n", "sum"))': {"a"},
     't.groupby("g").n.agg(["prod", "sum"])': {"prod"},

@@ -142,5 +142,5 @@ def test_frames_in_any_order(code):
 
 
 def test_an_unknown_method_leaves_only_its_column_unproven():
-    fit = followed("t.with_columns(a=col('p').sin() + 1, b=col('x') + 1)").fit(partial=True)
-    assert fit.unproven == {"a": "`sin` is not supported."}
+    fit = followed("t.with_columns(a=col('p').tan() + 1, b=col('x') + 1)").fit(partial=True)
+    assert fit.unproven == {"a": "`tan` is not supported."}

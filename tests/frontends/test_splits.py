@@ -1,11 +1,15 @@
 """Splits and samples have the rows and the order that scikit-learn and pandas give them."""
 
+# ruff: noqa: E501 - one case is one line
+
 import pandas as pd
+import polars as pl
 import pytest
 
 from tests.frontends.following import Followed
 from zkp_nb.formats.plan.operators import tables_of
 from zkp_nb.formats.plan.positions import top_sort
+from zkp_nb.formats.plan.shuffles import Shuffle
 
 IMPORTS = "from sklearn import model_selection as ms\nfrom sklearn.utils import shuffle\n"
 FRAMES = {
@@ -47,6 +51,16 @@ t.iloc[next(iter(ms.StratifiedShuffleSplit(3, test_size=0.3, random_state=3).spl
 [t.iloc[test] for _, test in ms.StratifiedKFold(3, shuffle=True, random_state=3).split(t, t.x < 8)][1]
 t.iloc[list(ms.StratifiedKFold(3).split(t, t.k))[1][0]]
 t.iloc[list(ms.RepeatedStratifiedKFold(n_splits=3, n_repeats=2, random_state=3).split(t, t.k.values))[4][1]]
+t.iloc[next(ms.GroupShuffleSplit(test_size=1, random_state=3).split(t, groups=t.k))[1]]
+t.iloc[list(ms.GroupShuffleSplit(3, train_size=0.5, test_size=0.25, random_state=3).split(t.x, groups=t.y // 2))[2][0]]
+t.iloc[list(ms.GroupKFold(3, shuffle=True, random_state=3).split(t, t.k, t.x.to_numpy() % 7))[1][0]]
+t.iloc[list(ms.LeaveOneOut().split(t))[5][0]]
+t.iloc[list(ms.LeavePOut(3).split(t))[300][1]]
+t.iloc[list(ms.LeaveOneGroupOut().split(t, groups=t.k))[2][1]]
+t.iloc[list(ms.LeavePGroupsOut(2).split(t, groups=t.x % 5))[2][0]]
+t.iloc[list(ms.PredefinedSplit(t.x % 4 - 2).split())[1][1]]
+a, b = ms.train_test_split(t.k, random_state=3); ms.train_test_split(a, stratify=a, random_state=4)[1].to_frame()
+a = t.iloc[next(ms.GroupShuffleSplit(random_state=3).split(t, groups=t.k))[0]]; ms.train_test_split(a, random_state=4)[0]
 """
 
 
@@ -56,3 +70,26 @@ def test_the_plan_gives_the_real_rows_in_their_order(code):
     plan = Followed(IMPORTS + code, FRAMES).fit().planned.plan
     assert top_sort(plan)
     assert tables_of(plan) == ("t",)
+
+
+@pytest.mark.parametrize(
+    "code",
+    [
+        "p.sample(5, seed=3, shuffle=True)",
+        "p.sample(fraction=0.7, seed=3, shuffle=False)",
+        "p.sample(fraction=1.0, seed=3, shuffle=True).head(9)",
+        "p['x'].sample(15, seed=3).to_frame()",
+    ],
+)
+def test_the_plan_gives_the_rows_of_a_polars_sample_in_their_order(code):
+    assert top_sort(Followed(code, {"p": pl.from_pandas(FRAMES["t"])}).fit().planned.plan)
+
+
+@pytest.mark.slow("differential", one_in=4)
+@pytest.mark.parametrize("rows", [2, 13, 349, 350, 20_000, 44_009, 44_010, 499_999, 500_000, 600_000])
+def test_the_generator_of_polars_draws_alike_in_each_of_its_algorithms(rows):
+    numbers = pl.int_range(rows, eager=True)
+    for size in {min(size, rows) for size in (1, 11, 12, 100, 162, 163, 1_000, 13_636, 13_637, 20_000)}:
+        shuffle = Shuffle(rows, rows + size, generator="SmallRng", choice=size % rows)
+        drawn = shuffle.draw_row_order(shuffle.random_words())
+        assert [*drawn] == numbers.sample(size, seed=shuffle.seed, shuffle=True).to_list()

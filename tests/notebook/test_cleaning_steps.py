@@ -272,7 +272,7 @@ def test_without_tracking_an_unsupported_statement_costs_only_its_step(notebook)
 
 
 def test_a_trace_blames_only_the_asserted_column(notebook):
-    start(notebook, "smooth = staff.assign(trend=staff.pay.ewm(span=5).mean())", "some = smooth.sample(20)")
+    start(notebook, "smooth = staff.assign(trend=staff.pay.ewm(span=5).std())", "some = smooth.sample(20)")
     answer = origin(notebook, "some")
     assert not answer.ok
     assert "But trend of `some` is only asserted." in answer.sentence

@@ -57,7 +57,7 @@ STEPS = (
     "NEW = OLD.copy()\nNEW.loc[LABEL, 'age'] = 33",
     "NEW = OLD.drop(OLD[OLD.age > 57].index)",
     "NEW = OLD\nfor label in OLD.index:\n    if OLD.loc[label, 'age'] % 9 == 0:\n        NEW = NEW.drop(label)",
-    "NEW = OLD.assign(trend=OLD.age.ewm(span=5).mean())",
+    "NEW = OLD.assign(trend=OLD.age.ewm(span=5).std())",
     "NEW = thinned(OLD)",
 )
 

@@ -247,7 +247,7 @@ def test_of_several_tables_with_its_rows_the_one_that_they_tell_is_the_parent(to
 
 
 def test_an_asserted_change_names_what_the_code_made_it_from(told: Notebook) -> None:
-    receipt = told.run("h = a[['v']].ewm(span=3).mean()\nh.zkp.prove()")
+    receipt = told.run("h = a[['v']].ewm(span=3).std()\nh.zkp.prove()")
     assert receipt.status == "asserted"
     assert "`a`" in receipt.sentence
 

@@ -28,6 +28,7 @@ from zkp_nb.formats.trails import (
 )
 from zkp_nb.notebook import session
 from zkp_nb.notebook.attachments import Attached, read_attachments
+from zkp_nb.notebook.class_sizes import KEEP_WITH_FILES, prove_stratified_steps, shows_labels_of
 from zkp_nb.notebook.delivery_review import review_delivery
 from zkp_nb.notebook.frame_proofs import record_of
 from zkp_nb.notebook.replacing import earlier_delivery, replaced_files
@@ -121,9 +122,10 @@ def write_delivery(
     openings = _openings(records, quiet=quiet)
     delivered = (_described(name, files[name + DATA_SUFFIX], opening) for name, opening in openings.items())
     attachments = (Attachment.of(name, content) for name, content in attached.items())
-    trail = collect_trail(records, DeliveryContents(tuple(delivered), tuple(attachments), label))
+    contents = DeliveryContents(tuple(delivered), tuple(attachments), label)
+    trail, warnings = _strongest_trail(records, contents, quiet=quiet)
     with session.lock:
-        warnings = review_delivery(session.project().workspace.gate, trail.trace, records, files)
+        warnings += review_delivery(session.project().workspace.gate, trail.trace, records, files)
     files |= {name + OPENING_SUFFIX: opening.to_bytes() for name, opening in openings.items()}
     files |= attached | {TRAIL_FILE: trail_page(trail)}
     trail = _checked(trail, files, target)
@@ -133,6 +135,17 @@ def write_delivery(
     with session.lock:
         session.project().workspace.recorder.log_delivery(record.id for record in records.values())
     return SavedTrail.of(target, trail, _replacement_sentence(replaced, files), warnings)
+
+
+def _strongest_trail(
+    records: Mapping[str, DatasetRecord], contents: DeliveryContents, *, quiet: bool
+) -> tuple[TrailAudit, list[str]]:
+    """Returns the trail and any warning on it. Stratified splits are exact if the files show all their labels."""
+    if exact := prove_stratified_steps(records.values(), quiet=quiet):
+        trail = collect_trail(records, contents, exact)
+        if shows_labels_of(trail, [record.id for record in records.values()], exact):
+            return trail, [KEEP_WITH_FILES]
+    return collect_trail(records, contents), []
 
 
 def _check_frames(frames: Mapping[str, object]) -> None:

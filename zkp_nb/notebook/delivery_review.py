@@ -6,7 +6,7 @@ import io
 from collections import Counter
 from collections.abc import Iterator, Mapping, Sequence
 from itertools import combinations
-from typing import TYPE_CHECKING, Final, NamedTuple, cast
+from typing import Final, NamedTuple
 
 import pyarrow as pa
 import pyarrow.compute as pc
@@ -17,15 +17,12 @@ from zkp_nb.circuits.wording import first_few, listed
 from zkp_nb.errors import ZkpError
 from zkp_nb.formats.plan import operators as op
 from zkp_nb.formats.plan.expressions import Column, columns_of
-from zkp_nb.formats.plan.shuffles import shuffles_of
 from zkp_nb.formats.records import DatasetRecord
 from zkp_nb.formats.trails import DATA_SUFFIX
+from zkp_nb.notebook.class_sizes import stratified_steps
 from zkp_nb.proving.disclosure.gate import Gate
 from zkp_nb.proving.disclosure.plans import unnumbered
 from zkp_nb.verification.provenance import Trace
-
-if TYPE_CHECKING:
-    from zkp_nb.circuits.plans.statement import PlanStatement
 
 _MAX_NAMED: Final = 4
 _MAX_PARTS: Final = 12
@@ -114,15 +111,8 @@ def _review_labels(gate: Gate, trace: Trace, files: Sequence[_File]) -> Iterator
 
 
 def _stratified_splits(trace: Trace) -> Iterator[_Split]:
-    for step in trace.order.changes:
-        if not (step.statement and step.kind == "plan"):
-            continue
-        plan = cast("PlanStatement", step.statement).plan
-        for shuffle in shuffles_of(plan):
-            if shuffle.classes:
-                yield from (
-                    _Split(table, _labels_of(plan), shuffle.classes) for table in step.statement.outputs
-                )
+    for statement, shuffle in stratified_steps(trace):
+        yield from (_Split(table, _labels_of(statement.plan), shuffle.classes) for table in statement.outputs)
 
 
 def _labels_of(plan: op.Plan) -> frozenset[str]:

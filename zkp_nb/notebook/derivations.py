@@ -15,7 +15,7 @@ from zkp_nb.notebook.code.literals import RUN_TIME
 from zkp_nb.notebook.code.step_code import reading_calls
 from zkp_nb.notebook.shell import cells, current_shell, variables
 from zkp_nb.notebook.sql.calls import with_tables
-from zkp_nb.proving.planner.sources import ClassSizes, Layout, source_of
+from zkp_nb.proving.planner.sources import Layout, source_of
 from zkp_nb.proving.project.committed_tables import VARIABLE_SCOPE, VariableAt, VariableScope
 from zkp_nb.table.exports import is_of
 from zkp_nb.table.frames import as_frame
@@ -148,8 +148,7 @@ class FromCode:
         code = replace(
             code, result_rows=self.rows, other_anchors=other_anchors, is_written=inputs.written.__contains__
         )
-        if inputs.publishes_class_sizes:
-            code = replace(code, class_sizes=ClassSizes(inputs.tables))
+        code = replace(code, class_sizes=inputs.class_sizes)
         # A followed script writes values from run time into its cells, where they look like literals.
         run_time = any(RUN_TIME in cell for cell in self.cells)
         files = [committed(each, _layouts()[at]) for each, at in self.files.items() if at in _layouts()]
@@ -160,7 +159,7 @@ class FromCode:
                 # A file that is only read is left to the data, which tell a copy from a coincidence.
                 found += (each for each in tried if each.result.plan.op != "scan")
         found = found or translate(code, self.expression, self.labels, added)
-        if self.max_seconds is not None:
+        if self.max_seconds is not None and not inputs.is_for_later:
             tables = {name: bound.table for name, bound in inputs.tables.items()}
             with suppress(RecursionError):  # fitting will refuse such a plan
                 if (seconds := estimate_seconds(found[0].result, tables, self.rows)) > self.max_seconds:

@@ -218,13 +218,19 @@ def needed_entries(
     is_whole_project: bool = False,
     all_facts: bool = False,
     accepts: Callable[[LoggedEntry], bool] = lambda logged: True,
+    other_step: Callable[[str], Sequence[str] | None] = lambda table: None,
 ) -> set[int]:
-    """Returns the indices of the entries behind some tables, among those that it `accepts`. See `lineage_receipts`."""
+    """Returns the indices of the entries behind some tables, among those that it `accepts`. See `lineage_receipts`.
+
+    Args:
+        other_step: gives the inputs of a step that takes the place of the logged steps to a table, if there is one.
+    """
     indices, seen, waiting = set[int](), {*subjects}, [*subjects]
     while waiting:
         table = waiting.pop()
         entries = [*filter(accepts, ledger.find(table, ("inputs", "outputs")))]
-        own = [logged for logged in entries if table in _outputs(logged)]
+        other_inputs = other_step(table)
+        own = [logged for logged in entries if table in _outputs(logged) and other_inputs is None]
         # A fact about floats is stated about a rounded copy.
         children = {child for logged in entries for child in _outputs(logged)} - {table}
         copies = [child for child in children if ledger.dataset(child).made_for_a_proof]
@@ -235,10 +241,11 @@ def needed_entries(
                 own.append(logged)
         # A table that no other receipt mentions is represented by its commitment.
         is_alone = not entries if is_whole_project else not own and not indices
-        if is_alone and not ledger.dataset(table).made_for_a_proof:
+        if is_alone and other_inputs is None and not ledger.dataset(table).made_for_a_proof:
             own = ledger.find(table, ("dataset",))[:1]
         indices |= {logged.index for logged in own}
         inputs = {parent for logged in own for parent in logged.entry.named().get("inputs", ())}
+        inputs.update(other_inputs or ())
         waiting += inputs - seen
         seen |= inputs
     return indices

@@ -5,7 +5,7 @@ The steps are graded by the code that grades a reader's receipts, so the card an
 
 from __future__ import annotations
 
-from collections.abc import Mapping, Sequence
+from collections.abc import Container, Mapping, Sequence
 from typing import TYPE_CHECKING
 
 from zkp_nb.circuits.naming import fence
@@ -46,10 +46,17 @@ def summarize_trail(project: Project, receipt: Receipt, outdated: Mapping[str, O
 
 
 def summarize_frames(
-    project: Project, frames: Sequence[str], outdated: Mapping[str, Outdated]
+    project: Project,
+    frames: Sequence[str],
+    outdated: Mapping[str, Outdated],
+    flawed: Container[str] | None = None,
 ) -> TrailSummary:
-    """Returns the trail of some datasets, given their ids. Raises `LedgerError` if the ledger cannot be read."""
-    return _summary(project, read_trail(project.workspace, frames), frames, outdated)
+    """Returns the trail of some datasets, given their ids. Raises `LedgerError` if the ledger cannot be read.
+
+    Args:
+        flawed: the tables whose steps a reader finds flawed, since a delivery may have stronger steps than the ledger.
+    """
+    return _summary(project, read_trail(project.workspace, frames), frames, outdated, flawed)
 
 
 def graded_steps(project: Project, frames: Sequence[str]) -> dict[str, tuple[TrailLink | None, Draw | None]]:
@@ -66,6 +73,7 @@ def _summary(
     trail: LedgerTrail,
     frames: Sequence[str],
     outdated: Mapping[str, Outdated],
+    flawed: Container[str] | None = None,
 ) -> TrailSummary:
     trace = trail.trace
     grade = grade_trail(trace, frames, sources_of(trace, frames, trail.signers))
@@ -77,14 +85,16 @@ def _summary(
     # A reader sees these as tables that nobody has signed. Only the vault knows that they are no sources.
     unknown = [source.unknown_origin for source in sources if source.unknown_origin]
     counts.update(link.grade for link in unknown)
-    flawed = [_link(project, trail, grade.first_flaw)] if grade.first_flaw else []
+    flaws = filter(None, (grade.first_flaw, *grade.reaching_flaws))
+    first = next((flaw for flaw in flaws if flawed is None or flaw.table in flawed), None)
+    links = [_link(project, trail, first)] if first else []
     labels = (label for step in grade.steps for label in step.receipts)
     return TrailSummary(
         frames={table.id: split_version(table.record.name)[0] for table in grade.frames},
         sources=sources,
         counts=counts,
         grade="asserted" if unknown else grade.grade,
-        first_link=next(iter([*unknown, *flawed]), None),
+        first_link=next(iter([*unknown, *links]), None),
         holds="" if unknown else what_is_proven(grade),
         typed_rows=typed_rows,
         colleagues=tuple(

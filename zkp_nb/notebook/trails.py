@@ -16,6 +16,7 @@ from zkp_nb.formats.records import DatasetRecord
 from zkp_nb.formats.trails import DeliveryContents, TrailManifest
 from zkp_nb.ledger.keys import required_signer
 from zkp_nb.notebook import session
+from zkp_nb.notebook.class_sizes import check_inherited_sizes
 from zkp_nb.notebook.frame_proofs import record_of
 from zkp_nb.notebook.reporting import Report, needed_entries, without_steps
 from zkp_nb.notebook.trail_reading import summarize_frames
@@ -29,6 +30,7 @@ from zkp_nb.verification.trails.chain import Chain
 from zkp_nb.verification.trails.checking import check_trail
 from zkp_nb.verification.trails.grading import sources_of
 from zkp_nb.verification.trails.verdict import TrailAudit
+from zkp_nb.verification.verdict import output_ids
 from zkp_nb.views.cards import card
 from zkp_nb.views.markup import Element
 from zkp_nb.views.page.trail_page import trail_page
@@ -79,14 +81,17 @@ def save_trail(frame: object, path: str | PathLike[str], *, quiet: bool = False)
 
 def preview_of(trail: TrailAudit, lead: str = "", next_step: str = "") -> TrailPreview:
     """Returns what an author is shown of a trail: the reader's verdict, any remedies, and what it discloses."""
+    frames, flawed = trail.chain.last.frames, trail.course.grade.flaws if trail.course else None
     with session.lock:
-        summary = summarize_frames(session.project(), trail.chain.last.frames, session.outdated_frames())
+        summary = summarize_frames(session.project(), frames, session.outdated_frames(), flawed)
     return TrailPreview(trail, summary.remedies, lead, next_step)
 
 
 @sharing_work()
 def collect_trail(
-    frames: DatasetRecord | Mapping[str, DatasetRecord], contents: DeliveryContents | None = None
+    frames: DatasetRecord | Mapping[str, DatasetRecord],
+    contents: DeliveryContents | None = None,
+    exact: Mapping[str, ReceiptFile] | None = None,
 ) -> TrailAudit:
     """Returns the trail of one dataset, or of the named datasets of a delivery, as a reader's check finds it.
 
@@ -94,10 +99,12 @@ def collect_trail(
 
     Args:
         contents: what the manifest of a delivery says of its files.
+        exact: receipts that take the place of the logged steps to some datasets, by the ids of those.
 
     Raises:
         LedgerError: the server has sent a receipt that is not the one that this project logged.
         SetupError: the frames are under different trusted setups.
+        ZkpError: it would pass on a colleague's class sizes without consent.
     """
     named = {frames.name: frames} if isinstance(frames, DatasetRecord) else frames
     _check_one_setup(named)
@@ -105,7 +112,7 @@ def collect_trail(
     with session.lock:
         project = session.project()
         signed = project._setups.signed.by_id()
-        own = _receipts(project, named.values())
+        own = _receipts(project, named.values(), exact or {})
         earlier = project._setups.signed.earlier_trails(table for file in own for table in file.records())
     inherited = {file.to_bytes(): file for trail in earlier for file in trail.receipts}
     own = [file for file in own if file.to_bytes() not in inherited]
@@ -127,7 +134,13 @@ def collect_trail(
     if vouched.issuperset(sources):
         signers = [*dict.fromkeys(statement.key for statement in chain.statements)]
         checked = replace(checked, policy=AuditPolicy()._with_dataset_signers(signers))
-    return check_trail(as_for_others(checked), chain)
+    trail = check_trail(as_for_others(checked), chain)
+    if inherited:
+        results = {
+            table for file in inherited.values() for entry in file.entries for table in output_ids(entry)
+        }
+        check_inherited_sizes(trail, ids if contents else (), results)
+    return trail
 
 
 def _check_one_setup(frames: Mapping[str, DatasetRecord]) -> None:
@@ -146,11 +159,14 @@ def _named_receipts(
     """The entries of different ledgers may have the same index."""
     for number, file in enumerate(inherited, 1):
         yield f"earlier-{number}{SUFFIX}", file
-    for file in own:
-        yield f"entry-{file.inclusion.index}{SUFFIX}", file
+    for number, file in enumerate(own, 1):
+        is_of_first_ledger = file.ledger_id == own[0].ledger_id
+        yield (f"entry-{file.inclusion.index}" if is_of_first_ledger else f"delivery-{number}") + SUFFIX, file
 
 
-def _receipts(project: Project, frames: Collection[DatasetRecord]) -> list[ReceiptFile]:
+def _receipts(
+    project: Project, frames: Collection[DatasetRecord], exact: Mapping[str, ReceiptFile]
+) -> list[ReceiptFile]:
     """The receipts from the nearest signed or received tables to some datasets, without a signer's own entries."""
     setups = project._setups
     signed = setups.signed.by_id()
@@ -165,7 +181,12 @@ def _receipts(project: Project, frames: Collection[DatasetRecord]) -> list[Recei
         leads_to_signed = bool(outputs) and all(output in signed for output in outputs)
         return is_reliable(logged.entry) and not leads_to_signed
 
-    indices = {index for frame in ids for index in needed_entries(project.ledger, [frame], accepts=is_wanted)}
+    def exact_inputs(table: str) -> Sequence[str] | None:
+        return exact[table].entry.named()["inputs"] if table in exact else None
+
+    indices = set[int]()
+    for frame in ids:
+        indices |= needed_entries(project.ledger, [frame], accepts=is_wanted, other_step=exact_inputs)
     files = []
     for receipt in without_steps([project.receipt(index) for index in sorted(indices)]):
         if not all(map(is_reliable, receipt.file.entries)):
@@ -178,4 +199,4 @@ def _receipts(project: Project, frames: Collection[DatasetRecord]) -> list[Recei
         own = session.published.get((receipt.ledger_id, receipt.index))
         values = own.file.published if own and own.file.values_by_table().keys() <= ids else None
         files.append(receipt.file.with_output_values(()).with_values(values))
-    return files
+    return [*files, *exact.values()]

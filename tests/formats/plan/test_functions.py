@@ -14,6 +14,7 @@ from zkp_nb.circuits.plans.strings import mixed
 from zkp_nb.formats.plan.expression_text import to_sql
 from zkp_nb.formats.plan.expressions import Call, Column, Unsupported, call
 from zkp_nb.formats.plan.functions import FUNCTIONS
+from zkp_nb.formats.plan.time_windows import QUALIFIERS
 
 
 def test_the_declared_functions_are_those_with_a_circuit():
@@ -24,6 +25,7 @@ def test_the_declared_functions_are_those_with_a_circuit():
         *strings.FUNCTIONS,
         *mixed.FUNCTIONS,
         "pair",
+        *QUALIFIERS,
     }
 
 

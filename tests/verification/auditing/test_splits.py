@@ -122,6 +122,20 @@ def test_test_labels_that_are_joined_to_the_training_rows(sender):
     assert "Leakage" in open_risks(audit)
 
 
+def test_a_seeded_split_by_groups_is_exact_but_meets_no_seed_of_a_policy(sender):
+    sender.run(
+        "from sklearn.model_selection import GroupShuffleSplit\n"
+        "train, test = next(GroupShuffleSplit(random_state=0).split(X, y, X.id % 6))\n"
+        "X_train, X_test, y_test = X.iloc[train], X.iloc[test], y.iloc[test]",
+        "scored = X_test.assign(label=y_test)",
+    )
+    assert sender.receipt("X_test").exact
+    rule = {"train": "X_train", "test_size": 8, "unchanged_columns": {"label": "ill", "id": "id"}}
+    audit = sender.audit(allow=["chosen_splits"], splits=[{"source": "patients", "test": "scored", **rule}])
+    assert audit.ok, audit
+    assert "The policy demands" in sender.failures(["chosen_splits"], seed=0)
+
+
 @pytest.mark.parametrize(
     "split",
     [

@@ -21,7 +21,7 @@ from zkp_nb.views.receiptview import receipt_view
 
 # ruff: noqa: F811
 
-SMOOTH = 'smooth = paid[["pay", "age"]].ewm(span=5).mean()'
+SMOOTH = 'smooth = paid[["pay", "age"]].ewm(span=5).std()'
 
 
 def test_the_first_line_tells_the_whole_trail(tracked):
@@ -42,7 +42,7 @@ def test_an_asserted_step_upstream_is_named_with_its_cell(tracked):
     counts = "by 3 steps, of which 1 is asserted."
     assert re.fullmatch(r"~ not proven high \(\d+ rows\) is said to come from staff.csv in 3 steps.", first)
     assert problem.startswith("The step to smooth, in cell 5, is asserted.")
-    assert link.startswith("The step to smooth, in cell 5, is asserted. Only moving windows")
+    assert link.startswith("The step to smooth, in cell 5, is asserted. Of exponential windows")
     assert last.startswith("Last step: ✓ proven")
     assert link in repr(current().status()).replace("`", "")
     receipt = tracked.run("high.zkp.prove()")

@@ -28,7 +28,7 @@ STEPS = (
     "NEW = OLD.copy()\nNEW[['scaled']] = StandardScaler().fit_transform(OLD[['pay']])",
     "NEW = OLD.assign(team_pay=OLD.groupby('team').pay.transform('max'))",
     "NEW = OLD.sort_values(['team', 'number'], ascending=False)",
-    "NEW = OLD.assign(trend=OLD.age.ewm(span=5).mean())",
+    "NEW = OLD.assign(trend=OLD.age.ewm(span=5).std())",
 )
 
 

@@ -4,6 +4,7 @@ To run further pipelines, set `ZKP_NB_TICK_PIPELINES` to `FIRST_SEED:COUNT`.
 """
 
 import os
+import random
 
 import numpy as np
 import pandas as pd
@@ -11,7 +12,14 @@ import pytest
 
 import zkp_nb as zkp
 from tests.verification.trails.conftest import kernel
-from tests.verification.trails.tick_oracle_helpers import PRELUDE, Oracle, pipeline_of, visible
+from tests.verification.trails.tick_oracle_helpers import (
+    PRELUDE,
+    Oracle,
+    Step,
+    pipeline_of,
+    pipeline_with,
+    visible,
+)
 
 FIRST_SEED, COUNT = map(int, os.environ.get("ZKP_NB_TICK_PIPELINES", "0:60").split(":"))
 TICKS = ("fine", "fine apart from columns")
@@ -40,7 +48,42 @@ def delivered(oracle):
 @pytest.mark.parametrize("seed", range(FIRST_SEED, FIRST_SEED + COUNT))
 def test_no_tick_is_false(seed, tmp_path, monkeypatch):
     monkeypatch.chdir(tmp_path)
-    oracle = Oracle(pipeline_of(seed))
+    check_ticks(Oracle(pipeline_of(seed)))
+
+
+BY_DAY = 't = t.sort_values("day", kind="stable").assign(at=lambda t: pd.to_datetime(t.day, unit="D"))'
+IN_TIME = "train, test = t.iloc[:18], t.iloc[18:]"
+BY_TOWN = "train, test = (t.iloc[rows] for rows in next({}.split(t, groups=t.{})))"
+FEATURES = {
+    "days before": ('t.rolling("3D", on="at", closed="left").LABEL.max()', IN_TIME, True),
+    "days up to now": ('t.rolling("3D", on="at").LABEL.mean()', IN_TIME, False),
+    "days before, split at random": ('t.rolling("3D", on="at", closed="left").income.sum()', "", False),
+    "days that the label spaces": (
+        't.assign(at=pd.to_datetime(t.LABEL.cumsum(), unit="D")).rolling("2D", on="at").age.sum()', IN_TIME, False,
+    ),
+    "earlier labels, smoothed": ("t.LABEL.shift(1).ewm(span=3).mean()", IN_TIME, True),
+    "its own label, smoothed": ("t.LABEL.ewm(span=3, adjust=False).mean()", IN_TIME, False),
+    "later incomes, smoothed": ("t.income.shift(-2).ewm(span=3).mean()", IN_TIME, False),
+    "the sine of the label": ("np.sin(t.LABEL)", "", False),
+    "groups": ("np.cos(t.age)", BY_TOWN.format("GroupShuffleSplit(random_state=0)", "town"), True),
+    "the label as groups": ("t.age + 1", BY_TOWN.format("GroupKFold(2, shuffle=True, random_state=0)", "LABEL"), False),
+    "chosen groups": ("t.age + 1", BY_TOWN.format("GroupKFold(2)", "town"), False),
+}  # fmt: skip
+
+
+@pytest.mark.slow("workflows", one_in=11)
+@pytest.mark.parametrize(("feature", "split", "is_honest"), FEATURES.values(), ids=FEATURES)
+def test_no_tick_is_false_for_features_of_time_and_groups(feature, split, is_honest, tmp_path, monkeypatch):
+    monkeypatch.chdir(tmp_path)
+    codes = [
+        BY_DAY,
+        f"t = t.assign(NEW={feature})",
+        split or "train, test = train_test_split(t, random_state=1)",
+    ]
+    check_ticks(Oracle(pipeline_with([Step(code, is_honest) for code in codes], "ill", random.Random(0))))
+
+
+def check_ticks(oracle):
     code = "\n".join(oracle.pipeline.public_cells)
     trail = delivered(oracle)
     for question, answer in trail.answers.to_json().items():

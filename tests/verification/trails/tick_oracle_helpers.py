@@ -15,8 +15,9 @@ import pandas as pd
 
 PRELUDE = """\
 import hashlib
+import numpy as np
 import pandas as pd
-from sklearn.model_selection import train_test_split
+from sklearn.model_selection import GroupKFold, GroupShuffleSplit, train_test_split
 
 def scramble(value):
     return hashlib.sha1(f"{salt}{value}".encode()).digest()[0]
@@ -267,10 +268,14 @@ def _steps_of(draw, label):
 def pipeline_of(seed):
     draw = random.Random(seed)
     label = draw.choice(["ill", "ill", "died", "died", "relapsed", "spend"])
-    steps = _steps_of(draw, label)
+    return pipeline_with(_steps_of(draw, label), label, draw)
+
+
+def pipeline_with(steps, label, draw):
+    """The pipeline of some steps. `draw` chooses the form of its files, and its cells."""
     lines, features = ["t = people"], ["age", "income"]
     for number, step in enumerate(steps):
-        if step in (*SPLITS, *TIME_SPLITS):
+        if re.search("^(train, test|test, train) = ", step.code, re.MULTILINE):
             lines.append("«t = t.assign(row_id=range(len(t)))»")
         lines.append(step.code.replace("LABEL", label).replace("NEW", f"made{number}"))
         features += [*step.adds, *([f"made{number}"] if "NEW" in step.code else [])]

@@ -94,7 +94,7 @@ class Frame:
         A bounded frame is the end of one block of its length and the beginning of the next (van Herk, 1992).
         """
         numbering, inside = self._numbering, self._inside
-        search = _Search(numbering, counted, order, terms)
+        search = Search(numbering, counted, order, terms)
         if self._before is None:
             best = search.read_at(inside, self._high, search.running_min(numbering.continues, -1))
         elif self._after is None:
@@ -155,7 +155,7 @@ class _Candidate(NamedTuple):
         )
 
 
-class _Search:
+class Search:
     """Finds least rows, and carries their terms along."""
 
     def __init__(self, numbering: Numbering, counted: Term, order: Order, terms: Sequence[Term]) -> None:

@@ -70,7 +70,10 @@ def shuffle_notes(plan: Plan) -> list[str]:
     seeds = [*dict.fromkeys(str(shuffle.seed) for shuffle in shuffles_of(plan) if shuffle.is_seeded)]
     if not seeds:
         return []
-    chosen = f"the {'seed' if len(seeds) == 1 else 'seeds'} {listed(seeds)} of numpy's shuffle"
+    library = (
+        "polars'" if all(shuffle.generator == "SmallRng" for shuffle in shuffles_of(plan)) else "numpy's"
+    )
+    chosen = f"the {'seed' if len(seeds) == 1 else 'seeds'} {listed(seeds)} of {library} shuffle"
     if any(shuffle.skip for shuffle in shuffles_of(plan)):
         chosen += ", the draws before this one"
     return [f"the owner chose {chosen}, and the order of the source's rows unless that was pinned before"]

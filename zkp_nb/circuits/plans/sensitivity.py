@@ -25,6 +25,7 @@ _UNARY: Final[Mapping[str, Callable[[Bound], Bound]]] = {
     "log10": lambda bound: rules.scale_bound(rules.logarithm(bound), Fraction("0.4343")),
     "exp": rules.exponential,
     "sigmoid": rules.sigmoid,
+    **dict.fromkeys(("sin", "cos"), lambda bound: rules.sum_bound(bound, 1)),  # The slope is at most 1.
     "is_null": lambda _: EXACT,
     "is_finite": lambda _: EXACT,
 }
@@ -165,6 +166,10 @@ def _call_bound(expr: Call, bounds: list[Bound]) -> Bound:
             return rules.product(left, rules.reciprocal(right))
         case "least" | "greatest" | "coalesce", _:
             return rules.hull(*bounds)
+        case "within_seconds" | "decayed", [bound, *settings] if all(
+            setting == EXACT for setting in settings
+        ):
+            return bound
         case "checked", [condition, bound] if condition == EXACT:
             return bound
         case "case", _ if all(condition == EXACT for condition in bounds[:-1:2]):

@@ -58,6 +58,7 @@ from zkp_nb.circuits.traits import RowOrder
 from zkp_nb.circuits.wording import count_of, listed, name_of, quoted
 from zkp_nb.errors import StatementError
 from zkp_nb.formats.cells.types import MAX_SCALE
+from zkp_nb.formats.plan.additions import needs_format_12
 from zkp_nb.formats.plan.expressions import Opaque, has_call
 from zkp_nb.formats.plan.functions import ON_MIXED_VALUES
 from zkp_nb.formats.plan.operators import Plan, Project, Schemas, Sort, names_of, operators_of, tables_of
@@ -240,7 +241,7 @@ class PlanStatement(Lowered):
 
     @property
     def format_version(self) -> FormatVersion:
-        if self.version >= LEAN:
+        if self.version >= LEAN or needs_format_12(self.plan):
             return LEAN_FORMAT
         if self.sums_shuffles or self.shares or any(has_call([self.plan], name) for name in ON_MIXED_VALUES):
             return SUMMED_SHUFFLES_FORMAT

@@ -18,6 +18,7 @@ from zkp_nb.circuits.plans.aggregates import (
     group_by,
     group_for_measures,
 )
+from zkp_nb.circuits.plans.floats.decays import exponential_mean
 from zkp_nb.circuits.plans.frames import Frame
 from zkp_nb.circuits.plans.guide import Guide
 from zkp_nb.circuits.plans.integers import Places
@@ -25,11 +26,13 @@ from zkp_nb.circuits.plans.keys import look_up
 from zkp_nb.circuits.plans.numbering import Numbering
 from zkp_nb.circuits.plans.ordering import Order
 from zkp_nb.circuits.plans.relation import Relation, null_unless
+from zkp_nb.circuits.plans.spans import SpanFrame
 from zkp_nb.circuits.plans.ties import Site
 from zkp_nb.circuits.plans.values import Value, key_of
-from zkp_nb.formats.plan.expressions import Column
+from zkp_nb.formats.plan.expressions import Column, Expr, Unsupported
 from zkp_nb.formats.plan.operators import Measure, SortKey
 from zkp_nb.formats.plan.ties import reads_ties
+from zkp_nb.formats.plan.time_windows import Decay, Span, split_argument
 from zkp_nb.util.arrays import np
 
 
@@ -55,7 +58,7 @@ def lower_window(
         if any(map(reads_ties, own)):
             # Equal rows may swap their results of one numbering, as long as no other one depends on their order.
             others = [results[measure.name] for measure in measures if measure not in own]
-            args = [relation.value(measure.arg) for measure in own if measure.arg]
+            args = [relation.value(expr) for measure in own for expr in _operands(measure)]
             numbering.settle_ties(order, site, [*site.values, *args, *others] if allows_equal else None)
             allows_equal = False
         elif order.blurs:
@@ -63,17 +66,39 @@ def lower_window(
     return Relation(rows, relation.columns | results)
 
 
+def _operands(measure: Measure) -> list[Expr]:
+    """What a measure reads in each row, apart from its order."""
+    arg, qualifier = split_argument(measure)
+    return [*filter(None, [arg]), *([qualifier.time] if isinstance(qualifier, Span) else [])]
+
+
+def _frame_of(relation: Relation, numbering: Numbering, measure: Measure, span: Span | None) -> Frame:
+    once = relation.rows.circuit.once
+    if span is None:
+        return once((numbering, measure.frame), lambda: Frame(numbering, *measure.frame))
+    time = relation.value(span.time)
+    return once((numbering, time, span[1:]), lambda: SpanFrame(numbering, time, span))
+
+
 def _ordered_measure(relation: Relation, numbering: Numbering, measure: Measure) -> Value:
     rows, function = relation.rows, measure.function
     if function in RANKS:
         return Value("number", getattr(numbering, "number" if function == "row_number" else function))
-    value = relation.value(measure.arg) if measure.arg else None
+    arg, qualifier = split_argument(measure)
+    if qualifier and (rows.circuit.is_part or not rows.circuit.is_resolved):
+        raise Unsupported(
+            "A window of a duration or an exponential mean needs version 3 of plans, and no partitions."
+        )
+    value = relation.value(arg) if arg else None
+    if isinstance(qualifier, Decay):
+        assert value
+        return exponential_mean(numbering, value, qualifier)
     if value and function == "lag":
         steps = -max(min(measure.offset, rows.count), -rows.count)
         exists = numbering.has_row_at_offset(steps)
         terms = numbering.read_at(rows.where(exists), numbering.place + steps, value.terms)
         return null_unless(exists, value.of_terms(iter(terms)))
-    frame = rows.circuit.once((numbering, measure.frame), lambda: Frame(numbering, *measure.frame))
+    frame = _frame_of(relation, numbering, measure, qualifier)
     if value is None:
         return Value("number", frame.size)
     if function not in PICKS:

@@ -45,6 +45,7 @@ from zkp_nb.formats.methods.template import Template, as_method_error
 from zkp_nb.formats.note import Signer, VerifierKey, decode_base64
 from zkp_nb.formats.output_rules.rule import OutputRule
 from zkp_nb.formats.parsing import check_weight
+from zkp_nb.formats.plan.additions import needs_format_12
 from zkp_nb.formats.plan.conditions import conditions_of
 from zkp_nb.formats.plan.expressions import Call, distinct_nodes
 from zkp_nb.formats.plan.functions import ON_MIXED_VALUES
@@ -317,6 +318,7 @@ class Method(Document):
     def _check(self, info: ValidationInfo) -> Self:
         self._check_size(is_from_json=info.mode == "json")  # First, since the other checks walk the plans.
         self._check_later_fields()
+        self._check_functions()
         self._check_names()
         self._check_rule()
         self._check_handover_terms()
@@ -358,6 +360,12 @@ class Method(Document):
             check_extent([condition.predicate for condition in conditions])
         if not is_from_json:  # `_read_outputs` has measured a file's plans.
             _check_plans_size({name: to_shared(template) for name, template in self.outputs.items()})
+
+    def _check_functions(self) -> None:
+        if needs_format_12(*(plan for template in self.outputs.values() for plan in template.plans)):
+            raise MethodError(
+                "A method has no sine, cosine, window of a duration, exponential mean or sample."
+            )
 
     def _check_names(self) -> None:
         templates = self.outputs.values()

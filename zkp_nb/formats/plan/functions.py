@@ -111,10 +111,14 @@ FUNCTIONS: Final[Mapping[str, Function]] = {
     "log1p": Function(1, "float64", template="ln(1 + {:PRODUCT})", numpy="log1p"),
     "exp": Function(1, "float64", sql="exp", numpy="exp", keeps_null=True),
     "expm1": Function(1, "float64", template="exp({}) - 1", level=Level.SUM, numpy="expm1"),
+    **{name: Function(1, "float64", sql=name, in_queries=False, numpy=name) for name in ("sin", "cos")},
     "pow": Function(2, "float64", sql="pow", numpy="power", keeps_null=True),
     "sigmoid": Function(1, "float64", template="1 / (1 + exp(-{:ATOM}))", level=Level.PRODUCT),
     "is_finite": Function(1, "bool", sql="isfinite"),
     "pair": Function(2, template="{}, {}", keeps_null=True),  # Only as the argument of a measure.
+    # Only as the argument of a window; see time_windows.py.
+    "within_seconds": Function(5, template="within_seconds({}, {}, {}, with_start := {}, with_end := {})"),
+    "decayed": Function(3, "float64", template="decayed({}, {}, adjust := {})"),
     # Distributions
     "normal_sf": Function(1, "float64", sql="normal_sf", in_queries=False, keeps_null=True),
     **{

@@ -27,7 +27,7 @@ MAX_DRAWN: Final = 2**25
 MAX_CLASSES: Final = 100
 
 _RECIPE: Final = re.compile(
-    "(RandomState|default_rng|unshuffled)(?: skip (N))?(?: choice (N))?(?: test (N) train (N))?(?: folds (N))?"
+    "(RandomState|default_rng|SmallRng|unshuffled)(?: skip (N))?(?: choice (N))?(?: test (N) train (N))?(?: folds (N))?"
     "(?: classes((?: N)+))?".replace("N", "[1-9][0-9]{0,9}")
 )
 _COUNTS: Final = ("skip", "choice", "test", "train", "folds")
@@ -37,9 +37,9 @@ class Shuffle(NamedTuple):
     """By default, the result of `numpy.random.RandomState(seed).permutation(rows)` after `draw` earlier calls of it.
 
     Attributes:
-        generator: "RandomState", "default_rng", or "unshuffled" for stratified folds without a seed.
+        generator: "RandomState", "default_rng", polars' "SmallRng", or "unshuffled" for unseeded stratified folds.
         skip: the outputs of the generator that other draws have used.
-        choice: the size of a sample by `Generator.choice`.
+        choice: the size of a sample by `Generator.choice` or by polars.
         test, train: the sizes of the parts of a stratified split.
         folds: the number of stratified folds.
         classes: the size of each class, if it is stratified.
@@ -102,15 +102,20 @@ class Shuffle(NamedTuple):
 
     def random_words(self) -> generators.Words:
         """The outputs of its generator after the skipped ones."""
-        from zkp_nb.formats.plan import generators
+        from zkp_nb.formats.plan import generators, small_rng
 
-        start = generators.pcg64 if self.generator == "default_rng" else generators.mt19937
+        others = {"default_rng": generators.pcg64, "SmallRng": small_rng.xoshiro256}
+        start = others.get(self.generator, generators.mt19937)
         return islice(start(self.seed), self.skip, None)
 
     def draw_row_order(self, words: generators.Words) -> Sequence[int]:
         """The rows that one draw takes, in their order."""
-        from zkp_nb.formats.plan import generators
+        from zkp_nb.formats.plan import generators, small_rng
 
+        if self.generator == "SmallRng" and self.choice:
+            return small_rng.sample_rows(words, self.rows, self.choice)
+        if self.generator == "SmallRng":
+            return small_rng.shuffle_rows(words, self.rows)
         if self.folds:
             return generators.rows_by_stratified_fold(
                 words if self.is_seeded else None, self.classes, self.folds
@@ -162,6 +167,9 @@ def _is_consistent(shuffle: Shuffle) -> bool:
         return False
     if not shuffle.is_seeded and (not shuffle.folds or shuffle.seed or shuffle.draw or shuffle.skip):
         return False
+    if shuffle.generator == "SmallRng":
+        is_plain = not (shuffle.draw or shuffle.skip or shuffle.classes)
+        return is_plain and shuffle.choice < shuffle.rows
     if not shuffle.classes:
         return not shuffle.choice or shuffle.generator == "default_rng"
     has_one_scheme = bool(shuffle.test) != bool(shuffle.folds) and not shuffle.choice

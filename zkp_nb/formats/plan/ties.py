@@ -9,6 +9,7 @@ from zkp_nb.formats.plan.expressions import Column, Expr, cached_on_node
 from zkp_nb.formats.plan.lineage import Lineage, Origins, Tracer
 from zkp_nb.formats.plan.operators import Measure, Plan, Schemas, operators_of
 from zkp_nb.formats.plan.positions import are_distinct, ties_are_equal, top_sort
+from zkp_nb.formats.plan.time_windows import is_qualified
 from zkp_nb.util.shared_work import shared_by
 
 Sites: TypeAlias = frozenset[Plan]
@@ -85,7 +86,12 @@ def _range_frame_operands(window: op.Window, measure: Measure) -> list[Expr] | N
     does. That is the same in every order of the ties.
     """
     running = _defining_measure(window, measure.arg)
-    if not running or measure.frame != (None, None) or running[1].frame != (None, 0):
+    if (
+        not running
+        or measure.frame != (None, None)
+        or running[1].frame != (None, 0)
+        or is_qualified(running[1])
+    ):
         return None
     partition, inner = running[0].partition, running[1]
     order = inner.order

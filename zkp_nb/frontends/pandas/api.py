@@ -40,6 +40,7 @@ from zkp_nb.frontends.pandas.nearest import merge_asof
 from zkp_nb.frontends.pandas.resampling import date_range
 from zkp_nb.frontends.pandas.reshaping import crosstab, get_dummies, melt, pivot, pivot_table
 from zkp_nb.frontends.pandas.values import Values
+from zkp_nb.frontends.python import column_expressions
 from zkp_nb.frontends.symbolic import Symbolic
 
 __all__ = [
@@ -70,6 +71,7 @@ __all__ = [
     "Timestamp",
     "api",
     "bdate_range",
+    "col",
     "concat",
     "crosstab",
     "cut",
@@ -149,6 +151,7 @@ def _of_cells(real: Any, function: Callable[..., c.Col]) -> Callable[..., Any]:
     return called
 
 
+col = column_expressions.col
 isna = isnull = _of_cells(pd.isna, c.is_null)
 notna = notnull = _of_cells(pd.notna, c.not_null)
 to_numeric = _of_cells(pd.to_numeric, conversions.to_numeric)

@@ -10,6 +10,7 @@ from typing import Any, Final
 
 import pandas as pd
 
+from zkp_nb.formats.plan.additions import STEP_FUNCTIONS
 from zkp_nb.formats.plan.expressions import NULL, Literal, Unsupported
 from zkp_nb.formats.plan.functions import FUNCTIONS
 from zkp_nb.frontends.building import MONTHS, SECONDS
@@ -18,6 +19,7 @@ from zkp_nb.frontends.pandas import infinities
 from zkp_nb.frontends.pandas.cols import NUMERIC, TEXT, Col, computed, constant, number
 from zkp_nb.frontends.pandas.overflow import without_overflow
 from zkp_nb.frontends.symbolic import CONTEXT
+from zkp_nb.util.reason_kinds import unsupported_name
 from zkp_nb.util.reasons import Reason
 
 DIVISIONS: Final = {"truediv": "/", "floordiv": "floor_div", "mod": "floor_mod"}
@@ -240,6 +242,8 @@ def is_in(col: Col, values: Iterable[Any]) -> Col:
 
 def real(function: str, col: Col) -> Col:
     """A function such as `sqrt`, which is NaN outside of its domain."""
+    if function in STEP_FUNCTIONS and CONTEXT.get().spreads is not None:
+        return c.opaque(unsupported_name(function), "float")
     return computed(function, "float", number(col), nullable=True)
 
 

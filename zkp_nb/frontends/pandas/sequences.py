@@ -2,19 +2,32 @@
 
 from __future__ import annotations
 
-from collections.abc import Callable
-from dataclasses import replace
+from collections.abc import Callable, Sequence
+from dataclasses import dataclass, replace
+from datetime import timedelta
 from functools import partial, reduce
 from typing import Any, Final
+
+import pandas as pd
+from pandas.api.typing import Rolling as RealRolling
+from pandas.tseries.frequencies import to_offset
 
 from zkp_nb.formats.plan.expressions import Expr, Unsupported
 from zkp_nb.frontends.pandas import arithmetic as a
 from zkp_nb.frontends.pandas import cols as c
 from zkp_nb.frontends.pandas.cols import Col, constant
+from zkp_nb.frontends.pandas.moving import (
+    Window,
+    decay_of,
+    exponential_mean,
+    over_span,
+    span_of,
+    with_enough_values,
+)
 from zkp_nb.frontends.pandas.reductions import Over, covariance, reduced
-from zkp_nb.frontends.pandas.table import Table, is_columns, sort_keys
-from zkp_nb.frontends.pandas.values import method
-from zkp_nb.frontends.symbolic import Symbolic
+from zkp_nb.frontends.pandas.table import Level, Table, is_columns, sort_keys
+from zkp_nb.frontends.pandas.values import labels_index, method
+from zkp_nb.frontends.symbolic import CONTEXT, Symbolic
 
 
 def _framed(table: Table, frame: tuple[int | None, int | None]) -> Over:
@@ -147,82 +160,151 @@ for _name in SEQUENTIAL:
     method(Table, names=_name)(_sequential(_name))
 
 
+@dataclass(frozen=True, eq=False)
 class Rolling(Symbolic):
-    """A moving window. Without a frame its values are opaque.
+    """A moving window.
 
-    Args:
+    Attributes:
+        aggregate_column: gives a function of the window, by its name, for a table and one of its columns.
+        on: the column of times, with its name, unless those are the index.
         finish: turns the table of its values into the result.
     """
 
-    def __init__(
-        self,
-        table: Table,
-        frame: tuple[int | None, int] | None,
-        least: int,
-        finish: Callable[[Any], Any] = lambda it: it,
-    ) -> None:
-        self._table, self._frame, self._least, self._finish = table, frame, least, finish
+    table: Table
+    aggregate_column: Callable[..., Col]
+    on: Level | None = None
+    finish: Callable[[Any], Any] | None = None
 
     def then(self, finish: Callable[[Any], Any]) -> Rolling:
         """The same window inside a group-by."""
-        return Rolling(self._table, self._frame, self._least, finish)
+        return replace(self, finish=finish)
 
     def __getitem__(self, key: Any) -> Rolling:
-        return Rolling(self._table[key], self._frame, self._least, self._finish)
+        return replace(self, table=self.table[key])
 
     def __getattr__(self, name: str) -> Any:
         if name.startswith("_"):
             raise AttributeError(name)
-        return (
-            self[name]
-            if name in self._table.columns and name not in ("count", "sum", "mean")
-            else partial(self.agg, name)
-        )
+        return partial(self.agg, name)
+
+    def attribute(self, name: str) -> Any:
+        is_column = name in self.table.columns and not hasattr(RealRolling, name)
+        return self[name] if is_column else getattr(self, name)
 
     def agg(self, func: Any, *args: Any, **options: Any) -> Any:
         name = func if isinstance(func, str) else getattr(func, "__name__", "")
-        table = self._table.numeric() if options.pop("numeric_only", False) else self._table
+        table = self.table.numeric() if options.pop("numeric_only", False) else self.table
 
-        def one(col: Col) -> Col:
-            if self._frame is None:
-                raise Unsupported(
-                    "Only moving windows with a number of rows and equal weights are supported."
-                )
-            over = _framed(table, self._frame)
-            if name in ("corr", "cov"):
-                other = table.column_from(*args)
-                found = covariance(over, col, other, normalised=name == "corr")
-                if c.is_general():  # Only complete pairs count towards `min_periods`.
-                    col = c.where_present(other, col)
-            else:
-                found = reduced(name, over, col, *args, **options)
-            enough = a.compare(
-                ">=", reduced("size" if name == "count" else "count", over, col), constant(self._least)
-            )
-            if self._least > (0 if col.nullable else 1):
-                found = c.case([(enough, found)], constant(None))
-            return replace(found, kind="float")
+        def aggregated(col: Col) -> Col:
+            return replace(self.aggregate_column(table, name, col, *args, **options), kind="float")
 
-        return self._finish(table.each(one))
+        result = self._with_times(table.each(aggregated))
+        return self.finish(result) if self.finish else result
 
     aggregate = agg
+
+    def _with_times(self, result: Any) -> Any:
+        """A frame keeps the column of times. A series of groups has it as its index."""
+        if self.on is None:
+            return result
+        if result.ndim == 1:
+            return result.but(levels=[self.on]) if self.finish else result
+        pairs = dict(zip(result.columns, result.cols, strict=True)) | {self.on.name: self.on.col}
+        return result.but(columns=labels_index(pairs), cols=[*pairs.values()])
+
+
+def _aggregated(over: Over, table: Table, name: str, col: Col, /, *args: Any, **options: Any) -> Col:
+    if name in ("corr", "cov"):
+        return covariance(over, col, table.column_from(*args), normalised=name == "corr")
+    return reduced(name, over, col, *args, **options)
+
+
+def _unsupported_window(table: Table, reason: str) -> Rolling:
+    return Rolling(table, lambda *_, **__: c.opaque(reason, "float"))
+
+
+def _rows_window(whole: Table, frame: tuple[int | None, int], least: int) -> Rolling:
+    """A window of a number of rows, whose aggregates are null unless it has `least` values."""
+
+    def in_frame(table: Table, name: str, col: Col, *args: Any, **options: Any) -> Col:
+        over = replace(_framed(table, frame), may_be_empty=frame[1] < 0)
+        result = _aggregated(over, table, name, col, *args, **options)
+        if name in ("corr", "cov") and c.is_general():  # Only complete pairs count towards `min_periods`.
+            col = c.where_present(table.column_from(*args), col)
+        enough = a.compare(">=", reduced("size" if name == "count" else "count", over, col), constant(least))
+        is_never_short = least <= (0 if col.nullable or over.may_be_empty else 1)
+        return result if is_never_short else c.case([(enough, result)], constant(None))
+
+    return Rolling(whole, in_frame)
+
+
+def _window_in(table: Table) -> Window:
+    def window(function: str, arg: Expr, by: Sequence[Expr], **options: Any) -> Expr:
+        return table.rows.window(function, arg, (*table.partition_keys, *by), **options)
+
+    return window
 
 
 @method(Table)
 def rolling(
-    self: Table, window: Any, min_periods: int | None = None, center: bool = False, **others: Any
+    self: Table,
+    window: Any,
+    min_periods: int | None = None,
+    center: bool = False,
+    on: Any = None,
+    closed: str | None = None,
+    **others: Any,
 ) -> Rolling:
-    if not isinstance(window, int) or any(each is not None for each in others.values()):
-        return Rolling(self, None, 0)
-    after = (window - 1) // 2 if center else 0
-    return Rolling(self, (window - 1 - after, after), window if min_periods is None else min_periods)
+    is_plain = all(option in (None, "single") for option in others.values())
+    if not is_plain or (on is not None and self.ndim == 1) or (center and not isinstance(window, int)):
+        return _unsupported_window(self, "This kind of moving window is not supported.")
+    times = None if on is None else Level(on, self[on].col)
+    closed = closed or "right"
+    if isinstance(window, int):
+        after = (window - 1) // 2 if center else 0
+        frame = window - 1 - after + (closed in ("left", "both")), after - (closed in ("left", "neither"))
+        return replace(_rows_window(self, frame, window if min_periods is None else min_periods), on=times)
+    if CONTEXT.get().spreads is not None:
+        return _unsupported_window(
+            self, "Only moving windows with a number of rows and equal weights are supported."
+        )
+    span = span_of((times or self.levels[0]).col, _duration_of(window), closed)
+
+    def in_span(table: Table, name: str, col: Col, *args: Any, **options: Any) -> Col:
+        over = over_span(_window_in(table), table.rows.order, span)
+        result = _aggregated(over, table, name, col, *args, **options)
+        return with_enough_values(name, over, col, result, 1 if min_periods is None else min_periods)
+
+    return Rolling(self, in_span, times)
+
+
+def _duration_of(window: Any) -> pd.Timedelta:
+    window = CONTEXT.get().constant(window)
+    return pd.Timedelta(window if isinstance(window, timedelta) else to_offset(window).nanos)
 
 
 @method(Table)
 def expanding(self: Table, min_periods: int = 1) -> Rolling:
-    return Rolling(self, (None, 0), min_periods)
+    return _rows_window(self, (None, 0), min_periods)
 
 
 @method(Table)
-def ewm(self: Table, *_: Any, **__: Any) -> Rolling:
-    return Rolling(self, None, 0)
+def ewm(
+    self: Table,
+    com: Any = None,
+    span: Any = None,
+    halflife: Any = None,
+    alpha: Any = None,
+    min_periods: int | None = 0,
+    adjust: bool = True,
+    ignore_na: bool = False,
+    times: Any = None,
+) -> Rolling:
+    def mean(table: Table, name: str, col: Col) -> Col:
+        decay = decay_of(com, span, halflife, alpha, adjust=adjust)
+        if name != "mean" or times is not None:
+            raise Unsupported("Of exponential windows, only `mean` without `times` is supported.")
+        least = min_periods or 0
+        return exponential_mean(_window_in(table), table.rows.order, col, decay, least, skips_gaps=ignore_na)
+
+    return Rolling(self, mean)

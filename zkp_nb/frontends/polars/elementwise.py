@@ -152,7 +152,7 @@ BINARY: Final[dict[str, Callable[[Col, Col], Col]]] = {
 METHODS: Final[dict[str, Callable[..., Col]]] = {
     **{
         name: a.UNARY[name]
-        for name in "abs sign floor ceil exp radians degrees".split()  # noqa: SIM905
+        for name in "abs sign floor ceil exp sin cos radians degrees".split()  # noqa: SIM905
     },
     **{
         f"{name}_" if name in ("and", "or") else name: partial(

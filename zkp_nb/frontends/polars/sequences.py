@@ -2,25 +2,36 @@
 
 from __future__ import annotations
 
+import re
 from collections.abc import Callable, Sequence
 from dataclasses import replace
+from datetime import timedelta
 from functools import partial
 from itertools import pairwise
 from typing import Any, Final
 
-from zkp_nb.formats.plan.expressions import Unsupported
+import pandas as pd
+
+from zkp_nb.formats.plan.expressions import Expr, Unsupported
 from zkp_nb.frontends.pandas import arithmetic as a
 from zkp_nb.frontends.pandas import cols as c
 from zkp_nb.frontends.pandas.cols import Col, constant
+from zkp_nb.frontends.pandas.moving import decay_of, exponential_mean, over_span, span_of, with_enough_values
 from zkp_nb.frontends.pandas.overflow import require_fit, with_type
 from zkp_nb.frontends.pandas.reductions import Over, reduced
 from zkp_nb.frontends.polars import nans
 from zkp_nb.frontends.polars.dtypes import in_type_of, require_whole
 from zkp_nb.frontends.polars.elementwise import BINARY, binned
 from zkp_nb.frontends.polars.values import Series, Value, combined, masked, sort_keys
+from zkp_nb.frontends.symbolic import CONTEXT, require_step
 
 _NULL: Final = constant(None)
 _ONE: Final = constant(1)
+_UNITS: Final = {
+    "ns": 1, "us": 10**3, "ms": 10**6, "s": 10**9, "m": 60 * 10**9, "h": 3_600 * 10**9, "d": 86_400 * 10**9,
+    "w": 604_800 * 10**9,
+}  # fmt: skip
+"""The nanoseconds of each unit of a duration."""
 
 
 def _integer(expr: Any) -> Col:
@@ -198,6 +209,60 @@ def _rolling(
     return c.case([(enough, reduced(name, over, series.col, **options))], _NULL)
 
 
+def _rolling_by(
+    name: str,
+    series: Series,
+    by: Col | str,
+    window_size: timedelta | str,
+    *,
+    min_samples: int | None = None,
+    closed: str = "right",
+    **options: Any,
+) -> Col:
+    """polars sorts the rows by their times, and gives rows of one time the same result."""
+    require_step(f"rolling_{name}_by")
+    time = series.scope.columns[by] if isinstance(by, str) else by
+    span = span_of(time, _duration_of(window_size), closed)
+    is_plain = CONTEXT.get().assumes("times ascend without ties")
+    order = series.order if is_plain else (*sort_keys([time]), *series.order)
+    over = over_span(series.window, order, span)
+
+    def at_last_tie(function: str, arg: Expr | None, **settings: Any) -> Expr:
+        return series.window("last", over.measure(function, arg, **settings), [time.expr], order=series.order)
+
+    rows = replace(over, measure=at_last_tie) if span.with_end and not is_plain else over
+    least = int(name != "sum") if min_samples is None else min_samples
+    return with_enough_values(name, rows, series.col, reduced(name, rows, series.col, **options), least)
+
+
+def _duration_of(window: timedelta | str) -> pd.Timedelta:
+    """A day or a week has a fixed length, except in a time zone. There the plan fits only between changes of clocks."""
+    if isinstance(window, timedelta):
+        return pd.Timedelta(window)
+    parts = re.findall(r"([0-9]+)([a-z]+)", window)
+    if not parts or any(unit not in _UNITS for _, unit in parts):
+        raise Unsupported("A window of months, years or row indices is not supported.")
+    return pd.Timedelta(sum(int(count) * _UNITS[unit] for count, unit in parts))
+
+
+def _ewm_mean(
+    series: Series,
+    *,
+    com: Any = None,
+    span: Any = None,
+    half_life: Any = None,
+    alpha: Any = None,
+    adjust: bool = True,
+    min_samples: int = 1,
+    ignore_nulls: bool = False,
+) -> Col:
+    decay = decay_of(com, span, half_life, alpha, adjust=adjust)
+    mean = exponential_mean(
+        series.window, series.order, series.col, decay, min_samples, skips_gaps=ignore_nulls
+    )
+    return c.where_present(series.col, mean)
+
+
 def _occurrences(function: str, series: Series) -> Col:
     return a.compare(function, _integer(series.window("count", None, [series.col.expr])), _ONE)
 
@@ -231,6 +296,11 @@ _WINDOWS: Final[dict[str, Callable[..., Col]]] = {
         f"rolling_{name}": partial(_rolling, name)
         for name in ("sum", "mean", "min", "max", "std", "var", "median")
     },
+    **{
+        f"rolling_{name}_by": partial(_rolling_by, name)
+        for name in ("sum", "mean", "min", "max", "std", "var", "median")
+    },
+    "ewm_mean": _ewm_mean,
     "shift": _shift,
     "diff": _diff,
     "pct_change": _pct_change,

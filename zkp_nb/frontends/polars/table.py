@@ -2,6 +2,7 @@
 
 from __future__ import annotations
 
+import operator
 from collections.abc import Iterable, Mapping
 from dataclasses import replace
 from typing import Any, Final, Self
@@ -16,6 +17,7 @@ from zkp_nb.frontends.pandas.table import stored
 from zkp_nb.frontends.polars import nans
 from zkp_nb.frontends.polars.expressions import condition, evaluated
 from zkp_nb.frontends.polars.values import Scope, Value, masked, sort_keys
+from zkp_nb.frontends.relations.drawing import count_of, draw_polars_sample, fraction_of
 from zkp_nb.frontends.relations.rows import Rows
 from zkp_nb.frontends.symbolic import CONTEXT, Result, Symbolic, ignore
 
@@ -138,6 +140,29 @@ class Table(Symbolic):
         if self.rows.count is not None and n >= 0:
             return self.slice(max(self.rows.count - n, 0))
         return self.reverse().head(n).reverse() if n >= 0 else self.slice(-n)
+
+    def sample(
+        self,
+        n: int | None = None,
+        *,
+        fraction: float | None = None,
+        with_replacement: bool = False,
+        shuffle: bool | None = None,
+        seed: int | None = None,
+    ) -> Self:
+        """Without `shuffle`, polars promises no order. Its usual one is proven if the data have it."""
+        if with_replacement:
+            raise Unsupported("Which rows a sample with replacement has cannot be proven.")
+        total = count_of(self)
+        size = (
+            operator.index(1 if n is None else n)
+            if fraction is None
+            else fraction_of(total, fraction, "floor")
+        )
+        if size == total and not shuffle:
+            return self.clone()
+        rows = replace(draw_polars_sample(total, seed, size), is_sorted=shuffle is not False).of(self.rows)
+        return self.with_rows(replace(rows, firm=0) if shuffle is None else rows)
 
     def gather_every(self, n: int, offset: int = 0) -> Self:
         later = self.slice(offset)

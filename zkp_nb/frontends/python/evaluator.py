@@ -20,7 +20,8 @@ import numpy as np
 from zkp_nb.formats.plan.expressions import Unsupported
 from zkp_nb.frontends.python import live
 from zkp_nb.frontends.python.branches import is_rejoining
-from zkp_nb.frontends.python.files import reads_a_file
+from zkp_nb.frontends.python.column_expressions import ColumnExpression, applied, deferred
+from zkp_nb.frontends.python.files import called_name, reads_a_file
 from zkp_nb.frontends.python.libraries import (
     ASKED_OF_STAND_INS,
     BUILTINS,
@@ -106,7 +107,8 @@ class Evaluator:
         if reason.code == "located":
             return Unknown(cause)
         located = f"In `{_masked_code(node, self._columns)}`: {reason.cause}"
-        return Unknown(Reason(located, reason.rewrite, aside=reason.aside, code="located"))
+        rewrite = reason.rewrite or (error.todo if isinstance(error, Unsupported) else "")
+        return Unknown(Reason(located, rewrite, aside=reason.aside, code="located"))
 
     def variable(self, name: str, scope: Scope) -> Any:
         """A variable. For a global one that could not be followed, its plain value in the session."""
@@ -204,24 +206,24 @@ class Evaluator:
             case ast.Name(id=name):
                 return self.variable(name, scope)
             case ast.Attribute(value=base, attr=name):
-                return self._attribute(of(base), name)
+                return applied(self._attribute, of(base), name)
             case ast.Subscript(value=base, slice=key):
-                return _item(of(base), of(key))
+                return _subscripted(of(base), of(key))
             case ast.Slice(lower=lower, upper=upper, step=step):
                 return slice(of(lower), of(upper), of(step))
             case ast.Call():
                 return self._call(node, scope)
             case ast.BinOp(left=left, op=op, right=right):
-                return operated(OPERATORS[type(op)], of(left), of(right))
+                return applied(operated, OPERATORS[type(op)], of(left), of(right))
             case ast.UnaryOp(op=ast.Not(), operand=operand):
                 return not of(operand)
             case ast.UnaryOp(op=op, operand=operand):
-                return operated(OPERATORS[type(op)], of(operand))
+                return applied(operated, OPERATORS[type(op)], of(operand))
             case ast.BoolOp(op=op, values=[*first, last]):
                 return self._logic(op, first, last, scope)
             case ast.Compare(left=left, ops=ops, comparators=others):
                 sides = [of(left), *map(of, others)]
-                *earlier, final = map(_compared, ops, sides, sides[1:])
+                *earlier, final = map(partial(applied, _compared), ops, sides, sides[1:])
                 return all(earlier) and final
             case ast.IfExp(test=test, body=body, orelse=orelse):
                 return of(body if of(test) else orelse)
@@ -292,6 +294,8 @@ class Evaluator:
             value = self.value(word.value, scope)
             options |= {word.arg: value} if word.arg else value
         self.scope = scope
+        if isinstance(function, ColumnExpression) or _is_ufunc_of_expression(node, args):
+            return deferred(_called, function, args, options)
         try:
             return _called(function, args, options)
         except Exception as error:  # noqa: BLE001 - as in `value`
@@ -378,6 +382,16 @@ def _masked_code(node: ast.AST, columns: frozenset[str]) -> str:
             part.value = part.value if is_text and part.value in columns else "..." if is_text else ...
     text = ast.unparse(node).partition("\n")[0].replace("`", "'")
     return text if len(text) <= 80 else f"...{text[-77:]}"
+
+
+def _subscripted(owner: Any, key: Any) -> Any:
+    """A frame takes an expression as a key itself."""
+    return deferred(_item, owner, key) if isinstance(owner, ColumnExpression) else _item(owner, key)
+
+
+def _is_ufunc_of_expression(call: ast.Call, args: Sequence[Any]) -> bool:
+    has_expression = any(isinstance(arg, ColumnExpression) for arg in args)
+    return has_expression and isinstance(getattr(np, called_name(call), None), np.ufunc)
 
 
 def _unpacked_names(target: ast.expr) -> list[str]:

@@ -4,21 +4,23 @@ from __future__ import annotations
 
 import operator
 from collections import Counter
-from collections.abc import Iterator, Mapping
+from collections.abc import Iterator, Mapping, Sequence
 from dataclasses import dataclass, replace
 from fractions import Fraction
+from functools import cache, partial
+from itertools import pairwise
 from numbers import Integral
 from typing import Any, Final
 
 import numpy as np
 import pandas as pd
 
-from zkp_nb.formats.plan.expressions import Column, Expr, Unsupported, all_of, call
+from zkp_nb.formats.plan.expressions import TRUE, Column, Expr, Unsupported, all_of, call
 from zkp_nb.formats.plan.operators import Project, Scan, SortKey, tables_of
 from zkp_nb.formats.plan.shares import ALL, ROUNDINGS, bound_of
 from zkp_nb.formats.plan.shuffles import Shuffle, check_limits
 from zkp_nb.frontends.relations.rows import Rows, ascending
-from zkp_nb.frontends.symbolic import CONTEXT, SPLIT_OF, Symbolic, literal, refusal
+from zkp_nb.frontends.symbolic import CONTEXT, SPLIT_OF, Symbolic, Unknown, literal, refusal
 from zkp_nb.util.reasons import Reason
 
 _MAX_DENOMINATOR: Final = 1000
@@ -30,9 +32,14 @@ _UNSEEDED: Final = Reason(
     "The rows are drawn at random, and no known seed fixes this draw.",
     "Give this call an integer seed, such as `random_state=0`.",
 )
+_SHARED_GENERATOR: Final = Reason(
+    "Other code may have drawn from the same generator, so its seed does not fix this draw.",
+    "Give this draw an integer seed or a generator of its own.",
+)
 _PRIVATE_CLASS_SIZES: Final = Reason(
-    "A stratified split is exact only if its class sizes are public.",
-    "Call zkp.set_disclosure(publish=['class-sizes']) or set ZKP_NB_PUBLISH=class-sizes, and split again.",
+    "An exact stratified split discloses its class sizes, which give each row's label.",
+    "It is exact in a delivery whose files have the labels of all its rows. To make it exact everywhere, call "
+    "zkp.set_disclosure(publish=['class-sizes']) or set ZKP_NB_PUBLISH=class-sizes, and split again.",
 )
 
 
@@ -71,11 +78,13 @@ class Draw(Symbolic):
     """The rows with a place from `start` to before `stop`. It stands for the index arrays that splitters yield.
 
     Attributes:
-        total: the number of rows that it is drawn from.
+        total: the number of rows that it is drawn from, or that of their `groups`.
         shuffle: gives the places, or is a table that lists them; None if they are the positions.
         is_sorted: the rows are ordered by their places. Otherwise they keep their order.
         is_rest: it has all other rows instead.
         strata: the classes of a stratified shuffle.
+        groups: all rows of a group have one place.
+        gaps: the ranges of places between its bounds that it leaves out.
     """
 
     total: int
@@ -85,6 +94,8 @@ class Draw(Symbolic):
     is_sorted: bool = True
     is_rest: bool = False
     strata: Strata | None = None
+    groups: Grouping | None = None
+    gaps: tuple[range, ...] = ()
 
     def __getitem__(self, key: object) -> Draw:
         if not isinstance(key, slice) or key.step is not None or self.is_rest or not self.is_sorted:
@@ -98,66 +109,125 @@ class Draw(Symbolic):
         return self
 
     def __len__(self) -> int:
-        return self.total - (self.stop - self.start) if self.is_rest else self.stop - self.start
+        if self._counts_groups:
+            raise Unsupported("The number of rows in some groups is not known.")
+        within = self.stop - self.start - sum(map(len, self.gaps))
+        return self.total - within if self.is_rest else within
+
+    @property
+    def _counts_groups(self) -> bool:
+        return self.groups is not None and not isinstance(self.shuffle, Rows)
 
     def condition(self, rows: Rows) -> Expr:
         """Whether a row is drawn."""
-        CONTEXT.get().places.update(map(literal, (self.total, self.start, self.stop)))
-        sizes = (bound for bound in (self.start, self.stop) if isinstance(bound, Size))
-        CONTEXT.get().bound_formulas.update((self.total, size.formula) for size in sizes)
+        context = CONTEXT.get()
+        gap_bounds = (bound for gap in self.gaps for bound in (gap.start, gap.stop))
+        context.places.update(map(literal, (self.total, self.start, self.stop, *gap_bounds)))
+        if not self._counts_groups:
+            sizes = (bound for bound in (self.start, self.stop) if isinstance(bound, Size))
+            context.bound_formulas.update((self.total, size.formula) for size in sizes)
         place = self._place(rows)
+
+        def is_from(bound: int) -> Expr:
+            return call(">=", place, literal(bound))
+
+        def is_before(bound: int) -> Expr:
+            return call("<", place, literal(bound))
+
         # Without a shuffle, the verifier tells a split from `head` and `tail` by its two bounds.
         has_both = self.shuffle is None
-        lower = [call(">=", place, literal(self.start))] if self.start or has_both else []
-        upper = [call("<", place, literal(self.stop))] if self.stop < self.total or has_both else []
-        within = all_of([*lower, *upper])
-        return call("not", within) if self.is_rest else within
+        tests = [is_from(self.start)] if self.start or has_both else []
+        tests += [is_before(self.stop)] if self.stop < self.total or has_both else []
+        tests += (call("not", all_of([is_from(gap.start), is_before(gap.stop)])) for gap in self.gaps)
+        return call("not", all_of(tests)) if self.is_rest else all_of(tests)
 
     def of(self, rows: Rows) -> Rows:
         """The drawn rows."""
         drawn = rows.filter(self.condition(rows))
+        count = cache(partial(_count_in_data, drawn)) if self._counts_groups else partial(len, self)
+        CONTEXT.get().drawn_counts[drawn.members] = count
         if self.shuffle and self.is_sorted:
             return replace(drawn, order=ascending([self._place(rows)]), firm=None)
         return drawn
 
     def _place(self, rows: Rows) -> Expr:
-        if self.shuffle is None:
-            return rows.position()
         if isinstance(self.shuffle, Rows):
-            return call(
-                "-",
-                self.shuffle.lookup(Column(name="place"), self.shuffle.key, [rows.position()]),
-                literal(1),
-            )
+            listed = self.shuffle.lookup(Column(name="place"), self.shuffle.key, [rows.position()])
+            if self.groups:
+                listed = rows.window("min", listed, [self.groups.key_in(rows)])
+            return call("-", listed, literal(1))
+        number = self.groups.number_in(rows) if self.groups else rows.position()
+        if self.shuffle is None:
+            return number
         CONTEXT.get().places.update(map(literal, (self.shuffle.draw, self.shuffle.recipe)))
         if self.strata:
             return self.strata.place(rows, self.shuffle)
-        return self.shuffle.to_call(rows.position())
+        return self.shuffle.to_call(number)
+
+
+@dataclass(frozen=True)
+class Grouping:
+    """A value for each of some rows. A split applies it to any table of that length, by position."""
+
+    rows: Rows
+    key: Expr
+
+    @staticmethod
+    def of(values: Any, noun: str) -> Grouping:
+        """The grouping by the only column of a stand-in, whose values are the `noun` of a split."""
+        if not isinstance(values, Symbolic) or isinstance(values, Unknown):
+            raise refusal(values, f"The {noun} of the split are in no committed table.")
+        rows = _counted(values)
+        cols = [*(values.cols.values() if isinstance(values.cols, dict) else values.cols)]
+        if len(cols) != 1:
+            raise Unsupported(f"The {noun} of an exact split must be one column.")
+        return Grouping(rows, cols[0].expr)
+
+    def key_in(self, rows: Rows) -> Expr:
+        """The value for each row of a table."""
+        if rows == self.rows:
+            return self.key
+        return self.rows.lookup(self.key, [self.rows.position()], [rows.position()])
+
+    def number_in(self, rows: Rows) -> Expr:
+        """The number of each row's group, from 0, in the order of the values."""
+        return call("-", rows.window("dense_rank", order=ascending([self.key_in(rows)])), literal(1))
+
+    def count(self, condition: Expr = TRUE) -> int:
+        """The number of groups that have a row which meets a condition."""
+        return _count_in_data(self.rows.filter(condition).group([self.key]))
+
+
+def _count_in_data(rows: Rows) -> int:
+    counter, whole = CONTEXT.get().class_sizes, rows.group(())
+    if counter is None:
+        raise Unsupported("The number of rows or groups is not known.")
+    result = whole.result([("count", whole.measure("count"))])
+    ((count,),) = counter.of_plan(Project(input=result.plan, columns=result.columns))
+    return count
 
 
 @dataclass(frozen=True)
 class Strata:
     """The labels by which a split is stratified, and the size of each class in the order of their first rows."""
 
-    rows: Rows
-    label: Expr
+    labels: Grouping
     sizes: Mapping[Any, int]
 
     @staticmethod
     def of(labels: Any) -> Strata:
         """Counts the classes of a stand-in. The counts are a hint, which the circuit checks."""
-        context, rows = CONTEXT.get(), _counted(labels)
-        if context.class_sizes is None or not context.guess(_FOLLOWED):
+        context, grouping = CONTEXT.get(), Grouping.of(labels, "classes")
+        rows, label = grouping.rows, grouping.key
+        if not (context.class_sizes and context.class_sizes.may_state_sizes()):
             raise Unsupported(_PRIVATE_CLASS_SIZES)
-        cols = labels.cols.values() if isinstance(labels.cols, dict) else labels.cols
-        if len(cols) != 1:
-            raise Unsupported("An exact split can be stratified by only one column.")
-        label = next(iter(cols)).expr
+        if not context.guess(_FOLLOWED):
+            raise Unsupported("The seed and the class sizes do not give the rows of this split.")
         plan = rows.result([("label", label)]).plan
         if isinstance(plan, Scan) and isinstance(label, Column) and label.name != plan.position:
-            return Strata(rows, label, context.class_sizes.of_column(plan.table, label.name))
+            return Strata(grouping, context.class_sizes.of_column(plan.table, label.name))
         if (real := context.real_of(labels)) is not None:
-            return Strata(rows, label, Counter(np.ravel(real).tolist()))
+            return Strata(grouping, Counter(np.ravel(real).tolist()))
         classes = rows.group([label])
         result = classes.result(
             [
@@ -167,13 +237,11 @@ class Strata:
             ]
         )
         counted = context.class_sizes.of_plan(Project(input=result.plan, columns=result.columns))
-        return Strata(rows, label, {rank: size for _, rank, size in sorted(counted)})
+        return Strata(grouping, {rank: size for _, rank, size in sorted(counted)})
 
     def place(self, rows: Rows, shuffle: Shuffle) -> Expr:
         """The place of each row. scikit-learn orders classes by label for a split, and by first row for folds."""
-        position, key = rows.position(), self.label
-        if rows != self.rows:
-            key = self.rows.lookup(key, [self.rows.position()], [position])
+        position, key = rows.position(), self.labels.key_in(rows)
         if shuffle.folds:
             key = rows.window("min", position, [key])
         number = rows.window("row_number", order=ascending([key, position]))
@@ -197,8 +265,13 @@ class Stream(Symbolic):
     def next_shuffle(self, shape: Shuffle) -> Shuffle:
         """The shuffle of this shape that it draws next."""
         # Code that is not followed may have drawn from it too, so a second reading does without it.
-        if not isinstance(self._seed, Integral) or not CONTEXT.get().guess(_FOLLOWED):
-            raise Unsupported(_UNSEEDED)
+        if not isinstance(self._seed, Integral):
+            example = "default_rng(0)" if self.generator == "default_rng" else "np.random.seed(0)"
+            raise Unsupported(
+                _UNSEEDED.with_rewrite(f"Seed its generator with an integer, as in `{example}`.")
+            )
+        if not CONTEXT.get().guess(_FOLLOWED):
+            raise Unsupported(_SHARED_GENERATOR)
         if self._last:
             self._words = self._words or self._count_words(self._last.random_words())
             self._last.draw_row_order(self._words)
@@ -225,46 +298,63 @@ def _refuse_in_methods() -> None:
 
 
 def _counted(*tables: Any) -> Rows:
-    """The rows of one of some equally long stand-ins. Their number must be public, as that of a committed table is."""
+    """The rows of one of some equally long stand-ins. They must be a committed table or a part of a split."""
     _refuse_in_methods()
     states = [vars(table) for table in tables if isinstance(table, Symbolic)]
     if any(state.get("group_scope") for state in states):
         raise Unsupported("Rows that are drawn from each group cannot be proven.")
     for state in states:
-        if isinstance(rows := state.get("rows"), Rows) and rows.count is not None:
+        rows = state.get("rows")
+        if isinstance(rows, Rows) and (rows.count is not None or rows.members in CONTEXT.get().drawn_counts):
             return rows
     raise refusal(tables[0], "The table that the rows are drawn from must be committed first.")
 
 
 def count_of(*tables: Any) -> int:
     """The number of rows of equally long stand-ins."""
-    return _counted(*tables).count or 0
+    rows = _counted(*tables)
+    return CONTEXT.get().drawn_counts[rows.members]() if rows.count is None else rows.count
 
 
 def chosen(train: Any, test: Any, *tables: Any) -> tuple[Draw, Draw]:
     """The draws of two arrays of positions that nothing determines. A hidden table lists a place for each row."""
-    rows, total, taken = _counted(*tables), count_of(*tables), np.concatenate([test, train])
-    if len(np.intersect1d(taken, np.arange(total))) < len(taken):
+    states = (vars(table) for table in tables if isinstance(table, Symbolic))
+    whole = [
+        rows for state in states if isinstance(rows := state.get("rows"), Rows) and rows.count is not None
+    ]
+    total, taken = count_of(*tables), np.concatenate([test, train])
+    if not whole or len(np.intersect1d(taken, np.arange(total))) < len(taken):
         raise Unsupported("The rows of the split are not known.")
     places = pd.DataFrame({"place": np.argsort(np.append(taken, np.setdiff1d(np.arange(total), taken))) + 1})
-    places.attrs[SPLIT_OF] = table = tables_of(rows.result(()).plan)[0]
+    places.attrs[SPLIT_OF] = table = tables_of(whole[0].result(()).plan)[0]
     listed = Rows.scan(CONTEXT.get().add_source(places, f"{table[:150]}: split"))
     return Draw(total, listed, len(test), len(taken)), Draw(total, listed, 0, len(test))
 
 
-def seeded(total: int, seed: object, draw: int = 0, **recipe: Any) -> Shuffle:
+def listed_draw(total: int, places: Sequence[int]) -> Draw:
+    """The rows at some ascending positions."""
+    gaps = tuple(range(before + 1, after) for before, after in pairwise(places) if after > before + 1)
+    return Draw(total, None, places[0], places[-1] + 1, is_sorted=False, gaps=gaps)
+
+
+def require_seed(seed: object) -> None:
+    """Refuses a `random_state` that fixes no draw, which is then the first cause of a weak step."""
+    _refuse_in_methods()
+    if not isinstance(CONTEXT.get().generator if seed is None else seed, Integral | Stream):
+        raise Unsupported(_UNSEEDED)
+
+
+def seeded(total: int, seed: Any, draw: int = 0, **recipe: Any) -> Shuffle:
     """The shuffle that a `random_state` gives: an integer, a generator, or None for the global one.
 
     Args:
         recipe: further fields of `Shuffle`.
     """
-    _refuse_in_methods()
+    require_seed(seed)
     shuffle = Shuffle(total, 0, draw, **recipe)
     seed = CONTEXT.get().generator if seed is None else seed
     if isinstance(seed, Stream):
         return seed.next_shuffle(shuffle)
-    if not isinstance(seed, Integral):
-        raise Unsupported(_UNSEEDED)
     shuffle = shuffle._replace(seed=int(seed))
     check_limits(shuffle)
     return shuffle
@@ -274,6 +364,13 @@ def draw_sample(total: int, seed: object, size: int) -> Draw:
     """numpy's `choice` without replacement. The legacy generator takes the start of a permutation."""
     is_modern = isinstance(seed, Stream) and seed.generator == "default_rng"
     return Draw(total, seeded(total, seed, choice=size if is_modern else 0), 0, size)
+
+
+def draw_polars_sample(total: int, seed: object, size: int) -> Draw:
+    """polars' `sample` without replacement, in the order in which it draws the rows."""
+    if not isinstance(seed, Integral):
+        raise Unsupported(_UNSEEDED.with_rewrite("Give this call an integer seed, such as `seed=0`."))
+    return Draw(total, seeded(total, seed, generator="SmallRng", choice=size if size < total else 0), 0, size)
 
 
 def split_sizes(total: int, train_size: Any, test_size: Any, default: float) -> tuple[int, int]:

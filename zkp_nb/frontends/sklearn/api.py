@@ -4,14 +4,23 @@ from __future__ import annotations
 
 from typing import Any, Final
 
-from zkp_nb.frontends.sklearn import boosting_api, composing, custom, encoding, models, scaling, splitting
+from zkp_nb.frontends.sklearn import (
+    boosting_api,
+    composing,
+    custom,
+    encoding,
+    models,
+    scaling,
+    splitting,
+    target_encoding,
+)
 from zkp_nb.frontends.sklearn.base import Estimator
 from zkp_nb.frontends.sklearn.wrappers import WRAPPERS, Wrapper
 
 _CLASSES: Final[dict[str, type[Estimator]]] = {
     **{
         name: each
-        for module in (scaling, encoding, composing)
+        for module in (scaling, encoding, target_encoding, composing)
         for name, each in vars(module).items()
         if isinstance(each, type) and each.__module__ == module.__name__ and not name.startswith("_")
     },

@@ -199,6 +199,10 @@ class Estimator(Symbolic):
         """The output columns, under their feature names."""
         raise Unsupported(f"`{type(self).__name__}` is not supported as a transformer.")
 
+    def fit_transformed(self, frame: DataFrame) -> DataFrame:
+        """The same for the frame that it was just fitted on, as `fit_transform` gives it."""
+        return self.transformed(frame)
+
     def formatted(self, frame: DataFrame) -> Any:
         """In the container that `set_output` or `set_config` chose."""
         if self.output == "pandas":
@@ -214,7 +218,10 @@ class Estimator(Symbolic):
         return self.formatted(self.require_width(self.transformed(features(X))))
 
     def fit_transform(self, X: Any, y: Any = None, **options: Any) -> Any:
-        return self.fit(X, y, **options).transform(X)
+        fitted = self.fit(X, y, **options)
+        if all(type(leaf).fit_transformed is Estimator.fit_transformed for leaf in fitted.leaves()):
+            return fitted.transform(X)
+        return fitted.formatted(fitted.fit_transformed(features(X)))
 
     def get_feature_names_out(self, input_features: Sequence[str] | None = None) -> Any:
         if self.training is None:

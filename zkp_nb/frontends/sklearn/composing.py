@@ -34,7 +34,7 @@ def _estimator(step: Any) -> Estimator:
 def _attempted(step: Estimator, frame: Any) -> Any:
     """Later steps may still be followed by what they learned."""
     try:
-        return step.transformed(features(frame))
+        return step.fit_transformed(features(frame))
     except Unsupported as error:
         return Unknown(error.what)
 
@@ -101,6 +101,9 @@ class Pipeline(Estimator):
 
     def transformed(self, frame: DataFrame) -> DataFrame:
         return self.steps_of()[-1].transformed(self._prepared(frame))
+
+    def fit_transformed(self, frame: DataFrame) -> DataFrame:
+        return reduce(lambda prepared, step: step.fit_transformed(prepared), self.steps_of(), frame)
 
     def formatted(self, frame: DataFrame) -> Any:
         return self.steps_of()[-1].formatted(frame)
@@ -177,11 +180,19 @@ class ColumnTransformer(Estimator):
         return [leaf for _, step, _ in self.parts for leaf in step.leaves()]
 
     def transformed(self, frame: DataFrame) -> DataFrame:
+        return self._side_by_side(frame, lambda step, part: step.transformed(part))
+
+    def fit_transformed(self, frame: DataFrame) -> DataFrame:
+        return self._side_by_side(frame, lambda step, part: step.fit_transformed(part))
+
+    def _side_by_side(
+        self, frame: DataFrame, output_of: Callable[[Estimator, DataFrame], DataFrame]
+    ) -> DataFrame:
         if not self.parts:
             raise Unsupported("The table that the estimator was fitted on is not known.")
         columns = []
         for name, step, chosen in self.parts:
-            found = step.transformed(frame.iloc[:, _places(frame, chosen)])
+            found = output_of(step, frame.iloc[:, _places(frame, chosen)])
             prefix = f"{name}__" if self.params["verbose_feature_names_out"] else ""
             columns += [
                 (f"{prefix}{label}", col) for label, col in zip(found.columns, found.cols, strict=True)

@@ -6,29 +6,35 @@ Rows that do not follow from a seed and public counts are read from the real res
 from __future__ import annotations
 
 from collections.abc import Callable, Iterator, Sequence
+from contextlib import suppress
 from dataclasses import KW_ONLY, dataclass, replace
 from functools import partial
-from itertools import pairwise
+from itertools import combinations, pairwise
+from math import comb
 from numbers import Integral
 from typing import Any, ClassVar, Final
 
 import numpy as np
 import pandas as pd
 
-from zkp_nb.formats.plan.expressions import Unsupported
+from zkp_nb.formats.plan.expressions import Unsupported, call
 from zkp_nb.formats.plan.shuffles import Shuffle
 from zkp_nb.frontends.pandas.table import Table
 from zkp_nb.frontends.relations.drawing import (
     Draw,
+    Grouping,
     Size,
     Strata,
     chosen,
     count_of,
+    listed_draw,
+    require_seed,
     seeded,
     split_draws,
     split_sizes,
 )
-from zkp_nb.frontends.symbolic import CONTEXT, Symbolic, Unknown, ignore
+from zkp_nb.frontends.symbolic import CONTEXT, Symbolic, Unknown, literal
+from zkp_nb.util.reasons import Reason
 
 
 def _shuffle_split(
@@ -64,11 +70,13 @@ def train_test_split(
         draws = split_draws(total, None, train, test)
     else:
         try:
+            require_seed(random_state)
             strata = None if stratify is None else Strata.of(stratify)
             draws = _shuffle_split(total, train, test, random_state, 0, strata)
         except Unsupported as error:
-            # The parts of a single frame have nothing to keep together, and the statement `split` is cheaper.
-            if len(tables) == 1:
+            # The parts of a single frame have nothing to keep together, and the statement `split` is cheaper. It
+            # leaves their order open, so a later split would stay weak where a delivery makes this one exact.
+            if len(tables) == 1 and (stratify is None or not isinstance(random_state, Integral)):
                 raise
             CONTEXT.get().weakness = error.what
             draws = chosen(*_real_positions(tables, train, test, random_state, stratify), *tables)
@@ -90,7 +98,8 @@ def _real_positions(tables: Sequence[Any], train: int, test: int, seed: Any, str
     labels = None if stratify is None else context.real_of(stratify)
     if not isinstance(seed, Integral) or (labels is None) != (stratify is None):
         raise Unsupported(
-            "Which rows the split has is not known.", todo="Split frames, or write a `random_state`."
+            "Which rows the split has is not known.",
+            todo="Give it an integer seed, such as `random_state=0`.",
         )
     from sklearn.model_selection import train_test_split as split  # type: ignore[import-untyped]
 
@@ -106,8 +115,11 @@ def shuffle(*tables: Any, random_state: Any = None, n_samples: Any = None) -> An
 
 
 @dataclass
-class _Splitter(Symbolic):
+class Splitter(Symbolic):
+    """A splitter of cross-validation."""
+
     is_stratified: ClassVar[bool] = False
+    is_grouped: ClassVar[bool] = False
     n_splits: int = 5
 
     def get_n_splits(self, X: Any = None, y: Any = None, groups: Any = None) -> int:
@@ -115,31 +127,49 @@ class _Splitter(Symbolic):
 
     def split(self, X: Any, y: Any = None, groups: Any = None) -> Iterator[tuple[Draw, Draw]]:
         try:
-            draws = [*self._draws(count_of(X, y), Strata.of(y) if self.is_stratified else None)]
+            draws = self.exact_draws(X, y, groups)
+            first = next(draws)
         except Unsupported as error:
-            # The variables of a loop hold the positions of its last turn, and only its frames are left to prove.
-            arrays = [real for real in CONTEXT.get().assigned if isinstance(real, np.ndarray)]
-            if len(arrays) != 2 or any(array.ndim != 1 or array.dtype.kind != "i" for array in arrays):
-                raise
             CONTEXT.get().weakness = error.what
-            draws = [chosen(arrays[0], arrays[1], X, y)]
-        yield from draws
+            yield from self._chosen_draws(X, y, groups, error)
+        else:
+            yield first
+            yield from draws
+
+    def exact_draws(self, X: Any, y: Any = None, groups: Any = None) -> Iterator[tuple[Draw, Draw]]:
+        """The training and the test rows of each split, if they follow from a seed and public counts."""
+        if vars(self).get("shuffle", "random_state" in vars(self)):
+            require_seed(self.random_state)
+        if not self.is_grouped:
+            yield from self._draws(count_of(X, y), Strata.of(y) if self.is_stratified else None)
+            return
+        grouping = Grouping.of(groups, "groups")
+        for draws in self._draws(grouping.count(), None):
+            yield _by_groups(draws, grouping)
+
+    def _chosen_draws(self, X: Any, y: Any, groups: Any, error: Unsupported) -> Iterator[tuple[Draw, Draw]]:
+        """The variables of a loop hold the positions of its last iteration, and only its frames are left to prove."""
+        arrays = [real for real in CONTEXT.get().assigned if isinstance(real, np.ndarray)]
+        if len(arrays) != 2 or any(array.ndim != 1 or array.dtype.kind != "i" for array in arrays):
+            raise error
+        draws = chosen(arrays[0], arrays[1], X, y)
+        if self.is_grouped:
+            with suppress(Unsupported):
+                draws = _by_groups(draws, Grouping.of(groups, "groups"))
+        yield draws
 
     def _draws(self, total: int, strata: Strata | None) -> Iterator[tuple[Draw, Draw]]:
-        """The training and the test rows of each split."""
-        raise Unsupported("Which rows a grouped split has cannot be proven.")
+        """The same for so many rows, or groups."""
+        raise NotImplementedError
 
 
-class _GroupSplitter(_Splitter):
-    """A splitter whose rows depend on groups."""
-
-    def __init__(self, n_splits: int = 5, **options: Any) -> None:
-        ignore(options, "random_state shuffle test_size train_size")  # The rows count as chosen.
-        super().__init__(n_splits)
+def _by_groups(draws: tuple[Draw, Draw], grouping: Grouping) -> tuple[Draw, Draw]:
+    train, test = (replace(draw, groups=grouping, is_sorted=False) for draw in draws)
+    return train, test
 
 
 @dataclass
-class KFold(_Splitter):
+class KFold(Splitter):
     _: KW_ONLY
     shuffle: bool = False
     random_state: Any = None
@@ -152,7 +182,7 @@ class KFold(_Splitter):
 
 
 @dataclass
-class RepeatedKFold(_Splitter):
+class RepeatedKFold(Splitter):
     _: KW_ONLY
     n_repeats: int = 10
     random_state: Any = None
@@ -175,7 +205,8 @@ def _folds(
 
 
 @dataclass
-class ShuffleSplit(_Splitter):
+class ShuffleSplit(Splitter):
+    default_test_size: ClassVar[float] = 0.1
     n_splits: int = 10
     _: KW_ONLY
     test_size: Any = None
@@ -183,7 +214,7 @@ class ShuffleSplit(_Splitter):
     random_state: Any = None
 
     def _draws(self, total: int, strata: Strata | None) -> Iterator[tuple[Draw, Draw]]:
-        train, test = split_sizes(total, self.train_size, self.test_size, 0.1)
+        train, test = split_sizes(total, self.train_size, self.test_size, self.default_test_size)
         for draw in range(self.n_splits):
             yield _shuffle_split(total, train, test, self.random_state, draw, strata)
 
@@ -201,7 +232,88 @@ class StratifiedShuffleSplit(ShuffleSplit):
 
 
 @dataclass
-class TimeSeriesSplit(_Splitter):
+class GroupShuffleSplit(ShuffleSplit):
+    is_grouped: ClassVar[bool] = True
+    default_test_size: ClassVar[float] = 0.2
+    n_splits: int = 5
+
+
+class GroupKFold(KFold):
+    is_grouped = True
+
+    def _draws(self, total: int, strata: Strata | None) -> Iterator[tuple[Draw, Draw]]:
+        if not self.shuffle:
+            raise Unsupported(_by_group_counts("Without a shuffle, `GroupKFold`", "the size"))
+        return super()._draws(total, strata)
+
+
+class StratifiedGroupKFold(KFold):
+    is_grouped = True
+
+    def exact_draws(self, X: Any, y: Any = None, groups: Any = None) -> Iterator[tuple[Draw, Draw]]:
+        raise Unsupported(_by_group_counts("`StratifiedGroupKFold`", "the labels"))
+
+
+def _by_group_counts(splitter: str, counted: str) -> Reason:
+    return Reason(
+        f"{splitter} fills its folds by {counted} of each group, which an exact proof would disclose.",
+        "No other call gives these folds. A reader can accept them as your choice of rows.",
+    )
+
+
+class LeavePOut(Splitter):
+    def __init__(self, p: int) -> None:
+        self._left_out = p
+
+    def get_n_splits(self, X: Any = None, y: Any = None, groups: Any = None) -> int:
+        total = Grouping.of(groups, "groups").count() if self.is_grouped else count_of(X)
+        return comb(total, self._left_out)
+
+    def _draws(self, total: int, strata: Strata | None) -> Iterator[tuple[Draw, Draw]]:
+        for places in combinations(range(total), self._left_out):
+            test = listed_draw(total, places)
+            yield replace(test, is_rest=True), test
+
+
+class LeaveOneOut(LeavePOut):
+    def __init__(self) -> None:
+        super().__init__(1)
+
+
+class LeavePGroupsOut(LeavePOut):
+    is_grouped = True
+
+    def __init__(self, n_groups: int) -> None:
+        super().__init__(n_groups)
+
+
+class LeaveOneGroupOut(LeaveOneOut):
+    is_grouped = True
+
+
+class PredefinedSplit(Splitter):
+    def __init__(self, test_fold: Any) -> None:
+        self._test_fold = test_fold
+
+    def get_n_splits(self, X: Any = None, y: Any = None, groups: Any = None) -> int:
+        return len([*self.exact_draws(X)])
+
+    def split(self, X: Any = None, y: Any = None, groups: Any = None) -> Iterator[tuple[Draw, Draw]]:
+        return super().split(X, y)
+
+    def exact_draws(self, X: Any, y: Any = None, groups: Any = None) -> Iterator[tuple[Draw, Draw]]:
+        """Each value is a group that is left out once, except for -1."""
+        folds = Grouping.of(self._test_fold, "folds")
+        total, below = folds.count(), folds.count(call("<", folds.key, literal(-1)))
+        never_tested = range(below, below + folds.count(call("=", folds.key, literal(-1))))
+        for place in range(total):
+            if place not in never_tested:
+                test = listed_draw(total, [place])
+                yield _by_groups((replace(test, is_rest=True), test), folds)
+
+
+@dataclass
+class TimeSeriesSplit(Splitter):
     _: KW_ONLY
     max_train_size: int | None = None
     test_size: int | None = None
@@ -227,5 +339,13 @@ MEMBERS: Final[dict[str, Any]] = {
         StratifiedKFold,
         RepeatedStratifiedKFold,
         StratifiedShuffleSplit,
+        GroupShuffleSplit,
+        GroupKFold,
+        StratifiedGroupKFold,
+        LeaveOneOut,
+        LeavePOut,
+        LeaveOneGroupOut,
+        LeavePGroupsOut,
+        PredefinedSplit,
     )
-} | dict.fromkeys(("GroupKFold", "GroupShuffleSplit", "StratifiedGroupKFold"), _GroupSplitter)
+}

@@ -25,7 +25,7 @@ from zkp_nb.proving.disclosure.screen import Screen
 from zkp_nb.proving.disclosure.written import keys_of
 from zkp_nb.table import Table
 from zkp_nb.util.headings import is_life_date, is_pay
-from zkp_nb.verification.disclosure.constants import constants_of
+from zkp_nb.verification.disclosure.constants import constant_uses, constants_of
 from zkp_nb.verification.disclosure.fields import Role
 from zkp_nb.verification.disclosure.small_groups import FEW_ROWS
 
@@ -81,7 +81,7 @@ def private_arguments(step: Statement | op.Plan, screen: Screen) -> list[object]
     return private
 
 
-def named_people(statement: Statement, screen: Screen) -> dict[object, str]:
+def named_people(statement: Statement | op.Plan, screen: Screen) -> dict[object, str]:
     """Returns the constants of a statement that single out people, each with the name of the column that has it."""
     named: dict[object, str] = {}
     for sought in _sought_in(statement):
@@ -105,7 +105,7 @@ def drops_people(subject: BoundTable, named: Mapping[object, str]) -> bool:
     return False
 
 
-def correction_in(statement: Statement, output: Table, screen: Screen) -> str:
+def correction_in(statement: Statement | op.Plan, output: Table, screen: Screen) -> str:
     """Returns how a statement corrects the cells of a few people, such as "corrects cells by their position", or ""."""
     if all(table.n_rows < FEW_ROWS for table in screen.parents):  # Such a table is taken for a list of codes.
         return ""
@@ -121,14 +121,19 @@ def correction_in(statement: Statement, output: Table, screen: Screen) -> str:
     return ""
 
 
-def _operators_of(statement: Statement) -> list[op.Plan]:
+def _operators_of(statement: Statement | op.Plan) -> list[op.Plan]:
+    if not isinstance(statement, Statement):
+        return [*op.operators_of(statement)]
     plans = [cast("PlanStatement", part).plan for part in statement.parts if part.is_plan]
     return [operator for plan in plans for operator in op.operators_of(plan)]
 
 
-def _sought_in(statement: Statement) -> Iterator[_Sought]:
+def _sought_in(statement: Statement | op.Plan) -> Iterator[_Sought]:
     """Yields the constants that may be cells: those that a column is tested for, and any string."""
-    for use in constants_of(statement):
+    uses = (
+        constants_of(statement) if isinstance(statement, Statement) else constant_uses(statement, seen=set())
+    )
+    for use in uses:
         is_text = isinstance(use.value, str) and getattr(use.holder, "type", "string") == "string"
         is_tested = use.role is Role.LABEL
         if is_tested or is_text:

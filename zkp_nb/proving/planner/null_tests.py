@@ -9,6 +9,7 @@ from typing import Final
 
 from zkp_nb.formats.plan import operators as op
 from zkp_nb.formats.plan.expressions import Call, Column, Expr, Literal, Node, call, distinct_nodes, rewrite
+from zkp_nb.formats.plan.time_windows import is_qualified
 
 _KEEPING_NULLS: Final = frozenset(
     ["trim", "ltrim", "rtrim", "lower", "upper", "title", "substring", "replace", "regexp_replace"]
@@ -52,7 +53,7 @@ def _bare(expr: Expr) -> Expr:
 
 
 def _only_counts(measure: op.Measure) -> bool:
-    return measure.function == "count" and not measure.distinct
+    return measure.function == "count" and not measure.distinct and not is_qualified(measure)
 
 
 def _with_bare_operand(node: Node) -> Node:

@@ -96,11 +96,22 @@ def _first(table: Table, name: str) -> object:
     return (_distinct(table.select([name]).take([row]), name) or [None])[0] if table.n_rows else None
 
 
-@dataclass(frozen=True)
+@dataclass
 class ClassSizes:
-    """The `ClassCounter` of some tables."""
+    """The `ClassCounter` of some tables.
+
+    Attributes:
+        were_withheld: a translation has done without the sizes, since they are not public.
+    """
 
     tables: Mapping[str, BoundTable]
+    are_public: bool = True
+    were_withheld: bool = False
+
+    def may_state_sizes(self) -> bool:
+        """See `ClassCounter`."""
+        self.were_withheld |= not self.are_public
+        return self.are_public
 
     def of_column(self, table: str, name: str) -> dict[object, int]:
         """See `ClassCounter`. A column with nulls has no classes."""

@@ -39,6 +39,7 @@ from zkp_nb.proving.planner.rewriting import (
 )
 from zkp_nb.proving.planner.search import Fit, Search
 from zkp_nb.proving.planner.selection import filter_of, is_composite
+from zkp_nb.proving.planner.sources import ClassSizes
 from zkp_nb.proving.project.committed_tables import VariableAt
 from zkp_nb.table import Table, from_frame
 from zkp_nb.table.hidden_names import is_hidden
@@ -108,11 +109,13 @@ class Inputs:
         self._bound, self._like, self._read = bound, like, read
         self.published = published
         """The models that claims have disclosed."""
-        self.publishes_class_sizes = False
+        self.is_for_later = False
+        """The plan will be proven only when the user asks for it, whatever that costs."""
         self.written = Written()
         self.held: Callable[[], Mapping[VariableAt, str]] = dict
         """Gives the dataset of every variable, not only those of the step's parents."""
         self.tables: dict[str, BoundTable] = {}
+        self.class_sizes = ClassSizes(self.tables, are_public=False)
         self.new: dict[Table, object] = {}
         """The frames that are committed only if the plan that scans them is proven, by their tables."""
 
@@ -216,7 +219,7 @@ class Planning:
 
     def __init__(self, derivation: Derivation, inputs: Inputs, gate: Gate, written: Written) -> None:
         self._derivation, self.inputs, self._gate, self.written = derivation, inputs, gate, written
-        inputs.publishes_class_sizes = "class-sizes" in gate.policy.publish
+        inputs.class_sizes.are_public = "class-sizes" in gate.policy.publish
         inputs.written = written
         self.why, self.needs_constants = "", False
         self._unproven = ""

@@ -86,6 +86,10 @@ class Recorder:
         other.is_dry = True
         return other
 
+    def for_ledger(self, ledger: Ledger, endorser: Endorser) -> Recorder:
+        """The recorder of a further ledger of the same project."""
+        return Recorder(ledger, self._tables, self._gate, endorser, self._logs)
+
     def prove(self, statement: Statement, progress: Progress | None) -> Receipt:
         """The receipt of a statement: of its entry if the ledger has one, or else of a new proof."""
         outputs = statement.outputs or statement.inputs

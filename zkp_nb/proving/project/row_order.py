@@ -3,6 +3,7 @@
 from __future__ import annotations
 
 from collections.abc import Collection
+from contextlib import suppress
 from typing import TYPE_CHECKING
 
 from zkp_nb.circuits.exactness import unordered_tables
@@ -27,6 +28,24 @@ def order_sensitive_inputs(statement: Statement, records: Records) -> list[str]:
     """The inputs on whose row order the results of a statement depend."""
     reading = [part for part in statement.parts if part.outputs]
     return [*dict.fromkeys(table for part in reading for table in part.order_sensitive_inputs(records))]
+
+
+def order_origin(ledger: Ledger, table: str) -> str:
+    """The first table on the way to one in unproven order whose own step leaves its order open."""
+    unordered = tables_with_unproven_order(ledger, [table], {})
+    while True:
+        unordered.discard(table)
+        parents: list[str] = []
+        for logged in ledger.find(table, ("outputs",)):
+            if isinstance(entry := logged.entry, ProofEntry):
+                records = {name: ledger.dataset(name) for names in entry.named().values() for name in names}
+                with suppress(UnknownStatement):
+                    parts = (part for part in parse(entry.statement).parts if table in part.outputs)
+                    parents += (source for part in parts for source in part.order_sources(records) or ())
+        earlier = next((parent for parent in parents if parent in unordered), None)
+        if earlier is None:
+            return table
+        table = earlier
 
 
 def tables_with_unproven_order(

@@ -122,6 +122,7 @@ class Step:
             self._written = self._gate.without_private_arguments(written, loaded)
         self._code: tuple[Derivation, Planning] | None = None
         self._chosen: Chosen = None
+        self._subject: BoundTable | None = None
 
     def prove_claims(self) -> Receipt:
         """Proves the claims in one receipt. What made an intermediate table has an entry of its own."""
@@ -156,13 +157,25 @@ class Step:
         if why and not receipt.exact:
             for dataset_id in output_ids(receipt.file.entry):
                 note_weakness(self._workspace, dataset_id, why)
+        if derivation and planning and planning.inputs.class_sizes.were_withheld:
+            self._keep_exact_plan(derivation)
         return receipt
+
+    @interruptible
+    def _keep_exact_plan(self, derivation: Derivation) -> None:
+        from zkp_nb.proving.project.withheld_steps import keep_exact_plan  # The planner is slow to import.
+
+        if self._subject:
+            keep_exact_plan(
+                self._workspace, derivation, self._subject, self._written, self._content.table.names
+            )
 
     def _prove_or_assert(self, derivation: Derivation | None, chosen: Chosen, code: str) -> Receipt:
         planning = self._code_planning(derivation)
         if planning:
             _ = planning.readings  # before committing, since a derivation may turn out too costly to start
         subject, sources = self._commit_and_find_sources()
+        self._subject = subject
         origins = [source for source in sources if source != subject.dataset_id]
         unchanged = subject.dataset_id in sources
         if unchanged and (known := self._latest_receipt(subject, ProofEntry)):

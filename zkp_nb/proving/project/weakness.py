@@ -10,9 +10,14 @@ from typing import TYPE_CHECKING, Final
 
 from zkp_nb.circuits.exactness import Chain, unproven_columns, weakness_text
 from zkp_nb.circuits.freedom import Cause, Freedom
+from zkp_nb.circuits.naming import fence
 from zkp_nb.circuits.statement import parse
 from zkp_nb.circuits.wording import names_of
 from zkp_nb.formats.records import ProofEntry
+from zkp_nb.ledger import Ledger
+from zkp_nb.proving.project.remedies import draw_remedy, draws_rows, order_remedy
+from zkp_nb.proving.project.row_order import order_origin
+from zkp_nb.proving.vault.step_notes import StepNote, StepNotes
 from zkp_nb.util.reasons import Reason, as_reason
 from zkp_nb.verification.verdict import output_ids
 
@@ -23,17 +28,12 @@ if TYPE_CHECKING:
 _NOTE: Final = "weakness "
 _REWRITE: Final = "Rewrite it with the operations that docs/supported.md lists."
 _ROUND: Final = "Round the numbers that it uses in an earlier step."
-_FIX_ORDER: Final = (
-    "Make the earlier steps exact, or first sort the rows by a column without repeated values."
-)
 _REMEDIES: Final = {
     Cause.ROWS: (
         "To select rows, compare columns with each other or with values that are written in the code, "
         "as in df[df.age >= 18]. "
         "Get the statistics of groups from groupby(...).transform or a merge."
     ),
-    Cause.SPLIT: "Draw the rows with `train_test_split` or `sample`, and an integer `random_state`.",
-    Cause.TIES: "Sort by a further column without repeated values.",
     Cause.MARGIN: f"{_ROUND} If it rounds a tie, such as 2.675 to two decimals, add 1e-7 first.",
     Cause.TOLERANCE: _ROUND,
     Cause.FILL: "Prove it again in a new project.",
@@ -54,14 +54,40 @@ def why_weak(workspace: Workspace, receipt: Receipt) -> Reason:
     if receipt.exact or receipt.status == "committed":
         return Reason("")
     entry, freedoms = receipt.file.entry, _freedoms(receipt)
-    remedy = _read_as_text(receipt) or (_REMEDIES.get(freedoms[0].cause, _REWRITE) if freedoms else _REWRITE)
-    for dataset_id in output_ids(entry):
-        if note := workspace.tables.vault.note(_NOTE + dataset_id):
-            cause, rewrite = json.loads(note)
-            return Reason(cause, rewrite or remedy)
+    vault, outputs = workspace.tables.vault, output_ids(entry)
+    cause = freedoms[0].cause if freedoms else None
+    code = next(filter(None, map(StepNotes(vault).get, outputs)), None)
+    remedy = _read_as_text(receipt) or _remedy_for(cause, code)
+    for dataset_id in outputs:
+        if note := vault.note(_NOTE + dataset_id):
+            noted_cause, rewrite = json.loads(note)
+            return Reason(noted_cause, rewrite or remedy)
     if not isinstance(entry, ProofEntry):
         return Reason(receipt.reason, remedy)
-    return Reason(weakness_text(freedoms), _FIX_ORDER if entry.unordered else remedy)
+    if entry.unordered:
+        origin = _why_unordered(workspace, entry.unordered[0])
+        return Reason(f"{weakness_text(freedoms)} {origin.cause}".strip(), origin.rewrite)
+    return Reason(weakness_text(freedoms), remedy)
+
+
+def _remedy_for(cause: Cause | None, code: StepNote | None) -> str:
+    if cause is Cause.TIES:
+        return order_remedy(code)
+    if cause is Cause.SPLIT or (cause is Cause.ROWS and code and draws_rows(code)):
+        return draw_remedy(code)
+    return _REMEDIES.get(cause, _REWRITE) if cause else _REWRITE
+
+
+def _why_unordered(workspace: Workspace, dataset_id: str) -> Reason:
+    """Names the first step that left the order of a table's rows open, with the remedy for that step."""
+    if not isinstance(workspace.ledger, Ledger):
+        return Reason("", "Fix that order in the step that leaves it open.")
+    vault, origin = workspace.tables.vault, order_origin(workspace.ledger, dataset_id)
+    code = StepNotes(vault).get(origin)
+    place = f", in {code.place}," if code and code.place else ""
+    cause = f"The step to {fence(workspace.ledger.dataset(origin).name)}{place} leaves that order open."
+    noted_cause, rewrite = json.loads(vault.note(_NOTE + origin) or '["", ""]')
+    return Reason(f"{cause} {noted_cause}".strip(), rewrite or order_remedy(code))
 
 
 def _read_as_text(receipt: Receipt) -> str:

@@ -130,7 +130,9 @@ class RootViews:
 
     def _drawn(self, table: str, relation: Relation) -> Relation | None:
         """With as many rows as were drawn, a left join has repeated none."""
-        rows = Rows(relation.rows.unit, (), relation.rows.conditions)
+        rows, record = Rows(relation.rows.unit, (), relation.rows.conditions), self.graph.trace.records[table]
+        if not record.is_padded:
+            self.draws.note_count(relation.rows, record.n_rows)
         if self._part_of(table, rows) is None:
             return None
         return Relation(rows, relation.columns, order_by(relation.order, rows))

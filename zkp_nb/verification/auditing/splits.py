@@ -123,7 +123,7 @@ def _judge_test_draw(rule: SplitRule, part: Part, numbering: Numbering) -> tuple
     elif shuffle and shuffle.is_seeded:
         repeat = f"shuffle {shuffle.draw + 1}" if shuffle.draw else "the shuffle"
         repeat = "a later shuffle" if shuffle.skip else repeat
-        repeat += " of default_rng" if shuffle.generator == "default_rng" else ""
+        repeat += "" if shuffle.generator == "RandomState" else f" of {shuffle.generator}"
         chooser = "the policy gives" if rule.seed == shuffle.seed else "the sender chose"
         how = f": those from place {start:,} on in {repeat} with the seed {shuffle.seed}, which {chooser}."
     else:

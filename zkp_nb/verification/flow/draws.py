@@ -15,7 +15,7 @@ from typing import Final
 from zkp_nb.circuits.statement import Records
 from zkp_nb.formats.plan.shuffles import Shuffle
 from zkp_nb.verification.flow.influence import strata_of
-from zkp_nb.verification.flow.row_sets import shuffle_of
+from zkp_nb.verification.flow.row_sets import group_key_of, places_tested, places_where, shuffle_of
 from zkp_nb.verification.flow.symbols import Kind, Rows, Symbol
 
 _MAX_SIZE: Final = 10_000
@@ -104,10 +104,49 @@ class Draws:
         self.numbering_of = cache(self._numbering_of)
         """Returns the numbering that a value is; None unless it only counts, shuffles or splits drawn rows."""
         self._tested = cache(self._numbers_where)
+        self._group_counts: dict[tuple[Symbol, int], int] = {}
+        """The number of rows whose group has one of some places, by the place and the mask of those."""
+
+    def note_count(self, rows: Rows, count: int) -> None:
+        """Learns the number of some rows. No bound tells it if they are drawn by groups."""
+        for place, mask in self._group_masks(rows).items():
+            among = _rows_numbered_by(place)
+            tests = {test for test in rows.conditions if places_tested(test) == place}
+            domain = self.part_of(among)
+            if domain and not rows.links and rows.conditions - tests == among.conditions:
+                self._group_counts.setdefault((place, mask), count)
+                self._group_counts.setdefault((place, self._whole.mask & ~mask), len(domain) - count)
+
+    def _group_masks(self, rows: Rows) -> dict[Symbol, int]:
+        """Returns, for each numbering of groups that some conditions test, the places that they keep."""
+        masks: dict[Symbol, int] = {}
+        for condition in rows.sorted_conditions:
+            place = places_tested(condition)
+            if not (place and group_key_of(place)):
+                continue
+            # A shuffle of more groups than rows would have places beyond the masks.
+            if place.kind != "shuffled" or shuffle_of(place).rows <= len(self._whole):
+                masks[place] = masks.get(place, -1) & places_where(condition, len(self._whole))
+        return masks
+
+    def _tests_of(self, rows: Rows) -> list[tuple[Numbering, int] | None]:
+        """Returns the numbers that each condition keeps, or None for one that tests anything else."""
+        masks = self._group_masks(rows)
+        of_rows = (test for test in rows.sorted_conditions if places_tested(test) not in masks)
+        return [*map(self._tested, of_rows), *map(self._numbers_of_groups, masks, masks.values())]
+
+    def _numbers_of_groups(self, place: Symbol, mask: int) -> tuple[Numbering, int] | None:
+        """Some groups and all others count as a chosen split in two, in which those with the place 0 come first."""
+        first = mask if mask & 1 else self._whole.mask & ~mask
+        count, domain = self._group_counts.get((place, first)), self.part_of(_rows_numbered_by(place))
+        if count is None or domain is None:
+            return None
+        below = (1 << max(count, 0)) - 1
+        return Numbering(domain, choice=(place, first)), below if mask == first else ~below
 
     def part_of(self, rows: Rows) -> Part | None:
         """Returns the part that some rows are, or None if anything but their numbers decides them."""
-        is_drawn = not rows.links and all(map(self._tested, rows.conditions))
+        is_drawn = not rows.links and all(self._tests_of(rows))
         part, is_exact = self._selected(rows)
         return part if is_drawn and is_exact else None
 
@@ -124,7 +163,7 @@ class Draws:
         if rows.unit != self._root.unit:
             return None, False
         part, is_exact = self._whole, True
-        tests = filter(None, map(self._tested, rows.sorted_conditions))
+        tests = filter(None, self._tests_of(rows))
         for numbering, mask in sorted(tests, key=lambda test: len(test[0].domain.masks_by_numbering)):
             selected = part.select(numbering, mask)
             is_exact &= selected is not None
@@ -198,6 +237,14 @@ class Draws:
                 is_same = order and self.numbering_of(_without_offset(number)[0]) == order
                 return label if order and is_same and self.part_of(rows) == order.domain else None
         return None
+
+
+def _rows_numbered_by(place: Symbol) -> Rows:
+    """Returns the rows whose groups a place numbers."""
+    number = place.args[0] if place.kind == "shuffled" else place
+    rows = number.args[0].rows
+    assert rows
+    return rows
 
 
 def _is_whole_number(value: Symbol) -> bool:

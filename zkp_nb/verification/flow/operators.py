@@ -11,6 +11,7 @@ from typing import Final, NamedTuple
 from zkp_nb.formats.plan import expressions
 from zkp_nb.formats.plan import operators as op
 from zkp_nb.formats.plan.expressions import Call, Column, Expr, Literal
+from zkp_nb.formats.plan.time_windows import Span, split_argument
 from zkp_nb.verification.flow.symbols import (
     NO,
     NOTHING,
@@ -297,14 +298,22 @@ def _window(measure: op.Measure, partition: Sequence[Symbol], source: Relation) 
 
 
 def _measure(kind: Kind, measure: op.Measure, keys: Sequence[Symbol], source: Relation) -> Symbol:
-    value = symbol_of(measure.arg, source.columns) if measure.arg else NOTHING
+    arg, qualifier = split_argument(measure)
+    value = symbol_of(arg, source.columns) if arg else NOTHING
     order: Sequence[Symbol] = sort_keys(measure.order, source.columns)
     if order and identifies(
         order[-1], source.rows
     ):  # With ties, a rank tells keys from the order that they give.
         order = order_by(order, source.rows)
-    settings = json.dumps([measure.distinct, measure.fraction, measure.offset, measure.frame])
-    return Symbol(kind, (value, list_of(keys), list_of(order)), measure.function, source.rows, settings)
+    settings: list[object] = [measure.distinct, measure.fraction, measure.offset, measure.frame]
+    # Neither qualifier reads a row outside the frame. A span's time chooses among those rows, as their order does.
+    if isinstance(qualifier, Span):
+        settings.append(qualifier[1:])
+        order = (*order, symbol_of(qualifier.time, source.columns))
+    elif qualifier:
+        settings += [(), qualifier]
+    operands = (value, list_of(keys), list_of(order))
+    return Symbol(kind, operands, measure.function, source.rows, json.dumps(settings))
 
 
 def _aggregated(aggregate: op.Aggregate, source: Relation) -> Relation:

@@ -14,7 +14,7 @@ from typing import Any, Final, TypeAlias
 
 from zkp_nb.formats.plan.shuffles import Shuffle
 from zkp_nb.verification.flow.operators import join_keys
-from zkp_nb.verification.flow.symbols import NO, YES, Kind, Rows, Symbol, value_parts, walk
+from zkp_nb.verification.flow.symbols import NO, ONE, YES, Kind, Rows, Symbol, value_parts, walk, window_of
 
 Outcomes: TypeAlias = frozenset[bool | None]
 """The truth values that a test may have. None is null."""
@@ -81,6 +81,11 @@ def contains(whole: Rows, part: Rows) -> bool:
         return bool(branches) and all(is_within(branch, outer, depth + 1) for branch in branches)
 
     return is_within(part, whole, 0)
+
+
+def is_among(rows: Rows, whole: Rows) -> bool:
+    """Whether some rows are the `whole`, less those that fail further conditions."""
+    return (rows.unit, rows.links) == (whole.unit, whole.links) and whole.conditions <= rows.conditions
 
 
 def are_disjoint(one: Rows, other: Rows) -> bool:
@@ -314,12 +319,35 @@ def shuffle_of(place: Symbol) -> Shuffle:
 
 
 def places_tested(condition: Symbol) -> Symbol | None:
-    """Returns the row number or the place in a shuffle, if a condition only compares that with bounds."""
+    """Returns the row number or the place in a shuffle, if a condition only compares that with bounds.
+
+    In a split by groups, several rows have one place; see `group_key_of`.
+    """
     tests = [test for test in walk([condition], _operands) if test.kind not in ("and", "not", Kind.WITHOUT)]
     subjects = {test.args[0] if _is_bound(test) else None for test in tests}
     subject = subjects.pop() if len(subjects) == 1 else None
     numberings = ("shuffled", Kind.NUMBER, Kind.POSITION, Kind.CHOSEN)
-    return subject if subject and subject.kind in numberings else None
+    return subject if subject and (subject.kind in numberings or group_key_of(subject)) else None
+
+
+def group_key_of(place: Symbol) -> Symbol | None:
+    """Returns the key, if a value numbers the groups of one key from 0, or is a shuffle of such numbers.
+
+    A group's number is its rank, or the least number of its rows.
+    """
+    if place.kind == "shuffled" and len(place.args) < 6:
+        place = place.args[0]
+    if place.kind != "-" or place.args[1:] != (ONE,):
+        return None
+    match place.args[0]:
+        case Symbol(Kind.STATISTIC, (_, Symbol(_, ()), Symbol(_, (key,))), "dense_rank"):
+            return None if key.kind in (Kind.DESCENDING, Kind.NULLS_FIRST) else key
+        case Symbol(
+            Kind.STATISTIC, (Symbol("+", (number, one)), Symbol(_, (key,)), Symbol(_, ())), "min"
+        ) as least:
+            is_numbered = one == ONE and number.kind in (Kind.NUMBER, Kind.POSITION, Kind.CHOSEN)
+            return key if is_numbered and tuple(window_of(least).frame) == (None, None) else None
+    return None
 
 
 def _is_bound(test: Symbol) -> bool:

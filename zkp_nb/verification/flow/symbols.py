@@ -253,12 +253,19 @@ def value_parts(symbol: Symbol) -> Sequence[Symbol]:
 
 
 class Window(NamedTuple):
-    """The `settings` of a `STATISTIC`, as in the `Measure` of a plan."""
+    """The `settings` of a `STATISTIC`, as in the `Measure` of a plan.
+
+    Attributes:
+        span: the fields of a `Span` after its time, which is the last key of the statistic's order.
+        decay: those of a `Decay`.
+    """
 
     distinct: bool
     fraction: str
     offset: int
     frame: Sequence[int | None]
+    span: Sequence[object] = ()
+    decay: Sequence[object] = ()
 
 
 def window_of(statistic: Symbol) -> Window:

@@ -50,6 +50,8 @@ ANYWHERE: Final = Reach(-inf, inf)
 def order_of(window: Symbol) -> tuple[Symbol, ...]:
     """Returns the keys by which a `STATISTIC` or a `NUMBER` takes its rows."""
     keys = window.args if window.kind == Kind.NUMBER else window.args[2].args
+    if window.kind != Kind.NUMBER and window_of(window).span:
+        keys = keys[:-1]
     return tuple(key for key in keys if key.kind != Kind.TIE)
 
 

@@ -9,7 +9,7 @@ from functools import partial, reduce
 from math import inf
 from typing import Final, Literal, TypeAlias
 
-from zkp_nb.circuits.plans.floats import arithmetic, decisions, exponentials, reals
+from zkp_nb.circuits.plans.floats import arithmetic, decisions, exponentials, reals, trigonometry
 from zkp_nb.circuits.plans.floats.emulation import (
     ARITHMETIC,
     DECISIONS,
@@ -197,6 +197,8 @@ FUNCTIONS: Final[dict[str, Function]] = {
     "expm1": exponentials.expm1,
     "pow": exponentials.power,
     "sigmoid": exponentials.sigmoid,
+    "sin": trigonometry.sin,
+    "cos": trigonometry.cos,
     "is_finite": _is_finite,
     "to_float32": _to_float32,
 }

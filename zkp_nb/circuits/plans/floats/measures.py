@@ -16,6 +16,7 @@ from zkp_nb.circuits.plans.terms import ONE
 from zkp_nb.circuits.plans.values import Value
 from zkp_nb.formats.plan.expressions import Column
 from zkp_nb.formats.plan.operators import Measure
+from zkp_nb.formats.plan.time_windows import Decay, split_argument
 
 _VARIANCES = ("var_samp", "var_pop")
 _ARITHMETIC = ("sum", "avg", "quantile", *_VARIANCES)
@@ -35,11 +36,17 @@ class Measures:
             dict[str, Value](),
         )
         self._prefix = "#" * (1 + max(map(len, relation.columns), default=0))
-        self.measures = [
-            self._exact_measure(measure, relation.value(measure.arg)) if measure.arg else measure
-            for measure in measures
-        ]
+        self.measures = [self._qualified_measure(relation, measure) for measure in measures]
         self.relation = Relation(relation.rows, relation.columns | self._added) if self._added else relation
+
+    def _qualified_measure(self, relation: Relation, measure: Measure) -> Measure:
+        arg, qualifier = split_argument(measure)
+        if arg is None or isinstance(qualifier, Decay):  # An exponential mean takes reals itself.
+            return measure
+        if qualifier is None:
+            return self._exact_measure(measure, relation.value(arg))
+        exact = self._exact_measure(measure.model_copy(update={"arg": arg}), relation.value(arg))
+        return exact.model_copy(update={"arg": qualifier.to_call(exact.arg or arg)})
 
     def _exact_measure(self, measure: Measure, value: Value) -> Measure:
         rows, function, strict = self._rows, measure.function, self._rows.circuit.strict

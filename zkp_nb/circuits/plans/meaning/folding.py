@@ -14,7 +14,7 @@ from zkp_nb.circuits.plans.meaning.constants import Constants, are_floats, possi
 from zkp_nb.formats.plan.expressions import Call
 
 BITS: Final = frozenset({Fraction(0), Fraction(1)})
-_APPROXIMATED: Final = ("sqrt", "ln", "log2", "log10", "log1p", "exp", "expm1", "sigmoid")
+_APPROXIMATED: Final = ("sqrt", "ln", "log2", "log10", "log1p", "exp", "expm1", "sigmoid", "sin", "cos")
 _MAY_VANISH: Final = ("%", "floor_mod", "to_number", "number_of", "strptime", "read_time")
 """Of a column, these can give a constant 0, or a null without a type."""
 _ZERO: Final = frozenset({Fraction(0)})

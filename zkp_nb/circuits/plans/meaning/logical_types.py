@@ -14,6 +14,7 @@ from zkp_nb.circuits.plans.values import of_literal
 from zkp_nb.formats.cells.types import ColumnType
 from zkp_nb.formats.plan.expressions import Call, Literal, Unsupported
 from zkp_nb.formats.plan.operators import Measure
+from zkp_nb.formats.plan.time_windows import QUALIFIERS
 
 _KEEP_INTEGERS: Final = ("+", "-", "*", "%", "neg", "abs", "round", "round_even", "floor_mod")
 _NO_FOLDING: Final = Folding()
@@ -121,6 +122,8 @@ def choice_type(options: Sequence[LogicalType]) -> LogicalType:
 def call_type(expr: Call, args: Sequence[LogicalType]) -> LogicalType:
     """The type of a call that does not return one of its arguments."""
     name, result = expr.function, expr.definition.result
+    if name in QUALIFIERS and args:
+        return args[0] if name == "within_seconds" else LogicalType(folding=Folding(is_real=True))
     sources = frozenset[str]().union(*(arg.sources for arg in args))
     may_cancel = len(sources) < sum(len(arg.sources) for arg in args)
     foldings = [Folding(is_real=True) if arg.kind is Kind.FLOAT else arg.folding for arg in args]

@@ -9,6 +9,7 @@ from typing import Final, NamedTuple
 
 from zkp_nb.circuits.naming import fence
 from zkp_nb.circuits.wording import count_of, first_few, listed
+from zkp_nb.verification.flow.groups import undivided_key
 from zkp_nb.verification.flow.influence import duplicate_keys, missing_value_test
 from zkp_nb.verification.flow.joins import carriers_of, routes_of
 from zkp_nb.verification.flow.lookups import finds_own_rows, is_code, lookups_in, sources_behind
@@ -16,6 +17,8 @@ from zkp_nb.verification.flow.row_sets import (
     are_disjoint,
     contains,
     count_shared,
+    group_key_of,
+    is_among,
     is_keyed,
     made_of,
     own_sources,
@@ -23,7 +26,16 @@ from zkp_nb.verification.flow.row_sets import (
     shuffle_of,
     sources_of,
 )
-from zkp_nb.verification.flow.symbols import Kind, Rows, Symbol, formula_text, list_of, value_parts, walk
+from zkp_nb.verification.flow.symbols import (
+    Kind,
+    Rows,
+    Symbol,
+    formula_text,
+    is_unproven,
+    list_of,
+    value_parts,
+    walk,
+)
 from zkp_nb.verification.trails.questions.answers import Answer, Line, Mark
 from zkp_nb.verification.trails.questions.delivered import Delivered, File, Part
 
@@ -54,8 +66,12 @@ def answer_overlap(delivered: Delivered) -> Answer:
         return Answer(tuple(_dropped_lines(delivered, parts[0].rows, parts[0].count)), details)
     whole = whole_of(delivered, parts)
     apart = f"No row is in {f'both {parts[0].name} and {parts[1].name}' if len(parts) == 2 else 'two parts'}"
+    groups = []
+    if key := _undivided_key_text(delivered):
+        details["groups"] = key
+        groups = [Line(Mark.FINE, f"The split is by {fence(key)}, and no such group is in two parts.")]
     if whole is None:
-        return Answer(tuple(_lines_without_whole(delivered, apart)), details)
+        return Answer((*_lines_without_whole(delivered, apart), *groups), details)
     missing = whole.size - sum(part.count for part in parts)
     details["rows_in_no_part"] = missing
     if missing:
@@ -65,7 +81,17 @@ def answer_overlap(delivered: Delivered) -> Answer:
         line = Line(Mark.FINE, f"{apart}, and together they hold all {whole.words}.")
     remarks = [_OF_A_JOIN] if whole.rows.links else _dropped_lines(delivered, whole.rows, whole.size)
     empty = (Line(Mark.REMARK, f"{part.name} has no rows.") for part in parts if not part.count)
-    return Answer((line, *empty, *remarks), details)
+    return Answer((line, *groups, *empty, *remarks), details)
+
+
+def _undivided_key_text(delivered: Delivered) -> str:
+    """Returns the key of the groups that the parts keep whole, or "". No other delivered column may have its name."""
+    key = undivided_key([part.rows for part in delivered.parts])
+    if key is None or is_unproven(key):
+        return ""
+    text = formula_text(key)
+    namesakes = (file.relation.columns.get(key.name or text, key) for file in delivered.files)
+    return text if len(text) <= _MAX_CONDITION and all(column == key for column in namesakes) else ""
 
 
 def _twice_line(part: Part) -> Line | None:
@@ -99,7 +125,7 @@ def whole_of(delivered: Delivered, parts: Sequence[Part]) -> _Whole | None:
     wholes = []
     for table, relation in delivered.relations.tables.items():
         record = delivered.trace.records[table]
-        if not record.is_padded and all(_is_among(part.rows, relation.rows) for part in parts):
+        if not record.is_padded and all(is_among(part.rows, relation.rows) for part in parts):
             words = f"{count_of(record.n_rows, 'row')} of {delivered.table_name(table)}"
             wholes.append(_Whole(relation.rows, record.n_rows, words))
     # A shuffle has a place for each row of its table, so parts that fill its places hold all of that table.
@@ -109,15 +135,11 @@ def whole_of(delivered: Delivered, parts: Sequence[Part]) -> _Whole | None:
         if shuffled is None or shuffle_of(place).rows != total:
             continue
         if all(
-            _is_among(part.rows, shuffled) and place in map(places_tested, part.rows.conditions)
+            is_among(part.rows, shuffled) and place in map(places_tested, part.rows.conditions)
             for part in parts
         ):
             wholes.append(_Whole(shuffled, total, f"{count_of(total, 'row')} that were split"))
     return min(wholes, key=lambda whole: whole.size, default=None)
-
-
-def _is_among(rows: Rows, whole: Rows) -> bool:
-    return (rows.unit, rows.links) == (whole.unit, whole.links) and whole.conditions <= rows.conditions
 
 
 def _overlap_line(delivered: Delivered, one: Part, other: Part) -> Line | None:
@@ -144,7 +166,7 @@ def _overlap_line(delivered: Delivered, one: Part, other: Part) -> Line | None:
     if shared:
         return Line(Mark.WARNING, f"{count_of(shared, 'row')} {'is' if shared == 1 else 'are'} in {both}.")
     for inner, outer in ((one, other), (other, one)):
-        if _is_among(inner.rows, outer.rows):
+        if is_among(inner.rows, outer.rows):
             return Line(Mark.WARNING, f"All rows of {inner.name} are in {outer.name} too.")
     if whole and one.count + other.count > whole.size:
         return Line(
@@ -280,6 +302,8 @@ def _reason_for(condition: Symbol) -> str:
     if missing_value_test(condition):
         return "rows with missing values"
     if place := places_tested(condition):
+        if group_key_of(place):
+            return "rows of some groups"
         return "rows outside a seeded sample" if place.kind == "shuffled" else "rows at some positions"
     if condition.kind == Kind.PICKED:
         return "rows of the author's choice"
