@@ -42,7 +42,8 @@ class Layout:
             index = frame.index
             numbered = index.dtype.kind in "iu" and np.array_equal(index, np.arange(len(index)))
             keeps_labels = not numbered and has_row_labels(frame) and len(index) <= _MAX_LABELS
-            return cls(frame.iloc[:0].copy(), numbered, index if keeps_labels else None)
+            # An empty slice of Arrow's strings would keep all of them alive.
+            return cls(frame.take([]).copy(), numbered, index if keeps_labels else None)
         if is_matrix(frame) or is_vector(frame):
             return cls(np.empty((0, *frame.shape[1:]), frame.dtype))
         if is_of(frame, "datasets", "Dataset"):

@@ -188,11 +188,17 @@ class SearchedOperation:
                 return "The operation that fits leaves out a table that the code read."
             if not step.is_exact(statement):
                 step.workspace.gate.explain(statement, f"No exact statement was found. {code.why}")
-        # The order of a summary is seldom read, and not worth the further source that its constants would be.
-        has_plan = code and code.needs_constants and statement.kind != "group-table"
-        if code and has_plan and step.is_exact(statement) and not step.keeps_order(statement):
+        if code and code.needs_constants and step.is_exact(statement) and not step.keeps_order(statement):
+            from zkp_nb.formats.plan.operators import (
+                operators_of,  # Building the classes of plans takes time.
+            )
+
             fit = code.fit(step.subject.table, step.subject.name, step.names)
-            ordered = fit and fit.planned.is_sorted and step.state_fit(code, fit)
+            # The order of a summary is seldom read, and not worth the further source that its constants would be.
+            is_summary = fit and any(
+                operator.op == "aggregate" for operator in operators_of(fit.planned.plan)
+            )
+            ordered = fit and fit.planned.is_sorted and not is_summary and step.state_fit(code, fit)
             if isinstance(ordered, Proposal):
                 return ordered
         return Proposal(statement)
