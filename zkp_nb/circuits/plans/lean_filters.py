@@ -65,4 +65,4 @@ def shuffled_part(relation: Relation, place: Expr, conditions: Sequence[Expr]) -
 
 
 def _is_integer(value: Value) -> bool:
-    return (value.kind, value.unit, value.divisor, value.null) == ("number", 1, ONE, ZERO)
+    return value.kind == "number" and value.unit == 1 and (value.divisor, value.null) == (ONE, ZERO)

@@ -345,12 +345,12 @@ class Lowering:
         relations = []
         for child in inputs:
             relation = None
-            is_own_window = isinstance(child, op.Window) and not self._is_shared(child)
-            if is_own_window and (measure := tested_row_number(child, conditions, needed)):
+            window = child if isinstance(child, op.Window) and not self._is_shared(child) else None
+            if window and (measure := tested_row_number(window, conditions, needed)):
                 check_measure(measure, in_window=True)
-                if relation := first_rows(self._lower(child.input), child.partition, measure):
+                if relation := first_rows(self._lower(window.input), window.partition, measure):
                     conditions = [test for test in conditions if test != first_row_test(measure)]
-                    self._tie_site(child, "a window", {})
+                    self._tie_site(window, "a window", {})
             relations.append(relation or self._lower(child))
         sort = top_sort(self._plan)
         place = sort.keys[0].expr if sort and sort.keys and len(relations) == 1 else None
