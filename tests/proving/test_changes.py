@@ -13,9 +13,10 @@ from tests.verification.trails.conftest import signed as signed
 from tests.verification.trails.conftest import signed_frame as signed_frame
 from zkp_nb.circuits.operations.changes import Changes, ColumnChanges
 from zkp_nb.circuits.statement import parse
-from zkp_nb.errors import ProofRejected, StatementError, StatementFalse
+from zkp_nb.errors import ProofRejected, StatementError, StatementFalse, ZkpError
 from zkp_nb.proving.claim import Claim, resolved
 from zkp_nb.proving.statements.operations import state_operation
+from zkp_nb.verification.auditing.policy import AuditPolicy
 from zkp_nb.verification.verdict import verify_entry
 
 VALUES = {
@@ -25,6 +26,7 @@ VALUES = {
     "word": ["a", "", "Ä", "b" * 40, None],
     "day": [pd.Timestamp(2027, 1, 1), pd.Timestamp(2027, 1, 1, 0, 0, 1), None],
 }
+NO_LOSS = {"changed": {"max": 0}, "removed": {"max": 0}}
 OLD = pd.DataFrame({"id": [1, 2, 3, 4], "pay": [10, 20, 30, 40], "team": ["a", "b", None, "a"]})
 NEW = pd.DataFrame({"id": [4, 2, 3, 7, 8], "pay": [41, 20, 30, 0, 0], "team": ["c", "b", None, "a", "a"]})
 
@@ -88,6 +90,28 @@ def test_the_counts_are_those_of_pandas(project, seed):
 def test_a_column_that_cannot_be_compared_changes_every_row(project, change, cause):
     receipt = prove(project, change(OLD), OLD, zkp.changes(OLD, "id"))
     assert (receipt.results["changed"], cause in str(receipt)) == (4, True)
+    assert receipt.results["changed_values", "pay"] == 4
+
+
+@pytest.mark.parametrize(
+    ("rule", "cause"),
+    [
+        ({"tables": ["new", "old"], "results": {"changed": {"max": 0}}}, "must name their key"),
+        ({"tables": ["new"], "results": NO_LOSS}, "the new one and the old one"),
+    ],
+)
+def test_a_policy_leaves_the_sender_no_choice_of_key_or_table(rule, cause):
+    with pytest.raises(ZkpError, match=cause):
+        AuditPolicy.read({"claims": [rule]})
+
+
+def test_a_table_is_not_its_own_earlier_version_unless_its_id_says_so(project):
+    table = project.commit(OLD, "old")
+    receipt = project.prove(OLD, [zkp.changes(OLD, "id")])
+    policy = {"allow": {"untrusted_setup": True}}
+    policy["claims"] = [{"kind": "changes", "tables": [table.name, table.name], "results": NO_LOSS}]
+    assert "is the new one itself" in str(zkp.audit(receipt, policy))
+    assert zkp.audit(receipt, policy | {"tables": {table.name: {"id": table.id}}}).ok
 
 
 def test_a_rounded_column_is_never_unchanged(project):
@@ -167,8 +191,7 @@ def test_a_policy_can_require_that_no_signed_row_was_changed_or_removed(signed):
         )
 
     def audit(table, earlier):
-        limits = {"changed": {"max": 0}, "removed": {"max": 0}}
-        claim = {"kind": "changes", "tables": [table, "earlier"], "results": limits}
+        claim = {"kind": "changes", "tables": [table, "earlier"], "results": NO_LOSS}
         return check("out", signed.editor, policy={"tables": {"earlier": {"id": earlier}}, "claims": [claim]})
 
     assert audit("same", old_id).ok

@@ -68,6 +68,10 @@ def check_claim(
         tables = [find_table(each).id for each in rule.tables]
     except ZkpError as error:
         return [Finding("claim", False, f"{title}{error}")], []
+    old_rule = policy.tables.get(rule.tables[-1])
+    if rule.limits_changes and tables[0] == tables[1] and not (old_rule and old_rule.id):
+        advice = f"If nothing has changed, give the id of {fence(rule.tables[1])}."
+        return [Finding("claim", False, f"{title}The old table is the new one itself. {advice}")], []
     # Ignore steps that output a required parent: a sender could stack any table on it, and "split" them again.
     subject = policy.tables.get(rule.tables[0])
     parents = {

@@ -415,6 +415,24 @@ class ClaimRule(_Section):
             raise ValueError("has a group, but no thresholds under results.")
         return self
 
+    @property
+    def limits_changes(self) -> bool:
+        """Whether it has a threshold on a result of the fact `changes`."""
+        return not self.results.keys().isdisjoint(("added", "removed", "changed", "changed_values"))
+
+    @model_validator(mode="after")
+    def _require_versions_and_key(self) -> Self:
+        """With a key of their choice, a sender can count a changed row as one added and one removed."""
+        if not self.limits_changes:
+            return self
+        if len(self.tables) != 2:
+            raise ValueError("limits changes, so its tables must be the new one and the old one.")
+        limits = (self.results.get(metric) for metric in ("changed", "removed"))
+        keeps_every_row = all(limit is not None and 0 in (limit.max, limit.equals) for limit in limits)
+        if "on" not in self.parameters and not keeps_every_row:
+            raise ValueError('limits changes, so it must name their key, as in parameters.on = ["id"].')
+        return self
+
 
 class SplitRule(_Section):
     """`[[splits]]`: how a test table was drawn from a source, and the tables that must have none of its rows."""

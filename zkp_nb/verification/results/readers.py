@@ -141,6 +141,8 @@ def _read_changes(fact: OperationStatement, about: _Subject) -> Found:
     )
     for counted in changes.by_column:
         yield from about.for_columns(counted.column)(changed_values=count(counted.changed))
+    for fault in changes.uncompared:  # All rows with a key in both tables then count as changed.
+        yield from about.for_columns(fault.column)(changed_values=count(changes.changed))
 
 
 @_register_reader("sum")
