@@ -50,7 +50,7 @@ def test_steps_wait_and_are_logged_in_order_when_the_server_is_back(notebook, se
         with worker._changed:  # Nobody asks again.
             assert worker._changed.wait_for(lambda: not worker._schedule.jobs, 120)
         assert repr(current().status()) == "Tracking is on: 1 committed, 2 proven."
-        assert "rows of `older`" in current().versions()[-1].receipt.sentence
+        assert "FROM older WHERE" in current().versions()[-1].receipt.sentence
         notebook.run("%zkp_track off")
 
         receipt = notebook.run("oldest.zkp.prove()")
