@@ -13,13 +13,21 @@ from zkp_nb.circuits.plans.constraints import Balance, IsZero, Nonnegative, rows
 from zkp_nb.circuits.plans.floats.leeway import leeway_of
 from zkp_nb.circuits.plans.inlining import WitnessLayout
 from zkp_nb.circuits.plans.terms import Wire
+from zkp_nb.circuits.programs.program import Extent
 from zkp_nb.circuits.programs.size_classes import limb_bits
+from zkp_nb.srs import MAX_DEPTH, MAX_SMALL_ROWS, MIN_DEPTH
 
 _MAX_COLUMNS: Final = 128
 """Each column pays for the lanes of the largest table, so more are faster in the programs of their size classes."""
 
 _MAX_CELLS: Final = 32 << 20
 """The cells of all columns, which bounds the prover's memory."""
+
+_MERGED_COLUMNS: Final = 8
+"""So few columns of small tables share the program of a large one in any layout."""
+
+_LARGE_TO_SMALL: Final = 4
+"""Otherwise the large tables must have this many times the cells that the small ones take on their grid."""
 
 
 def inline_layout(circuit: Circuit) -> WitnessLayout | None:
@@ -34,7 +42,19 @@ def inline_layout(circuit: Circuit) -> WitnessLayout | None:
     layout = WitnessLayout(circuit)
     columns = _estimate_columns(circuit, layout)
     cells = sum(rows * count for rows, count in columns.items())
-    return layout if columns.total() <= _MAX_COLUMNS and cells <= _MAX_CELLS else None
+    fits = columns.total() <= _MAX_COLUMNS and cells <= _MAX_CELLS
+    return layout if fits and not _wastes_lanes(columns) else None
+
+
+def _wastes_lanes(columns: Counter[int]) -> bool:
+    """Returns whether small tables would cost much more on the deeper grid of a large one."""
+    large_cells = sum(rows * count for rows, count in columns.items() if rows > MAX_SMALL_ROWS)
+    small = {rows: count for rows, count in columns.items() if rows <= MAX_SMALL_ROWS}
+    small_lanes = sum(Extent(MIN_DEPTH, rows).lanes * count for rows, count in small.items())
+    is_merged_anyway = sum(small.values()) <= _MERGED_COLUMNS
+    return (
+        bool(large_cells) and not is_merged_anyway and _LARGE_TO_SMALL * small_lanes * MAX_DEPTH > large_cells
+    )
 
 
 def _estimate_columns(circuit: Circuit, layout: WitnessLayout) -> Counter[int]:

@@ -40,6 +40,7 @@ from zkp_nb.formats.plan.expressions import Column, call
 from zkp_nb.formats.plan.operators import tables_of
 from zkp_nb.formats.plan.shuffles import Shuffle
 from zkp_nb.proving.statements.plans import settings
+from zkp_nb.proving.statements.plans.one_program import inline_layout
 from zkp_nb.proving.statements.plans.statement import evaluated
 
 ROWS = 24
@@ -211,3 +212,16 @@ def test_an_earlier_version_has_no_inline_columns():
     document["parameters"]["version"] = 4
     with pytest.raises(StatementError, match="need version 5"):
         parse(document)
+
+
+@pytest.mark.parametrize(("small_rows", "inlines"), [(20, True), (15_000, False)])
+def test_many_columns_of_a_medium_table_keep_their_own_program(small_rows, inlines):
+    frame = pd.DataFrame({"k": np.arange(40_000) % 20})
+    lookup = pd.DataFrame({"j": np.arange(small_rows)})
+    kept = U
+    for divisor in 23, 29, 31:
+        kept = where(kept, "<", call("%", J, number(divisor)), number(21))
+    plan = select(ordered(joined(T, kept, call("=", K, J), "semi"), P), K)
+    circuit, _ = evaluated(plan, {"t": source(frame), "u": source(lookup, "u")}, committed(frame, "result"))
+    assert circuit.is_lean
+    assert (inline_layout(circuit) is not None) == inlines
