@@ -125,7 +125,8 @@ def test_a_split_of_features_and_labels_is_one_step(page, stratify, shape, count
     assert all("% of the rows" in row for row in rows(shown)[2:])
     assert "Most rows dropped" not in to_html(shown["overview"])
     frames = ", ".join(f"{part}={part}" for part in parts.split(", "))
-    assert f"by {count}." in repr(page.notebook.run(f"zkp.deliver('out', {frames})"))
+    # The files have all the labels, so the stratified split is exact too.
+    assert "by 2 steps, all exact." in repr(page.notebook.run(f"zkp.deliver('out', {frames})"))
 
 
 def test_two_samples_with_one_seed_are_two_steps(page):
