@@ -182,12 +182,15 @@ def sample(
     n: Any = None,
     frac: Any = None,
     replace: bool = False,
+    weights: Any = None,
     random_state: Any = None,
     ignore_index: bool = False,
 ) -> Any:
     """Without a seed, a shuffle still keeps the rows, in an order that cannot be proven."""
     if replace:
         raise Unsupported("Which rows a sample with replacement has cannot be proven.")
+    if weights is not None:
+        raise Unsupported("Which rows a sample with `weights` has cannot be proven.")
     try:
         total = count_of(self)
         size = operator.index(1 if n is None else n) if frac is None else fraction_of(total, frac, "round")
