@@ -42,7 +42,7 @@ def sales(notebook: Notebook, monkeypatch: pytest.MonkeyPatch) -> Notebook:
     ("code", "says"),
     [
         ("sales.filter(lambda row: row['n'] > 3 and row['city'] != 'Ulm')", "city != 'Ulm'"),
-        ("sales.filter(lambda n, price: n * price > 9, input_columns=['n', 'price'])", "with n * price > 9"),
+        ("sales.filter(lambda n, price: n * price > 9, input_columns=['n', 'price'])", "WHERE n * price > 9"),
         ("sales.shuffle(seed=4)", "the owner chose the seed 4"),
         ("sales.sort('price', reverse=True).take(9)", "ORDER BY price DESC, rowid LIMIT 9"),
         ("sales.rename_column('n', 'items').remove_columns('city')", "buyer, price, n AS items"),
