@@ -1,6 +1,7 @@
 """A ledger says what came from what, alike in a terminal, in Python and over HTTP."""
 
 import json
+import os
 from contextlib import chdir, closing
 from types import SimpleNamespace
 
@@ -222,3 +223,22 @@ def test_a_name_means_the_newest_version_of_one_chain(last_cell, is_a_version, t
         else:
             with pytest.raises(LedgerError, match="not versions of one table"):
                 project.ancestors("history")
+
+
+def test_a_daily_append_is_one_step(tmp_path, monkeypatch):
+    monkeypatch.chdir(tmp_path)
+    rows = staff().dropna().reset_index(drop=True)
+    rows[:15].to_parquet("history.parquet")
+    job = [
+        "history = pd.read_parquet('history.parquet')",
+        "today = pd.read_csv('today.csv')",
+        "history = pd.concat([history, today], ignore_index=True)",
+        "history.to_parquet('history.parquet')\n%zkp_track wait",
+    ]
+    for day in 1, 2:
+        rows[15 * day : 15 * day + 15].to_csv("today.csv", index=False)
+        with party("author"), kernel("%zkp_track on", *job):
+            pass
+    with party("author"), closing(zkp.Project(os.environ["ZKP_NB_PROJECT"])) as project:
+        answer = project.ancestors("history")
+    assert (answer.table.n_rows, sorted(table.rows for table in answer)) == (45, [15, 15, 15, 30])

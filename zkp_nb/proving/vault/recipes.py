@@ -37,6 +37,9 @@ class Recipe:
         Args:
             is_derived: its code reads frames. Otherwise, if the recipes share nothing, it has read a saved copy.
         """
+        # A daily job reads yesterday's result with the very statement that read its source.
+        if not is_derived and self.sources and earlier.sources and self.sources.isdisjoint(earlier.sources):
+            return False
         is_related = self.statements & earlier.statements or self.sources & earlier.sources
         are_both_derived = is_derived and self.statements and earlier.statements
         has_other_sources = bool(self.sources and earlier.sources) and self.sources != earlier.sources
