@@ -156,7 +156,7 @@ class Asker:
             start, size = page.next, page.size
 
     def _verified(self, indices: Sequence[int]) -> Trace:
-        receipts = {}
+        receipts: dict[str, ReceiptFile] = {}
         for index in indices:
             if self.progress:
                 self.progress("fetching receipts", len(receipts), len(indices))

@@ -107,7 +107,7 @@ def _frames_to_sign(frame: object, names: Sequence[str], named: Mapping[str, obj
         raise MethodError("Give one frame or notebook, or several frames by name.", todo=f"Write {example}.")
     if len(names) > 1:
         raise MethodError("A frame is one table.", todo='Give it one name, as in tables="staff".')
-    given = [*named.items()] or [(next(iter(names), None), frame)]
+    given: list[tuple[str | None, object]] = [*named.items()] if named else [(next(iter(names), None), frame)]
     return [
         FrameToSign(own, name, state.variable_of(own), frame_proofs.source_note(own)) for name, own in given
     ]
