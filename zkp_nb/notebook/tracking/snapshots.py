@@ -179,8 +179,10 @@ class Copier:
             return self._copy_data(value)
         # A lazy copy costs nothing now, but keeps the old content alive after an edit.
         size = self._pending.get(id(held.copy))
-        if size is None and self._total + (size := _size_of(value)) > MAX_PENDING_BYTES:
-            raise _NoRoom
+        if size is None:
+            size = _size_of(value)
+            if self._total + size > MAX_PENDING_BYTES:
+                raise _NoRoom
         self._count(held.copy, size)
         return held.copy
 
