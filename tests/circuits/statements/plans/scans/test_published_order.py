@@ -191,7 +191,7 @@ def test_only_independent_plans_are_published_together(state):
         {},
         another_output | {"inputs": claim.outputs},
         another_output | {"witnesses": claim.outputs},
-        another_output | {"version": 3, "published_order": 0, "scans": "all"},
+        another_output | {"version": 3, "published_order": 0, "scans": "all", "inlines": False},
     ):
         claims = [claim, claim.model_copy(update=changes)]
         both = Conjunction(claims=tuple(part.document() for part in claims), publishes=True, **roles(claims))
