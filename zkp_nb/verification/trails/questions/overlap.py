@@ -87,11 +87,16 @@ def answer_overlap(delivered: Delivered) -> Answer:
 def _undivided_key_text(delivered: Delivered) -> str:
     """Returns the key of the groups that the parts keep whole, or "". No other delivered column may have its name."""
     key = undivided_key([part.rows for part in delivered.parts])
-    if key is None or is_unproven(key):
+    if key is None or is_unproven(key) or any(map(_differs_from_its_text, walk([key], value_parts))):
         return ""
     text = formula_text(key)
     namesakes = (file.relation.columns.get(key.name or text, key) for file in delivered.files)
     return text if len(text) <= _MAX_CONDITION and all(column == key for column in namesakes) else ""
+
+
+def _differs_from_its_text(value: Symbol) -> bool:
+    """A formula's text omits rounding and lookups. A lookup by anything but keys may read another row's value."""
+    return value.kind == Kind.ROUNDED or (value.kind == Kind.JOINED and not is_keyed(value.args[1]))
 
 
 def _twice_line(part: Part) -> Line | None:
