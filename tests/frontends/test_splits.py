@@ -51,16 +51,15 @@ t.iloc[next(iter(ms.StratifiedShuffleSplit(3, test_size=0.3, random_state=3).spl
 [t.iloc[test] for _, test in ms.StratifiedKFold(3, shuffle=True, random_state=3).split(t, t.x < 8)][1]
 t.iloc[list(ms.StratifiedKFold(3).split(t, t.k))[1][0]]
 t.iloc[list(ms.RepeatedStratifiedKFold(n_splits=3, n_repeats=2, random_state=3).split(t, t.k.values))[4][1]]
-t.iloc[next(ms.GroupShuffleSplit(test_size=1, random_state=3).split(t, groups=t.k))[1]]
+t.iloc[next(ms.GroupShuffleSplit(test_size=2, random_state=3).split(t, groups=t.x % 5))[1]]
 t.iloc[list(ms.GroupShuffleSplit(3, train_size=0.5, test_size=0.25, random_state=3).split(t.x, groups=t.y // 2))[2][0]]
 t.iloc[list(ms.GroupKFold(3, shuffle=True, random_state=3).split(t, t.k, t.x.to_numpy() % 7))[1][0]]
 t.iloc[list(ms.LeaveOneOut().split(t))[5][0]]
 t.iloc[list(ms.LeavePOut(3).split(t))[300][1]]
-t.iloc[list(ms.LeaveOneGroupOut().split(t, groups=t.k))[2][1]]
 t.iloc[list(ms.LeavePGroupsOut(2).split(t, groups=t.x % 5))[2][0]]
 t.iloc[list(ms.PredefinedSplit(t.x % 4 - 2).split())[1][1]]
 a, b = ms.train_test_split(t.k, random_state=3); ms.train_test_split(a, stratify=a, random_state=4)[1].to_frame()
-a = t.iloc[next(ms.GroupShuffleSplit(random_state=3).split(t, groups=t.k))[0]]; ms.train_test_split(a, random_state=4)[0]
+a = t.iloc[next(ms.GroupShuffleSplit(random_state=3).split(t, groups=t.x % 7))[0]]; ms.train_test_split(a, random_state=4)[0]
 """
 
 

@@ -36,6 +36,11 @@ from zkp_nb.frontends.relations.drawing import (
 from zkp_nb.frontends.symbolic import CONTEXT, Symbolic, Unknown, literal
 from zkp_nb.util.reasons import Reason
 
+_OWN_CHOICE: Final = "No other call gives these folds. A reader can accept them as your choice of rows."
+_ONE_GROUP: Final = Reason(
+    "A part is one group, and an exact proof would disclose which group has that many rows.", _OWN_CHOICE
+)
+
 
 def _shuffle_split(
     total: int, train: int, test: int, seed: object, draw: int, strata: Strata | None
@@ -145,6 +150,8 @@ class Splitter(Symbolic):
             return
         grouping = Grouping.of(groups, "groups")
         for draws in self._draws(grouping.count(), None):
+            if any(len(draw) == 1 for draw in draws):
+                raise Unsupported(_ONE_GROUP)
             yield _by_groups(draws, grouping)
 
     def _chosen_draws(self, X: Any, y: Any, groups: Any, error: Unsupported) -> Iterator[tuple[Draw, Draw]]:
@@ -257,7 +264,7 @@ class StratifiedGroupKFold(KFold):
 def _by_group_counts(splitter: str, counted: str) -> Reason:
     return Reason(
         f"{splitter} fills its folds by {counted} of each group, which an exact proof would disclose.",
-        "No other call gives these folds. A reader can accept them as your choice of rows.",
+        _OWN_CHOICE,
     )
 
 
