@@ -17,6 +17,7 @@ from zkp_nb.circuits.models.roles import model_kinds
 from zkp_nb.circuits.statement import Records, parse
 from zkp_nb.circuits.wording import names_of
 from zkp_nb.errors import LedgerError
+from zkp_nb.formats.plan.shuffles import without_class_sizes
 from zkp_nb.formats.records import AssertedEntry, DatasetEntry, DatasetRecord, ProofEntry
 from zkp_nb.ledger.lineage import MAX_DATASETS
 from zkp_nb.ledger.listing import Unreadable, described, listing
@@ -232,10 +233,12 @@ class _Reader:
 def _words_of(entry: ProofEntry | AssertedEntry, records: Records) -> StepWords:
     statement = parse(entry.statement) if isinstance(entry, ProofEntry) else None
     made = statement.derived_ids if statement else output_ids(entry)
+    outline = outline_lines(statement.parts, records, names_of(records)) if statement else ()
     return StepWords(
         made={table: step_facts(statement, _inputs_of(entry, made), table, records) for table in made},
-        sentence=sentence_of(entry, records),
-        outline=tuple(outline_lines(statement.parts, records, names_of(records))) if statement else (),
+        # A notebook saves its graph, and may hold a colleague's split without the labels.
+        sentence=without_class_sizes(sentence_of(entry, records)),
+        outline=tuple(map(without_class_sizes, outline)),
         kind=operations_of([statement]) if statement else "",
         reason=tuple(why_no_proof(asserted_reason(entry))),
     )

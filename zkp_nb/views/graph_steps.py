@@ -8,6 +8,7 @@ from typing import TYPE_CHECKING
 
 from zkp_nb.circuits.freedom import Cause, Freedom
 from zkp_nb.circuits.statement import Records, Statement
+from zkp_nb.formats.plan.shuffles import without_class_sizes
 from zkp_nb.verification.actions.labels import NOT_PROVEN, column_sentences, step_labels
 from zkp_nb.verification.flow import model
 from zkp_nb.verification.flow.catalogue import catalogue_flow
@@ -38,7 +39,7 @@ def step_facts(
         if origin.asserted and not operands:
             operands = places.named(column.name)
         is_copy = {node.column for node in origin.copies} == {column.name}
-        sentence = "" if is_copy else sentences.get(column.name, "")
+        sentence = "" if is_copy else without_class_sizes(sentences.get(column.name, ""))
         columns.append(ColumnOrigin(operands, places.of(origin.selectors), sentence, origin.asserted))
     return StepFacts(
         labels=step_labels(statement, records),

@@ -9,6 +9,7 @@ from functools import cached_property
 from typing import Final
 
 from zkp_nb.circuits.naming import fence
+from zkp_nb.formats.plan.shuffles import without_class_sizes
 from zkp_nb.util.text import printable
 from zkp_nb.verification.disclosure.constants import constants_of
 from zkp_nb.verification.disclosure.plain_list import disclosure_of
@@ -90,7 +91,7 @@ class TrailPreview:
 
     def lines(self) -> Iterator[str]:
         """Yields it as plain text."""
-        values = [f"  {label}: {text}" for label, text in self._values]
+        values = [f"  {label}: {without_class_sizes(text)}" for label, text in self._values]
         lines = [self._verdict, *self._warnings, self._disclosed, *values, *self._privacy, self.next_step]
         return map(printable, filter(None, lines))
 
@@ -120,5 +121,6 @@ def _plans_with_constants(trace: Trace) -> Iterator[str]:
 
 
 def _rows_table(rows: Sequence[tuple[str, str]]) -> Element:
-    cells = [(label, element("span", text if label == "code" else prose(text))) for label, text in rows]
+    shown = [(label, without_class_sizes(text)) for label, text in rows]
+    cells = [(label, element("span", text if label == "code" else prose(text))) for label, text in shown]
     return table("", (), cells)

@@ -47,7 +47,9 @@ def tells_sizes(trail):
 
 def test_class_sizes_leave_the_project_only_beside_all_labels(editor):
     with kernel(TRACK, READ, SPLIT) as notebook:
-        shown = repr(notebook.run("zkp.deliver('both', train=train, test=test, label='ill')"))
+        delivery = notebook.run("zkp.deliver('both', train=train, test=test, label='ill')")
+        shown = repr(delivery)
+        assert SIZES.decode() not in shown + delivery._repr_html_()
         assert "is weak" not in shown
         assert "pass on the folder only as a whole" in shown
         assert tells_sizes("both/trail.html")
@@ -56,10 +58,14 @@ def test_class_sizes_leave_the_project_only_beside_all_labels(editor):
         notebook.run("train.zkp.save_trail('train.html')")
         notebook.run("blind = test.drop(columns='ill')")
         notebook.run("zkp.deliver('blind', train=train, test=blind)")
+        notebook.run("unlinked = visits[['ill']].sort_values('ill', kind='stable')")
+        notebook.run("zkp.deliver('sorted', train=train.drop(columns='ill'), test=blind, labels=unlinked)")
         assert "in a delivery whose files have the labels" in repr(
             notebook.run("zkp.deliver('one', train=train)")
         )
-    assert not any(map(tells_sizes, ["one/trail.html", "train.html", "blind/trail.html"]))
+    assert not any(
+        map(tells_sizes, ["train.html", "one/trail.html", "sorted/trail.html", "blind/trail.html"])
+    )
     ledger = [*Path("author project").glob("ledger.sqlite*")]
     assert ledger
     assert not any(SIZES in file.read_bytes() for file in ledger)
@@ -67,6 +73,9 @@ def test_class_sizes_leave_the_project_only_beside_all_labels(editor):
     with party("colleague"), kernel(TRACK, "train = pd.read_parquet('both/train.parquet')") as notebook:
         zkp.create_key("colleague@example.org")
         notebook.run("older = train[train.age > 30]")
+        graph = str(notebook.run("older.zkp.graph()")._repr_mimebundle_())
+        assert "classes …" in graph
+        assert SIZES.decode() not in graph
         for passing_on in ("zkp.deliver('on', older=older)", "older.zkp.save_trail('on')"):
             with pytest.raises(zkp.ZkpError, match="class sizes of a stratified split"):
                 notebook.run(passing_on)
@@ -86,6 +95,10 @@ ARE_EXACT = {
     "a plain split of a part": (
         f"{SPLIT}\nfit, val = train_test_split(train, random_state=0)",
         "train=fit, val=val, test=test",
+    ),
+    "features and labels apart": (
+        "X, X_test, y, y_test = train_test_split(visits[['age']], visits.ill, random_state=0, stratify=visits.ill)",
+        "X_train=X, X_test=X_test, y_train=y, y_test=y_test",
     ),
     "folds in a loop": (
         "for fit, held in StratifiedKFold(3, shuffle=True, random_state=0).split(visits, visits.ill):\n"
@@ -139,6 +152,9 @@ BY_GROUPS = {
         f"{parts} = next(GroupShuffleSplit(1, random_state={seed}).split(visits, groups=visits.person))"
         for seed, parts in enumerate(["fit, _", "_, held"])
     ),
+    "the groups of other rows": "X = visits.sort_values('age', kind='stable').rename(columns={'person': 'who'})\n"
+    "fit, held = next(GroupShuffleSplit(1, random_state=0).split(X, groups=visits.person))\n"
+    "train, test = X.iloc[fit], X.iloc[held]",
     "a rank of rows": "rank = visits.person.rank(method='first')\ntrain, test = visits[rank > 9], visits[rank <= 9]",
     "another column of that name": "fit, held = next(GroupShuffleSplit(1, random_state=0).split(visits, groups=visits.person))\n"
     "train, test = (visits.assign(person=visits.north).iloc[rows] for rows in (fit, held))",
@@ -161,6 +177,10 @@ def test_the_reader_is_told_of_whole_groups_only_if_the_files_have_them(editor, 
         notebook.run("zkp.deliver('out', train=train, test=test)")
     sentences = " ".join(line.sentence for line in check("out", editor).answers.lines())
     told = re.findall(r"by `(\w+)`, and no such group is in two parts", sentences)
+    if case in ("one group", "shuffled groups"):
+        assert (check("out", editor).status == "confirmed") == (case == "shuffled groups")
     assert told == ([WHOLE[case]] if case in WHOLE else [])
-    train, test = (pd.read_parquet(f"out/{part}.parquet") for part in ("train", "test"))
+    train, test = (
+        pd.read_parquet(f"out/{part}.parquet").rename(columns={"who": "person"}) for part in ("train", "test")
+    )
     assert {*train[WHOLE.get(case, "person")]}.isdisjoint(test[WHOLE.get(case, "person")]) == bool(told)

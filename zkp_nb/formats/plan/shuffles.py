@@ -30,6 +30,7 @@ _RECIPE: Final = re.compile(
     "(RandomState|default_rng|SmallRng|unshuffled)(?: skip (N))?(?: choice (N))?(?: test (N) train (N))?(?: folds (N))?"
     "(?: classes((?: N)+))?".replace("N", "[1-9][0-9]{0,9}")
 )
+_CLASS_SIZES: Final = re.compile("(?<= classes)(?: [0-9]+){2,}")
 _COUNTS: Final = ("skip", "choice", "test", "train", "folds")
 
 
@@ -153,6 +154,11 @@ class Shuffle(NamedTuple):
     def columns(self) -> Sequence[Sequence[int]]:
         """The place of each row and, if it is stratified, the rank of its class. Callers must not change them."""
         return _columns_of(self)
+
+
+def without_class_sizes(text: str) -> str:
+    """Leaves the class sizes out of each recipe in a text. With the seed, they give each row's label."""
+    return _CLASS_SIZES.sub(" …", text)
 
 
 @lru_cache(maxsize=2)

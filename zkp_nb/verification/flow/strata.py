@@ -27,16 +27,25 @@ def show_all_labels(relations: Relations, tables: Sequence[str], result: str, sh
 
 
 def _covered_count(place: Symbol, tables: Sequence[tuple[Relation, int]]) -> int:
-    """Counts different rows of a stratified shuffle whose class is in one of the tables."""
+    """Counts different rows of a stratified shuffle whose class is in one of the tables.
+
+    The count is 0 if a table has some of the rows, and a reader cannot tell which class belongs to which of them.
+    """
     strata = strata_of(place)
     if strata is None:
         return 0
     label = _label_of(strata) if shuffle_of(place).folds else strata.classes
+    drawn = [(table, count) for table, count in tables if is_among(table.rows, strata.rows)]
+    labelled = {
+        (table.rows, table.order)
+        for table, _ in drawn
+        if _follows_from(label, {*table.columns.values()}, strata.rows)
+    }
     parts: dict[Rows, int] = {}
-    for table, count in sorted(tables, key=lambda pair: -pair[1]):
-        is_labelled = _follows_from(label, {*table.columns.values()}, strata.rows)
-        is_new = all(are_disjoint(table.rows, part) for part in parts)
-        if is_labelled and is_new and is_among(table.rows, strata.rows):
+    for table, count in sorted(drawn, key=lambda pair: -pair[1]):
+        if (table.rows, table.order) not in labelled:
+            return 0
+        if all(are_disjoint(table.rows, part) for part in parts):
             parts[table.rows] = count
     return sum(parts.values())
 
