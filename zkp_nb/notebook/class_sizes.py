@@ -56,9 +56,11 @@ def prove_stratified_steps(frames: Collection[DatasetRecord], *, quiet: bool) ->
                     project.dataset(held)
 
         def exact_inputs(table: str) -> list[str] | None:
-            if step := withheld_step(project.workspace, table, load_frames):
-                steps[table] = step
-            return step and [*step.tables.values()]
+            step = withheld_step(project.workspace, table, load_frames)
+            if step is None:
+                return None
+            steps[table] = step
+            return [*step.tables.values()]
 
         needed_entries(project.ledger, [frame.id for frame in frames], other_step=exact_inputs)
         totals = 1  # Its bits are the numbers of rows that some of the frames have together.

@@ -31,7 +31,7 @@ _TABLE_BITS: Final = 54
 _SERIES_BITS: Final = 140
 _MAX_TURNS: Final = 2**48
 
-_STEP: Final = _TAU / 2**_TURN_BITS
+_STEP: Final = _TAU / (1 << _TURN_BITS)
 _SLACK: Final = 4
 """The witness of an angle is within so many steps of it."""
 
@@ -72,7 +72,8 @@ def _rounded(number: int) -> int:
 
 def _coefficient(power: int, factorial: int) -> int:
     """Of the rest to this power, in which each square is shifted right."""
-    return round(_STEP**power / factorial * 2 ** (_SERIES_BITS + power // 2 * _SQUARE_SHIFT))
+    scale = 1 << (_SERIES_BITS + power // 2 * _SQUARE_SHIFT)
+    return round(_STEP**power / factorial * scale)
 
 
 def _point_at(rows: Rows, angle: Value) -> _Point:
