@@ -52,7 +52,7 @@ def test_prove_finds_the_filter_in_the_code(ready: Notebook, cell: str) -> None:
     receipt = ready.run("%zkp_prove adults")
     assert receipt.status == "proven"
     assert "age >= 18" in receipt.sentence
-    assert "`loans`" in receipt.sentence
+    assert "FROM loans " in receipt.sentence
     assert receipt.verify(verifier="native")
 
 
