@@ -18,7 +18,7 @@ SPLITTERS = [
     for name, member in CLASSES.items()
     if hasattr(member, "split") and not isabstract(member) and not name.startswith("Base")
 ]
-NEVER_EXACT = {"StratifiedGroupKFold"}
+NEVER_EXACT = {"LeaveOneGroupOut", "StratifiedGroupKFold"}
 ARGUMENTS = {
     "n_splits": "3",
     "n_repeats": "2",
@@ -67,10 +67,10 @@ def test_a_seeded_splitter_is_exact(name):
 
 
 @pytest.mark.slow("workflows")
-@pytest.mark.parametrize("name", ["GroupKFold", *NEVER_EXACT])
+@pytest.mark.parametrize("name", ["GroupKFold", *sorted(NEVER_EXACT)])
 def test_the_manual_and_the_card_say_why_a_splitter_is_weak(name):
     arguments = {"shuffle": "False", "random_state": "None"} if name == "GroupKFold" else {}
     for trail in trails_of_a_loop(name, **arguments):
         assert trail.grade == "weak"
-        assert "of each group, which an exact proof would disclose" in str(trail.first_link)
+        assert "an exact proof would disclose" in str(trail.first_link)
     assert any(f"`{name}`" in line and "would disclose" in line for line in MANUAL.read_text().splitlines())
