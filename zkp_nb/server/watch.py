@@ -79,9 +79,8 @@ class Watch:
             self._node.metrics.certificate.labels(use).set(expiry)
         self._node.metrics.log_read.set(math.nan)
         usage.observers.add(self._node.metrics.transaction_ended)
-        with suppress(
-            LedgerError
-        ):  # Before it listens, so that it announces no format that another node lacks.
+        # Before the node listens, so that it announces no format that another node lacks.
+        with suppress(LedgerError):
             self._look_at_members()
         with suppress(LedgerError):  # With a short log, the node is ready as soon as it listens.
             self.formats.advance(LOOK_SECONDS)

@@ -57,10 +57,8 @@ class QueryFile:
         """Returns its rows as a frame of polars; None if they are not on this machine, or too many."""
         if not glob.glob(self.path, recursive=True):
             return None
-        with (
-            suppress(Exception),
-            sys.modules["duckdb"].connect() as connection,
-        ):  # The user's query reports a fault.
+        # The user's own query reports any fault in the file.
+        with suppress(Exception), sys.modules["duckdb"].connect() as connection:
             relation = connection.sql(f"FROM {self.text}")
             most_rows = MAX_SCANNED_CELLS // len(relation.columns)
             frame = relation.limit(most_rows + 1).pl()

@@ -443,10 +443,10 @@ class Worker:
     def _progress(self, stage: str, done: int, total: int) -> None:
         if self._stop.is_set():
             raise ProvingInterrupted(_SWITCHED_OFF)
-        if stage != NO_ANSWER and self.is_rate_limited != (
-            stage == RATE_LIMIT
-        ):  # Another thread reports the first.
-            self.is_rate_limited = stage == RATE_LIMIT
+        is_rate_limited = stage == RATE_LIMIT
+        # A timer's thread reports NO_ANSWER, which says nothing about the rate limit.
+        if stage != NO_ANSWER and is_rate_limited != self.is_rate_limited:
+            self.is_rate_limited = is_rate_limited
             self._count()
 
 

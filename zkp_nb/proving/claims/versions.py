@@ -67,7 +67,7 @@ def count_changes(new: BoundTable, old: BoundTable, on: Sequence[str]) -> Change
     if new.record.is_padded or old.record.is_padded:
         raise StatementError(
             "Changes cannot be counted between tables that hide their row counts.",
-            todo="Commit them in a project without outputs only.",
+            todo="Commit them in a project that does not set outputs_only.",
         )
     compared, uncompared = split_columns(new.source, old.source, on)
     new_keys, old_keys = _hashes(new, old, on)

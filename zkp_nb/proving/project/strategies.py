@@ -189,9 +189,8 @@ class SearchedOperation:
             if not step.is_exact(statement):
                 step.workspace.gate.explain(statement, f"No exact statement was found. {code.why}")
         if code and code.needs_constants and step.is_exact(statement) and not step.keeps_order(statement):
-            from zkp_nb.formats.plan.operators import (
-                operators_of,  # Building the classes of plans takes time.
-            )
+            # Building the classes of plans takes time.
+            from zkp_nb.formats.plan.operators import operators_of
 
             fit = code.fit(step.subject.table, step.subject.name, step.names)
             # The order of a summary is seldom read, and not worth the further source that its constants would be.

@@ -100,9 +100,8 @@ def field_key(model: type[BaseModel], field: str) -> str:
 def role_of(model: type[BaseModel], field: str) -> Role | None:
     """The role of a field; None if it is not classified."""
     results = getattr(model, "result_fields", ())
-    if (
-        not isinstance(results, property) and field in results
-    ):  # The statement of an operation asks that operation.
+    # In the statement of an operation it is a property, and the operation has the fields.
+    if not isinstance(results, property) and field in results:
         return Role.RESULT
     if role := _ROLE_OF.get(field_key(model, field)):
         return role
