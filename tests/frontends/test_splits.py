@@ -57,7 +57,8 @@ t.iloc[list(ms.GroupKFold(3, shuffle=True, random_state=3).split(t, t.k, t.x.to_
 t.iloc[list(ms.LeaveOneOut().split(t))[5][0]]
 t.iloc[list(ms.LeavePOut(3).split(t))[300][1]]
 t.iloc[list(ms.LeavePGroupsOut(2).split(t, groups=t.x % 5))[2][0]]
-t.iloc[list(ms.PredefinedSplit(t.x % 4 - 2).split())[1][1]]
+t.iloc[next(ms.PredefinedSplit(t.x % 2 - 1).split())[1]]
+t.iloc[next(ms.PredefinedSplit(t.x % 2 - 2).split())[0]]
 a, b = ms.train_test_split(t.k, random_state=3); ms.train_test_split(a, stratify=a, random_state=4)[1].to_frame()
 a = t.iloc[next(ms.GroupShuffleSplit(random_state=3).split(t, groups=t.x % 7))[0]]; ms.train_test_split(a, random_state=4)[0]
 """

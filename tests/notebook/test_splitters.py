@@ -26,7 +26,11 @@ ARGUMENTS = {
     "random_state": "4",
     "p": "2",
     "n_groups": "2",
-    "test_fold": "rest.person % 3 - 1",
+    "test_fold": "rest.person % 2 - 1",
+}
+WEAK_WITH = {
+    "GroupKFold": {"shuffle": "False", "random_state": "None"},
+    "PredefinedSplit": {"test_fold": "rest.person"},
 }
 
 
@@ -67,10 +71,9 @@ def test_a_seeded_splitter_is_exact(name):
 
 
 @pytest.mark.slow("workflows")
-@pytest.mark.parametrize("name", ["GroupKFold", *sorted(NEVER_EXACT)])
+@pytest.mark.parametrize("name", [*WEAK_WITH, *sorted(NEVER_EXACT)])
 def test_the_manual_and_the_card_say_why_a_splitter_is_weak(name):
-    arguments = {"shuffle": "False", "random_state": "None"} if name == "GroupKFold" else {}
-    for trail in trails_of_a_loop(name, **arguments):
+    for trail in trails_of_a_loop(name, **WEAK_WITH.get(name, {})):
         assert trail.grade == "weak"
         assert "an exact proof would disclose" in str(trail.first_link)
     assert any(f"`{name}`" in line and "would disclose" in line for line in MANUAL.read_text().splitlines())

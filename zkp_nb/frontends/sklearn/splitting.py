@@ -40,6 +40,10 @@ _OWN_CHOICE: Final = "No other call gives these folds. A reader can accept them 
 _ONE_GROUP: Final = Reason(
     "A part is one group, and an exact proof would disclose which group has that many rows.", _OWN_CHOICE
 )
+_FOLDS_AS_GROUPS: Final = Reason(
+    "The folds may be groups, and an exact proof would disclose which of them has that many rows.",
+    "If their numbers are no secret, select each part with a filter on the column of folds.",
+)
 
 
 def _shuffle_split(
@@ -303,20 +307,21 @@ class PredefinedSplit(Splitter):
         self._test_fold = test_fold
 
     def get_n_splits(self, X: Any = None, y: Any = None, groups: Any = None) -> int:
-        return len([*self.exact_draws(X)])
+        folds = Grouping.of(self._test_fold, "folds")
+        return folds.count(call("!=", folds.key, literal(-1)))
 
     def split(self, X: Any = None, y: Any = None, groups: Any = None) -> Iterator[tuple[Draw, Draw]]:
         return super().split(X, y)
 
     def exact_draws(self, X: Any, y: Any = None, groups: Any = None) -> Iterator[tuple[Draw, Draw]]:
-        """Each value is a group that is left out once, except for -1."""
+        """Holds out the rows of the only fold. Those with -1 are in none."""
+        if self.get_n_splits() != 1:
+            raise Unsupported(_FOLDS_AS_GROUPS)
         folds = Grouping.of(self._test_fold, "folds")
-        total, below = folds.count(), folds.count(call("<", folds.key, literal(-1)))
-        never_tested = range(below, below + folds.count(call("=", folds.key, literal(-1))))
-        for place in range(total):
-            if place not in never_tested:
-                test = listed_draw(total, [place])
-                yield _by_groups((replace(test, is_rest=True), test), folds)
+        total = folds.count()
+        is_last = folds.count(call(">", folds.key, literal(-1))) == 1
+        test = listed_draw(total, [total - 1 if is_last else 0])
+        yield _by_groups((replace(test, is_rest=True), test), folds)
 
 
 @dataclass
