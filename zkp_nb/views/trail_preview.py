@@ -23,8 +23,8 @@ from zkp_nb.views.markup import Element, element, folded, prose, table
 _SHOWN_AT_ONCE: Final = ("constants", "result", "published", "code", "reason")
 """The rows of a disclosure that can hold values. The others name tables, columns, properties and kinds of steps."""
 
-_PLACE: Final = re.compile(r"^`[^`]*`: | in `[^`]*`")
-"""The step and the table in a property. Without them, a column's range is listed once for the whole trail."""
+_STEP: Final = re.compile(r"^`[^`]*`: ")
+_COLUMN_IN_TABLE: Final = re.compile(r"(\S+) in `[^`]*`")
 
 _TRIVIAL: Final = frozenset({"0", "1", "true", "false"})
 
@@ -78,7 +78,7 @@ class TrailPreview:
     @property
     def _rough_facts(self) -> list[tuple[str, str]]:
         """What the proofs tell of magnitudes, keys and groups, in one row."""
-        facts = dict.fromkeys(_PLACE.sub("", line) for line in self._disclosure.properties)
+        facts = dict.fromkeys(map(_without_place, self._disclosure.properties))
         return [("rough facts", "; ".join(facts))] if facts else []
 
     @property
@@ -108,6 +108,16 @@ class TrailPreview:
             folded("Tables and steps", _rows_table(others)),
             quiet([self.next_step]) if self.next_step else None,
         )
+
+
+def _without_place(fact: str) -> str:
+    """Returns a property without its step and tables, so that a column's range is listed once for the whole trail.
+
+    The tables stay where they tell two columns of one name apart.
+    """
+    fact = _STEP.sub("", fact)
+    columns = _COLUMN_IN_TABLE.findall(fact)
+    return _COLUMN_IN_TABLE.sub(r"\1", fact) if len({*columns}) == len(columns) else fact
 
 
 def _plans_with_constants(trace: Trace) -> Iterator[str]:

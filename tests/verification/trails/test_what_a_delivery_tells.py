@@ -83,6 +83,14 @@ def test_the_preview_has_the_magnitudes_and_the_name_in_the_key(monkeypatch):
     assert "rough facts: age is not negative, and its largest value is at most" in shown
 
 
+def test_the_preview_tells_two_columns_of_one_name_apart():
+    staff().to_csv("staff.csv", index=False)
+    with kernel(TRACK, READ, "filled = staff.assign(pay=staff.pay.fillna(staff.pay.median()))") as notebook:
+        shown = repr(notebook.run("zkp.deliver('out', filled=filled)"))
+    assert "pay in `staff`" in shown
+    assert "pay and pay" not in shown
+
+
 def test_a_trail_goes_on_after_an_erasure_as_the_authors_choice_of_rows():
     visits = PATIENTS.assign(login=[f"ada.bell{row % 12}" for row in range(48)])
     visits.to_parquet("visits.parquet")
