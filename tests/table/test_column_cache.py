@@ -14,6 +14,7 @@ from hypothesis import given
 from hypothesis import strategies as st
 
 from zkp_nb.table import Table, column_cache, from_frame
+from zkp_nb.table.frames import reading_once
 
 ROWS = 100_000
 
@@ -162,3 +163,14 @@ def test_numbers_are_found_again_in_other_chunks():
     whole = from_frame(pa.table({"n": values}))
     chunked = from_frame(pa.table({"n": pa.chunked_array([values[:1001], values[1001:]])}))
     assert _same_objects(whole, chunked) == [True]
+
+
+def test_only_the_unchanging_frame_is_read_once_and_only_meanwhile():
+    frame, other = pd.DataFrame({"age": [17, 40]}), pd.DataFrame({"age": [17, 41]})
+    with reading_once(frame):
+        table = from_frame(frame)
+        assert from_frame(frame) is table
+        assert from_frame(frame, scales={"age": 1}).digest != table.digest
+        assert from_frame(other).digest != table.digest
+    frame.loc[1, "age"] = 41
+    assert from_frame(frame).digest == from_frame(other).digest

@@ -6,7 +6,10 @@ Every frame comes in as Arrow columns. A library is looked at only if the user h
 from __future__ import annotations
 
 from collections import Counter
-from collections.abc import Collection, Mapping, Sequence, Sized
+from collections.abc import Callable, Collection, Iterator, Mapping, Sequence, Sized
+from contextlib import contextmanager
+from contextvars import ContextVar
+from functools import cache, partial
 from itertools import starmap
 from typing import Any, Final, TypeAlias
 
@@ -33,6 +36,8 @@ Named: TypeAlias = "Sequence[tuple[str, pa.ChunkedArray[Any] | Column]]"
 _WIDTHS = {f"{sign}int{bits}": (bits, not sign) for sign in ("", "u") for bits in (8, 16, 32, 64)}
 
 _PARALLEL_ROWS: Final = 1 << 17
+
+_UNCHANGING: Final = ContextVar[tuple[object, Callable[[], Table]] | None]("unchanging frame", default=None)
 
 
 def is_frame(obj: object) -> bool:
@@ -148,13 +153,30 @@ def from_frame(
         TableError: not a frame, or a column cannot be committed or declared so; says which, and
             what to do.
     """
+    unchanging = _UNCHANGING.get()
+    table = unchanging[1]() if unchanging and unchanging[0] is frame else _natural_table(frame)
+    is_natural = scales is None and widths is None and not (nullable or types)
+    return table if is_natural else declared(table, scales, widths, nullable, types)
+
+
+@contextmanager
+def reading_once(frame: object) -> Iterator[None]:
+    """Inside it, `from_frame` converts this frame only the first time. Nothing may change the frame meanwhile."""
+    token = _UNCHANGING.set((frame, cache(partial(_natural_table, frame))))
+    try:
+        yield
+    finally:
+        _UNCHANGING.reset(token)
+
+
+def _natural_table(frame: object) -> Table:
     named = named_columns(as_frame(frame))
     _check_names([name for name, _ in named])
     is_long = any(isinstance(data, Sized) and len(data) >= _PARALLEL_ROWS for _, data in named)
     columns = (
         *(map_in_threads(lambda pair: canonical(*pair), named) if is_long else starmap(canonical, named)),
     )
-    return declared(Table(columns[0].rows, columns), scales, widths, nullable, types)
+    return Table(columns[0].rows, columns)
 
 
 def declared(

@@ -46,7 +46,7 @@ def untyped_columns(frame: Any) -> set[str]:
 
 
 def _series(frame: Any) -> list[tuple[Any, Any]]:
-    columns = [(name_text(name), frame.iloc[:, at]) for at, name in enumerate(frame.columns)]
+    columns = [(name_text(name), series) for name, series in frame.items()]
     if has_row_labels(frame):
         return columns
     names = level_names(frame.index.names, {name for name, _ in columns})

@@ -37,10 +37,11 @@ from zkp_nb.proving.project.session_code import SessionCode, Tracked
 from zkp_nb.proving.project.weakness import note_weakness
 from zkp_nb.proving.vault.recipes import save_recipe
 from zkp_nb.table.exports import is_of
-from zkp_nb.table.frames import as_frame
+from zkp_nb.table.frames import as_frame, reading_once
 from zkp_nb.util.graphs import reachable
 from zkp_nb.util.interruption import interruptible
 from zkp_nb.util.reasons import Reason
+from zkp_nb.util.shared_work import sharing_work
 from zkp_nb.verification.verdict import output_ids
 
 if TYPE_CHECKING:
@@ -94,7 +95,9 @@ def job_proof(
     view.parentage = view.workspace.parentage = project.parentage.with_code(_CapturedCode(state, versions))
     parentage = view.parentage
     try:
-        yield JobProof(job, view, versions, state, missing, progress, max_seconds)
+        proof = JobProof(job, view, versions, state, missing, progress, max_seconds)
+        with sharing_work(), reading_once(proof._frame):
+            yield proof
     finally:
         # Its datasets refer to it. They must not keep the snapshot alive, or the job's consent.
         parentage.code = project.parentage.code
