@@ -24,7 +24,8 @@ from zkp_nb.cli.publishing import publish
 from zkp_nb.cli.reveal import reveal
 from zkp_nb.cli.running import run
 from zkp_nb.cli.setup import setup
-from zkp_nb.cli.verify import page, trace, verify
+from zkp_nb.cli.trace import trace
+from zkp_nb.cli.verify import page, verify
 
 
 @click.command()

@@ -35,7 +35,8 @@ from tests.circuits.statements.plans.building import (
 from tests.circuits.statements.plans.random_plans_helpers import Draw
 from tests.frontends.following import Followed
 from tests.frontends.pandas_cases import EXACT, FRAMES
-from zkp_nb.cli.verify import trace, verify
+from zkp_nb.cli.trace import trace
+from zkp_nb.cli.verify import verify
 from zkp_nb.formats.plan import operators as op
 from zkp_nb.formats.plan.expressions import TRUE, Column, call
 from zkp_nb.formats.plan.text import describe
