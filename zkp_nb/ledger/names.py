@@ -15,9 +15,7 @@ from zkp_nb.errors import LedgerError
 from zkp_nb.formats.documents import sha256_hex
 from zkp_nb.formats.leaves import parse_leaf
 from zkp_nb.formats.records import DatasetEntry
-from zkp_nb.ledger.rows import LogRows
 from zkp_nb.ledger.store import LogReader, LogStore, LogWriter, StoredLeaf
-from zkp_nb.storage.sql import Connection
 from zkp_nb.verification.auditing.versions import split_version
 
 ID_PREFIX: Final = re.compile("[0-9a-f]{16,64}")
@@ -35,7 +33,7 @@ _SCHEMA: Final = (
 def create_name_index(writer: LogWriter) -> None:
     """Creates the tables of the index, if they are missing."""
     for statement in _SCHEMA:
-        _connection(writer).execute(statement)
+        writer.connection.execute(statement)
 
 
 def index_next_names(log: LogStore) -> bool:
@@ -46,7 +44,7 @@ def index_next_names(log: LogStore) -> bool:
             return False
         rows = [*_names_in(reader.leaves(start, _BATCH))]
     with log.writing() as writer:
-        connection = _connection(writer)
+        connection = writer.connection
         if _indexed_size(writer) == start:  # Another node may have been first.
             connection.executemany("INSERT INTO table_names VALUES (?, ?)", rows)
             connection.execute("DELETE FROM table_names_end")
@@ -59,7 +57,7 @@ def entries_named(reader: LogReader, name: str, limit: int) -> list[int]:
 
     A name also matches its numbered forms, such as `sales, version 2`.
     """
-    connection, key = _connection(reader), _key_of(name)
+    connection, key = reader.connection, _key_of(name)
     query = "SELECT idx FROM table_names WHERE name = ? ORDER BY idx DESC LIMIT ?"
     indices = {index for (index,) in connection.execute(query, (key, limit)).fetchall()}
     start = _indexed_size(reader)
@@ -75,7 +73,7 @@ def entries_named(reader: LogReader, name: str, limit: int) -> list[int]:
 
 
 def _indexed_size(reader: LogReader) -> int:
-    row = _connection(reader).execute("SELECT size FROM table_names_end").fetchone()
+    row = reader.connection.execute("SELECT size FROM table_names_end").fetchone()
     return int(row[0]) if row else 0
 
 
@@ -91,8 +89,3 @@ def _names_in(leaves: Iterable[StoredLeaf]) -> Iterator[tuple[str, int]]:
 def _key_of(name: str) -> str:
     """A hash, since PostgreSQL limits the length and the characters of an indexed text."""
     return sha256_hex(split_version(name)[0].encode(errors="surrogatepass"))[:32]
-
-
-def _connection(transaction: LogReader) -> Connection:
-    assert isinstance(transaction, LogRows)
-    return transaction.connection

@@ -68,7 +68,6 @@ class LogRows:
 
     @property
     def connection(self) -> Connection:
-        """The transaction, for tables that must change together with the log."""
         return self._connection
 
     def size(self) -> int:

@@ -12,6 +12,7 @@ from dataclasses import dataclass
 from typing import Protocol
 
 from zkp_nb.formats.note import Signer, VerifierKey
+from zkp_nb.storage.sql import Connection
 
 
 @dataclass(frozen=True)
@@ -35,6 +36,10 @@ class StoredLeaf:
 
 class LogReader(Protocol):
     """A consistent snapshot of a log. Every method may raise `LedgerError`."""
+
+    @property
+    def connection(self) -> Connection:
+        """The transaction, for tables that must change together with the log."""
 
     def size(self) -> int:
         """Number of leaves; their indices are 0 to size - 1 without gaps."""

@@ -9,7 +9,6 @@ from typing import Final
 
 from zkp_nb.formats.receipt import VERSION
 from zkp_nb.ledger import tree
-from zkp_nb.ledger.rows import LogRows
 from zkp_nb.ledger.store import LogStore, LogWriter
 from zkp_nb.util.version import package_version
 
@@ -21,7 +20,6 @@ _SCHEMA: Final = """
 
 def create_checked_sizes(writer: LogWriter) -> None:
     """Creates the table, if it is missing."""
-    assert isinstance(writer, LogRows)
     writer.connection.execute(_SCHEMA)
 
 
@@ -33,7 +31,6 @@ def _reader_name() -> str:
 def recorded_size(log: LogStore) -> int:
     """Returns the number of entries that this release need not parse again."""
     with log.reading() as reader:
-        assert isinstance(reader, LogRows)
         query = "SELECT size, root FROM checked_sizes WHERE reader = ?"
         record = reader.connection.execute(query, (_reader_name(),)).fetchone()
         if record is None:
@@ -46,7 +43,6 @@ def recorded_size(log: LogStore) -> int:
 def record_checked_size(log: LogStore, size: int) -> None:
     """Records that this release can read so many entries from the start of the log."""
     with log.writing() as writer:
-        assert isinstance(writer, LogRows)
         writer.connection.execute(
             "INSERT INTO checked_sizes VALUES (?, ?, ?)"
             " ON CONFLICT (reader) DO UPDATE SET size = excluded.size, root = excluded.root",

@@ -11,7 +11,6 @@ from typing import Final, Literal, NamedTuple, TypeAlias
 
 from zkp_nb.errors import LedgerInconsistent
 from zkp_nb.formats.documents import sha256_hex
-from zkp_nb.ledger.rows import LogRows
 from zkp_nb.ledger.store import LogReader
 from zkp_nb.verification.register.rules import AgreementState
 
@@ -90,7 +89,6 @@ class RegisterTables:
     """The tables, within a transaction of the log."""
 
     def __init__(self, transaction: LogReader) -> None:
-        assert isinstance(transaction, LogRows)
         self._execute = transaction.connection.execute
 
     def create(self) -> None:
