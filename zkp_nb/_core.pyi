@@ -72,6 +72,24 @@ class Srs:
     ) -> list[tuple[Path, int, int]]:
         """The files of a grid's first lanes, each with its range of lanes. Missing ones are made."""
 
+    def first_points(self) -> bytes:
+        """The points that a server sends first (docs/specification/ceremonies.md, "A server's setup")."""
+
+    def lane_points(self, depth: int, start: int, end: int) -> bytes:
+        """The encoded points of some lanes, which must lie in one file of a grid."""
+
+    @staticmethod
+    def install_first_points(
+        verification_key: bytes, points: bytes, folder: str | PathLike[str], progress: Progress | None = None
+    ) -> Srs:
+        """Installs :meth:`first_points` in a subfolder named after the setup's id, or raises :class:`Rejected`."""
+
+    def lacking(self, depth: int, lanes: int) -> list[tuple[Path, int, int]]:
+        """The files that a grid's first lanes lack, each with its range of lanes.
+
+        The caller may store their :meth:`lane_points` there. The call that first needs them checks them.
+        """
+
     def is_intact(self, lanes: int | None = None) -> bool:
         """Whether the points of an installed setup are undamaged, and the missing ones can be computed.
 

@@ -131,6 +131,50 @@ impl Srs {
             .collect())
     }
 
+    /// Each file with its first lane and the lane after its last.
+    fn lacking(&self, depth: usize, lanes: usize) -> PyResult<Vec<(PathBuf, usize, usize)>> {
+        let files = self.srs.lacking(depth, lanes).map_err(to_python)?;
+        Ok(files
+            .into_iter()
+            .map(|(path, lanes)| (path, lanes.start, lanes.end))
+            .collect())
+    }
+
+    fn first_points<'py>(&self, py: Python<'py>) -> PyResult<Bound<'py, PyBytes>> {
+        let bytes = run_with_progress(py, &pool::ALL, None, |task| {
+            engine::ceremony::first_points(&self.srs, task)
+        })?;
+        Ok(PyBytes::new(py, &bytes))
+    }
+
+    fn lane_points<'py>(
+        &self,
+        py: Python<'py>,
+        depth: usize,
+        start: usize,
+        end: usize,
+    ) -> PyResult<Bound<'py, PyBytes>> {
+        let bytes = run_with_progress(py, &pool::ALL, None, |task| {
+            engine::ceremony::lane_points(&self.srs, depth, start..end, task)
+        })?;
+        Ok(PyBytes::new(py, &bytes))
+    }
+
+    #[staticmethod]
+    #[pyo3(signature = (verification_key, points, folder, progress=None))]
+    fn install_first_points(
+        py: Python<'_>,
+        verification_key: &[u8],
+        points: &[u8],
+        folder: PathBuf,
+        progress: Option<Bound<'_, PyAny>>,
+    ) -> PyResult<Self> {
+        let srs = run_with_progress(py, &pool::ALL, progress, |task| {
+            engine::ceremony::install_first_points(verification_key, points, &folder, task)
+        })?;
+        Ok(Srs { srs: srs.into() })
+    }
+
     /// Lanes and depths.
     #[getter]
     fn grids(&self) -> (usize, Vec<usize>) {

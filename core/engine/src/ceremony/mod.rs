@@ -11,8 +11,8 @@ mod powers;
 mod ptau;
 mod record;
 
-pub use bases::SetupBases;
 pub(crate) use bases::{LaterLanes, POINT_BYTES};
+pub use bases::{SetupBases, first_points, install_first_points, lane_points};
 pub use certificate::{Participants, Start, members};
 pub use powers::Powers;
 pub use ptau::read as read_ptau;

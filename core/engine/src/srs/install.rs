@@ -71,7 +71,7 @@ impl Srs {
         let srs = Self::new(key, folder.to_owned(), None);
         let _lock = lock(folder)?;
         for kind in Kind::all(shapes) {
-            for lanes in kind.files(shapes, kind.held(shapes, bases.lanes())) {
+            for lanes in kind.files(shapes, bases.held(kind)) {
                 let cells = lanes.start * kind.points()..lanes.end * kind.points();
                 srs.write_lanes(kind, &lanes, &bases.points_of(kind)[cells])?;
                 task.step(0)?;

@@ -98,6 +98,14 @@ impl Kind {
         self.lanes(shapes)
     }
 
+    /// Its lanes among the first points that a server sends.
+    pub fn served_first(self, shapes: Shapes) -> usize {
+        match self {
+            Kind::Grid(_) => self.first(shapes),
+            Kind::Monomials | Kind::Blinds => self.lanes(shapes),
+        }
+    }
+
     /// Lanes of the first file.
     fn first(self, shapes: Shapes) -> usize {
         let first = match self {

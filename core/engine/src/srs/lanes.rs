@@ -3,12 +3,14 @@
 use super::{Grid, Kind, Srs, apart, missing, sort_cells};
 use crate::domain::BLINDING;
 use crate::error::{Result, argument};
+use crate::fixed_base::multiples;
 use crate::key::VerificationKey;
 use crate::store::read_some_points;
 use crate::task::Task;
 use std::ops::Range;
 use std::path::PathBuf;
-use zkp_kernels::Bases;
+use zeroize::Zeroizing;
+use zkp_kernels::{Bases, G1Affine};
 
 impl Srs {
     /// The same setup, whose grids consist of these lanes alone. It reads their points from existing files, and has
@@ -65,6 +67,32 @@ impl Srs {
         Ok(files)
     }
 
+    /// The points of some lanes of one file of a grid, lane by lane. A development setup computes only these.
+    pub(crate) fn some_lanes(
+        &self,
+        depth: usize,
+        wanted: Range<usize>,
+        task: &Task,
+    ) -> Result<Vec<G1Affine>> {
+        self.check_grid(depth, wanted.end)?;
+        let kind = Kind::Grid(depth);
+        let file = kind.files(self.key.shapes, wanted.end).last();
+        let Some(file) = file.filter(|file| !wanted.is_empty() && file.start <= wanted.start)
+        else {
+            return argument("the lanes must lie in one file of the grid");
+        };
+        if let Some(tau) = self.tau {
+            task.expect((wanted.len() * depth) as u64);
+            let scalars = Zeroizing::new(kind.scalars(tau, wanted));
+            return Ok(kind.by_lane(multiples(&scalars, task)?));
+        }
+        self.grid_files(depth, wanted.end, task)?;
+        let (path, part) = self.part(kind, &file);
+        let is_wanted = |point| wanted.contains(&(file.start + lane_of(point, file.len(), depth)));
+        let points = read_some_points(&path, &part, is_wanted).ok_or_else(|| missing(&path))?;
+        Ok(kind.by_lane(points))
+    }
+
     /// The grid of the first `count` of some lanes.
     pub(super) fn restricted_grid(
         &self,
@@ -85,12 +113,10 @@ impl Srs {
             if !wanted.contains(&true) {
                 continue;
             }
-            let lane_of = |point: usize| match point.checked_sub(lanes.len() * width) {
-                Some(blinding) => blinding / BLINDING,
-                None => point / width,
-            };
             let (path, part) = self.part(kind, &lanes);
-            let points = read_some_points(&path, &part, |point| wanted[lane_of(point)]);
+            let points = read_some_points(&path, &part, |point| {
+                wanted[lane_of(point, lanes.len(), depth)]
+            });
             sort_cells(
                 &points.ok_or_else(|| missing(&path))?,
                 depth,
@@ -104,5 +130,14 @@ impl Srs {
             bases,
             blinding,
         })
+    }
+}
+
+/// The lane of a point in a file with this many lanes of a grid.
+fn lane_of(point: usize, lanes: usize, depth: usize) -> usize {
+    let width = depth - BLINDING;
+    match point.checked_sub(lanes * width) {
+        Some(blinding) => blinding / BLINDING,
+        None => point / width,
     }
 }

@@ -293,9 +293,12 @@ impl Srs {
     /// The points of the first lanes of a kind, lane by lane.
     pub(crate) fn by_lane(&self, kind: Kind, lanes: usize, task: &Task) -> Result<Vec<G1Affine>> {
         let mut points = Vec::with_capacity(lanes * kind.points());
-        for part in self.points(kind, lanes, task) {
-            points.extend(kind.by_lane(part?));
-        }
+        apart(|| {
+            for part in self.points(kind, lanes, task) {
+                points.extend(kind.by_lane(part?));
+            }
+            Ok(())
+        })?;
         points.truncate(lanes * kind.points());
         Ok(points)
     }

@@ -24,6 +24,23 @@ impl Srs {
         metadata.is_ok_and(|metadata| metadata.len() == length)
     }
 
+    /// The files that a grid's first lanes lack, each with its lanes. The caller may store their encoded points there,
+    /// lane by lane, which are checked on their first use.
+    ///
+    /// # Errors
+    /// [`Error::Argument`] if the setup has no such grid.
+    pub fn lacking(&self, depth: usize, lanes: usize) -> Result<Vec<(PathBuf, Range<usize>)>> {
+        self.check_grid(depth, lanes)?;
+        let kind = Kind::Grid(depth);
+        let files = kind.files(self.key.shapes, lanes);
+        // In this order, since another process may write the points and then delete the packed file.
+        let lacking = files
+            .filter(|lanes| !self.is_packed(kind, lanes) && !self.part(kind, lanes).0.exists());
+        Ok(lacking
+            .map(|lanes| (self.packed_path(kind, &lanes), lanes))
+            .collect())
+    }
+
     /// Stores the encoded points of one file of a grid, given lane by lane.
     pub(super) fn write_packed(
         &self,

@@ -33,6 +33,11 @@ impl SetupBases {
         if members(&self.key)?.is_none() {
             return rejected("the set-up names no contributor");
         }
+        self.check_points(task)
+    }
+
+    /// Steps 2 to 7.
+    pub(super) fn check_points(&self, task: &Task) -> Result<()> {
         refuse_identity(&self.points)?;
         self.check_monomials()?;
         self.check_blinds()?;

@@ -41,6 +41,7 @@ impl SetupBases {
             key: key_of_secret(shapes, &record, &tau)?,
             lanes: held,
             points: multiples(&scalars, task)?,
+            is_served: false,
             is_own: true,
         })
     }

@@ -4,10 +4,12 @@
 
 mod check;
 mod generate;
+mod served;
 #[cfg(test)]
 mod tests;
 
 pub(crate) use check::LaterLanes;
+pub use served::{first_points, install_first_points, lane_points};
 
 use crate::encoding::{g1_to_bytes, points_from_bytes};
 use crate::error::{Error, Result, argument};
@@ -31,6 +33,8 @@ pub struct SetupBases {
     lanes: usize,
     /// Each kind, lane by lane.
     points: Vec<G1Affine>,
+    /// Of the other grids, too, it has only the first file.
+    is_served: bool,
     /// This process computed the points from their secret, so they need no check.
     is_own: bool,
 }
@@ -52,6 +56,7 @@ impl SetupBases {
             key,
             lanes,
             points,
+            is_served: false,
             is_own: false,
         })
     }
@@ -66,10 +71,18 @@ impl SetupBases {
         self.lanes
     }
 
+    /// How many lanes of a kind it has.
+    pub(crate) fn held(&self, kind: Kind) -> usize {
+        if self.is_served {
+            return kind.served_first(self.key.shapes);
+        }
+        kind.held(self.key.shapes, self.lanes)
+    }
+
     /// The points of a kind, lane by lane.
     pub(crate) fn points_of(&self, kind: Kind) -> &[G1Affine] {
         let shapes = self.key.shapes;
-        let count = |kind: Kind| kind.held(shapes, self.lanes) * kind.points();
+        let count = |kind: Kind| self.held(kind) * kind.points();
         let earlier = Kind::all(shapes).take_while(|other| *other != kind);
         let start: usize = earlier.map(count).sum();
         &self.points[start..start + count(kind)]
@@ -141,6 +154,7 @@ impl SetupBases {
             key,
             lanes,
             points,
+            is_served: false,
             is_own: false,
         })
     }

@@ -37,6 +37,7 @@ fn bases_with_key(tau: Fr, change: impl Fn(&mut [Fr])) -> SetupBases {
         key,
         lanes: HELD,
         points: multiples(&scalars, &Task::default()).unwrap(),
+        is_served: false,
         is_own: false,
     }
 }
