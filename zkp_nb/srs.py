@@ -58,6 +58,15 @@ MAX_ROWS: Final = (MAX_DEPTH - BLINDING) * LANES - 1
 DEVELOPMENT: Final = "dev"
 """Names the user's own development setup where another one could be chosen."""
 
+SERVERS: Final = "server"
+"""In `$ZKP_NB_SETUP`, names the setup of the project's server. Without a server it means `DEVELOPMENT`."""
+
+POINT_BYTES: Final = 32
+"""The size of an encoded point."""
+
+MAX_SENT_POINTS: Final = 2**18
+"""Most points of a grid that a server sends in one answer."""
+
 DEVELOPMENT_FOLDER: Final = "dev-srs"
 """Where the engine keeps a development setup, below the folder that it is given."""
 
@@ -174,7 +183,7 @@ def chosen() -> str | None:
         raise SetupError(
             f"{_choice()} cannot be read.", why=str(error), todo="Remove it, and choose again."
         ) from error
-    if wanted == DEVELOPMENT:
+    if wanted in (DEVELOPMENT, SERVERS):
         return None
     if not (setups_folder() / wanted / "vk").exists():
         raise SetupError(
@@ -183,6 +192,22 @@ def chosen() -> str | None:
             "or go back with `zkp ceremony use dev`.",
         )
     return wanted
+
+
+def is_named() -> bool:
+    """Returns whether an agreement or the environment names the setup of this work."""
+    return override() is not None or os.environ.get("ZKP_NB_SETUP", "") not in ("", SERVERS)
+
+
+def is_chosen() -> bool:
+    """Returns whether the user has named or chosen a setup. Raises as `chosen`."""
+    return is_named() or chosen() is not None
+
+
+def development_id() -> str:
+    """Returns the id of the user's development setup, or "" if they have none. It generates none."""
+    with using(DEVELOPMENT):
+        return "" if is_unmade() else current_srs().srs_id.hex()
 
 
 def override() -> SetupOverride | None:

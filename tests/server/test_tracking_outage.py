@@ -14,6 +14,7 @@ from tests.notebook.conftest import notebook as notebook
 from tests.server.conftest import serving, token
 from zkp_nb.errors import LedgerError
 from zkp_nb.notebook import session
+from zkp_nb.notebook.delivering import deliver
 from zkp_nb.notebook.graphcomm import TARGET
 from zkp_nb.notebook.server_watch import ServerWatch
 from zkp_nb.notebook.tracking.tracker import current
@@ -137,3 +138,26 @@ def test_cells_run_beside_an_open_panel_while_the_server_hangs(running, tmp_path
     finally:
         client.stop_channels()
         manager.shutdown_kernel(now=True)
+
+
+@pytest.mark.slow("server")
+def test_a_delivery_that_the_server_does_not_log_is_not_written(notebook, settings, tmp_path):
+    app, folder, is_failing = create_app(settings()), tmp_path / "out", True
+
+    @app.middleware("http")
+    async def proxy(request, call_next):
+        if is_failing and b'"kind":"delivery"' in await request.body():
+            return JSONResponse({}, 500)
+        return await call_next(request)
+
+    with serving(app) as url:
+        project = session.connect(url, token())
+        ages = pd.DataFrame({"age": range(40)})
+        project.commit(ages, "ages")
+        with pytest.raises(LedgerError, match="500"):
+            deliver(folder, ages=ages)
+        assert not folder.exists()
+        is_failing = False
+        deliver(folder, ages=ages)
+        assert (folder / "ages.parquet").exists()
+        assert project.ledger.entry(project.ledger.size - 1).entry.kind == "delivery"

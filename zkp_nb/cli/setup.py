@@ -58,14 +58,27 @@ def show(folder: Path) -> None:
 
     It prints the setup's id and size, and the project's tables under other setups.
     """
-    from zkp_nb.srs import current_srs, usable_rows
+    from zkp_nb.proving.setup_size import capacity_of
+    from zkp_nb.srs import srs_id_of
     from zkp_nb.verification.trust import setup_trust
 
-    current = current_srs()
-    say(f"id     {current.srs_id.hex()}")
-    say(f"rows   up to {usable_rows(current):,}")
-    say(f"trust  {setup_trust(current.verification_key)}")
-    _offer_redo(current.srs_id.hex(), folder)
+    key = _key_in_use(folder)
+    say(f"id     {srs_id_of(key)}")
+    say(f"rows   up to {capacity_of(key):,}")
+    say(f"trust  {setup_trust(key)}")
+    _offer_redo(srs_id_of(key), folder)
+
+
+def _key_in_use(folder: Path) -> bytes:
+    """Returns the verification key of the user's setup, or of the server's if the project works under that."""
+    from zkp_nb.proving.project import is_project
+    from zkp_nb.srs import current_srs
+    from zkp_nb.util.connection import current_connection
+
+    if not (current_connection().server and is_project(folder)):
+        return current_srs().verification_key
+    with closing(open_project(folder)) as project:
+        return project._prover.verification_key()
 
 
 @setup.command()
@@ -124,14 +137,15 @@ def redo(files: Sequence[Path], out: Path, reading: FileOptions, folder: Path, q
     from zkp_nb.circuits.wording import count_of
     from zkp_nb.progress import progress_bar
     from zkp_nb.proving.project import is_project, setup_change
-    from zkp_nb.srs import current_srs
+    from zkp_nb.srs import srs_id_of
 
     if not is_project(folder):
         raise ZkpError(f"There is no project in {folder}.", todo="Name one with --project.")
     frames = [reading.read(each, files) for each in files]
     out.mkdir(parents=True, exist_ok=True)
     with closing(open_project(folder)) as project, progress_bar(quiet) as progress:
-        done = setup_change.prove_again(project, frames, current_srs().srs_id.hex(), progress)
+        srs_id = srs_id_of(project._prover.verification_key())
+        done = setup_change.prove_again(project, frames, srs_id, progress)
     for receipt in done.receipts:
         tell(f"{receipt.save(out / f'entry-{receipt.index}.zkp')}:", receipt.sentence)
     for at in done.unknown:

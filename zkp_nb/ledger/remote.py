@@ -13,7 +13,7 @@ import ssl
 from collections.abc import Callable, Collection, Mapping, Sequence
 from contextlib import suppress
 from pathlib import Path
-from typing import Any, Final
+from typing import Any, Final, NamedTuple
 
 from pydantic import TypeAdapter, ValidationError
 from tenacity import Retrying, retry_if_result, stop_after_delay, wait_fixed
@@ -39,6 +39,7 @@ from zkp_nb.ledger.log import MAX_BATCH, ClientEntry, Lineage, LoggedEntry, Unkn
 from zkp_nb.ledger.recent_entries import ORIGIN_ROLES, RecentEntries, with_roles
 from zkp_nb.ledger.relatives import MAX_PAGE, MAX_RELATIVES, Question, RelativesPage
 from zkp_nb.ledger.remote_records import RecordCache
+from zkp_nb.srs import srs_id_of
 from zkp_nb.util.encoding import decode_text
 from zkp_nb.util.files import data_folder, write_atomically
 from zkp_nb.util.locks import file_lock
@@ -50,10 +51,20 @@ PATIENCE: Final = 60.0
 _CATCH_UP: Final = 5.0
 """Seconds for which a server may show less than before: of several nodes behind it, one may be late for a moment."""
 
+_POINTS_SECONDS: Final = 600.0
+"""The longest wait for points of the setup, which a server may have to compute first."""
+
 _PAGE: Final = 1000
 _BATCH_BYTES: Final = 2**20
 _JSON: Final = {"Content-Type": "application/json"}
 _ENTRY: Final[TypeAdapter[StoredEntry]] = TypeAdapter(StoredEntry)
+
+
+class OfferedSetup(NamedTuple):
+    """The verification key of a server's trusted setup, and the most rows of a table under it."""
+
+    key: bytes
+    rows: int
 
 
 class RemoteLedger:
@@ -233,10 +244,7 @@ class RemoteLedger:
     def dataset(self, dataset: str) -> DatasetRecord:
         """The record of a dataset id, checked against that id; `LedgerError` if the log does not hold it."""
         if self._records.get(dataset) is None and len(wanted := self._records.to_fetch(dataset)) > 1:
-            listed = self._fetch_together("/api/v1/records", wanted)
-            for record in _list(listed, "records"):
-                with suppress(UnreadableEntry):  # reported if that one is asked for
-                    self._records.note([_dataset_entry(record)])
+            self._fetch_records(wanted)
         if (known := self._records.get(dataset)) is not None:
             return known
         found = self._http.json(f"/api/v1/datasets/{dataset}", missing=True)
@@ -247,6 +255,37 @@ class RemoteLedger:
             raise nonsense()
         self._records.note([entry])
         return entry.record
+
+    def records(self, datasets: Sequence[str]) -> list[DatasetRecord]:
+        """The records of those among at most `MAX_DATASETS` ids that the log holds, each checked against its id."""
+        if missing := [dataset for dataset in datasets if self._records.get(dataset) is None]:
+            self._fetch_records(missing)
+        return [record for dataset in datasets if (record := self._records.get(dataset))]
+
+    def _fetch_records(self, datasets: Sequence[str]) -> None:
+        for record in _list(self._fetch_together("/api/v1/records", datasets), "records"):
+            with suppress(UnreadableEntry):  # reported if that one is asked for
+                self._records.note([_dataset_entry(record)])
+
+    def offered_setup(self) -> OfferedSetup | None:
+        """The setup under which the server's clients commit; None if it has none, or a node is too old to send it."""
+        if self._newest_format < DELIVERY_FORMAT:
+            return None
+        if not (shown := self._http.json("/api/v1/setup", missing=True)):
+            return None
+        key = decode_base64(str(shown.get("verification_key")), "the verification key")
+        if srs_id_of(key) != shown.get("srs_id"):
+            raise nonsense()
+        return OfferedSetup(key, _integer(shown.get("rows")))
+
+    def first_points(self, srs_id: str) -> bytes:
+        """The first points of the server's setup, unchecked."""
+        return self._http.content(f"/api/v1/setup/{srs_id}/points", timeout=_POINTS_SECONDS)
+
+    def lane_points(self, srs_id: str, depth: int, start: int, end: int) -> bytes:
+        """The points of some lanes of one of its grids, unchecked."""
+        query = {"depth": depth, "start": start, "end": end}
+        return self._http.content(f"/api/v1/setup/{srs_id}/lanes", params=query, timeout=_POINTS_SECONDS)
 
     def named(self, name: str, limit: int) -> list[DatasetRecord]:
         """The newest tables with a name or an id prefix, the newest first, as the server lists them."""

@@ -31,7 +31,7 @@ from zkp_nb.notebook.attachments import Attached, read_attachments
 from zkp_nb.notebook.class_sizes import KEEP_WITH_FILES, prove_stratified_steps, shows_labels_of
 from zkp_nb.notebook.delivery_review import review_delivery
 from zkp_nb.notebook.frame_proofs import record_of
-from zkp_nb.notebook.replacing import earlier_delivery, replaced_files
+from zkp_nb.notebook.replacing import earlier_delivery, note_own_delivery, replaced_files
 from zkp_nb.notebook.trails import SavedTrail, collect_trail
 from zkp_nb.proving.project.signatures import signers_setups_folder
 from zkp_nb.receipt import Dataset
@@ -132,8 +132,6 @@ def write_delivery(
     if with_setup:
         files |= _setup(next(iter(records.values())).srs_id)
     replaced = _write(target, files, trail)
-    with session.lock:
-        session.project().workspace.recorder.log_delivery(record.id for record in records.values())
     return SavedTrail.of(target, trail, _replacement_sentence(replaced, files), warnings)
 
 
@@ -187,10 +185,13 @@ def _folder_path(folder: object) -> Path:
 
 
 def _write(folder: Path, files: Mapping[str, bytes], trail: TrailAudit) -> list[str]:
-    """Writes the files in place of an earlier delivery, and returns the names of that one's files."""
+    """Logs a delivery, writes its files in place of an earlier one, and returns the names of that one's files."""
     with _reserved(folder):
         # Another notebook may have written to the folder while this one was proving.
         replaced = replaced_files(folder, files, trail)
+        # First, so that a server's failure changes no file, and the ledger misses no delivery.
+        session.project().workspace.recorder.log_delivery(trail.chain.last.frames)
+        note_own_delivery(trail.chain.last)
         keep_from_git(folder)
         change_files(folder, dict.fromkeys(replaced) | dict(files), session.project().folder)
     return replaced

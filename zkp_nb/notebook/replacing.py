@@ -19,6 +19,7 @@ from zkp_nb.notebook import session
 from zkp_nb.notebook.code.step_code import reading_calls, text_read_by
 from zkp_nb.notebook.shell import cells, variables
 from zkp_nb.notebook.tracking import reads
+from zkp_nb.proving.project.received import is_received
 from zkp_nb.util.swapping import current_folder
 from zkp_nb.verification.trails.chain import read_chain
 from zkp_nb.verification.trails.delivery import holds_attachment
@@ -27,6 +28,7 @@ from zkp_nb.verification.trails.folders import entries_of, files_of, is_document
 from zkp_nb.verification.trails.verdict import TrailAudit
 
 _MAX_NAMED: Final = 4
+_NOTE: Final = "delivery "
 _ANOTHER_FOLDER: Final = "Name another folder, or delete this one yourself if you no longer need it."
 
 
@@ -70,13 +72,26 @@ def _is_own(manifest: TrailManifest) -> bool:
         return False
     with session.lock:
         project = session.project()
+        vault = project.workspace.tables.vault
         for dataset in manifest.frames:
             received = project._setups.signed.received(dataset)
             if received and received.trail not in manifest.continues:
                 return False
-            if not received and project.workspace.tables.vault.opening(dataset) is None:
+            if not received and vault.opening(dataset) is None:
+                return False
+            # No seal says who has delivered a teammate's unsigned table.
+            if not received and is_received(vault, dataset) and not vault.note(_NOTE + manifest.digest):
                 return False
     return True
+
+
+def note_own_delivery(manifest: TrailManifest) -> None:
+    """Remembers that this project writes a delivery, if that passes on somebody else's table."""
+    with session.lock:
+        vault = session.project().workspace.tables.vault
+        for dataset in manifest.frames:
+            if is_received(vault, dataset):
+                vault.put_note(_NOTE + manifest.digest, dataset, "own")
 
 
 def replaced_files(folder: Path, files: Mapping[str, bytes], trail: TrailAudit) -> list[str]:

@@ -30,6 +30,7 @@ from zkp_nb.proving.local import LocalProver
 from zkp_nb.proving.project import Project, is_project, project_folder
 from zkp_nb.proving.project.folders import keep_folder, release_folder
 from zkp_nb.proving.project.session_code import Tracked
+from zkp_nb.proving.project.team_prover import TeamProver
 from zkp_nb.receipt import Receipt
 from zkp_nb.util.connection import Connection, current_connection
 from zkp_nb.util.interruption import impatiently
@@ -268,7 +269,8 @@ def open_connection() -> Connection:
     distributed = imported("zkp_nb.proving.distributed")
     if distributed and isinstance(opened._prover, distributed.Distributed):
         return replace(connection, dask_client=opened._prover.client)
-    if type(opened._prover) is LocalProver or (opened._connection and connection.prover == "remote"):
+    is_remote = opened._connection and connection.prover == "remote"
+    if is_remote or type(opened._prover) in (LocalProver, TeamProver):
         return connection
     return replace(connection, prover="local", custom_prover=opened._prover)
 

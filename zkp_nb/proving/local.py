@@ -4,7 +4,7 @@ from __future__ import annotations
 
 import os
 import weakref
-from collections.abc import Callable, Iterator
+from collections.abc import Callable, Iterator, Sequence
 from concurrent.futures import ThreadPoolExecutor
 from contextlib import contextmanager
 from itertools import count
@@ -106,6 +106,7 @@ class LocalProver:
         tables = {name: held.table for name, held in task.tables.items()}
         pending = task.statement.witness(task.records, tables, layouts)
         witnesses = iter(interruptible(lambda: next(pending, None)), None)
+        self._prepare_for(programs, progress)
         srs = self._srs or self.srs()
         for program in programs:
             check_mixed_sizes(srs, [extent.rows for extent in program.extents])
@@ -139,6 +140,9 @@ class LocalProver:
                             progress("prove", len(proofs), len(programs))
                     return tuple(proofs)
             return tuple(map(proof, count(), programs, witnesses))
+
+    def _prepare_for(self, programs: Sequence[Program], progress: Progress | None) -> None:
+        """Gets the points for some programs that the engine cannot compute or read. This prover lacks none."""
 
     def cache_depth_sums(self, task: Task) -> None:
         """Speeds up later proofs about a task's columns that have no aux or helper. The sums stay in memory only."""

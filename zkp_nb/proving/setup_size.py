@@ -9,9 +9,8 @@ from typing import Final
 
 from zkp_nb.errors import ProvingInterrupted, SetupError
 from zkp_nb.proving.setup_headers import held_lanes, key_of_bases, parse_bases_header
-from zkp_nb.srs import lanes_to_send, most_rows, setups_folder, srs_id_of, usable_lanes
+from zkp_nb.srs import POINT_BYTES, lanes_to_send, most_rows, setups_folder, srs_id_of, usable_lanes
 
-_POINT_BYTES: Final = 32
 _LANES: Final = slice(14, 18)
 _SUM_OF_DEPTHS: Final = slice(18, 22)
 """Fields of a verification key (docs/specification/encodings.md)."""
@@ -33,7 +32,7 @@ def size_of_bases(beginning: bytes) -> int | None:
         return None
     *smaller, deepest = depths
     grid_points = lanes * sum(smaller) + header.lanes * deepest
-    return header.size + _POINT_BYTES * (16 * max(deepest, lanes) + 3 * lanes + grid_points)
+    return header.size + POINT_BYTES * (16 * max(deepest, lanes) + 3 * lanes + grid_points)
 
 
 def capacity_of(verification_key: bytes) -> int:

@@ -74,7 +74,10 @@ def prove_here(srs: Srs | None = None) -> Prover:
 
 @dataclass
 class Node:
-    """One node while it runs. Whoever has an entry to verify and to log has the `turn` while that lasts."""
+    """One node while it runs. Whoever has an entry to verify and to log has the `turn` while that lasts.
+
+    Points of the setup are computed for one client at a time, so that they never occupy all threads.
+    """
 
     settings: Settings
     storage: Storage
@@ -90,6 +93,7 @@ class Node:
     backups: Scheduler | None = None
     cache: Cache = field(init=False)
     turn: AbstractAsyncContextManager[None] = field(init=False)
+    turn_for_points: asyncio.Lock = field(default_factory=asyncio.Lock)
     draining: bool = False
     in_flight: int = 0
     watch: Watch = field(init=False)

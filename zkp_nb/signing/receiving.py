@@ -2,7 +2,7 @@
 
 The sender may be dishonest, and so may whoever passed the folder on. With wrong points in the setup, the user's own
 proofs could disclose rows. So the trail, the seal of the opening and every point are checked first, and the
-commitment is computed again.
+commitment is computed again. The steps to an unsigned table come from a shared ledger instead; see `joining`.
 """
 
 from __future__ import annotations
@@ -24,12 +24,13 @@ from zkp_nb.proving.disclosure.names import Naming
 from zkp_nb.proving.project import Project
 from zkp_nb.proving.project.committing import has_commitments
 from zkp_nb.proving.project.kept_datasets import KeptDataset, keep_dataset
-from zkp_nb.proving.project.received import ReceivedFrame
+from zkp_nb.proving.project.read_back import tell_of_new_source
+from zkp_nb.proving.project.received import ReceivedFrame, is_received, note_received
 from zkp_nb.proving.project.signatures import signers_setups_folder
 from zkp_nb.proving.setup_headers import HEADER_BYTES, key_of_bases
 from zkp_nb.proving.setup_size import installed_has_room, key_grids, size_of_bases
+from zkp_nb.signing.joining import join, naming_in, teammates_table
 from zkp_nb.table import Table, from_frame
-from zkp_nb.table.hidden_names import is_hidden
 from zkp_nb.util.files import beginning, write_private
 from zkp_nb.util.reasons import Reason
 from zkp_nb.util.scratch import confidential_folder
@@ -43,8 +44,6 @@ from zkp_nb.verification.trails.verdict import TrailAudit
 
 _INSTALLED_RATIO: Final = 8
 """An installed setup takes less than so many times the bytes of its file."""
-
-_RECEIVED_NOTE: Final = "received "
 
 # A cause may be logged, so none names a file or quotes an error.
 _ASK_AGAIN: Final = "Ask the sender for the folder as zkp.deliver wrote it."
@@ -80,7 +79,7 @@ class _Broken(Exception):
 
 
 def receive(project: Project, file: Path, frame: object) -> Reason | None:
-    """Makes a frame the dataset that was delivered in its file. Any other file is left alone.
+    """Makes a frame the dataset that was delivered in its file, or that a teammate saved there with its opening.
 
     Returns:
         Why the trail cannot be continued, if the file is part of a delivery and that is so.
@@ -89,6 +88,7 @@ def receive(project: Project, file: Path, frame: object) -> Reason | None:
         VaultError: the project or the temporary folder cannot be written.
     """
     if file.suffix != DATA_SUFFIX or not (file.parent / TRAIL_FILE).is_file():
+        _join_saved_table(project, file, frame)
         return None
     try:
         _receive(project, file, from_frame(frame))
@@ -104,6 +104,26 @@ def receive(project: Project, file: Path, frame: object) -> Reason | None:
             todo="Make room there, or name another folder in TMPDIR. Then read the file again.",
         ) from None
     return None
+
+
+def _join_saved_table(project: Project, file: Path, frame: object) -> None:
+    """Joins a table that lies beside its opening. If that fails, the frame is a new source, with a note on why."""
+    if (logged := teammates_table(project, Path(f"{file}{OPENING_SUFFIX}"))) is None:
+        return
+    table = from_frame(frame)
+    record, seed = logged
+    if obstacle := join(project, table, record, seed):
+        tell_of_new_source(project.workspace, table.digest, file.name, record, obstacle)
+
+
+def _join_delivered_table(project: Project, file: Path, table: Table, dataset_id: str) -> None:
+    """Joins an unsigned table of a delivery, which is possible only in the ledger that has its steps."""
+    logged = teammates_table(project, file.with_suffix(OPENING_SUFFIX))
+    if logged is None or logged[0].id != dataset_id:
+        raise _Broken(*_UNSIGNED)
+    if obstacle := join(project, table, *logged):
+        cause = obstacle.cause.removesuffix(".")
+        raise _Broken(cause[0].lower() + cause[1:], obstacle.rewrite)
 
 
 @sharing_work()
@@ -123,6 +143,9 @@ def _receive(project: Project, file: Path, table: Table) -> None:
         if dataset_id in project.ids_of(table.digest) and _is_up_to_date(project, dataset_id, chain):
             return
         trail = _checked_trail(trail_copy, chain)
+        if not chain.statements:
+            _join_delivered_table(project, file, table, dataset_id)
+            return
         record = trail.trace.records[dataset_id]
         naming = _naming(table, record)
         seed = _checked_seed(file.with_suffix(OPENING_SUFFIX), table, record, trail)
@@ -148,7 +171,7 @@ def _is_up_to_date(project: Project, dataset_id: str, chain: Chain) -> bool:
     """Whether the project has made one of its datasets itself, or has received it with this very trail."""
     received = project._setups.signed.received(dataset_id)
     if received is None:
-        return not project.workspace.tables.vault.note(_RECEIVED_NOTE + dataset_id)
+        return not is_received(project.workspace.tables.vault, dataset_id)
     return received.trail == chain.last.digest and received.has_trail(project.folder)
 
 
@@ -160,8 +183,6 @@ def _checked_trail(file: Path, chain: Chain) -> TrailAudit:
         raise _Broken(*_DAMAGED) from None
     if trail.status == "failed":
         raise _Broken(*_DAMAGED)
-    if not chain.statements:
-        raise _Broken(*_UNSIGNED)
     return trail
 
 
@@ -169,12 +190,7 @@ def _naming(table: Table, record: DatasetRecord) -> Naming:
     """How the sender's record names and orders the columns of the frame."""
     if record.partitions or record.is_padded:
         raise _Broken(*_TOO_LARGE)
-    recorded = tuple(column.name for column in record.columns)
-    private = [name for name in table.names if name not in recorded]
-    hidden = dict(zip(private, filter(is_hidden, recorded), strict=False))
-    moved = [name for name, there in zip(table.names, recorded, strict=False) if name not in (there, *hidden)]
-    naming = Naming(hidden, moved)
-    if naming.apply(table).names != recorded:
+    if (naming := naming_in(record, table)) is None:
         raise _Broken(*_OTHER_VALUES)
     return naming
 
@@ -257,7 +273,7 @@ def _keep(
             write_private(
                 signers_setups_folder(project.folder) / f"{record.srs_id}.bases", bases.read_bytes()
             )
-        project.workspace.tables.vault.put_note(_RECEIVED_NOTE + record.id, record.id, chain.last.author)
+        note_received(project.workspace.tables.vault, record.id, chain.last.author)
         keep_dataset(project.folder, dataset, digest, is_logged=True, is_fresh=False)
         project.workspace.gate.keep_naming(record.id, naming)
         received.save(project.folder, without_verifier(trail.read_bytes()))

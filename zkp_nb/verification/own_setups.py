@@ -3,8 +3,8 @@
 Only the user's folders can say so. A project may have come with the sender's files, a configured server may be
 anybody's, and an installed setup was made by somebody else.
 
-A server proves for a whole team under one setup. Under such a *shared* setup, a draft is the user's own only if they
-logged each of its entries.
+A whole team works under its server's setup. Such a *shared* setup is not the user's own, and a draft under it is their
+own only if they logged each of its entries.
 """
 
 from __future__ import annotations
@@ -26,7 +26,7 @@ DRAFT_CONTRIBUTOR: Final = "the author"
 
 
 def is_own_setup(srs_id: str, trust: Trust | None = None) -> bool:
-    """Whether it is the user's development setup, one of their drafts, or that of a server that has proven for them.
+    """Whether it is the user's development setup, or that of one of their drafts.
 
     Args:
         trust: in that setup. Only its contributions show that it was made for a draft.
@@ -39,19 +39,16 @@ def is_own_setup(srs_id: str, trust: Trust | None = None) -> bool:
     ):
         return True
     with suppress(OSError):
-        if srs_id == srs_id_of((cache_folder() / DEVELOPMENT_FOLDER / "vk").read_bytes()):
-            return True
-    with suppress(OSError):
-        return _marker(srs_id).exists()
+        return srs_id == srs_id_of((cache_folder() / DEVELOPMENT_FOLDER / "vk").read_bytes())
     return False
 
 
 def is_own_work(srs_id: str, entries: Iterable[Entry], trust: Trust | None = None) -> bool:
     """Whether some entries under a setup are a draft that nobody but the user can have made."""
-    if not is_own_setup(srs_id, trust):
-        return False
     with suppress(OSError):
-        return not _marker(srs_id).exists() or all(_entry_marker(entry).exists() for entry in entries)
+        if _marker(srs_id).exists():
+            return all(_entry_marker(entry).exists() for entry in entries)
+        return is_own_setup(srs_id, trust)
     return False
 
 
@@ -65,7 +62,7 @@ def remember_entries(setups: Iterable[str], entries: Iterable[Entry]) -> None:
 
 
 def remember_servers_setup(srs_id: str) -> None:
-    """Records that a server has worked under its own setup, for this user or under their account."""
+    """Records that a setup is shared: this user works under a server's, or a server shares theirs."""
     with suppress(OSError):  # The proof is still good. Its check then needs `--allow draft`.
         _marker(srs_id).parent.mkdir(parents=True, exist_ok=True)
         _marker(srs_id).touch()

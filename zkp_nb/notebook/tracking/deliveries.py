@@ -12,6 +12,7 @@ from weakref import WeakValueDictionary
 from zkp_nb.errors import ZkpError
 from zkp_nb.formats.embedded import MAX_HTML_BYTES
 from zkp_nb.formats.trails import DATA_SUFFIX, SETUP_FILE, TRAIL_FILE
+from zkp_nb.notebook import session
 from zkp_nb.proving.setup_headers import HEADER_BYTES
 from zkp_nb.proving.setup_size import size_of_bases
 from zkp_nb.table.exports import is_of
@@ -26,7 +27,7 @@ _copies: Final = WeakValueDictionary[object, LastingFolder]()
 
 @dataclass(frozen=True)
 class HeldDelivery:
-    """A delivered file's trail, opening and setup.
+    """A delivered file's trail, opening and setup, or just the opening of a table that a teammate has saved.
 
     Attributes:
         file: the path that the file has beside them.
@@ -41,7 +42,7 @@ def hold_delivery(file: Path) -> HeldDelivery | None:
     """Copies the files that vouch for a delivered file. Returns None for any other file."""
     trail, setup = file.parent / TRAIL_FILE, file.parent / SETUP_FILE
     if file.suffix != DATA_SUFFIX or not trail.is_file():
-        return None
+        return _hold_opening(file)
     # If they cannot be copied, or have sizes that no delivery has, the job says what is wrong with the originals.
     with suppress(OSError, ZkpError):
         shared = [path for path in (trail, setup) if path.is_file()]
@@ -55,6 +56,17 @@ def hold_delivery(file: Path) -> HeldDelivery | None:
             _copy(openings, folder)
             return HeldDelivery(folder.path / file.name, folder)
     return HeldDelivery(file)
+
+
+def _hold_opening(file: Path) -> HeldDelivery | None:
+    """Copies the opening beside a file. It is of use only on a server, whose ledger may have the table's steps."""
+    opening = Path(f"{file}{OPENING_SUFFIX}")
+    with suppress(OSError):
+        if opening.is_file() and session.uses_server() and _has_likely_size(opening):
+            folder = LastingFolder()
+            _copy([opening], folder)
+            return HeldDelivery(folder.path / file.name, folder)
+    return None
 
 
 def whole_file(file: Path, part: Any) -> Any:

@@ -25,6 +25,11 @@ class DryProver:
     def __init__(self, real: Prover) -> None:
         self._real = real
 
+    @property
+    def has_servers_setup(self) -> bool:
+        """See `TeamProver`."""
+        return getattr(self._real, "has_servers_setup", False)
+
     def verification_key(self) -> bytes:
         """That of the real prover."""
         return self._real.verification_key()

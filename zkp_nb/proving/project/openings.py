@@ -13,11 +13,12 @@ from zkp_nb.ledger.keys import required_signer
 from zkp_nb.progress import Progress
 from zkp_nb.proving import CommittedTable, Prover
 from zkp_nb.proving.project.setups import Setups
+from zkp_nb.proving.project.team_prover import TeamProver
 from zkp_nb.proving.project.workspace import Workspace
 from zkp_nb.proving.runner import Job, Runner, Site
 from zkp_nb.proving.vault import Vault
 from zkp_nb.receipt import Dataset
-from zkp_nb.srs import DEVELOPMENT, known_key, srs_id_of
+from zkp_nb.srs import DEVELOPMENT, SERVERS, known_key, srs_id_of
 from zkp_nb.verification.openings import AnyOpening, Opening, opened_table
 from zkp_nb.verification.verdict import AnyReceipt, read_receipt, verify
 
@@ -135,14 +136,16 @@ def verified_record(frame: object, receipt: ReceiptFile, opening: Opening, prove
         raise SetupError(
             f"`{record.name}` was committed under another setup, and a proof cannot combine setups.",
             why=f"Its trusted setup is {record.srs_id[:16]}, and {whose} is {ours[:16]}.",
-            todo=_SERVER_SETUP if is_remote else _setup_advice(record.srs_id, verdict.origin),
+            todo=_SERVER_SETUP if is_remote else _setup_advice(record.srs_id, verdict.origin, prover),
         )
     return record
 
 
-def _setup_advice(srs_id: str, origin: str) -> str:
+def _setup_advice(srs_id: str, origin: str, prover: Prover) -> str:
     if known_key(srs_id):
         return f"You have that one too: set ZKP_NB_SETUP={DEVELOPMENT if origin == 'dev' else srs_id}."
+    if origin == "dev" and isinstance(prover, TeamProver):
+        return f"If the sender uses this server too, both of you should work with ZKP_NB_SETUP={SERVERS}."
     if origin == "dev":
         return f"That is the sender's own development setup. {SHARED_SETUP}"
     if origin == "ptau":

@@ -40,6 +40,7 @@ from zkp_nb.proving.project.publications import PublicationRecord, read_publicat
 from zkp_nb.proving.project.recorder import Recorder
 from zkp_nb.proving.project.setups import Setups
 from zkp_nb.proving.project.step import Chosen, Step
+from zkp_nb.proving.project.team_prover import TeamProver
 from zkp_nb.proving.project.weakness import why_weak
 from zkp_nb.proving.project.workspace import Workspace
 from zkp_nb.proving.vault import Vault
@@ -184,6 +185,8 @@ class Project:
     ) -> Project:
         """Returns a project that logs to a server's ledger. Openings stay in the local vault.
 
+        Tables are committed under the server's trusted setup, unless you have chosen one, so that a team's trails join.
+
         Args:
             url: the server's address, such as "https://ledger.example.org", or several with commas between them.
             token: a JWT or an API key; None for a server that allows anonymous reading.
@@ -205,10 +208,12 @@ class Project:
         from zkp_nb.ledger.remote import RemoteLedger
         from zkp_nb.proving.remote import RemoteProver
 
-        if isinstance(prover, str):
-            prover = RemoteProver(url, token, tell=tell) if prover == "remote" else LocalProver()
+        if prover == "remote":
+            prover = RemoteProver(url, token, tell=tell)
         # A step may be under a signer's setup, whose key the server then needs.
         ledger = RemoteLedger(url, token, verification_key=lambda: project._setups.verification_key())
+        if isinstance(prover, str):
+            prover = TeamProver(ledger, lambda: project._vault)
         project: Project = cls(project_folder(folder), prover, ledger)
         is_remote = isinstance(prover, RemoteProver) and prover.url == ledger.url
         fallbacks = tuple(split_addresses(url)[1:] or other_addresses(ledger.url))

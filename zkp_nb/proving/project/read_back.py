@@ -164,7 +164,8 @@ def explain_new_source(workspace: Workspace, content: Content, name: str, *, is_
         results != closest or _comes_from_columns(workspace, earlier.dataset_id, outline.data_names)
     ):
         return
-    _tell(workspace, content, name, workspace.ledger.dataset(earlier.dataset_id), outline.difference(earlier))
+    record = workspace.ledger.dataset(earlier.dataset_id)
+    tell_of_new_source(workspace, content.digest, name, record, outline.difference(earlier))
 
 
 def _comes_from_columns(workspace: Workspace, dataset_id: str, names: set[str]) -> bool:
@@ -179,7 +180,7 @@ def _comes_from_columns(workspace: Workspace, dataset_id: str, names: set[str]) 
 def explain_new_name(workspace: Workspace, content: Content, name: str) -> None:
     """Tells the user that an earlier result becomes a new source, because they commit it under another name."""
     reason = Reason("Its values are equal, but it got another name.", "Commit it without a name.")
-    _tell(workspace, content, name, content.known[0].record, reason)
+    tell_of_new_source(workspace, content.digest, name, content.known[0].record, reason)
 
 
 def why_new_source(workspace: Workspace, dataset_id: str) -> str:
@@ -190,11 +191,12 @@ def why_new_source(workspace: Workspace, dataset_id: str) -> str:
     return note if note and not is_result_of_a_step(workspace, dataset_id) else ""
 
 
-def _tell(
-    workspace: Workspace, content: Content, name: str, earlier: DatasetRecord, difference: Reason
+def tell_of_new_source(
+    workspace: Workspace, digest: bytes, name: str, earlier: DatasetRecord, difference: Reason
 ) -> None:
+    """Tells the user why the values with a digest do not continue a table's trail, and notes that."""
     message = f"{fence(name)} is a new source, and does not continue the trail of {fence(earlier.name)}. {difference}"
-    workspace.tables.vault.put_note(_NOTE + content.digest.hex(), earlier.id, message)
+    workspace.tables.vault.put_note(_NOTE + digest.hex(), earlier.id, message)
     # What tracking's thread prints would appear under an unrelated cell. Its status has the note.
     if threading.current_thread() is threading.main_thread():
         print(printable(f"Note: {message}"), file=sys.stderr)

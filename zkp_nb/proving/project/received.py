@@ -10,6 +10,7 @@ from contextlib import suppress
 from dataclasses import dataclass
 from functools import cached_property, lru_cache
 from pathlib import Path
+from typing import Final
 
 from pydantic import ValidationError
 
@@ -20,9 +21,12 @@ from zkp_nb.formats.note import VerifierKey
 from zkp_nb.formats.receipt import ReceiptFile
 from zkp_nb.formats.records import AssertedEntry, ProofEntry
 from zkp_nb.formats.signed_datasets import SignerStatement
+from zkp_nb.proving.vault import Vault
 from zkp_nb.util.files import write_private
 from zkp_nb.verification.logged_edges import LoggedEdges
 from zkp_nb.verification.trails.chain import Chain, read_chain
+
+_NOTE: Final = "received "
 
 
 @dataclass(frozen=True)
@@ -88,6 +92,16 @@ class ReceivedFrame(Frozen):
                 "The project has lost the trail of a delivered frame.",
                 todo="Read the delivered file again, with tracking on.",
             ) from None
+
+
+def note_received(vault: Vault, dataset_id: str, author: str = "") -> None:
+    """Remembers that the project has the opening of a dataset from somebody else."""
+    vault.put_note(_NOTE + dataset_id, dataset_id, author)
+
+
+def is_received(vault: Vault, dataset_id: str) -> bool:
+    """Whether `note_received` was called for a dataset."""
+    return vault.note(_NOTE + dataset_id) is not None
 
 
 def read_received(project: Path) -> list[ReceivedFrame]:

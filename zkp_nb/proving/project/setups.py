@@ -6,7 +6,6 @@ as is everything that is derived from it. Work on other tables stays under the u
 
 from __future__ import annotations
 
-import os
 from collections.abc import Callable, Collection, Iterator
 from contextlib import contextmanager
 from dataclasses import dataclass
@@ -61,7 +60,7 @@ class Setups:
         self._folder, self._vault, self._wrap = folder, vault, wrap
         self.usual = usual
         # An agreement's setup, and one that the environment names, are not left without being asked.
-        self._is_named = srs.override() is not None or bool(os.environ.get("ZKP_NB_SETUP"))
+        self._is_named = srs.is_named()
         self._choice = _Choice()
         self._is_in_scope = False
         self.signed = SignedDatasets(folder, vault)
@@ -200,6 +199,8 @@ class Setups:
             return True
         if self._is_named:
             return False
+        if getattr(self.usual, "has_servers_setup", False):  # The user has not chosen it.
+            return True
         return not self._usual_id() or setup_origin(self.usual.verification_key()) == "dev"
 
     def _consent_file(self, srs_id: str) -> Path:

@@ -2,7 +2,7 @@
 
 from __future__ import annotations
 
-from zkp_nb.server.api import admin, entries, health, jobs, log, register, relatives, submissions
+from zkp_nb.server.api import admin, entries, health, jobs, log, register, relatives, setup, submissions
 
 routers = (
     health.router,
@@ -11,6 +11,7 @@ routers = (
     entries.router,
     relatives.router,
     register.router,
+    setup.router,
     jobs.router,
     admin.router,
 )

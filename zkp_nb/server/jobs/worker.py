@@ -42,6 +42,7 @@ from zkp_nb.srs import srs_id_of
 from zkp_nb.verification.own_setups import remember_servers_setup
 
 if TYPE_CHECKING:
+    from zkp_nb._core import Srs
     from zkp_nb.formats.records import DatasetRecord
     from zkp_nb.progress import Progress
     from zkp_nb.proving.protocol import CommittedTable, Prover
@@ -185,9 +186,17 @@ class Workers:
     def rows_under(self, srs_id: str) -> int:
         """The most rows of a table that this node can prove about under a setup; 0 if it lacks that setup."""
         sent = self._sent.find(srs_id) if self._sent else None
-        return max(self._own_rows(srs_id), sent.rows if sent else 0)
+        return max(self.own_rows(srs_id), sent.rows if sent else 0)
 
-    def _own_rows(self, srs_id: str) -> int:
+    def own_setup(self, srs_id: str) -> Srs | None:
+        """One of the server's own setups, with its first points loaded; None for any other."""
+        from zkp_nb.proving import LocalProver
+
+        prover = self.prover(srs_id) if self.own_rows(srs_id) else None
+        return prover.srs() if isinstance(prover, LocalProver) else None
+
+    def own_rows(self, srs_id: str) -> int:
+        """As `rows_under`, without the setups that clients have sent."""
         from zkp_nb.proving.setup_size import capacity_of
 
         if self.setups is not None:
@@ -198,7 +207,7 @@ class Workers:
     def _prover_for(self, srs_id: str | None, claimed: Claimed, hand: _Hand) -> Prover:
         if srs_id is None:
             return self.prover()
-        own_rows = self._own_rows(srs_id)
+        own_rows = self.own_rows(srs_id)
         if self._sent and (sent := self._sent.find(srs_id)) and sent.rows > own_rows:
             hand.memory = claimed.memory  # It shares its setup with no other job.
             return self._sent.prover(sent, self._reporter(hand))

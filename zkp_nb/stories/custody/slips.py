@@ -27,6 +27,7 @@ from zkp_nb.proving import CommittedTable, LocalProver, Task
 from zkp_nb.proving.bound_table import BoundTable
 from zkp_nb.proving.project.openings import opened_record, verified_record
 from zkp_nb.proving.project.recorder import proof_entry
+from zkp_nb.proving.served_setups import fetched_setup
 from zkp_nb.proving.statements.facts.opening import state_opening
 from zkp_nb.signing.signed_tables import read_handover
 from zkp_nb.srs import setups_folder, using
@@ -87,9 +88,9 @@ def make_slips(
         '7.slip'
     """
     rows, receipt, opening = read_handover(path)
-    prover = LocalProver()
-    # The setup of an agreement is installed, but not chosen.
+    # The setup of an agreement is installed, but not chosen. That of a server is fetched.
     setup = opened_record(receipt, opening).srs_id
+    prover = LocalProver(fetched_setup(setup))
     with using(setup) if (setups_folder() / setup).is_dir() else nullcontext():
         record = verified_record(rows, receipt, opening, prover)
     table = cast_to_record(rows, record)
