@@ -170,7 +170,7 @@ def test_only_the_unchanging_frame_is_read_once_and_only_meanwhile():
     with reading_once(frame):
         table = from_frame(frame)
         assert from_frame(frame) is table
-        assert from_frame(frame, scales={"age": 1}).digest != table.digest
+        assert from_frame(frame, scales={"age": 1}).column("age").type.scale == 1
         assert from_frame(other).digest != table.digest
     frame.loc[1, "age"] = 41
     assert from_frame(frame).digest == from_frame(other).digest
