@@ -20,5 +20,5 @@ def table_of(model: object) -> object:
         return trees.frame
     raise ModelUnclear(
         f"This `{type(unwrap(model)).__name__}` is not a fitted linear model or tree ensemble.",
-        todo="Fit one of the models that docs/models.md lists.",
+        todo="Fit a model such as LogisticRegression, Ridge or RandomForestClassifier.",
     )

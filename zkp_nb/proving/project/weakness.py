@@ -26,7 +26,8 @@ if TYPE_CHECKING:
     from zkp_nb.receipt import Receipt
 
 _NOTE: Final = "weakness "
-_REWRITE: Final = "Rewrite it with the operations that docs/supported.md lists."
+_SUPPORTED: Final = "comparisons, arithmetic, string and date functions, groups, windows or joins"
+_REWRITE: Final = f"Rewrite it with {_SUPPORTED}."
 _ROUND: Final = "Round the numbers that it uses in an earlier step."
 _REMEDIES: Final = {
     Cause.ROWS: (
@@ -37,7 +38,7 @@ _REMEDIES: Final = {
     Cause.MARGIN: f"{_ROUND} If it rounds a tie, such as 2.675 to two decimals, add 1e-7 first.",
     Cause.TOLERANCE: _ROUND,
     Cause.FILL: "Prove it again in a new project.",
-    Cause.ASSERTED: "Compute the column with the operations that docs/supported.md lists, or drop it.",
+    Cause.ASSERTED: f"Drop the column, or compute it with {_SUPPORTED}.",
 }
 
 

@@ -132,7 +132,7 @@ def _check(
         [*newest, *known],
         "Entries that were signed are missing, so signing again would fork the log.",
         "Restore the whole history from a location that has them,"
-        " or start a new log as the manual describes under Backups, Missing entries.",
+        " or start a new log as the manual describes under Missing entries.",
     )
     alone = {each.key.name for each in found} - set(map(logs.origin, newest))
     if alone and not unchecked:

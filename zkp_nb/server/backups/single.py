@@ -105,7 +105,7 @@ class _Snapshots:
                 raise BackupError(
                     "This node lacks entries that it signed, so it takes no backup.",
                     why=" ".join(lacking.values()),
-                    todo="Restore the newest snapshot, or see the manual under Backups, Missing entries.",
+                    todo="Restore the newest snapshot, or see Missing entries in the manual.",
                 )
             signed = logs.heads(found)
         # What is not encrypted yet stays on the node's own disk.

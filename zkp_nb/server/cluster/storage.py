@@ -93,7 +93,7 @@ def _fence_promoted(pool: Pool) -> None:
         log_event(
             "error",
             "the database was promoted after etcd was lost, and signs nothing",
-            todo="Run `zkp backups resume` with your readers' newest receipts; see docs/deployment.md#losing-etcd.",
+            todo="Run `zkp backups resume` with your readers' newest receipts; see Losing etcd in the manual.",
         )
 
 

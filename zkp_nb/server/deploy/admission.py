@@ -61,7 +61,7 @@ def _admit(server: DatabaseServer, permit: Path) -> None:
     if admission is not Admission.COPY:
         raise Undecided(
             "It will copy the server that takes the lead, since only a new signing key gets a new database."
-            " Start the other database servers. If their data is lost too, see Losing etcd in docs/deployment.md."
+            " Start the other database servers. If their data is lost too, see Losing etcd in the manual."
         )
 
 

@@ -119,6 +119,6 @@ def _find_longest(replicas: Sequence[Replica]) -> Replica:
     if best is None:
         raise Undecided(
             "The servers have published different entries, so the log has forked."
-            " Copy their data folders, and see Missing entries in docs/deployment.md."
+            " Copy their data folders, and see Missing entries in the manual."
         )
     return best

@@ -145,7 +145,7 @@ def provide(store: Store, platform: layout.Platform, public_name: str = "") -> l
             raise ZkpError(
                 "The secrets of the group `authority` are missing, but those of the nodes exist.",
                 why="New ones would replace the key that signs the log.",
-                todo="Restore them from your export; see docs/deployment.md.",
+                todo="Restore them from your export.",
             )
         root = _new_authority()
         # Before the key, so that a crash cannot leave a new key without its permit.

@@ -76,7 +76,7 @@ def _report(clients: Clients, say: Callable[[str], object]) -> None:
         raise ZkpError(
             "The drill has failed: the log is not what its clients were shown.",
             why=" ".join(clients.conflicts[:1]),
-            todo="Change nothing in the database, and see Missing entries in docs/deployment.md.",
+            todo="Change nothing in the database, and see Missing entries in the manual.",
         )
     if clients.errors:
         raise ZkpError(
