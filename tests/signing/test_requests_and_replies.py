@@ -1,5 +1,6 @@
 """What a signature records of its signer's comparison, and what a project keeps of a request."""
 
+from contextlib import closing
 from pathlib import Path
 
 import pandas as pd
@@ -76,3 +77,15 @@ def test_a_second_signers_reply_needs_the_values_again():
     zkp.request_signature(STAFF, tables="staff")
     assert zkp.adopt_signatures(second).statements["staff"].key_name == "auditor"
     assert not copies()
+
+
+@pytest.mark.slow("methods")
+def test_a_signed_project_is_not_told_to_make_its_receipts_again(capsys):
+    zkp.adopt_signatures(signed_by("editor", zkp.request_signature(STAFF, tables="staff")))
+    with closing(zkp.Project("author project")) as project:
+        project.prove(STAFF[STAFF.age > 30], name="older", parents=project.commit(STAFF, "staff"))
+    capsys.readouterr()
+    assert cli.run(["setup", "show"]) == 0
+    said = capsys.readouterr().out
+    assert "the steps from `staff` have their signer's setup" in said
+    assert "redo" not in said

@@ -66,7 +66,7 @@ def show(folder: Path) -> None:
     say(f"id     {srs_id_of(key)}")
     say(f"rows   up to {capacity_of(key):,}")
     say(f"trust  {setup_trust(key)}")
-    _offer_redo(srs_id_of(key), folder)
+    _say_other_setups(srs_id_of(key), folder)
 
 
 def _key_in_use(folder: Path) -> bytes:
@@ -212,20 +212,28 @@ def say_what_changes(srs_id: str | None, folder: Path) -> None:
         "Restart running notebook kernels. Tables are committed again, with new ids, when they are next used."
     )
     if os.path.isdir(folder):  # not Path.is_dir, which raises where the working directory is somebody else's
-        _offer_redo(srs_id or current_srs().srs_id.hex(), folder)
+        _say_other_setups(srs_id or current_srs().srs_id.hex(), folder)
 
 
-def _offer_redo(srs_id: str, folder: Path) -> None:
+def _say_other_setups(srs_id: str, folder: Path) -> None:
+    """Names the project's tables that stay under a signer's setup, and those to prove again under this one."""
     from zkp_nb.circuits.naming import fence
     from zkp_nb.circuits.wording import first_few, listed
     from zkp_nb.proving.project import is_project
     from zkp_nb.proving.project.setup_change import names_under_other_setups
 
     names: list[str] = []
+    signed: list[str] = []
     with suppress(ZkpError, OSError):  # this is only advice
         if is_project(folder):
             with closing(open_project(folder)) as project:
                 names = [*map(fence, names_under_other_setups(project, srs_id))]
+                signed = [
+                    fence(record.name) for record in project._signed_records() if record.srs_id != srs_id
+                ]
+    if signed:
+        shown = listed(first_few(list(dict.fromkeys(signed)), _SHOWN))
+        say(f"In {folder}, the steps from {shown} have their signer's setup, and need no other.")
     if names:
         say(f"In {folder}, the receipts about {listed(first_few(names, _SHOWN))} are under another setup.")
         say("To redo them, run your notebook or script again. For tables in files: zkp setup redo FILE...")

@@ -18,7 +18,7 @@ import numpy.typing as npt
 
 from zkp_nb.errors import LedgerError, StatementError, TableError, reporting_memory
 from zkp_nb.formats.cells.encoding import float_values
-from zkp_nb.formats.records import DatasetEntry
+from zkp_nb.formats.records import DatasetEntry, DatasetRecord
 from zkp_nb.ledger import Ledger
 from zkp_nb.ledger.endorser import Endorser
 from zkp_nb.ledger.log import AnyEntry
@@ -474,6 +474,10 @@ class Project:
         handovers = self.endorser.handovers_of(dataset_id)
         custodians = (handover.organisation or handover.key.partition("+")[0] for handover in handovers)
         return tuple(dict.fromkeys([*self._setups.signed.signers_of(dataset_id), *custodians]))
+
+    def _signed_records(self) -> list[DatasetRecord]:
+        """The datasets that someone has signed for this project, or that a colleague has delivered to it."""
+        return [dataset.record for dataset in self._setups.signed.by_id().values()]
 
     def _publications(self) -> list[PublicationRecord]:
         """The notebooks that were published from this project, the oldest first."""

@@ -70,9 +70,13 @@ def warn_of_recommit(
 
 
 def names_under_other_setups(project: Project, srs_id: str) -> list[str]:
-    """The names of the project's tables that are committed only under other setups than this one."""
+    """The names of the project's tables that are committed neither under this setup nor under a signer's.
+
+    Proving a table again would take it out of its signer's setup, and so lose the signature.
+    """
+    final_setups = {srs_id, *(record.srs_id for record in project._signed_records())}
     records = [*_user_records(project.ledger, project.newest_ids(_MAX_TABLES)[::-1])]
-    moved = {each.name for each in records if each.srs_id == srs_id}
+    moved = {each.name for each in records if each.srs_id in final_setups}
     return [*dict.fromkeys(each.name for each in records if each.name not in moved)]
 
 
