@@ -133,6 +133,7 @@ def test_the_verifier_page_checks_the_result_in_a_storys_page_with_a_saved_list(
     expect(page.get_by_label(re.compile("Key or web domain"))).to_be_visible()
     assert check(page, story.page, method_id=story.id, signer=story.signer.domain) == ["unconfirmed"]
     assert "The verdict is on the result inside pay.result.html" in page.inner_text("#verdict")
+    expect(page.locator("#differs")).to_have_count(0)
     address = f"https://{story.signer.domain}/.well-known/zkp-signers.json"
     expect(page.get_by_role("link", name=f"the list of {story.signer.domain}")).to_have_attribute(
         "href", address
@@ -141,3 +142,13 @@ def test_the_verifier_page_checks_the_result_in_a_storys_page_with_a_saved_list(
     page.set_input_files("#signer-list", story.signer.root / ".well-known/zkp-signers.json")
     expect(page.locator("#verdict")).to_contain_text(STATEMENT, timeout=PATIENCE)
     assert f"{story.signer.domain} signed the data" in page.inner_text("#verdict .zkp-banner")
+
+
+def test_the_verifier_page_says_that_a_storys_page_was_edited(page, story, tmp_path):
+    assert check(page, story.page) == ["unconfirmed"]
+    expect(page.locator("#differs")).to_have_count(0)
+    edited = tmp_path / "edited.html"
+    edited.write_text(story.page.read_text("utf-8").replace("</strong> staff", "</strong> women", 1), "utf-8")
+    assert check(page, edited, method_id=story.id, signer=story.signer.key) == ["confirmed"]
+    expect(page.locator("#differs")).to_contain_text("shows another story than the result inside it")
+    page.screenshot(path=tmp_path / "edited.png")

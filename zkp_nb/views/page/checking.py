@@ -2,6 +2,7 @@
 
 from __future__ import annotations
 
+import re
 import shlex
 from collections.abc import Mapping, Sequence
 from contextlib import chdir
@@ -45,6 +46,9 @@ from zkp_nb.views.verdicts import audit_view, slip_view
 _RECEIVED: Final = Path("result")
 _OWN: Final = Path("own")
 
+_KEY_END: Final = re.compile(r"(\+[0-9a-f]{8}\+[A-Za-z0-9+/]{44})(\s*([,;]|and\s))*")
+"""The end of a key has a fixed length, so two keys can be told apart even with nothing between them."""
+
 _PAGE_NOTE: Final = (
     "The verdict is on the result inside {}, which is shown below. That page itself may show anything."
 )
@@ -56,8 +60,8 @@ class Confirmations(NamedTuple):
     Attributes:
         files: a method, a policy, or both.
         medium: tells whether the id came from the sender after all.
-        signer: the key or the domain of a signer of datasets. A domain counts once it is in `signer_lists`.
-        authors: the keys that may seal the stretches of a trail, with spaces between them.
+        signer: the keys of signers of datasets, or the domain of one. A domain counts once it is in `signer_lists`.
+        authors: the keys that may seal the stretches of a trail.
         allow: the reservations of a trail that the reader accepts, as on a command line.
         signer_lists: the HTTP status and the text that each domain gave, which the reader had the page ask.
         can_ask: the page may contact the sites of signers.
@@ -122,7 +126,9 @@ def check_files(
                 view.append(failure_banner("The audit", error))
         elif not slips:
             methods = [*map(Method.read, enclosed), *([policy.method.file] if policy.method else [])]
-            view.append(element("p", "There is nothing to check yet: add a result under step 1."))
+            view.append(
+                element("p", "There is nothing to check yet: add a delivery or a result under step 1.")
+            )
             view += ([element("h3", "The method"), method_view(shown)] for shown in methods)
     note = "is under step 1, so it confirms nothing. If it is your own copy, add it under step 2."
     remarks = [] if method or policy.method else [f"{fence(file.name)} {note}" for file in enclosed]
@@ -141,12 +147,17 @@ def _audit_trail(trail: TrailFiles, given_id: str | None, policy: AuditPolicy, o
         given_id,
         policy,
         online=False,
-        authors=own.authors.split(),
+        authors=_entered_keys(own.authors),
         allow=_allowed_names(own.allow),
         table=trail.table,
         opening=trail.opening,
         _fetch_list=own.signer_list,
     )
+
+
+def _entered_keys(entered: str) -> list[str]:
+    """Splits a field into its keys. A field drops the line breaks of a pasted list."""
+    return _KEY_END.sub(r"\1 ", entered).split()
 
 
 def _allowed_names(entered: str) -> frozenset[str]:
@@ -221,7 +232,7 @@ def _read_confirmations(own: Confirmations) -> tuple[str | None, AuditPolicy]:
     if own.log:
         logs = AuditPolicy.read({"trust": {"logs": own.log}}).trust.logs
         policy = policy.model_copy(update={"trust": policy.trust.model_copy(update={"logs": logs})})
-    keys = [own.signer] if own.signer and is_key(parse_signer(own.signer)) else []
+    keys = [signer for signer in _entered_keys(own.signer) if is_key(parse_signer(signer))]
     policy = policy._with_dataset_signers([*keys, *own.signer_lists])
     return method_id, policy.with_method(methods[0] if methods else None)
 

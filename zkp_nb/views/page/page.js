@@ -7,7 +7,7 @@ if (anchored !== location.hash) history.replaceState(null, "", anchored);
 const text = (name) => document.getElementById(name).textContent;
 const module = (source) => URL.createObjectURL(new Blob([source], { type: "text/javascript" }));
 const { add, build, prose, receiptCard } = await import(module(text("receipt.js")));
-const { forgetFirstView, replaceFirstView } = await import(module(text("story.js")));
+const { compareAddedPages, forgetFirstView, replaceFirstView, shownByPage } = await import(module(text("story.js")));
 await import(module(text("explore.js")));
 
 // A file name may hold control characters that reorder or hide its text.
@@ -200,11 +200,19 @@ async function check(current) {
     size > MAX_BYTES
       ? { error: "The files are larger than 512 MiB. Add only the result, or use `zkp audit`." }
       : await ask("check", [...chosen.received], [...chosen.own], entered, register);
+  const pages = error === undefined ? await addedStories() : [];
   if (current !== revision) return;
   // A reader who has chosen other files is not told how these differ from the first view.
   if (![...chosen.received.values()].some((file) => embedded.has(file))) forgetFirstView(headline, preview);
   if (holdsTrail && ![...chosen.received.values()].includes(ownTrail)) report.replaceChildren();
-  conclude(() => (error === undefined ? draw(answer) : drawError(error)));
+  conclude(() => (error === undefined ? draw(answer, pages) : drawError(error)));
+}
+
+// What each page of a story that the reader has added shows by itself.
+async function addedStories() {
+  const pages = [...chosen.received].filter(([path, file]) => isLooseReport(path) && file !== ownTrail);
+  const shown = await Promise.all(pages.map(([, file]) => file.text().then(shownByPage, () => null)));
+  return shown.filter(Boolean);
 }
 
 const listAddress = (domain) => `https://${domain}/.well-known/zkp-signers.json`;
@@ -310,8 +318,9 @@ function showTrailForm(isTrail) {
   document.body.classList.toggle("has-trail", isTrail && idField.value === "");
 }
 
-function draw(answer) {
+function draw(answer, addedPages) {
   build(verdict, answer.verdict);
+  compareAddedPages(addedPages, verdict);
   showTrailForm(holdsTrail || verdict.querySelector(":scope > div > .zkp-trail") !== null);
   if (answer.lacksSigner) offerSignerField();
   proofs.hidden = !answer.hasProofs;

@@ -4,6 +4,7 @@
 const NOT_COMPARED = ':has(> mark[class^="zkp-is-"]), .zkp-verdict, .zkp-mark-waived';
 const DIFFERS = "Warning: what this page showed before the check differs from the result that it checked. Disregard what you have read. Everything below comes from the check.";
 const REFUSED = "Warning: the check did not confirm what this page showed before it. Disregard what you have read.";
+const ADDED_DIFFERS = "Warning: the page that you added shows another story than the result inside it. It was edited, or another version of zkp-nb wrote it. Rely only on what is below, which comes from the check.";
 
 // What the reader saw before the check, if that differed. Each later check of the same result repeats the warning.
 let disputed = null;
@@ -34,10 +35,29 @@ export function replaceFirstView(headline, preview, verdict, draw) {
     return true;
   }
   disputed = shown;
-  const warning = Object.assign(document.createElement("div"), { id: "differs", textContent: isValid ? DIFFERS : REFUSED });
+  warn(verdict, isValid ? DIFFERS : REFUSED);
+  return false;
+}
+
+/** Returns what the page of a story shows before its own check; null for any other page. Nothing in it runs. */
+export function shownByPage(html) {
+  const page = new DOMParser().parseFromString(html, "text/html");
+  if (page.querySelector("script[data-result]") === null) return null;
+  return content(page.getElementById("headline"), page.getElementById("preview"));
+}
+
+/** Warns if a page that the reader has added shows another story than the one that was checked. */
+export function compareAddedPages(pages, verdict) {
+  const story = verdict.querySelector(".zkp-story");
+  if (story === null || verdict.querySelector("#differs") !== null) return;
+  const checked = content(verdict.querySelector(".zkp-headline"), story);
+  if (pages.some((shown) => !areEqual(shown, checked))) warn(verdict, ADDED_DIFFERS);
+}
+
+function warn(verdict, sentence) {
+  const warning = Object.assign(document.createElement("div"), { id: "differs", textContent: sentence });
   warning.setAttribute("role", "alert");
   verdict.prepend(warning);
-  return false;
 }
 
 // The text of a story with its links and formulas, and its pictures.
