@@ -7,7 +7,14 @@ import { add } from '../../zkp_nb/views/static/receipt.js';
 export function button(parent: HTMLElement, label: string, act: () => void): HTMLElement {
   const made = add(parent, 'button', label, 'zkp-button');
   keepKeys(made);
-  made.addEventListener('click', act);
+  // A button may appear under the pointer in the middle of a double click, as Stop does in the place of Sign.
+  let hasFirstClick = false;
+  made.addEventListener('click', ({ detail }) => {
+    hasFirstClick ||= detail < 2;
+    if (hasFirstClick) {
+      act();
+    }
+  });
   return made;
 }
 

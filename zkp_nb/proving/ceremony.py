@@ -251,8 +251,7 @@ def _translated() -> Iterator[None]:
         yield
     except (_core.Interrupted, KeyboardInterrupt) as error:
         raise ProvingInterrupted(
-            "The ceremony was stopped.",
-            todo="A file that is there is whole: `zkp ceremony show FILE` says who contributed to it.",
+            "Work on the trusted setup was stopped.", why="No file is left half written.", todo="Try again."
         ) from error
     except _core.Rejected as error:
         raise SetupError(

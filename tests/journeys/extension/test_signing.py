@@ -92,7 +92,7 @@ def sign_in_lab(browser, jupyter, workbook, domain):
         viewer.get_by_role("button", name="Save the values of staff").click()
         expect(viewer).to_contain_text("Wrote staff.values.xlsx", timeout=PATIENCE)
         shoot(tab, "request")
-        viewer.get_by_role("button", name="Sign", exact=True).click()
+        viewer.get_by_role("button", name="Sign", exact=True).dblclick(delay=60)
         expect(viewer).to_contain_text("It is signed", timeout=PATIENCE)
         shoot(tab, "signed")
 
