@@ -6,6 +6,7 @@ from pathlib import Path
 import pytest
 
 import zkp_nb as zkp
+from tests.signing.conftest import without_page
 from tests.stories.methods.marks.authoring import READ, run_notebook, staff_table
 from tests.stories.register.conftest import member_of, running_node
 from tests.stories.results.conftest import members_of, party
@@ -165,12 +166,26 @@ def test_the_dialog_publishes_only_with_a_yes_to_each_finding():
     cells = [READ, "print(staff.pay.max())", "print(staff[staff.desk == 'legal'].age.sum())"]
     notebook = run_notebook(Path.cwd(), cells)
     findings = reviewed_in_dialog(dialog, notebook)["findings"]
-    assert len(findings) == 2
+    assert sorted(finding.partition(" has ")[0] for finding in findings) == [
+        "Result 1 (`cell_2`)",
+        "Result 2 (`cell_3`)",
+    ]
     choices = {"author": "Desk", "setup": "draft"}
     for accepted in ([], findings[:1]):
         assert "have not accepted" in in_dialog(dialog, "publish", choices | {"accepted": accepted})["error"]
     assert not Path("pay.result").exists()
     assert "outcome" in in_dialog(dialog, "publish", choices | {"accepted": findings})
+
+
+@pytest.mark.slow("methods")
+def test_an_edition_carries_the_name_in_the_dialogs_field():
+    published(TOTAL, organisation="The Courier")
+    dialog = Dialog()
+    assert reviewed_in_dialog(dialog, Path("pay.ipynb").absolute())["author"] == "The Courier"
+    with without_page():
+        update = in_dialog(dialog, "publish", {"author": "Desk", "setup": "draft", "reason": "A new byline"})
+    assert "outcome" in update
+    assert zkp.check_result("pay.result").method.organisation == "Desk"
 
 
 def with_small_desk():

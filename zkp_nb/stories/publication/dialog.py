@@ -28,11 +28,12 @@ from zkp_nb.stories.publication.preparing import (
     with_exact_size,
     with_uncompared,
 )
-from zkp_nb.stories.publication.preview import preview_content
+from zkp_nb.stories.publication.preview import filled_notebook, preview_content
 from zkp_nb.stories.publication.proposing import propose
 from zkp_nb.stories.publication.registers import Registers
 from zkp_nb.stories.publication.request import PublishRequest, read_request
 from zkp_nb.stories.publication.requesting import unread_warning, usual_tables
+from zkp_nb.stories.publication.result_numbers import result_numbers, with_result_numbers
 from zkp_nb.stories.publication.withdrawing import is_known_as_withdrawn, last_filed
 from zkp_nb.stories.sites.choice import Site, SiteRequest, chosen_site
 from zkp_nb.util.connection import Connection, using_connection
@@ -155,7 +156,7 @@ class Dialog:
         names = {mark.name for mark in publication.marked.marks}
         review = {
             "card": _review_card(publication, self._without, [self._withdrawal_notice, notice]),
-            "author": publication.author,
+            "author": _offered_name(publication),
             "without": list(self._without),
             "removed": publication.removed_results,
             "setups": _setup_choices(publication),
@@ -209,8 +210,10 @@ class Dialog:
     ) -> dict[str, object]:
         progress = PageProgress(session.send)
         reviewed = self._reviewed()
+        # An edition would otherwise keep the name of the one that it replaces.
+        name_option = "by" if reason is None else "organisation"
         options = {
-            "by": author,
+            name_option: author.strip(),
             "setup": setup.removesuffix(_FRESH),
             "fresh_id": setup.endswith(_FRESH),
             "edition": reason,
@@ -312,10 +315,20 @@ def _prepare(
     )
 
 
+def _offered_name(publication: Publication) -> str:
+    """The public name in the dialog's field: that of the story's last publication, or else the author's usual one."""
+    earlier_name = publication.previous.organisation if publication.previous else ""
+    return earlier_name or publication.author
+
+
 def _findings_of(publication: Publication) -> list[str]:
     """The warnings that the author must tick."""
     undecided = [publication.undecided_sentence] if publication.undecided else []
-    return [*undecided, *publication.findings]
+    findings = [*undecided, *publication.findings]
+    if not findings:
+        return []
+    numbers = result_numbers(filled_notebook(publication))
+    return [with_result_numbers(finding, numbers) for finding in findings]
 
 
 def _site_fields(publication: Publication) -> tuple[str, str]:

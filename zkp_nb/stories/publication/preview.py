@@ -2,7 +2,7 @@
 
 from __future__ import annotations
 
-from collections.abc import Collection
+from collections.abc import Collection, Mapping
 from pathlib import Path
 
 from zkp_nb.formats.methods.document import Method
@@ -11,6 +11,7 @@ from zkp_nb.stories.methods.evaluation.published import published_tables, publis
 from zkp_nb.stories.methods.marks.mark import Mark, tally
 from zkp_nb.stories.publication.disclosure import beside_article_sentences
 from zkp_nb.stories.publication.preparing import Publication
+from zkp_nb.stories.publication.result_numbers import result_numbers, with_result_numbers
 from zkp_nb.util.files import save
 from zkp_nb.verification.shown_cells import ShownNotebook, notebook_with
 from zkp_nb.views.cards import quiet, warnings
@@ -26,12 +27,14 @@ def preview_content(publication: Publication, without: Collection[str] | None = 
         without: the results that the author has switched off. With it, each result gets a switch.
     """
     marked = publication.marked
-    shown = _filled_notebook(publication)
-    annotations = _annotations(publication, without or ())
+    shown = filled_notebook(publication)
+    numbers = result_numbers(shown)
+    annotations = _annotations(publication, without or (), numbers)
     article = PreviewedArticle(_as_published(publication), annotations, has_switches=without is not None)
     names = {name for passage in shown.passages() for name in passage.names}
     placed = {text for name in names & annotations.keys() for text in annotations[name].warnings}
-    others = [text for text in publication.warnings if text not in placed]
+    numbered = (with_result_numbers(text, numbers) for text in publication.warnings)
+    others = [text for text in numbered if text not in placed]
     if placed:
         others.append("Some results below have a warning.")
     return [
@@ -61,7 +64,8 @@ def _as_published(publication: Publication) -> Method:
     return publication.method.model_copy(update={"author_vouches": True})
 
 
-def _filled_notebook(publication: Publication) -> ShownNotebook:
+def filled_notebook(publication: Publication) -> ShownNotebook:
+    """The story with its figures, as readers will get it."""
     method = _as_published(publication)
     marked = publication.marked
     results = dict(publication.review.results)
@@ -72,7 +76,9 @@ def _filled_notebook(publication: Publication) -> ShownNotebook:
     return notebook_with(method, published_tables(method, values), values, records)
 
 
-def _annotations(publication: Publication, without: Collection[str]) -> dict[str, Annotation]:
+def _annotations(
+    publication: Publication, without: Collection[str], numbers: Mapping[str, int]
+) -> dict[str, Annotation]:
     marked = publication.marked
     annotations: dict[str, Annotation] = {}
     for mark in marked.marks:
@@ -81,7 +87,9 @@ def _annotations(publication: Publication, without: Collection[str]) -> dict[str
         outputs = marked.written_outputs.get(mark.name, ())
         names = (mark.name, *outputs)
         findings = [
-            str(finding) for finding in new_findings(publication.review.findings) if finding.result in names
+            with_result_numbers(str(finding), numbers)
+            for finding in new_findings(publication.review.findings)
+            if finding.result in names
         ]
         notes = [] if mark.is_published or mark.name in without else [mark.explanation]
         annotation = Annotation(mark.name, findings, [*filter(None, notes)], _switch_of(mark, without))

@@ -12,7 +12,7 @@ from zkp_nb.stories.methods.marks import checks
 from zkp_nb.stories.methods.marks.marking import Editing, mark_notebook
 from zkp_nb.stories.methods.marks.purposes import PUBLICATION, unattended
 from zkp_nb.stories.publication.preparing import prepare
-from zkp_nb.stories.publication.preview import _filled_notebook
+from zkp_nb.stories.publication.preview import filled_notebook
 from zkp_nb.verification.shown_text import notebook_lines
 
 BILL = "bill = staff.groupby(['desk', 'sex']).pay.agg(['sum', 'max'])"
@@ -217,7 +217,7 @@ def test_readers_are_told_of_an_input_table_and_see_a_title_once(tmp_path, worke
     path = run_notebook(tmp_path, [READ, SETUP.replace("drawing, ", ""), "hidden(pay)", "pass"])
     edit_cells(path, {4: layers})
     publication = prepare(path, project=tmp_path / "project", editing=Editing(worker))
-    text = "\n".join(notebook_lines(_filled_notebook(publication), "Draft"))
+    text = "\n".join(notebook_lines(filled_notebook(publication), "Draft"))
     assert IS_INPUT_TABLE in text
     assert "The author's reason" not in text
     assert (text.count("Pay by desk"), text.count("a part of the chart above")) == (1, 1)
