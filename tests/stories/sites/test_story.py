@@ -56,6 +56,14 @@ def test_the_first_link_leads_to_the_correction(story, capsys):
     assert len(list(story.second.lines())) <= 6 + len(story.second.notes)
 
 
+def test_a_reader_is_told_in_words_that_earlier_figures_are_gone(story, capsys):
+    for result in (SITE / "register" / story.first.method.reference).glob("*.result"):
+        result.unlink()
+    said = check(story.first.link, capsys)[1]
+    assert "off the register's public pages" in said
+    assert "HTTP status" not in said
+
+
 @pytest.mark.slow("methods")
 def test_an_answer_stands_while_the_newest_edition_has_its_data(story, capsys):
     assert check(story.answer.link, capsys)[0] == 0
@@ -245,3 +253,14 @@ def test_an_address_is_read_as_people_copy_it(typed, address):
 def test_an_address_that_no_reader_could_ask_is_refused(typed):
     with pytest.raises(MethodError, match="address"):
         parse_address(typed)
+
+
+@pytest.mark.parametrize("typed", ["example.org/stories", "www.example.org", "ftp://example.org"])
+def test_an_address_without_https_is_refused_for_that(typed):
+    with pytest.raises(MethodError, match="does not begin with https://"):
+        parse_address(typed)
+
+
+def test_a_link_without_https_is_not_taken_for_a_missing_file(capsys):
+    assert cli.run(["check", f"news.invalid/stories/register/{'a' * 40}/"]) == 2
+    assert "does not begin with https://" in capsys.readouterr().err

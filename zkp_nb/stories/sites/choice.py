@@ -84,8 +84,14 @@ def site_request(folder: str | os.PathLike[str] | None, url: str | None, *, no_s
 
 def parse_address(url: str) -> str:
     """Returns the address of a site as a method names it."""
-    parts = re.fullmatch(r"(\w+://[^/]*)(.*?)(/index\.html)?/*", url.strip(), re.DOTALL)
-    address = parts[1].lower() + parts[2] if parts else ""
+    parts = re.fullmatch(r"(https?://[^/]*)(.*?)(/index\.html)?/*", url.strip(), re.DOTALL | re.IGNORECASE)
+    if parts is None:
+        raise MethodError(
+            f"{url!r} cannot be the address of a site.",
+            why="It does not begin with https://.",
+            todo="Give the whole address, such as https://example.org/stories.",
+        )
+    address = parts[1].lower() + parts[2]
     if len(address) > MAX_ADDRESS or not re.fullmatch(ADDRESS, address) or re.search(r"/\.\.?(/|$)", address):
         raise MethodError(
             f"{url!r} cannot be the address of a site.",

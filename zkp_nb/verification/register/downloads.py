@@ -22,6 +22,8 @@ def fetch_method(address: str, reference: str, download: Download) -> Method:
     """Raises `LedgerError` unless the register gives the method with that reference."""
     status, content = download(address, f"{reference}/method")
     status = status_of(status, content)
+    if status == 404:
+        raise LedgerError("The register does not have that publication.")
     if status != 200:
         raise LedgerError(f"The register answers with the HTTP status {status}.")
     try:
@@ -42,8 +44,10 @@ def fetch_result(
     entry = state.last_result.position if position is None else position
     status, content = download(address, f"{state.reference}/{entry}.result")
     status = status_of(status, content)
-    if status in (401, 403, 410) or (status == 404 and state.withdrawal):
+    if status in (401, 403, 410) or (status == 404 and (state.withdrawal or state.replacement)):
         raise LedgerError("That edition's result is off the register's public pages.")
+    if status == 404:
+        raise LedgerError("The register lists that result, but does not have its file.")
     if status != 200:
         raise LedgerError(f"The register answers with the HTTP status {status}.")
     return content
