@@ -14,10 +14,12 @@ from zkp_nb.verification.row_flow import RowFlow
 from zkp_nb.verification.shown_cells import _passages_of
 
 MEANS = "staff.groupby('sex').pay.mean()"
+OF_THE_ILL = "staff.pivot_table(index='sex', columns='ill', values='pay')[[1]]"
 ALL = "on all 120 rows of `staff`"
 SOME = "on an uncounted part of the 120 rows of `staff`"
 BOTH = "on an uncounted part of the 160 rows of `staff` and `former`"
 JOINED_ROWS = "on uncounted rows that may repeat some and omit others of the 120 of `staff`"
+SHOWN_AS_0 = f"Mean of `pay` where `ill` is 1 (shown as `0`), by `sex`, {SOME}."
 
 COMPLETE = {
     MEANS: f"Mean of `pay` by `sex`, {ALL}.",
@@ -83,6 +85,12 @@ COMPLETE = {
         "Mean of `pay`, on uncounted rows that may repeat some and omit others of the 40 of `former`, "
         "joined with `staff` by `id`."
     ),
+    f"{OF_THE_ILL}.rename(columns={{1: 0}})": SHOWN_AS_0,
+    f"{OF_THE_ILL}.rename(columns={{1: 0}}).rename_axis(columns=None)": SHOWN_AS_0,
+    "staff[staff.ill == 1].groupby('sex').pay.mean().to_frame(0).rename_axis(columns='ill')": (
+        f"Mean of `pay` (shown as `0`) by `sex`, under the heading `ill`, {SOME}, where `ill` is 1."
+    ),
+    "staff.groupby('sex').size().to_frame()": f"Number of rows by `sex`, {ALL}.",
     "staff.grade.unique()": f"Values of `grade` (also if missing), {ALL}.",
     "staff.bonus.isna().sum()": f"Number of missing values of `bonus`, {ALL}.",
     "staff.groupby('sex').pay.sum().drop('M').sum()": f"Total of `pay`, {SOME}, where `sex` is not 'M'.",
@@ -103,7 +111,9 @@ COMPLETE = {
 }
 FIRST_PARTNERS = "staff.merge(former, on='desk').drop_duplicates('desk').pay_x.mean()"
 FIRST_STACKED = "pd.concat([staff, former]).drop_duplicates('id').pay.mean()"
+PAIRS = "staff[staff.age > 40][['desk', 'sex']].drop_duplicates().reset_index(drop=True)"
 LONGER = [
+    PAIRS,
     "(staff.id + staff.pay.mean()).groupby(staff.sex).mean()",
     "staff.merge(scale, on='sex').groupby('label').pay.mean()",
     "staff.groupby((staff.age // 5).map(dict(zip(range(4, 12), 'abcdefhg')))).pay.mean()",
@@ -202,6 +212,12 @@ def test_a_first_row_must_be_first_in_the_order_of_the_files(story, cell, reorde
     outputs = {**story.method.outputs, output: rewrite(story.method.outputs[output], reordered)}
     assert story.line(cell).grade == "complete"
     assert story.line(cell, story.method.model_copy(update={"outputs": outputs})).grade == "longer"
+
+
+def test_distinct_values_rest_on_all_rows_among_which_they_are_sought(story):
+    passing = (story.tables["staff"].age > 40).sum()
+    line = ResultLines(story.counted_flow()).of_result(story.results[PAIRS])
+    assert f"Rests on {passing} of 120 rows" in line.text
 
 
 def test_labels_that_are_typed_over_groups_are_named_in_their_order(story):

@@ -16,7 +16,7 @@ from typing import Final, NamedTuple
 from weakref import WeakKeyDictionary
 
 from zkp_nb.formats.methods.explanation import terms as t
-from zkp_nb.formats.methods.explanation.idioms import Presence, shortening_of
+from zkp_nb.formats.methods.explanation.idioms import Presence, first_row_numbering, shortening_of
 from zkp_nb.formats.methods.explanation.rewrites import (
     all_of,
     apply,
@@ -115,7 +115,7 @@ def path_of(translation: Translation, presence: Presence) -> RowPath:
     joined = (_joined_groups(term) for term in terms if isinstance(term, t.Pairs))
     summaries, listed = _summaries_in([*roots, *filter(None, joined)])
     used_rows: dict[t.Term, t.Rows] = {}
-    bases = list(map(_without_fixed_rows, listed))
+    bases = [_without_fixed_rows(_base_of_listed(rows) if rows in roots else rows) for rows in listed]
     has_further_conditions = False
     base_of: dict[t.Statistic, t.Rows] = {}
     for summarised, statistics in summaries.items():
@@ -143,6 +143,12 @@ def path_of(translation: Translation, presence: Presence) -> RowPath:
     may_skip_groups = any(map(_may_skip_groups, terms))
     combines_bases = len(bases) > 1 and any(_combines(value, base_of) for _, value in figures)
     return RowPath(steps, bases, figures, used_rows, has_further_conditions, may_skip_groups, combines_bases)
+
+
+def _base_of_listed(rows: t.Rows) -> t.Rows:
+    """The rows behind those that an output lists. Distinct values rest on all the rows among which they are sought."""
+    numbering = first_row_numbering(rows) if isinstance(rows, t.Filtered) else None
+    return numbering.rows if numbering else rows
 
 
 def _combines(figure: t.Value, base_of: Mapping[t.Statistic, t.Rows]) -> bool:

@@ -12,7 +12,7 @@ from typing import Final, NamedTuple
 from zkp_nb.formats.methods.explanation import terms as t
 from zkp_nb.formats.methods.explanation.formulas import given_name
 from zkp_nb.formats.methods.explanation.lines.scopes import operands_in, scope_of, statistics_in
-from zkp_nb.formats.methods.explanation.lines.series import Series
+from zkp_nb.formats.methods.explanation.lines.series import UNNAMED, Series
 from zkp_nb.formats.methods.explanation.lines.words import SUBJECT, Words, column_name, listed
 
 TOTALS: Final = frozenset({"All", "Total"})
@@ -66,8 +66,17 @@ def figure_of(series: Series, words: Words) -> Figure:
     phrase = words.phrase(core)
     text = f"whether {phrase:LOGIC}" if phrase.is_test else phrase.text
     own_names = {*_function_headings(core, text), *map(_name_of, _subjects_of(core, words))}
-    renamed = tuple(name for name in series.names if name not in own_names)
-    return Figure(core, text, steps, has_unit, series.names, renamed)
+    names = series.names
+    if series.is_only_numbered and _has_own_tests(core, words):
+        names = (UNNAMED, *names)
+    renamed = tuple(name for name in names if name not in own_names)
+    return Figure(core, text, steps, has_unit, names, renamed)
+
+
+def _has_own_tests(core: t.Value, words: Words) -> bool:
+    """Whether a figure takes only some rows of its line, so that its heading could pass for their category."""
+    tests = (test for measure in statistics_in(core) for test in scope_of(measure).tests)
+    return any(test not in words.context.tests for test in tests)
 
 
 def figure_list(figures: Sequence[Figure], words: Words, keys: str) -> str:

@@ -20,7 +20,10 @@ from zkp_nb.formats.methods.looks import MAX_DECIMALS
 
 _MAX_SERIES: Final = 2_000
 _MAX_HEADING: Final = 300
-_NO_HEADINGS: Final = ("", "0", "value")
+_NO_HEADINGS: Final = ("", "value")
+UNNAMED: Final = "0"
+"""pandas gives this heading to a column without a name. It may also be a category."""
+
 _BIN_HEADINGS: Final = ("bin from", "bin to")
 
 
@@ -63,12 +66,14 @@ class Series(NamedTuple):
     Attributes:
         names: its headings, and the fixed labels of its rows.
         pivot: the key whose categories head its copies, if it is repeated.
+        is_only_numbered: it has no fixed label, and is headed `UNNAMED`, which `names` leaves out.
     """
 
     figure: t.Value
     names: tuple[str, ...]
     decimals: int | None
     pivot: t.Value | None = None
+    is_only_numbered: bool = False
 
 
 class Label(NamedTuple):
@@ -193,11 +198,16 @@ def _read_block(
     for column, figure in figures:
         headings = _split_heading(column.heading, len(display.levels))
         headings = [heading for heading in headings if heading not in _NO_HEADINGS]
+        # Under a named level of headings, 0 reads as a value of that name.
+        is_unnamed = UNNAMED in headings and not any(display.levels)
+        if is_unnamed:
+            headings = [heading for heading in headings if heading != UNNAMED]
         pivot = None
         for rule in translation.rules_in(column.name):
             pivot = forms.pivots[rule]
             headings = [heading for heading in headings if heading != f"{{{rule}}}"]
-        series.append(Series(figure, (*headings, *fixed_labels), column.decimals, pivot))
+        is_only_numbered = is_unnamed and not fixed_labels
+        series.append(Series(figure, (*headings, *fixed_labels), column.decimals, pivot, is_only_numbered))
     return Block(scope, labels, series, captions)
 
 
