@@ -30,6 +30,7 @@ from zkp_nb.formats.methods.document import Method
 from zkp_nb.formats.seals import needs_seal, seal_of
 from zkp_nb.ledger.keys import required_signer
 from zkp_nb.progress import Progress, with_progress_bar
+from zkp_nb.proving.evaluation.plans import Tables
 from zkp_nb.proving.local import LocalProver
 from zkp_nb.proving.project import Project
 from zkp_nb.proving.setup_headers import holds_bases
@@ -224,7 +225,7 @@ def _prove_members(
 ) -> tuple[dict[str, Path | bytes], Disclosure]:
     """Proves what the handovers cover, and returns the members of the result, with all that they make public."""
     covered = handed_over_part(project, method)
-    proven = prove_outputs(project, covered, frames, scratch / FILES, options)
+    proven = prove_outputs(project, covered, frames, scratch / FILES, options, _review_outputs)
     members: dict[str, Path | bytes] = {METHOD: method.to_bytes()}
     if article:
         members[ARTICLE] = article.to_bytes()
@@ -261,6 +262,12 @@ def _compare_script(
     if progress:
         progress("Comparing the script", 0, 0)
     return compare_script(method, os.fspath(script), frames)
+
+
+def _review_outputs(method: Method, tables: Tables) -> list[str]:
+    from zkp_nb.stories.methods.making.releases import release_warnings  # Most handovers bring their review.
+
+    return release_warnings(method, tables)
 
 
 def _review_in(bundles: Sequence[Bundle]) -> list[str] | None:

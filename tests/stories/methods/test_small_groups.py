@@ -17,29 +17,47 @@ def staff():
 
 
 @pytest.mark.parametrize(
-    ("code", "cells"),
+    ("code", "warning"),
     [
-        ("out = staff.groupby('sex')[['pay']].sum()", 0),
-        ("out = staff.groupby('team')[['pay']].max()", 1),
-        ("out = staff[staff.team == 'board'][['pay']].reset_index(drop=True)", 4),
-        ("out = pd.DataFrame({'rest': [len(staff) - len(staff[staff.team != 'board'])]})", 1),
-        (COUNTS + "out = counts", 2),
-        (COUNTS + "out = counts.where(counts > 9)", 0),
-        (COUNTS + "out = counts.where(counts > 9, -1)", 0),
-        (COUNTS + "out = counts.where(counts > 9).fillna(0)", 0),
-        (TOTALS + "out = totals[totals['size'] > 9]", 0),
-        (TOTALS + "out = totals.sort_values('sum').head(2)", 2),
-        (TOTALS + "out = totals[['size']] / totals['size'].sum()", 1),
-        ("out = staff.groupby(['sex', 'team'])[['pay']].sum().groupby('sex').sum()", 0),
+        ("out = staff.groupby('sex')[['pay']].sum()", ""),
+        ("out = staff.groupby('team')[['pay']].sum()", "a figure about 4 people"),
+        ("out = staff.groupby('sex')[['pay']].max()", "maximum that is the value of one person"),
+        ("out = staff[staff.team == 'board'][['pay']].reset_index(drop=True)", "the values of individuals"),
+        ("out = pd.DataFrame({'rest': [len(staff) - len(staff[staff.team != 'board'])]})", "about 4 people"),
+        (COUNTS + "out = counts", "2 figures about fewer than 10 people"),
+        (COUNTS + "out = counts.where(counts > 9)", ""),
+        (COUNTS + "out = counts.where(counts > 9, -1)", ""),
+        (COUNTS + "out = counts.where(counts > 9).fillna(0)", "omit one small group"),
+        (TOTALS + "out = totals[totals['size'] > 9]", "omit one small group"),
+        (TOTALS + "out = totals.sort_values('sum').head(2)", "2 figures about fewer than 10 people"),
+        (TOTALS + "out = totals[['size']] / totals['size'].sum()", "a figure about 4 people"),
+        ("out = staff.groupby(['sex', 'team'])[['pay']].sum().groupby('sex').sum()", ""),
     ],
 )
-def test_only_the_owner_learns_of_small_published_cells(analyst, staff, code, cells):
+def test_only_the_owner_gets_the_review_of_a_published_table(analyst, staff, code, warning):
     receipt = analyst.publish(code, staff=staff)
-    private = receipt.notes.small_cells
-    assert [f"publishes {cells} cell" in warning for warning in private] == [True] * bool(cells), private
+    private = receipt.notes.review
+    assert bool(receipt.disclosed.warnings) == bool(warning), private
+    assert warning in " ".join(private)
     assert receipt.disclosed.warnings == (*zkp.Receipt.of(receipt.file).disclosed.warnings, *private)
-    assert cells or not receipt.disclosed.warnings
-    assert b"source rows" not in receipt.to_bytes()
+    assert b"people" not in receipt.to_bytes()
+
+
+@pytest.mark.slow("methods")
+def test_a_table_is_compared_with_the_earlier_ones_from_its_source(analyst, staff):
+    staff.loc[7, "team"] = "chair"
+    assert not analyst.publish("out = staff.groupby('sex')[['pay']].sum()", staff=staff).notes.review
+    others = "others = staff[staff.team != 'chair'].groupby('sex')[['pay']].sum()\n"
+    second = analyst.notebook.run(others + "others.zkp.publish('sent/others.csv')")
+    assert "`others` has a figure that differs from one in `out` by one person" in second.notes.review[0]
+
+
+@pytest.mark.slow("methods")
+def test_a_table_is_not_compared_with_the_one_that_it_replaces(analyst, staff):
+    staff.loc[7, "team"] = "chair"
+    analyst.publish("out = staff.groupby('sex')[['pay']].sum()", staff=staff)
+    corrected = "out = staff[staff.team != 'chair'].groupby('sex')[['pay']].sum()\n"
+    assert not analyst.notebook.run(corrected + "out.zkp.publish('sent/out.csv')").notes.review
 
 
 @pytest.mark.parametrize(

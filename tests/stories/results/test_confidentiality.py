@@ -114,7 +114,7 @@ def test_without_recorded_recipients_a_plain_correction_warns(job):
     assert "no record of whether" in renamed.notes[0]
 
 
-def test_the_analyst_counts_small_cells_if_a_handover_has_no_review(job):
+def test_the_analyst_gets_a_review_if_a_handover_has_none(job):
     assert any("fewer than 10 people" in warning for warning in job.result.disclosed.warnings)
     members = members_of(job.handover)
     del members["files/review.txt"]
@@ -122,7 +122,7 @@ def test_the_analyst_counts_small_cells_if_a_handover_has_no_review(job):
         for name, content in members.items():
             archive.writestr(name, content)
     warnings = zkp.prove_result("earlier.handover").disclosed.warnings
-    assert any("2 cells from fewer than 10 source rows" in warning for warning in warnings)
+    assert any("fewer than 10 people" in warning for warning in warnings)
 
 
 def test_armor_after_a_blank_line_is_opened_with_a_file_of_mixed_keys(job, temporary, monkeypatch):

@@ -1,6 +1,6 @@
 """Remembers how each table that `publish()` or `zkp run --publish` released was computed. It keeps no values.
 
-The review of an answer computes such a table again, to compare the rows behind its figures.
+The review of an answer or of a later table computes it again, to compare the rows behind its figures.
 """
 
 from __future__ import annotations
@@ -8,6 +8,7 @@ from __future__ import annotations
 from collections.abc import Mapping
 from contextlib import suppress
 from datetime import date
+from operator import itemgetter
 from pathlib import Path
 from typing import Final
 
@@ -52,9 +53,9 @@ def note_release(
 
 
 def read_releases(project: Path) -> list[ReleasedTable]:
-    """The released tables of the project in a folder. A damaged record is skipped."""
-    tables = []
+    """The released tables of the project in a folder, the oldest first. A damaged record is skipped."""
+    tables: list[tuple[int, ReleasedTable]] = []
     for path in sorted(project.glob(f"{_FOLDER}/[!.]*.json")):
         with suppress(OSError, ValidationError):
-            tables.append(ReleasedTable.model_validate_json(path.read_bytes()))
-    return tables
+            tables.append((path.stat().st_mtime_ns, ReleasedTable.model_validate_json(path.read_bytes())))
+    return [table for _, table in sorted(tables, key=itemgetter(0))]

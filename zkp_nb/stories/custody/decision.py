@@ -108,7 +108,7 @@ class Decision:
         return self.left_out.keys() == outputs_by_result(self.method).keys()
 
     def analysts_warnings(self) -> list[str] | None:
-        """What `zkp prove` says of the figures; None if it must count their rows itself."""
+        """What `zkp prove` says of the figures; None if it must review them itself."""
         if any(finding.kind == "unreviewed" for finding in self.findings):
             return None
         published = (

@@ -6,9 +6,7 @@ from collections.abc import Iterator, Mapping
 from pathlib import Path
 
 from zkp_nb.circuits.naming import fence
-from zkp_nb.formats.methods.template import Template
 from zkp_nb.formats.plan import operators as op
-from zkp_nb.formats.plan.expressions import Column
 from zkp_nb.proving.project.kept_datasets import has_values
 from zkp_nb.proving.project.released_tables import ReleasedTable, read_releases
 from zkp_nb.stories.methods.checks.cumulative.footprint import Footprint
@@ -16,6 +14,7 @@ from zkp_nb.stories.methods.checks.cumulative.recording import article_footprint
 from zkp_nb.stories.methods.checks.review.people import People
 from zkp_nb.stories.methods.checks.review.reviewing import Reviewer, traced_evaluation
 from zkp_nb.stories.methods.evaluation.outputs import Evaluation
+from zkp_nb.stories.methods.making.releases import template_of
 
 
 def released_footprints(
@@ -57,9 +56,6 @@ def _footprint_of(
     tables = evaluation.tables
     schemas = {name: bound.table.names for name, bound in tables.items()}
     plan = op.with_renamed_tables(released.plan, dict(zip(op.tables_of(released.plan), sources, strict=True)))
-    if not isinstance(plan, op.Project):
-        columns = (op.Named(name=name, expr=Column(name=name)) for name in op.names_of(plan, schemas))
-        plan = op.Project(input=plan, columns=tuple(columns))
     # The families of figures come from the columns that a source lists, whatever their types.
     listed = {
         name: source.model_copy(update={"columns": {**dict.fromkeys(schemas[name], ""), **source.columns}})
@@ -67,7 +63,7 @@ def _footprint_of(
     }
     changes = {
         "sources": listed,
-        "outputs": {released.name: Template(plan=plan)},
+        "outputs": {released.name: template_of(plan, schemas)},
         "notebook": None,
         "files": (),
     }

@@ -43,14 +43,14 @@ class Notes:
         withheld: what was kept out of the log and what was logged instead, one sentence each.
         unproven: which columns of a new claim have no proven origin. It is not stored.
         aggregates: the ids of the tables whose rows earlier steps show to be no individuals.
-        small_cells: warnings about its published values. Like those, they are not stored.
+        review: the warnings of the privacy review on its published values. Like those, they are not stored.
     """
 
     bases: Mapping[str, Basis] = field(default_factory=dict)
     withheld: tuple[str, ...] = ()
     unproven: tuple[str, ...] = ()
     aggregates: tuple[str, ...] = ()
-    small_cells: tuple[str, ...] = ()
+    review: tuple[str, ...] = ()
 
 
 def constant_key(kind: str, columns: Iterable[str], value: object) -> str:
@@ -131,7 +131,7 @@ class Disclosure:
         withheld: what was kept private, and what was logged instead. Only the owner sees this.
         properties: what the prover's choices and tolerances reveal about the data. Computed on first use.
         published: the tables whose values the receipt holds. The log does not hold them.
-        warnings: where it tells of fewer than ten source rows. Only the owner sees those about published cells.
+        warnings: where it tells of fewer than ten source rows. Only the owner sees those on published values.
 
     Examples:
         >>> loans = pd.DataFrame({"age": [17, 40, 65]})
@@ -185,7 +185,7 @@ class Disclosure:
             reasons=tuple(each.reason for each in asserted if each.reason),
             withheld=notes.withheld,
             properties=Properties(proven, records),
-            warnings=(*small_group_warnings(parts, records, aggregates), *notes.small_cells),
+            warnings=(*small_group_warnings(parts, records, aggregates), *notes.review),
         )
 
     def rows(self) -> list[tuple[str, str]]:

@@ -15,8 +15,8 @@ from zkp_nb.formats.plan import operators as op
 from zkp_nb.formats.plan.equivalence import Forms
 from zkp_nb.formats.plan.expressions import Column, Literal, Unsupported, call
 from zkp_nb.formats.plan.regression_text import regression_text
-from zkp_nb.proving.disclosure.small_cells import count_small_cells
 from zkp_nb.proving.statements.plans.statement import evaluated
+from zkp_nb.stories.methods.making.releases import method_of_plans, release_warnings
 from zkp_nb.verification.actions.rows import Reader
 
 pytestmark = pytest.mark.slow("circuits")
@@ -223,9 +223,8 @@ def test_an_effect_that_rests_on_one_small_level_is_a_small_cell(term):
         data = panel("").assign(f1=np.arange(48) // 2, x1=np.arange(48) // 2 % 2)
         data.loc[changed_rows, "x1"] = 1
         plan = plan_for(data, quantities=["coefficient"]).model_copy(update={"features": (term,)})
-        return count_small_cells(
-            plan, {"t": committed(data, "t")}, committed(Fitted(plan, data).frame(), "result")
-        )
+        tables = {"t": committed(data, "t")}
+        return release_warnings(method_of_plans({"result": plan}, tables, None), tables)
 
     assert small_cells([0])
     assert not small_cells(range(0, 48, 4))

@@ -2,17 +2,21 @@
 
 from __future__ import annotations
 
-from collections.abc import Iterator
+from collections.abc import Iterator, Mapping
 from contextlib import AbstractContextManager, contextmanager
 from contextvars import ContextVar
 from dataclasses import dataclass, field
 from typing import Final
 
+from zkp_nb.circuits.statement import Statement
 from zkp_nb.formats.output_rules.rule import AnyOutputRule, OutputRule, OutputRuleError
 from zkp_nb.notebook import session
+from zkp_nb.proving.bound_table import BoundTable
 from zkp_nb.proving.project import Project
 from zkp_nb.proving.project.outputs import OutputStep
+from zkp_nb.proving.project.released_tables import read_releases
 from zkp_nb.stories.in_notebook.publishing.exact_values import prefer_exact_values
+from zkp_nb.stories.in_notebook.publishing.reviewing import table_warnings
 from zkp_nb.stories.methods.proving.publishing import OutputTable
 
 _RULE: Final = ContextVar[OutputRule | None]("output_rule", default=None)
@@ -44,3 +48,6 @@ class WrittenTable(OutputTable):
 
     def _prepare_without_method(self, step: OutputStep) -> None:
         prefer_exact_values(step, self.frame, self.file)
+
+    def _review(self, statement: Statement, bound: Mapping[str, BoundTable]) -> list[str]:
+        return table_warnings(statement, bound, read_releases(self.project.folder), self.rule)

@@ -2,18 +2,16 @@
 
 from __future__ import annotations
 
-from collections.abc import Hashable, Iterable, Mapping, Sequence
-from contextlib import suppress
+from collections.abc import Hashable, Mapping, Sequence
 from typing import NamedTuple
 
-from zkp_nb.errors import StatementError, ZkpError
+from zkp_nb.errors import ZkpError
 from zkp_nb.formats.methods.document import Method
 from zkp_nb.formats.methods.headings import names_in_pandas
 from zkp_nb.formats.methods.output_rules import guarded_output, method_overlaps
 from zkp_nb.formats.methods.template import stated_categories
 from zkp_nb.formats.plan import operators as op
 from zkp_nb.progress import Progress
-from zkp_nb.proving.disclosure.small_cells import support_plan, warnings_about
 from zkp_nb.proving.evaluation.plans import (
     ConditionFailed,
     LoweredPlan,
@@ -34,7 +32,6 @@ from zkp_nb.stories.methods.evaluation.library_checks import library_errors
 from zkp_nb.stories.methods.evaluation.output_files import files_of
 from zkp_nb.stories.methods.evaluation.published import published_rows
 from zkp_nb.stories.methods.proving.sources import MethodSources
-from zkp_nb.verification.disclosure.small_groups import FEW_ROWS
 
 
 class CommittedOutput(NamedTuple):
@@ -42,7 +39,7 @@ class CommittedOutput(NamedTuple):
 
     Attributes:
         labels: how many of its last columns label the rows.
-        warnings: of cells that rest on few rows, and of doubtful bins, unless the handover was reviewed.
+        warnings: of doubtful bins, unless the handover was reviewed.
     """
 
     step: OutputStep
@@ -75,8 +72,7 @@ def commit_outputs(
     spellings = {name: (*names_in_pandas(method, name), "") for name in steps}
     instances = instantiate_outputs(method.outputs, tables, spellings)
     plans = {name: _unless_failed(instances[name], method, name) for name in steps}
-    supports = {} if is_reviewed else _support_plans(plans, tables)
-    results = _evaluate(plans, supports.values(), tables, known, progress)
+    results = _evaluate(plans, tables, known, progress)
     guards = _guards_across_outputs(method, plans, tables)
     errors = {} if is_reviewed else library_errors(method, plans, tables)
     outputs = {}
@@ -88,17 +84,14 @@ def commit_outputs(
         table = steps[name].commit_result(plan, result.table)
         own_guards = guards if name == guarded_output(method) else []
         claim = OutputClaim(plan, tables, table, method.rule, own_guards, published_rows(table.table, name))
-        counts = _count_small_cells(results.get(supports[name])) if name in supports else None
-        warnings = () if is_reviewed else warnings_about(name, counts)
-        if isinstance(error, DoubtfulOutput):  # Nothing can be left out now.
-            warnings = (*warnings, error.warning(name))
+        # Nothing can be left out now.
+        warnings = [error.warning(name)] if isinstance(error, DoubtfulOutput) else []
         outputs[name] = CommittedOutput(steps[name], result, claim, labels[name], warnings)
     return outputs
 
 
 def _evaluate(
     plans: Mapping[str, op.Project],
-    supports: Iterable[op.Project],
     tables: Tables,
     known: Mapping[Hashable, Result],
     progress: Progress | None,
@@ -112,7 +105,7 @@ def _evaluate(
             progress("Computing the results", sum(plan in computed for plan in plans.values()), len(plans))
         return result
 
-    wanted = [plan for plan in (*plans.values(), *supports) if plan.columns]
+    wanted = [plan for plan in plans.values() if plan.columns]
     results: dict[op.Project, Result | ZkpError] = {}
     if known:
         results = {plan: known[key] for plan in wanted if (key := key_on(plan, tables)) in known}
@@ -131,23 +124,3 @@ def _guards_across_outputs(method: Method, plans: Mapping[str, op.Project], tabl
     overlaps = method_overlaps(method, {name: stated_categories(plan) for name, plan in plans.items()})
     check_overlaps(overlaps, tables)
     return [overlap.guard for overlap in overlaps]
-
-
-def _support_plans(plans: Mapping[str, op.Project], tables: Tables) -> dict[str, op.Project]:
-    schemas = {name: table.data_names for name, table in tables.items()}
-    supports = {}
-    for name, plan in plans.items():
-        with suppress(StatementError, RecursionError):
-            supports[name] = support_plan(plan, [column.name for column in plan.columns], schemas)
-    return supports
-
-
-def _count_small_cells(supports: Result | ZkpError | None) -> dict[str, int] | None:
-    """By column; None if they could not be counted. An output of labels and constants has no `supports`."""
-    if isinstance(supports, ZkpError):
-        return None
-    counts: dict[str, int] = dict.fromkeys(supports.columns, 0) if supports else {}
-    for row in supports.cells if supports else ():
-        for name, rows in zip(counts, row, strict=True):
-            counts[name] += isinstance(rows, int) and rows < FEW_ROWS
-    return {name: cells for name, cells in counts.items() if cells}

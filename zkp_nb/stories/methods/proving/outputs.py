@@ -16,6 +16,7 @@ from zkp_nb.formats.records import DatasetRecord
 from zkp_nb.ledger import Ledger
 from zkp_nb.progress import Progress
 from zkp_nb.proving.disclosure.merging import merged_disclosure
+from zkp_nb.proving.evaluation.plans import Tables
 from zkp_nb.proving.project import Project
 from zkp_nb.proving.project.output_rules import padding_for
 from zkp_nb.proving.statements.plans import settings
@@ -43,7 +44,7 @@ class ProvingOptions:
     """What is known of a method before its proof, and who follows the work.
 
     Attributes:
-        review: the warnings of the handover's review, which replace a count of the rows behind each cell.
+        review: the warnings of the handover's review; None if that did not cover every figure.
         accepts_deviations: see `Batches`.
         finished: the receipts of an interrupted run, which are reused and added to.
         announce: gets sentences on the work ahead.
@@ -58,12 +59,18 @@ class ProvingOptions:
 
 
 def prove_outputs(
-    project: Project, method: Method, frames: Mapping[str, object], folder: Path, options: ProvingOptions
+    project: Project,
+    method: Method,
+    frames: Mapping[str, object],
+    folder: Path,
+    options: ProvingOptions,
+    review_outputs: Callable[[Method, Tables], Sequence[str]],
 ) -> ProvenOutputs:
     """Writes each file of a method below a folder, with the receipts of its tables.
 
     Args:
         frames: the table that the project has adopted as each source.
+        review_outputs: returns the warnings of a privacy review, if the options have none.
 
     Raises:
         MethodError: a source is missing, or an output cannot be proven.
@@ -86,6 +93,9 @@ def prove_outputs(
                 progress,
                 is_reviewed=options.review is not None,
             )
+            review = options.review
+            if review is None:
+                review = review_outputs(method, next(iter(outputs.values())).claim.tables)
             writer = _Writer(method, folder, outputs)
             for receipt in finished.reusable(outputs) if finished else ():
                 writer.add(receipt)
@@ -106,9 +116,7 @@ def prove_outputs(
                     finished.keep(receipt)
                 writer.add(receipt)
         paths, disclosed = writer.write_files()
-        return ProvenOutputs(
-            paths, replace(disclosed, warnings=(*disclosed.warnings, *(options.review or ())))
-        )
+        return ProvenOutputs(paths, replace(disclosed, warnings=(*disclosed.warnings, *review)))
     except ProvingInterrupted:
         raise
     except ZkpError as error:
@@ -160,7 +168,7 @@ class _Writer:
             place.parent.mkdir(parents=True, exist_ok=True)
             self._paths.append(receipt.save(f"{place}{SUFFIX}"))
         warnings = tuple(warning for name in values for warning in self._outputs[name].warnings)
-        receipt = replace(receipt, notes=replace(receipt.notes, small_cells=warnings))
+        receipt = replace(receipt, notes=replace(receipt.notes, review=warnings))
         # Its properties are read from its circuits, which later proofs push out of the cache.
         self._disclosures.append(merged_disclosure([receipt.disclosed]))
 

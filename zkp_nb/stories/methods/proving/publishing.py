@@ -2,7 +2,8 @@
 
 from __future__ import annotations
 
-from collections.abc import Callable, Iterator, Sequence
+from abc import ABC, abstractmethod
+from collections.abc import Callable, Iterator, Mapping, Sequence
 from concurrent.futures import Future, ThreadPoolExecutor
 from contextlib import AbstractContextManager, contextmanager, nullcontext
 from dataclasses import dataclass, field, replace
@@ -21,7 +22,7 @@ from zkp_nb.formats.published import PublishedValues, Rows
 from zkp_nb.formats.records import DatasetRecord
 from zkp_nb.ledger import Ledger
 from zkp_nb.progress import Progress
-from zkp_nb.proving.disclosure.small_cells import small_cell_warnings
+from zkp_nb.proving.bound_table import BoundTable
 from zkp_nb.proving.planner.fitting import Planned
 from zkp_nb.proving.project import Project
 from zkp_nb.proving.project.output_rules import padding_for
@@ -50,7 +51,7 @@ def runnable_method(source: AnyMethod) -> Method:
 
 
 @dataclass(frozen=True, eq=False)
-class OutputTable:
+class OutputTable(ABC):
     """A frame, the file that it was written to, and what computed it. Without a frame, a method computes it."""
 
     file: Path
@@ -92,25 +93,25 @@ class OutputTable:
         """
         outputs: list[tuple[DatasetRecord, Rows]] = []
         statements: list[Statement] = []
-        warnings: list[Future[tuple[str, ...]]] = []
+        warnings: list[Future[list[str]]] = []
 
         def read_values(record: DatasetRecord, table: Table) -> None:
             rows = published_rows(table, self.name)
             (check_file or partial(check_published_file, self.file))(record, rows)
             outputs.append((record, rows))
 
-        def count_small_cells(statement: Statement) -> None:
+        def start_review(statement: Statement) -> None:
             statements.append(statement)
             tables = self.project.workspace.tables
             bound = {table: tables.bound_table(table) for table in (*statement.inputs, *statement.outputs)}
-            warnings.append(thread.submit(small_cell_warnings, statement, bound.__getitem__))
+            warnings.append(thread.submit(self._review, statement, bound))
 
         labels = len(index_columns(as_frame(self.frame))) if labels is None else labels
         with self.lock, ThreadPoolExecutor(1) as thread:
             # A proof may rely on the values only if the ledger adds them to its receipts, which a server cannot.
             store = ledger.published if isinstance(ledger := self.project.ledger, Ledger) else None
             with publishing_values() if store else nullcontext():
-                receipt = self.prove(method, progress, read_values, count_small_cells)
+                receipt = self.prove(method, progress, read_values, start_review)
             ((record, rows),) = outputs
             opening = self.project.opening(Dataset(record, receipt), progress)
             values = PublishedValues(rows=rows, labels=labels, seed=opening.seed, proof=opening.proof)
@@ -118,7 +119,7 @@ class OutputTable:
             if store:
                 store.keep(file)
             note_release(self.project.folder, record, statements[0], file.records())
-        return replace(receipt, file=file, notes=replace(receipt.notes, small_cells=warnings[0].result()))
+        return replace(receipt, file=file, notes=replace(receipt.notes, review=tuple(warnings[0].result())))
 
     def prove(
         self, method: Method | None, progress: Progress | None,
@@ -150,8 +151,13 @@ class OutputTable:
         (planned,) = build_circuits(claims, lambda circuit: circuit.plans[self.name], refuse)
         return planned
 
+    @abstractmethod
     def _prepare_without_method(self, step: OutputStep) -> None:
-        """Lets a subclass adjust the step of a frame that is published by its own code."""
+        """Adjusts the step of a frame that is published by its own code."""
+
+    @abstractmethod
+    def _review(self, statement: Statement, bound: Mapping[str, BoundTable]) -> list[str]:
+        """Returns the warnings on its values, given the statement's tables. It runs in a thread beside the proof."""
 
     @contextmanager
     def step(self, method: Method | None, progress: Progress | None) -> Iterator[OutputStep]:
