@@ -40,6 +40,12 @@ export function addDeliveryForm(
       submit();
     }
   });
+  form.addEventListener('keydown', event => {
+    if (event.key === 'Escape') {
+      event.stopPropagation();
+      cancel();
+    }
+  });
   const actions = add(form, 'div');
   const confirm = button(actions, 'Write the folder', submit);
   confirm.classList.add('zkp-main');

@@ -2,8 +2,10 @@
 
 import { Notification, type ISessionContext } from '@jupyterlab/apputils';
 import type { INotebookTracker, NotebookPanel } from '@jupyterlab/notebook';
+import type { JSONObject } from '@lumino/coreutils';
 import { Signal, type ISignal } from '@lumino/signaling';
 
+import { cardKeys, updateCards } from './cards';
 import { KernelGraph } from './kernelgraph';
 import { ASK, type IQuestion } from './trail';
 
@@ -55,17 +57,19 @@ export class Graphs {
     if (this._all.has(session)) {
       return; // another view of the same notebook
     }
-    const graph = new KernelGraph(session);
-    this._all.set(session, graph);
     const { context } = panel;
-    const describe = () => {
-      const cells = [...context.model.cells].filter(cell => cell.type === 'code').map(cell => cell.id);
-      graph.describe(context.localPath, cells);
-    };
+    const graph = new KernelGraph(session, () => (context.isReady ? described(context) : {}));
+    this._all.set(session, graph);
+    // Merging or moving cells takes several changes, and the kernel must not hear of the states in between.
+    const describe = afterChanges(() => graph.isDisposed || graph.describe());
+    const followCards = afterChanges(() => graph.isDisposed || graph.followCards(cardKeys(context.model)));
     void context.ready.then(() => {
       context.pathChanged.connect(describe, graph);
       context.model.cells.changed.connect(describe, graph);
+      context.model.contentChanged.connect(followCards, graph);
+      graph.worded.connect((_, trails) => updateCards(context.model, trails));
       describe();
+      followCards();
     });
     graph.changed.connect(() => {
       if (graph === this.current) {
@@ -79,6 +83,29 @@ export class Graphs {
     });
     this._changed.emit();
   }
+}
+
+function described({ localPath, model }: NotebookPanel['context']): JSONObject {
+  const cells = [...model.cells].filter(cell => cell.type === 'code');
+  return {
+    notebook: localPath,
+    cells: cells.map(cell => cell.id),
+    code: cells.map(cell => cell.sharedModel.getSource())
+  };
+}
+
+/** Returns a function that does some work once, after all calls of the same turn of the event loop. */
+function afterChanges(work: () => void): () => void {
+  let isDue = false;
+  return () => {
+    if (!isDue) {
+      isDue = true;
+      queueMicrotask(() => {
+        isDue = false;
+        work();
+      });
+    }
+  };
 }
 
 function goToCell({ content }: NotebookPanel, id: string): void {

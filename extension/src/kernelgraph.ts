@@ -1,8 +1,8 @@
-// The provenance graph of one kernel, as the kernel tells it through a comm (`zkp_nb/notebook/graphcomm.py`).
+// The graph, the status and the cards of one kernel, as the kernel tells it through a comm (`zkp_nb/notebook/graphcomm.py`).
 
 import type { ISessionContext } from '@jupyterlab/apputils';
 import type { Kernel, KernelMessage } from '@jupyterlab/services';
-import type { JSONObject } from '@lumino/coreutils';
+import { JSONExt, type JSONObject, type JSONValue } from '@lumino/coreutils';
 import type { IDisposable } from '@lumino/disposable';
 import { Signal, type ISignal } from '@lumino/signaling';
 import type { IGraph } from '../../zkp_nb/views/static/graph.js';
@@ -14,7 +14,7 @@ import type { IAnswer } from './trail';
 /** Name of the comm's target; the kernel opens the comm at `%load_ext zkp_nb`. */
 export const TARGET = 'zkp_nb.graph';
 
-const SAVED_GRAPH = '__import__("importlib").import_module("zkp_nb.notebook.graphcomm").saved_graph()';
+const SAVED_GRAPH = '__import__("importlib").import_module("zkp_nb.notebook.graphcomm").saved_graph';
 
 /** The id of a cell, and its name such as "cell 7". */
 export type ICell = readonly [id: string, place: string];
@@ -37,14 +37,19 @@ export class KernelGraph implements IDisposable {
   private _problem: ICell | null = null;
   private _wanted = false;
   private _whole = false;
-  private _notebook: JSONObject | null = null;
+  private _cards: JSONValue[] = [];
   // Other pages of this kernel get the answers too, so the numbers begin at a random one.
   private _lastQuestion = Math.floor(Math.random() * 2 ** 40);
   private readonly _waiting = new Map<number, (answer: IAnswer) => void>();
   private readonly _changed = new Signal<this, void>(this);
+  private readonly _worded = new Signal<this, readonly JSONObject[]>(this);
   private _disposed = false;
 
-  constructor(private readonly _session: ISessionContext) {
+  /** `_notebook` gives the notebook's name, and the ids and the code of its cells; nothing until it is loaded. */
+  constructor(
+    private readonly _session: ISessionContext,
+    private readonly _notebook: () => JSONObject
+  ) {
     _session.kernelChanged.connect(this._attach, this);
     _session.statusChanged.connect(this._onStatus, this);
     this._attach();
@@ -53,6 +58,11 @@ export class KernelGraph implements IDisposable {
   /** Emitted when there is another graph, or none any more. */
   get changed(): ISignal<this, void> {
     return this._changed;
+  }
+
+  /** Emitted with the trails that the kernel has now for the cards that it follows. */
+  get worded(): ISignal<this, readonly JSONObject[]> {
+    return this._worded;
   }
 
   get isDisposed(): boolean {
@@ -74,7 +84,7 @@ export class KernelGraph implements IDisposable {
     return this._comm === null ? '' : this._server;
   }
 
-  /** The first cell with a step that is not exact. */
+  /** The cell to run again, or else the first with a step that is not exact. */
   get problem(): ICell | null {
     return this._comm === null ? null : this._problem;
   }
@@ -106,10 +116,21 @@ export class KernelGraph implements IDisposable {
     }
   }
 
-  /** Tells the kernel the notebook's name and the ids of its code cells, by which it knows its own steps. */
-  describe(name: string, cells: string[]): void {
-    this._notebook = { notebook: name, cells };
-    this._send(this._notebook);
+  /** Tells the kernel what the notebook has now, by which it knows its own steps. */
+  describe(): void {
+    this._send(this._notebook());
+    if (this._comm === null) {
+      this._saved = this._saved && undefined;
+      void this._askForSaved();
+    }
+  }
+
+  /** Tells the kernel which cards to keep up to date, unless it knows. */
+  followCards(cards: JSONValue[]): void {
+    if (!JSONExt.deepEqual(cards, this._cards)) {
+      this._cards = cards;
+      this._send({ cards });
+    }
   }
 
   /** Asks for the receipt of an entry of the log, which is saved when it comes. */
@@ -170,11 +191,13 @@ export class KernelGraph implements IDisposable {
       if ((await kernel.info).language_info.name !== 'python') {
         return;
       }
+      // A JSON string is also a string of Python.
+      const described = JSON.stringify(JSON.stringify(this._notebook()));
       const request = {
         code: '',
         silent: true,
         stop_on_error: false,
-        user_expressions: { graph: SAVED_GRAPH }
+        user_expressions: { graph: `${SAVED_GRAPH}(${described})` }
       };
       const { content } = await kernel.requestExecute(request).done;
       const value =
@@ -195,10 +218,7 @@ export class KernelGraph implements IDisposable {
     this._graph = null;
     comm.onMsg = message => this._onMessage(message);
     comm.onClose = () => this._lose(comm);
-    if (this._notebook !== null) {
-      this._send(this._notebook);
-    }
-    this._tellWanted();
+    this._send({ ...this._notebook(), cards: this._cards, show: this._wanted, whole: this._whole });
     this._changed.emit();
   }
 
@@ -231,6 +251,9 @@ export class KernelGraph implements IDisposable {
     this._problem = data.problem ?? null;
     this._away = content.data.away === true;
     this._limited = content.data.limited === true;
+    if (Array.isArray(content.data.cards)) {
+      this._worded.emit(content.data.cards as JSONObject[]);
+    }
     this._changed.emit();
   }
 

@@ -15,7 +15,7 @@ import { addTrailButtons, showTrail, trailOf } from './trail';
 export const RECEIPT_TYPE = 'application/vnd.zkp.receipt+json';
 
 /** MIME type of the owner's notes beside a receipt, such as why a column is not proven. */
-const NOTES_TYPE = 'application/vnd.zkp.notes+json';
+export const NOTES_TYPE = 'application/vnd.zkp.notes+json';
 
 /**
  * Has the style sheet write "receipt checked" into the margin, where nothing that an output holds can write. It is an
@@ -45,7 +45,10 @@ export class ReceiptOutput extends Widget implements IRenderMime.IRenderer {
       if (turn === this._latest) {
         const trail = trailOf((model.data[NOTES_TYPE] as { trail?: unknown } | null | undefined)?.trail);
         const next = trail.grade === '' ? (view.next ?? []) : [];
-        const card = receiptCard(this.node, { kind: 'checked', view: view.ok ? { ...view, next } : view });
+        // The server does not know who has signed. The mark in the margin stays the server's own.
+        const signers = model.trusted && trail.isUnderSignersSetup ? view.if_signers : undefined;
+        const shown = view.ok ? { ...view, ...signers, next } : view;
+        const card = receiptCard(this.node, { kind: 'checked', view: shown });
         if (view.ok) {
           // Above the figures, since a note may say that their column has no proven origin.
           const figures = card.children.item(1);
@@ -59,7 +62,7 @@ export class ReceiptOutput extends Widget implements IRenderMime.IRenderer {
             card.insertBefore(add(card, 'p', text, 'zkp-quiet'), card.querySelector(':scope > details'));
           }
           showTrail(card, trail, model.trusted);
-          const hasGap = !['', 'committed', 'proven'].includes(trail.grade);
+          const hasGap = trail.isOutdated || !['', 'committed', 'proven'].includes(trail.grade);
           this.node.setAttribute(CHECKED, hasGap ? 'partly' : view.tone);
           const actions = add(card, 'div');
           addTrailButtons(actions, add(card, 'div', undefined, 'zkp-card-reply'), trail);

@@ -23,6 +23,7 @@ declare module '*/static/receipt.js' {
     readonly checks: readonly Row[];
     readonly warnings: readonly string[];
     readonly trust: readonly string[];
+    readonly if_signers?: Pick<IReceiptView, 'label' | 'tone' | 'trust'>;
     readonly next?: readonly string[];
     readonly facts?: readonly Row[];
     readonly disclosed?: readonly Row[];

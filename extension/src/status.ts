@@ -21,7 +21,7 @@ export class StatusItem extends Widget {
     this._button.title = 'Show where the frames came from';
     this._button.addEventListener('click', open);
     this._problem = add(this.node, 'button');
-    this._problem.title = 'Go to the first cell with a step that is not exact';
+    this._problem.title = 'Go to the cell to run again, or to the first with a step that is not exact';
     this._problem.addEventListener('click', () => _graphs.goToCell(_graphs.current?.problem?.[0] ?? ''));
     _graphs.changed.connect(this._show, this);
     this._show();

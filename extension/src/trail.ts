@@ -17,6 +17,8 @@ export interface ITrail {
   readonly problem: string;
   readonly cellId: string;
   readonly reservation: string;
+  readonly trust: string;
+  readonly isUnderSignersSetup: boolean;
   readonly isDraft: boolean;
   readonly isOutdated: boolean;
   readonly hasFacts: boolean;
@@ -48,7 +50,7 @@ const BADGES = {
   asserted: ['~', 'not proven'],
   unchecked: ['?', 'not checked']
 } as const;
-const NO_KERNEL = 'This needs the kernel of the notebook. Run `%load_ext zkp_nb` first.';
+const NO_KERNEL = 'This needs the kernel of the notebook. Run the cells again, down to this one.';
 const NOT_CHECKED = 'The trail is according to the notebook. Only its last receipt is checked here.';
 
 /** Reads a trail from an output, which anybody may have written. */
@@ -65,6 +67,8 @@ export function trailOf(data: unknown): ITrail {
     problem: text(fields.problem),
     cellId: text(fields.cell_id),
     reservation: text(fields.reservation),
+    trust: text(fields.trust),
+    isUnderSignersSetup: fields.is_under_signers_setup === true,
     isDraft: fields.is_draft === true,
     isOutdated: fields.is_outdated === true,
     hasFacts: fields.has_facts !== false,
@@ -92,6 +96,9 @@ export function showTrail(card: HTMLElement, trail: ITrail, isTrusted: boolean):
   prose(line, 'span', trail.sentence);
   for (const warning of [trail.problem, trail.reservation].filter(Boolean)) {
     prose(block, 'p', warning, 'zkp-warning');
+  }
+  if (trail.trust !== '') {
+    prose(block, 'p', trail.trust, 'zkp-quiet');
   }
   const receipt = [...card.children].filter(part => part !== block && part !== details);
   card.prepend(block);

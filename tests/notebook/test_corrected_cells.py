@@ -3,70 +3,17 @@
 import pytest
 
 from tests.notebook.graph_words_helpers import rows
-from zkp_nb.notebook import session, shell
-from zkp_nb.notebook.graphcomm import GraphComm
-from zkp_nb.notebook.shell import hear_of_notebook, watch_cells
+from tests.notebook.page_helpers import READ, frames, outdated
+from tests.notebook.page_helpers import page as page
+from zkp_nb.notebook import session
+from zkp_nb.notebook.shell import hear_of_notebook
 from zkp_nb.views import graph_log
 from zkp_nb.views.cards import NOTES_TYPE, receipt_bundle
 from zkp_nb.views.conditions import condition_in
-from zkp_nb.views.graph_words import GraphWords, count_words
 from zkp_nb.views.graphview import graph_json
 from zkp_nb.views.markup import to_html
 
-READ = "df = pd.read_csv('loans.csv')"
 SELECT = "train = kept[['age', 'grade']]"
-
-
-class Page:
-    """Runs cells with ids, as JupyterLab does, and keeps what the kernel tells it."""
-
-    def __init__(self, notebook):
-        self.notebook, self.told = notebook, {}
-        self.comm = GraphComm(self)
-
-    def on_msg(self, callback):
-        pass
-
-    def send(self, data):
-        self.told = data
-
-    def run(self, **cells):
-        for cell_id, code in cells.items():
-            assert self.notebook.shell.run_cell(code, True, cell_id=cell_id).success
-        self.notebook.run("%zkp_track wait")
-
-    def restart(self):
-        self.notebook.run("%zkp_track off\n%reset -f")
-        session.close()
-        session.tracking = None
-        self.notebook.shell.events.unregister("pre_run_cell", shell._remember)
-        watch_cells(self.notebook.shell)
-
-    def counts(self):
-        """The words of the status bar, which the graph must share."""
-        self.comm._tracker = session.tracking
-        self.comm.tell()
-        words = count_words(self.told["counts"])
-        assert words == GraphWords(session.graph().read()).counts()
-        return words
-
-
-def frames():
-    return [(node["variable"], node["rows"]) for node in session.graph().to_json()["nodes"]]
-
-
-def outdated():
-    return {node.name: node.outdated for node in session.graph().read().nodes if node.outdated}
-
-
-@pytest.fixture
-def page(notebook, loans, monkeypatch, tmp_path):
-    monkeypatch.setenv("JPY_SESSION_NAME", str(tmp_path / "Untitled.ipynb"))
-    loans.to_csv("loans.csv", index=False)
-    page = Page(notebook)
-    page.run(start="import pandas as pd, zkp_nb as zkp\n%zkp_track on", read=READ)
-    yield page
-    notebook.run("%zkp_track off")
 
 
 @pytest.mark.slow("workflows")
@@ -100,7 +47,7 @@ def test_a_corrected_cell_outdates_its_followers_and_then_replaces_them(page):
 def test_a_followed_remedy_takes_the_weak_step_away(page):
     page.run(sample="some = df.sample(20)")
     assert page.counts() == "1 weak step"
-    assert page.told["problem"] == ["sample", "cell 5"]
+    assert page.told["problem"] == ("sample", "cell 5")
     page.run(sample="some = df.sample(20, random_state=1)")
     assert page.counts() == "1 exact step"
     assert page.told["problem"] is None
@@ -150,7 +97,7 @@ def test_a_deleted_cell_and_a_renamed_variable_are_gone(page):
     hear_of_notebook("Untitled.ipynb", ["start", "read", "filter", "select"])
     page.run(filter="kept = df[df.age >= 30]", select=SELECT)
     hear_of_notebook("Untitled.ipynb", ["start", "read", "select"])
-    assert "is deleted" in outdated()["train"]
+    assert outdated()["train"].startswith("no cell makes `kept` any more.")
     page.run(select="features = df[['age']]")
     assert frames() == [("df", "40"), ("features", "40")]
 

@@ -28,10 +28,12 @@ from zkp_nb.notebook.trails import collect_trail, preview_of
 from zkp_nb.table import from_frame
 from zkp_nb.table.frames import is_matrix, is_series
 from zkp_nb.verification.auditing.versions import split_version
+from zkp_nb.views.graph_words import GraphWords
 from zkp_nb.views.markup import Element, element, prose
 from zkp_nb.views.page.trail_page import trail_page
 
 _FOLDER: Final = "delivery"
+_NO_VARIABLE: Final = "No variable holds the values of this table."
 
 
 class TrailFile(NamedTuple):
@@ -54,23 +56,33 @@ class DeliveryOffer(NamedTuple):
 
 
 def offer_delivery(dataset_id: str) -> DeliveryOffer:
-    """Offers the notebook's frames. That of a dataset is chosen, with those that its statement made beside it.
+    """Offers the notebook's frames. That of a dataset is chosen, with the other parts of its split or its statement.
 
     Raises:
         StatementError: no variable has its values any more.
     """
     tables = _deliverable()
     name = _variable_with(dataset_id, tables)
+    if name is None:
+        raise StatementError(_NO_VARIABLE, todo="Run the cells again, down to this one.")
     statements = (
         written_by(statement) for code in reversed(cells()) for statement in statements_of(code)[::-1]
     )
     chosen = next((names for names in statements if name in names), {name})
+    chosen.update(filter(None, (_variable_with(part, tables) for part in _other_parts(dataset_id))))
     others = [variable for variable in reversed(tables) if variable not in chosen]
     offered = [*(variable for variable in tables if variable in chosen), *others][:MAX_FILES]
     frames = [
         (variable, count_of(tables[variable].shape[0], "row"), variable in chosen) for variable in offered
     ]
     return DeliveryOffer(_free_folder(chosen), frames)
+
+
+def _other_parts(dataset_id: str) -> list[str]:
+    """Returns the ids of the other parts of a dataset's split, as the graph shows them."""
+    graph = session.graph().read()
+    node = next((node for node in graph.nodes if node.id == dataset_id), None)
+    return [part for part in GraphWords(graph).parts_beside(node) if part != dataset_id] if node else []
 
 
 def _free_folder(names: Collection[str]) -> str:
@@ -117,11 +129,15 @@ def request_signature_of(dataset_id: str) -> Element:
         StatementError: neither a variable nor its file has its values any more.
     """
     tables = _deliverable()
-    try:
-        frame = tables[_variable_with(dataset_id, tables)]
-    except StatementError:
-        if (frame := _read_again(dataset_id)) is None:
-            raise
+    name = _variable_with(dataset_id, tables)
+    frame = _read_again(dataset_id) if name is None else tables[name]
+    if frame is None:
+        project = session.opened_project()
+        note = project and note_of(project, dataset_id)
+        place = f", in {note.place}" if note and note.place else ""
+        raise StatementError(
+            _NO_VARIABLE, todo=f"Call zkp.request_signature on the frame where it is made{place}."
+        )
     request = zkp_nb.request_signature(frame)
     return element("div", (element("p", prose(line)) for line in request.lines()))
 
@@ -146,7 +162,7 @@ def _reading_calls(code: Sequence[str]) -> set[str]:
     return {ast.unparse(call) for statement in statements for call in reading_calls(statement)}
 
 
-def _variable_with(dataset_id: str, tables: Mapping[str, Any]) -> str:
+def _variable_with(dataset_id: str, tables: Mapping[str, Any]) -> str | None:
     """Returns a variable that holds the values of a dataset, preferably the one that it is named after."""
     project = session.opened_project()
     digest = project._digest_of(dataset_id) if project else None
@@ -158,9 +174,4 @@ def _variable_with(dataset_id: str, tables: Mapping[str, Any]) -> str:
             with suppress(TableError):
                 if tables[name].shape[0] <= record.n_rows and from_frame(tables[name]).digest == digest:
                     return name
-    note = project and note_of(project, dataset_id)
-    place = f", in {note.place}" if note and note.place else ""
-    raise StatementError(
-        "No variable holds the values of this table.",
-        todo=f"Call zkp.request_signature on the frame where it is made{place}.",
-    )
+    return None

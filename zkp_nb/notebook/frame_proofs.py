@@ -342,9 +342,11 @@ def _proven_by_tracking(frame: object) -> Receipt | None:
         return step.receipt
     tracker = session.current_tracker()
     version = tracker.version_of(frame) if tracker and tracker.on else ""
-    if isinstance(version, str) or version.state != "proven" or id(frame) not in version.explained:
+    if isinstance(version, str) or id(frame) not in version.explained:
         return None
-    return version.receipt
+    # A signed or a received frame has no step here. Proving its code would only assert that it was read.
+    is_given = version.dataset and version.dataset.id in session.project()._setups.signed.by_id()
+    return version.receipt if version.state == "proven" or is_given else None
 
 
 def _lacks_a_table(receipt: Receipt, query: Queried) -> bool:

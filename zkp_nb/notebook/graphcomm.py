@@ -1,15 +1,17 @@
-"""The graph for the Jupyter extension's side panel, through a comm that `%load_ext zkp_nb` opens.
+"""Tells the Jupyter extension the state of the notebook, through a comm that `%load_ext zkp_nb` opens.
 
-The kernel pushes an update at each change, so the graph also grows during a long cell: the numbers of proven,
-asserted and pending frames, and the graph itself while the panel is shown. A page that loads later finds the
-comm by its target name. Outside a kernel this costs nothing.
+The kernel pushes an update at each change, so the views also follow a long cell. One `NotebookNow` gives the graph, the
+status that is counted from that graph, and the trails of the cards on the page, and all three travel in one message.
+Between two such messages, the status counts the steps that tracking has queued or finished since. A page that loads
+later finds the comm by its target name. Outside a kernel this costs nothing.
 
 The kernel's main thread never asks a server here, since all cells would wait with it.
 
     kernel to page: {"counts": {state: number}, "server": url, "away": bool, "limited": bool,
-        "problem": [cell id, place] or null},
-                    while it is shown with "graph" (`graph_json`); {"receipt": entry} with the bytes of the `.zkp` file
-    page to kernel: {"show": bool, "whole": bool}, {"receipt": entry}, {"notebook": file name, "cells": [id]}
+        "problem": [cell id, place] or null}, mostly with "cards" (each a `CardTrail`), and while the panel is shown
+                    with "graph" (`graph_json`); {"receipt": entry} with the bytes of the `.zkp` file
+    page to kernel: {"show": bool, "whole": bool}, {"receipt": entry}, {"cards": [`CardKey`]},
+                    {"notebook": file name, "cells": [id], "code": [source]}
 
 The buttons of cards use it too:
 
@@ -21,9 +23,10 @@ The buttons of cards use it too:
 
 from __future__ import annotations
 
+import json
 import re
-from collections import Counter
-from collections.abc import Callable, Iterable
+import threading
+from collections.abc import Callable, Mapping, Sequence
 from contextlib import closing, suppress
 from dataclasses import dataclass
 from functools import partial
@@ -33,27 +36,26 @@ from typing import TYPE_CHECKING, Any, Final
 from zkp_nb.errors import LedgerError, ZkpError
 from zkp_nb.notebook import session
 from zkp_nb.notebook.errands import Errands
-from zkp_nb.notebook.noting import placed
+from zkp_nb.notebook.join_partners import with_partners
+from zkp_nb.notebook.live_cards import LiveCards
 from zkp_nb.notebook.own_frames import notebook_now
 from zkp_nb.notebook.server_watch import ServerWatch
-from zkp_nb.notebook.shell import corrections, hear_of_notebook
+from zkp_nb.notebook.shell import corrections, hear_of_notebook, latest_number
+from zkp_nb.notebook.signature_watch import SignatureWatch
 from zkp_nb.notebook.tracking.tracker import Tracker, current
 from zkp_nb.proving.project import Project, project_folder
 from zkp_nb.proving.project.folders import LEDGER_FILE
 from zkp_nb.util.interruption import impatiently
-from zkp_nb.verification.trails.step_counts import count_steps
-from zkp_nb.views.graph import Graph, Node, graph_of, node_id
-from zkp_nb.views.graph_words import count_states
+from zkp_nb.views.graph import Graph, Node, graph_of, node_id, unread_node
 from zkp_nb.views.graphview import graph_json
+from zkp_nb.views.status import status_of
 
 if TYPE_CHECKING:
     from zkp_nb.notebook.tracking.versions import Version
-    from zkp_nb.proving.vault.step_notes import StepNote
 
 TARGET: Final = "zkp_nb.graph"
 """Name of the comm's target."""
 
-_INEXACT: Final = ("weak", "asserted")
 _DATASET_ID: Final = re.compile("[0-9a-f]{64}")
 
 MAX_UNASKED: Final = 100
@@ -61,8 +63,16 @@ MAX_UNASKED: Final = 100
 cells that run now are done."""
 
 
+@dataclass(frozen=True)
+class _Drawn:
+    """The nodes of the last graph, and the state and the node that each tracked version had before it was read."""
+
+    nodes: Sequence[Node]
+    versions: Mapping[Version, tuple[str, str]]
+
+
 class GraphComm:
-    """Tells pages about this session's graph."""
+    """Tells pages about this session's notebook."""
 
     def __init__(self, comm: Any) -> None:
         self._comm = comm
@@ -70,15 +80,20 @@ class GraphComm:
         self._shown: bool | None = None
         self._has_page = False
         self._tracker: Tracker | None = None
-        self._stamp: object = None
+        self._ledger_stamp: object = None
+        self._corrections: object = corrections()
         self._told: dict[str, Any] = {}
         self._is_whole = False
-        self._untracked: tuple[Node, ...] = ()
+        self._drawn = _Drawn((), {})
+        self._cards = LiveCards()
+        # Several threads tell, and an older state must not arrive after a newer one.
+        self._reading, self._sending = threading.RLock(), threading.RLock()
         self._server_watch = ServerWatch(self._tell_of_server)
+        self._signature_watch = SignatureWatch(self._redraw)
         comm.on_msg(self._asked)
 
     def look(self, result: Any = None) -> None:
-        """After each cell: tells the page what has changed."""
+        """After each cell, once tracking has scanned it: tells the page what has changed."""
         # nbconvert and papermill send no cell ids, and show no panel.
         self._has_page |= bool(getattr(getattr(result, "info", None), "cell_id", None))
         tracker = current()
@@ -87,16 +102,26 @@ class GraphComm:
             tracker.listeners.append(self._redraw)
             tracker.counters.append(self._count)
         self._count()
-        if session.uses_server() and (self._has_page or self._shown is not None):
+        if not self._is_watched:
+            return
+        if session.uses_server():
             self._server_watch.start()
-        if self._is_watched:
-            self._read_ledger(self._tell_if_changed)
+        self._watch_signatures()
+        if corrections() != self._corrections:
+            self._corrections = corrections()
+            self._tell_at_once()
+        else:
+            self._read_ledger(self._tell_if_logged)
 
     def tell(self) -> None:
-        """Says what the graph is now."""
+        """Says what the graph, the status and the cards are now."""
         # Of a project that cannot be read, or a folder that is gone, the user's own verbs tell.
-        with suppress(ZkpError, OSError), impatiently():
-            self._send(self._state())
+        with self._reading, suppress(ZkpError, OSError), impatiently():
+            drawn, views = self._read_views()
+            with self._sending:
+                self._drawn = drawn
+                self._told = self._status()
+                self._comm.send(self._told | views)
 
     def close(self) -> None:
         """Ends it: nothing is said any more."""
@@ -104,27 +129,25 @@ class GraphComm:
             self._tracker.listeners.remove(self._redraw)
             self._tracker.counters.remove(self._count)
         self._server_watch.close()
+        self._signature_watch.close()
         self._errands.close()
         self._comm.close()
 
     @property
     def _is_watched(self) -> bool:
         """Whether a page may show something that is read from the ledger."""
-        if self._shown is None:
-            return self._has_page
-        if self._shown or not self._counts_versions:
-            return True
-        # A frame that begins here but has a step was made by another notebook, whose steps count too.
-        roots = (version for version in self._versions() if not version.parents)
-        return any(version.state in ("proven", "asserted") for version in roots)
+        return self._has_page or self._shown is not None
 
     @property
-    def _counts_versions(self) -> bool:
-        tracker = self._tracker
-        return tracker is not None and tracker.on and tracker.logs_steps and bool(tracker.versions())
+    def _is_tracking(self) -> bool:
+        return self._tracker is not None and self._tracker.on
 
     def _versions(self) -> list[Version]:
         return self._tracker.versions() if self._tracker else []
+
+    def _watch_signatures(self) -> None:
+        if project := session.opened_project():
+            self._signature_watch.start(project.folder)
 
     def _read_ledger(self, work: Callable[[], None]) -> None:
         if session.uses_server():
@@ -132,13 +155,22 @@ class GraphComm:
         else:
             work()
 
-    def _tell_if_changed(self) -> None:
+    def _tell_at_once(self) -> None:
+        """Tells of a change to the notebook. Tracking's thread would first finish its proof."""
+        if self._tracker is not None and self._is_tracking:
+            self._errands.add(self.tell)
+            if len(self._tracker.listeners) > 1:  # The others are graphs in outputs.
+                self._tracker.redraw_soon()
+        else:
+            self._read_ledger(self.tell)
+
+    def _tell_if_logged(self) -> None:
         # A folder that is gone is told of by the user's own verbs.
         with suppress(ZkpError, OSError):
-            stamp = self._log_size(), session.server_url(), [*self._tracked_state().items()], corrections()
-            if stamp != self._stamp:
-                self._stamp = stamp
-                if self._tracker is not None and self._tracker.on and not session.server_url():
+            stamp = self._log_size(), session.server_url(), self._is_tracking, len(self._versions())
+            if stamp != self._ledger_stamp:
+                self._ledger_stamp = stamp
+                if self._tracker is not None and self._is_tracking and not session.server_url():
                     self._tracker.redraw_soon()
                 else:
                     self.tell()
@@ -153,7 +185,7 @@ class GraphComm:
 
     def _tell_of_server(self) -> None:
         """Says at once that the server is away or back, and then redraws."""
-        self._send({**self._told, "server": session.server_url(), "away": self._is_server_away})
+        self._count()
         self._redraw()
 
     @property
@@ -165,47 +197,44 @@ class GraphComm:
             self.tell()
 
     def _count(self) -> None:
-        if (state := self._tracked_state()) and state != self._told:
-            self._send(state)
+        """Sends the status if it has changed. It is quick, and asks no server."""
+        with self._sending:
+            status = self._status()
+            if status != self._told and (self._told or status["counts"] or status["away"]):
+                self._told = status
+                self._comm.send(status)
 
-    def _tracked_state(self) -> dict[str, Any]:
-        """The state of the tracked steps, which needs no ledger. Empty unless tracking logs some."""
-        if self._tracker is None or not self._counts_versions:
-            return {}
-        present = self._tracker.present()
-        counts = count_steps((version.grade, version.draw) for version in present.versions)
-        counts += count_states(self._untracked) + Counter(outdated=len(present.outdated))
-        inexact = (version.note for version in present.versions if version.grade in _INEXACT)
-        return self._status(counts, (placed(note) for note in inexact if note))
-
-    def _status(self, counts: Counter[str], inexact: Iterable[StepNote | None]) -> dict[str, Any]:
-        notes = (note for note in inexact if note and note.cell_id and note.cell is not None)
-        first = min(notes, key=lambda note: note.cell or 0, default=None)
-        problem = first and [first.cell_id, f"cell {first.cell}"]
-        return {
-            "counts": counts,
-            "problem": problem,
+    def _status(self) -> dict[str, Any]:
+        """The status of the last graph, with what tracking has done since."""
+        drawn, now = self._drawn, self._marks()
+        changed = [version for version, mark in now.items() if drawn.versions.get(version) != mark]
+        gone = {mark[1] for version, mark in drawn.versions.items() if now.get(version) != mark}
+        gone.update(map(node_id, changed))
+        nodes = [node for node in drawn.nodes if node.id not in gone]
+        nodes += (unread_node(version, is_logged=True) for version in changed)
+        return status_of(nodes, latest_number)._asdict() | {
             "server": session.server_url(),
             "away": self._is_server_away,
             "limited": self._tracker is not None and self._tracker.is_rate_limited,
         }
 
-    def _send(self, state: dict[str, Any]) -> None:
-        self._told = {key: value for key, value in state.items() if key != "graph"}
-        self._comm.send(state)
+    def _marks(self) -> dict[Version, tuple[str, str]]:
+        return {version: (version.state, node_id(version)) for version in self._versions()}
 
-    def _state(self) -> dict[str, Any]:
+    def _read_views(self) -> tuple[_Drawn, dict[str, Any]]:
+        """Reads the state once, and returns the cards and any picture that follow from it."""
+        marks = self._marks()
+        is_drawn = self._shown is not False
         # A project is not made only because somebody looks.
-        view = None if self._tracker is None and self._log_size() == 0 else session.graph()
-        graph = view.read() if view else Graph(())
-        tracked = {*map(node_id, self._versions())}
-        self._untracked = tuple(node for node in graph.nodes if node.id not in tracked)
-        inexact = (node._note for node in graph.nodes if node.state in _INEXACT)
-        state = self._tracked_state() or self._status(count_states(graph.nodes), inexact)
-        if self._shown or (self._shown is None and len(graph.nodes) <= MAX_UNASKED):
-            read_whole = view.read_whole if view and self._is_whole else None
-            state["graph"] = graph_json(read_whole() if read_whole else graph)
-        return state
+        if self._tracker is None and self._log_size() == 0:
+            return _Drawn((), marks), {"graph": graph_json(Graph(()))} if is_drawn else {}
+        project, notebook, versions = session.project(), session.notebook(), [*marks]
+        graph = graph_of(project, versions, notebook=notebook)
+        views: dict[str, Any] = {"cards": self._cards.trails(project, notebook, graph)}
+        if self._shown or (is_drawn and len(graph.nodes) <= MAX_UNASKED):
+            shown = graph_of(project, versions, notebook=notebook, whole=True) if self._is_whole else graph
+            views["graph"] = graph_json(with_partners(shown, project) if self._shown else shown)
+        return _Drawn(graph.nodes, marks), views
 
     def _send_receipt(self, entry: int) -> None:
         with suppress(ZkpError, OSError):
@@ -235,6 +264,7 @@ class GraphComm:
         except Exception as error:  # noqa: BLE001 - the page waits for an answer, and the text may hold a value
             reply["error"] = f"A bug in zkp-nb stopped this ({type(error).__name__})."
         self._comm.send(reply, buffers=buffers)
+        self._watch_signatures()
 
     def _asked(self, message: Any) -> None:
         data = message["content"]["data"]
@@ -244,14 +274,25 @@ class GraphComm:
         entry = data.get("receipt")
         if isinstance(entry, int):
             self._read_ledger(partial(self._send_receipt, entry))
-        if isinstance(name := data.get("notebook"), str) and isinstance(cells := data.get("cells"), list):
-            hear_of_notebook(name, [*map(str, cells)])
-            self.look()
+        if isinstance(cards := data.get("cards"), list):
+            self._cards.follow(cards)
         if "show" in data:
             self._shown, self._is_whole = bool(data["show"]), bool(data.get("whole"))
             self._told = {}
             self._count()
-            self._read_ledger(self._redraw)
+        if _hear_of_cells(data) or "cards" in data or "show" in data:
+            self._has_page = True
+            self._corrections = None
+            self.look()
+
+
+def _hear_of_cells(data: Mapping[str, Any]) -> bool:
+    """Takes what a page says of its notebook, and returns whether it has said anything."""
+    match data:
+        case {"notebook": str(name), "cells": list(cells)}:
+            hear_of_notebook(name, [*map(str, cells)], [*map(str, data.get("code") or ())])
+            return True
+    return False
 
 
 @dataclass(frozen=True, repr=False)
@@ -264,11 +305,15 @@ class SavedGraphReply:
         return self.data
 
 
-def saved_graph() -> SavedGraphReply | None:
+def saved_graph(described: str = "{}") -> SavedGraphReply | None:
     """Returns the graph of the ledger in the project's folder, for a page whose kernel has not loaded the extension.
 
     It leaves the session as it is, since the first cell may yet choose another folder, a server or a policy.
+
+    Args:
+        described: as JSON, the page's message about its notebook.
     """
+    _hear_of_cells(json.loads(described))
     folder = project_folder()
     if not (folder / LEDGER_FILE).exists() or session.uses_server():
         return None
@@ -286,8 +331,17 @@ def open_comm(shell: Any) -> None:
         return
     from comm import create_comm
 
-    if _open is not None:
+    if _open is None:
+        shell.events.register("pre_run_cell", partial(_look_last, shell))
+    else:
         shell.events.unregister("post_run_cell", _open.look)
         _open.close()
     _open = GraphComm(create_comm(target_name=TARGET))
+    shell.events.register("post_run_cell", _open.look)
+
+
+def _look_last(shell: Any, info: object) -> None:
+    """Lets the comm look after tracking has scanned the cell. IPython calls hooks in the order of registration."""
+    assert _open is not None
+    shell.events.unregister("post_run_cell", _open.look)
     shell.events.register("post_run_cell", _open.look)

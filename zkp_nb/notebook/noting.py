@@ -28,6 +28,7 @@ from zkp_nb.notebook.code.step_code import (
     statements_in,
     text_read_by,
 )
+from zkp_nb.notebook.moved_code import cell_with
 from zkp_nb.notebook.shell import (
     cell_run,
     cells,
@@ -96,9 +97,22 @@ def noted_ids(project: Project) -> set[str]:
 
 def is_own(note: StepNote) -> bool:
     """Whether a note is of one of this notebook's cells. Another notebook may have had the same name."""
-    known = notebook_cells()
-    has_cell = known is None or not note.cell_id or note.cell_id in known
-    return note.notebook in notebook_paths() and has_cell and note.cell_id not in deleted_cells()
+    known, cell_id = notebook_cells(), _where_moved(note).cell_id
+    has_cell = known is None or not cell_id or cell_id in known
+    return note.notebook in notebook_paths() and has_cell and cell_id not in deleted_cells()
+
+
+def in_cell(note: StepNote, cell_id: str) -> StepNote:
+    """Returns a note for another cell of this notebook."""
+    number = latest_number(cell_id)
+    return replace(note, cell=number, first_cell=number, cell_id=cell_id)
+
+
+def _where_moved(note: StepNote) -> StepNote:
+    """Returns a note with the cell that has its code now, as after two cells were merged."""
+    is_here = note.cell_id and note.notebook in notebook_paths()
+    home = cell_with(note.code, note.cell_id) if is_here else None
+    return in_cell(note, home) if home and home != note.cell_id else note
 
 
 def placed(note: StepNote, *, is_replaced: bool = False) -> StepNote:
@@ -107,6 +121,7 @@ def placed(note: StepNote, *, is_replaced: bool = False) -> StepNote:
     Args:
         is_replaced: a later run of its cell has replaced its frame.
     """
+    note = _where_moved(note)
     number = latest_number(note.cell_id)
     if note.cell_id in deleted_cells():
         elsewhere = "a deleted cell"

@@ -19,6 +19,7 @@ from zkp_nb._registration import register_accessors
 from zkp_nb.errors import StatementError, interrupted
 from zkp_nb.notebook.derivations import forget_layouts
 from zkp_nb.notebook.iterations import note_iteration
+from zkp_nb.notebook.join_partners import with_partners
 from zkp_nb.notebook.noting import held_tables, note_new_tables
 from zkp_nb.notebook.own_frames import notebook_now
 from zkp_nb.notebook.shell import current_script, current_shell
@@ -44,7 +45,8 @@ if TYPE_CHECKING:
     from zkp_nb.notebook.tracking.tracker import Tracker
     from zkp_nb.proving import Prover
     from zkp_nb.verification.openings import Opening
-    from zkp_nb.views.trail_summary import Outdated, TrailSummary
+    from zkp_nb.views.notebook_now import NotebookNow
+    from zkp_nb.views.trail_summary import TrailSummary
 
 _projects: dict[Path, Project] = {}
 
@@ -322,12 +324,11 @@ def graph(frame: object | None = None) -> GraphView:
     def read(*, whole: bool = False) -> Graph:
         tracker = current_tracker()
         versions = tracker.versions() if tracker else ()
-        followed = versions if tracker and tracker.follows(current_shell()) else ()
         with impatiently():
-            opened = project()
-            return graph_of(opened, versions, about, notebook_now(opened, followed), whole=whole)
+            return graph_of(project(), versions, about, notebook(), whole=whole)
 
-    return GraphView(read, _receipt_of, _watch, None if about else partial(read, whole=True))
+    read_whole = None if about else partial(read, whole=True)
+    return GraphView(read, _receipt_of, _watch, read_whole, lambda graph: with_partners(graph, project()))
 
 
 def trail_of(receipt: Receipt) -> TrailSummary | None:
@@ -342,14 +343,14 @@ def trail_of(receipt: Receipt) -> TrailSummary | None:
     if opened is None or opened.ledger_id != receipt.ledger_id:
         return None
     with impatiently():
-        return summarize_trail(opened, receipt, outdated_frames())
+        return summarize_trail(opened, receipt, notebook())
 
 
-def outdated_frames() -> dict[str, Outdated]:
-    """By the id of each dataset that comes from a corrected cell, why it is out of date."""
+def notebook() -> NotebookNow:
+    """Returns the state of this session's notebook, from which cards, the graph and the status bar are drawn."""
     tracker = current_tracker()
-    outdated = tracker.present().outdated if tracker else {}
-    return {version.dataset.id: why for version, why in outdated.items() if version.dataset}
+    is_followed = tracker is not None and tracker.follows(current_shell())
+    return notebook_now(project(), tracker.versions() if tracker and is_followed else ())
 
 
 def _receipt_of(entry: int) -> bytes:

@@ -13,7 +13,7 @@ from contextvars import Context, ContextVar
 from dataclasses import dataclass, field
 from datetime import UTC, datetime
 from functools import lru_cache
-from itertools import islice
+from itertools import dropwhile, islice
 from traceback import walk_stack
 from types import FrameType, SimpleNamespace
 from typing import Any, Final, NamedTuple
@@ -37,6 +37,7 @@ class CellRun(NamedTuple):
     number: int | None = None
     cell_id: str = ""
     time: str = ""
+    has_failed: bool = False
 
 
 @dataclass
@@ -51,14 +52,18 @@ class _Page:
     """What the front end has said of its notebook.
 
     Attributes:
-        cells: the ids of its code cells; None if it has said nothing.
+        cells: the ids of its code cells, from the top; None if it has said nothing.
+        code: by those ids, if it has sent their code too. A cell that runs updates its own.
         earlier_cells, earlier_paths: all that it has had since this kernel started.
+        corrections: see `corrections`.
     """
 
     path: str = ""
-    cells: frozenset[str] | None = None
+    cells: tuple[str, ...] | None = None
+    code: dict[str, str] = field(default_factory=dict)
     earlier_cells: frozenset[str] = frozenset()
     earlier_paths: frozenset[str] = frozenset()
+    corrections: int = 0
 
 
 @dataclass(eq=False)
@@ -102,6 +107,9 @@ def watch_cells(shell: Any) -> None:
     _runs.clear()
     _numbers.clear()
     _runs.update((number + 1, CellRun(number)) for number in range(1, len(_cells)))
+    if _latest.is_running and len(_cells) in _runs:
+        request = getattr(shell, "parent_header", None) or {}
+        _note_run(len(_cells), len(_cells) - 1, request.get("metadata", {}).get("cellId"))
     _cells.extend(_silent_cell(shell.user_ns))
     shell.events.register("pre_run_cell", _remember)
     shell.events.register("post_run_cell", _note_end)
@@ -175,17 +183,38 @@ def cell_runs() -> dict[int, CellRun]:
     return {} if _script.get() else _runs.copy()
 
 
-def hear_of_notebook(name: str, cell_ids: Collection[str]) -> None:
+def hear_of_notebook(name: str, cell_ids: Sequence[str], sources: Sequence[str] = ()) -> None:
     """Takes the notebook's file name and cells from the front end. A kernel knows only the name that it began with."""
     global _page
     started_as = os.environ.get("JPY_SESSION_NAME", "")
     folder = os.path.dirname(started_as) if os.path.isabs(started_as) else current_shell().starting_dir
     _page = _Page(
         os.path.join(folder, os.path.basename(name)),
-        frozenset(cell_ids),
+        tuple(cell_ids),
+        dict(zip(cell_ids, map(_as_python, sources), strict=False)),
         _page.earlier_cells.union(cell_ids),
         _page.earlier_paths | {notebook_path()},
+        _page.corrections,
     )
+
+
+@lru_cache(maxsize=4096)
+def _as_python(source: str) -> str:
+    """Returns a cell as it would be in `cells`, or as it is if IPython cannot read it."""
+    try:
+        return untimed(current_shell().input_transformer_manager.transform_cell(source))
+    except SyntaxError, ValueError, RuntimeError:
+        return source
+
+
+def cell_order() -> Sequence[str]:
+    """Returns the ids of the notebook's code cells from the top; none if the front end has not sent them."""
+    return () if _script.get() else _page.cells or ()
+
+
+def code_of_cells() -> Mapping[str, str]:
+    """Returns the code of the notebook's cells by their ids, from the top; empty if the front end has not sent it."""
+    return {} if _script.get() else _page.code
 
 
 def notebook_cells() -> frozenset[str] | None:
@@ -198,10 +227,9 @@ def deleted_cells() -> frozenset[str]:
     return _page.earlier_cells.difference(_page.cells or ())
 
 
-def corrections() -> tuple[int, frozenset[str], str]:
-    """Returns a value that changes when a cell runs again or is deleted, or the notebook is renamed."""
-    reruns = sum(bool(run.cell_id) for run in cell_runs().values()) - len(_numbers)
-    return reruns, deleted_cells(), notebook_path()
+def corrections() -> int:
+    """Returns how many runs were of a cell that had run before, or that stands above one that had."""
+    return _page.corrections
 
 
 def notebook_paths() -> frozenset[str]:
@@ -338,18 +366,26 @@ def _remember(info: Any) -> None:
     _latest = _LatestCell(True, files, _name_outputs(names, shell.user_ns))
     _cells.append(cell)
     if info.store_history:
-        time = datetime.now(UTC).isoformat(timespec="milliseconds")
-        run = CellRun(shell.displayhook.prompt_count, getattr(info, "cell_id", None) or "", time)
+        cell_id = getattr(info, "cell_id", None)
+        _note_run(len(_cells), shell.displayhook.prompt_count, cell_id)
+        if cell_id in _page.code:
+            _page.code[cell_id] = _as_python(info.raw_cell)
     elif any(is_cell(frame, shell.user_ns) for frame, _ in walk_stack(None)):
-        run = cell_run(len(_cells) - 1)  # A magic such as %%capture runs its body as another cell.
-    else:
-        return
-    _runs[len(_cells)] = run
-    if run.cell_id:
-        _numbers[run.cell_id] = run.number
+        # A magic such as %%capture runs its body as another cell.
+        _runs[len(_cells)] = cell_run(len(_cells) - 1)
+
+
+def _note_run(position: int, number: int, cell_id: str | None) -> None:
+    _runs[position] = CellRun(number, cell_id or "", datetime.now(UTC).isoformat(timespec="milliseconds"))
+    if cell_id:
+        below = dropwhile(lambda other: other != cell_id, _page.cells or ())
+        _page.corrections += any(other in _numbers for other in (cell_id, *below))
+        _numbers[cell_id] = number
 
 
 def _note_end(result: object) -> None:
+    if getattr(result, "error_in_exec", None) is not None and len(_cells) in _runs:
+        _runs[len(_cells)] = _runs[len(_cells)]._replace(has_failed=True)
     _latest.is_running = cell_frame() is not None  # A magic such as %%capture runs its body as another cell.
 
 

@@ -5,8 +5,9 @@ The steps are graded by the code that grades a reader's receipts, so the card an
 
 from __future__ import annotations
 
-from collections.abc import Container, Mapping, Sequence
-from typing import TYPE_CHECKING
+from collections.abc import Container, Sequence
+from dataclasses import replace
+from typing import TYPE_CHECKING, Final
 
 from zkp_nb.circuits.naming import fence
 from zkp_nb.circuits.wording import rows_text
@@ -22,15 +23,19 @@ from zkp_nb.verification.trails.authors_share import AuthorsShare
 from zkp_nb.verification.trails.flaws import Flaw, table_flaws
 from zkp_nb.verification.trails.grading import grade_trail, sources_of
 from zkp_nb.verification.trails.holding import what_is_proven
-from zkp_nb.verification.trails.step_counts import Draw, draw_of
-from zkp_nb.views.trail_summary import Outdated, TrailLink, TrailSource, TrailSummary
+from zkp_nb.verification.trails.step_counts import Draw, count_steps, draw_of
+from zkp_nb.views.notebook_now import NotebookNow, Outdated
+from zkp_nb.views.signers import is_signers_setup, signers_by_source
+from zkp_nb.views.trail_summary import TrailLink, TrailSource, TrailSummary
 
 if TYPE_CHECKING:
     from zkp_nb.proving.project import Project
     from zkp_nb.receipt import Receipt
 
+_OF_AN_EARLIER_RUN: Final = Outdated("this card is of an earlier run. Run its cell again.", "")
 
-def summarize_trail(project: Project, receipt: Receipt, outdated: Mapping[str, Outdated]) -> TrailSummary:
+
+def summarize_trail(project: Project, receipt: Receipt, notebook: NotebookNow) -> TrailSummary:
     """Returns the trail of the tables that a receipt derives, commits, or states a fact about.
 
     Raises:
@@ -42,13 +47,15 @@ def summarize_trail(project: Project, receipt: Receipt, outdated: Mapping[str, O
     for at, table in enumerate(subjects):
         if trail.trace.records[table].made_for_a_proof and table in trail.trace.order.origins:
             subjects[at] = trail.trace.order.origins[table].inputs[0]
-    return _summary(project, trail, subjects, outdated)
+    summary = _summary(project, trail, subjects, notebook)
+    discarded = [frame for frame in subjects if frame in notebook.discarded]
+    return replace(summary, outdated=dict.fromkeys(discarded, _OF_AN_EARLIER_RUN) | dict(summary.outdated))
 
 
 def summarize_frames(
     project: Project,
     frames: Sequence[str],
-    outdated: Mapping[str, Outdated],
+    notebook: NotebookNow,
     flawed: Container[str] | None = None,
 ) -> TrailSummary:
     """Returns the trail of some datasets, given their ids. Raises `LedgerError` if the ledger cannot be read.
@@ -56,7 +63,7 @@ def summarize_frames(
     Args:
         flawed: the tables whose steps a reader finds flawed, since a delivery may have stronger steps than the ledger.
     """
-    return _summary(project, read_trail(project.workspace, frames), frames, outdated, flawed)
+    return _summary(project, read_trail(project.workspace, frames), frames, notebook, flawed)
 
 
 def graded_steps(project: Project, frames: Sequence[str]) -> dict[str, tuple[TrailLink | None, Draw | None]]:
@@ -72,12 +79,18 @@ def _summary(
     project: Project,
     trail: LedgerTrail,
     frames: Sequence[str],
-    outdated: Mapping[str, Outdated],
+    notebook: NotebookNow,
     flawed: Container[str] | None = None,
 ) -> TrailSummary:
     trace = trail.trace
     grade = grade_trail(trace, frames, sources_of(trace, frames, trail.signers))
-    sources = tuple(_source(project, trail, table) for table in grade.tables if not table.steps)
+    parents = {table.id: table.parents for table in grade.tables}
+    outdated = {it: why for it, why in notebook.outdated_among(parents).items() if it in frames}
+    sources = tuple(
+        _source(project, trail, table, is_signed_since=bool(outdated) and table.id in notebook.signed_since)
+        for table in grade.tables
+        if not table.steps
+    )
     typed_rows = ""
     if any(source.signers for source in sources):
         typed_rows = AuthorsShare(trace, grade).typed_rows
@@ -89,8 +102,13 @@ def _summary(
     first = next((flaw for flaw in flaws if flawed is None or flaw.table in flawed), None)
     links = [_link(project, trail, first)] if first else []
     labels = (label for step in grade.steps for label in step.receipts)
+    signers = signers_by_source(project)
+    received = (it for it in grade.tables if it.steps and it.steps[-1].receipts[0] in trail.colleagues)
     return TrailSummary(
-        frames={table.id: split_version(table.record.name)[0] for table in grade.frames},
+        frames={
+            table.id: notebook.names.get(table.id) or split_version(table.record.name)[0]
+            for table in grade.frames
+        },
         sources=sources,
         counts=counts,
         grade="asserted" if unknown else grade.grade,
@@ -100,8 +118,12 @@ def _summary(
         colleagues=tuple(
             dict.fromkeys(trail.colleagues[label] for label in labels if label in trail.colleagues)
         ),
+        received_steps=count_steps((grade.of_step(it), grade.draws[it.id]) for it in received).total(),
         size="a model" if grade.frames[0].model else rows_text(grade.frames[0].record),
-        outdated={frame: why for frame, why in outdated.items() if frame in frames},
+        outdated=outdated,
+        parents=parents,
+        signers=tuple(dict.fromkeys(signer for source in sources for signer in signers.get(source.id, ()))),
+        is_under_signers_setup=is_signers_setup(project, grade.frames[0].record.srs_id),
     )
 
 
@@ -115,10 +137,12 @@ def _subjects(receipt: Receipt) -> list[str]:
     return outputs or [*(named["inputs"] or named["outputs"])[:1]]
 
 
-def _source(project: Project, trail: LedgerTrail, table: Table) -> TrailSource:
+def _source(project: Project, trail: LedgerTrail, table: Table, *, is_signed_since: bool) -> TrailSource:
     note = note_of(project, table.id)
     name = note.origin if note and note.files and note.is_as_read else table.name
-    notes = [why_new_source(project.workspace, table.id), project._setups.why_unsigned(table.id)]
+    notes = [why_new_source(project.workspace, table.id)]
+    if not is_signed_since:  # Otherwise its frames are out of date, which names the cell.
+        notes.append(project._setups.why_unsigned(table.id))
     size = "a model" if table.model else rows_text(table.record)
     columns = (column.name for column in table.record.columns)
     is_data = not (table.model or is_parameter_table(table.name, table.rows, columns))
@@ -130,7 +154,10 @@ def _source(project: Project, trail: LedgerTrail, table: Table) -> TrailSource:
     if basis and note and note.is_doubtful:
         notes.append(f"{fence(table.name)} begins the trail. {basis}")
         basis = ""
-    return TrailSource(name, size, signers, tuple(filter(None, notes)), is_data, basis, table.id)
+    remarks = tuple(filter(None, notes))
+    return TrailSource(
+        name, size, signers, remarks, is_data, basis, table.id, is_signed_since=is_signed_since
+    )
 
 
 def _link(project: Project, trail: LedgerTrail, flaw: Flaw) -> TrailLink:

@@ -83,7 +83,7 @@ def preview_of(trail: TrailAudit, lead: str = "", next_step: str = "") -> TrailP
     """Returns what an author is shown of a trail: the reader's verdict, any remedies, and what it discloses."""
     frames, flawed = trail.chain.last.frames, trail.course.grade.flaws if trail.course else None
     with session.lock:
-        summary = summarize_frames(session.project(), frames, session.outdated_frames(), flawed)
+        summary = summarize_frames(session.project(), frames, session.notebook(), flawed)
     return TrailPreview(trail, summary.remedies, lead, next_step)
 
 

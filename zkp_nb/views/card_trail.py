@@ -17,6 +17,7 @@ from zkp_nb.util.text import printable
 from zkp_nb.verification.trust import TRUSTED
 from zkp_nb.verification.verdict import output_ids
 from zkp_nb.views.graph_nodes import outdated_sentence
+from zkp_nb.views.signers import trust_line
 from zkp_nb.views.words import OWN_SETUP, SHAPES, badge_words, grade_of
 
 if TYPE_CHECKING:
@@ -52,12 +53,15 @@ class CardTrail:
         problem: the first thing to mend, with its cell and its remedy.
         cell_id: that of the cell.
         reservation: why a reader would not rely on the frame, even without the problem.
-        is_draft: that reason is the trusted setup.
-        is_outdated: a frame comes from a cell that was corrected since.
+        trust: what a reader must still trust, once the sources are signed.
+        is_under_signers_setup: the warnings about a stranger's setup do not apply.
+        is_draft: the reason for the reservation is the trusted setup.
+        is_outdated: a frame is out of date, or of an earlier run.
         has_facts: the receipt states facts or values, which stay in view.
         details: sentences with all that the others leave out.
         frames: the id and the name of each frame whose trail can be saved.
         unsigned: the same for each source whose signature can be requested.
+        ledger, entry: those of its receipt, by which the extension asks the kernel for updates.
         plain_lines: what the plain text of the receipt does not say of a broken or outdated trail.
     """
 
@@ -66,26 +70,39 @@ class CardTrail:
     problem: str = ""
     cell_id: str = ""
     reservation: str = ""
+    trust: str = ""
+    is_under_signers_setup: bool = False
     is_draft: bool = False
     is_outdated: bool = False
     has_facts: bool = False
     details: tuple[str, ...] = ()
     frames: tuple[tuple[str, str], ...] = ()
     unsigned: tuple[tuple[str, str], ...] = ()
+    ledger: str = ""
+    entry: int | None = None
     plain_lines: tuple[str, ...] = ()
 
 
-def card_trail(receipt: Receipt, summary: TrailSummary) -> CardTrail:
-    """Returns the lines and the buttons that a trail adds to the card of a receipt."""
-    has_facts = _has_facts(receipt)
+def card_trail(receipt: Receipt, summary: TrailSummary, *, has_facts: bool = False) -> CardTrail:
+    """Returns the lines and the buttons that a trail adds to the card of a receipt.
+
+    Args:
+        has_facts: the card shows published values, which a receipt from the ledger lacks.
+    """
+    has_facts = has_facts or _has_facts(receipt)
     grade = _grade_with_facts(receipt, summary) if has_facts else summary.grade
-    unsigned = [source for source in summary.sources if source.is_data and not source.signers]
+    unsigned = [source for source in summary.sources if _awaits_a_signer(source)]
     is_signed = any(source.signers for source in summary.sources)
     is_draft = not is_signed and receipt.status != "asserted" and receipt.origin not in TRUSTED
     sentence, reservation = _sentence(summary), _reservation(summary, unsigned, is_draft=is_draft)
     is_outdated = bool(summary.outdated)
+    if any(source.is_signed_since for source in summary.sources) and not unsigned:
+        reservation = ""  # The problem says how to get the signature.
+    trust = "" if reservation or is_outdated or not summary.is_exact else trust_line(summary.signers)
+    if not all(signer.is_known for signer in summary.signers):
+        trust = trust_line(summary.signers)
     shape, label, _ = trail_badge(grade, is_draft=is_draft, is_outdated=is_outdated)
-    room = MAX_WORDS - _words(f"{shape} {label} {sentence} {reservation}")
+    room = MAX_WORDS - _words(f"{shape} {label} {sentence} {reservation} {trust}")
     problem, cell_id = _problem(summary, room)
     if _words(f"{problem} {summary.holds}") <= room:
         sentence = f"{sentence} {summary.holds}".rstrip()
@@ -98,12 +115,16 @@ def card_trail(receipt: Receipt, summary: TrailSummary) -> CardTrail:
         problem=printable(problem),
         cell_id=cell_id,
         reservation=printable(reservation),
+        trust=printable(trust),
+        is_under_signers_setup=summary.is_under_signers_setup,
         is_draft=is_draft,
         is_outdated=is_outdated,
         has_facts=has_facts,
         details=tuple(map(printable, [summary.sentence, *summary.warnings])),
         frames=tuple((table, printable(name)) for table, name in summary.frames.items() if can_be_saved),
         unsigned=tuple((source.id, printable(source.name)) for source in unsigned[:_MAX_NAMED]),
+        ledger=receipt.ledger_id,
+        entry=receipt.index,
         plain_lines=tuple(map(printable, [*plain, *summary.outdated_lines])),
     )
 
@@ -128,8 +149,14 @@ def unread_trail(receipt: Receipt, error: ZkpError) -> CardTrail:
         problem="Run this cell again when the ledger answers.",
         has_facts=_has_facts(receipt),
         details=(printable(error.what),),
+        ledger=receipt.ledger_id,
+        entry=receipt.index,
         plain_lines=(f"{sentence} {error.what}",),
     )
+
+
+def _awaits_a_signer(source: TrailSource) -> bool:
+    return source.is_data and not (source.signers or source.is_signed_since)
 
 
 def _has_facts(receipt: Receipt) -> bool:
@@ -154,6 +181,7 @@ def _sentence(summary: TrailSummary) -> str:
     is_signed = all(source.signers for source in sources)
     signed = f", signed by {listed(first_few(signers, 1))}" if is_signed else ""
     names = listed(first_few([source.label for source in sources], _MAX_NAMED))
+    senders = listed(first_few([*map(fence, summary.colleagues)], 1)) if summary.colleagues else ""
     if not (steps := summary.counts.total()):
         is_file = sources[0].name not in summary.frames.values()
         return f"{frames} is read from {names}{signed}." if is_file else f"{frames} is a source{signed}."
@@ -161,7 +189,10 @@ def _sentence(summary: TrailSummary) -> str:
     if summary.grade == "asserted":
         verb = f"{'is' if is_one else 'are'} said to come"
     counted = count_of(steps, "exact step" if summary.counts["proven"] == steps else "step")
-    return f"{frames} {verb} from {names}{signed and f'{signed},'} in {counted}."
+    sentence = f"{frames} {verb} from {names}{signed and f'{signed},'} in {counted}."
+    if summary.received_steps == steps:
+        return f"{sentence} {senders} proved {'it' if steps == 1 else 'them'}."
+    return f"{sentence} {senders} proved {summary.received_steps:,} of them." if senders else sentence
 
 
 def _reservation(summary: TrailSummary, unsigned: Sequence[TrailSource], *, is_draft: bool) -> str:

@@ -36,6 +36,7 @@ from zkp_nb.views.trail_summary import SEND_THE_TRAIL, TrailSummary
 from zkp_nb.views.words import (
     OWN_SETUP,
     SHAPES,
+    SIGNERS_SETUP,
     badge_words,
     grade_of,
     grade_of_line,
@@ -93,7 +94,7 @@ def receipt_bundle(receipt: Receipt) -> Bundle:
     """A receipt's card. In its own session, the card begins with the trail of its frame."""
     summary = receipt_summary(receipt.results, receipt.sentence, receipt.published, receipt.file)
     trail = _trail_of(receipt)
-    grade, origin = grade_of(receipt), card_origin(receipt.file, receipt.origin)
+    grade, origin = grade_of(receipt), _origin_of(receipt, trail)
     statement: list[Content] = [warnings(receipt.notes.unproven), summary.body, warnings(_limits(receipt))]
     privacy = warnings(privacy_notes(receipt.disclosed, with_withheld=False))
     statement.append(warnings(withheld_notes(receipt.disclosed)))
@@ -144,6 +145,7 @@ def _trail_card(
         element("p", mark, " ", claim or sentence, class_="zkp-line"),
         [figures, element("p", sentence)] if claim else None,
         warnings([*filter(None, [trail.problem, trail.reservation])]),
+        quiet([trail.trust]) if trail.trust else None,
         notes,
         element("p", prose(_next_call(trail)), class_="zkp-quiet zkp-next") if _next_call(trail) else None,
         folded("Details", [element("p", prose(line)) for line in trail.details], details),
@@ -171,6 +173,10 @@ def card_origin(file: ReceiptFile, origin: str) -> str:
     return shown_origin(origin, {record.srs_id for record in file.records().values()})
 
 
+def _origin_of(receipt: Receipt, trail: CardTrail) -> str:
+    return SIGNERS_SETUP if trail.is_under_signers_setup else card_origin(receipt.file, receipt.origin)
+
+
 def receipt_facts(receipt: Receipt) -> list[tuple[str, str]]:
     """What a card says about a receipt: a label and a value in each row."""
     rows = [(record.name, shape_of(record)) for record in receipt.file.shown_records()]
@@ -192,7 +198,7 @@ def caveats(entry: AnyEntry, origin: str) -> list[str]:
     if isinstance(entry, AssertedEntry):
         words = why_no_proof(entry.reason)
     elif isinstance(entry, DatasetEntry):
-        words = ["The table is fixed. Nothing is said about its content or its origin."]
+        words = ["This receipt only fixes the table. It says nothing about its content or its origin."]
     if origin == OWN_SETUP:
         if isinstance(entry, ProofEntry):
             words.append(
@@ -341,7 +347,7 @@ def _limits(receipt: Receipt) -> list[str]:
 
 
 def _remarks(receipt: Receipt, trail: CardTrail) -> list[Element]:
-    origin = "" if receipt.status == "asserted" else card_origin(receipt.file, receipt.origin)
+    origin = "" if receipt.status == "asserted" else _origin_of(receipt, trail)
     remarks = caveats(receipt.file.entry, origin) + ([] if trail.grade else next_steps(receipt.file, origin))
     if server := _server_of(receipt):
         remarks.append(f"Logged on {server}")

@@ -75,7 +75,7 @@ def _with_ancestors(graph: Graph, own: Iterable[str]) -> tuple[Node, ...]:
 
 def _standing(node: Node) -> tuple[bool, str]:
     """What the steps of one row must share."""
-    return bool(node.outdated), node._note.elsewhere if node._note else ""
+    return bool(node.outdated), node.sender or (node._note.elsewhere if node._note else "")
 
 
 def _is_mere_look(node: Node) -> bool:
@@ -120,6 +120,7 @@ def _merged(parent: Node, node: Node) -> Node:
         node,
         parents=tuple(dict.fromkeys(parents)),
         dev=parent.dev or node.dev,
+        _partners=(*parent._partners, *node._partners),
         absorbed=(*parent.absorbed, parent.name, *node.absorbed),
         _folded=(*parent._folded, replace(parent, _folded=(), absorbed=()), *node._folded),
     )

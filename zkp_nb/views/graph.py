@@ -7,8 +7,8 @@ own words from the vault.
 from __future__ import annotations
 
 import os
-from collections.abc import Callable, Collection, Mapping, Sequence
-from dataclasses import dataclass, field, replace
+from collections.abc import Collection, Sequence
+from dataclasses import replace
 from functools import cache
 from itertools import chain
 from pathlib import PurePath
@@ -29,8 +29,10 @@ from zkp_nb.views.graph_nodes import Node as Node
 from zkp_nb.views.graph_nodes import State as State
 from zkp_nb.views.graph_nodes import StepFacts, columns_of
 from zkp_nb.views.graph_nodes import unlinked_words as unlinked_words
+from zkp_nb.views.notebook_now import NotebookNow
 from zkp_nb.views.recommitted import merge_recommitted
-from zkp_nb.views.words import OWN_SETUP, shown_origin
+from zkp_nb.views.signers import is_signers_setup, signers_by_source
+from zkp_nb.views.words import OWN_SETUP, SIGNERS_SETUP, shown_origin
 
 if TYPE_CHECKING:
     from zkp_nb.notebook.tracking.versions import Version
@@ -39,26 +41,6 @@ if TYPE_CHECKING:
     from zkp_nb.proving.vault.step_notes import StepNote
 
 _UNLOGGED: Final = ("pending", "deferred", "failed")
-
-
-@dataclass(frozen=True)
-class NotebookNow:
-    """The notebook that shows a graph. Its frames are given by their `node_id`.
-
-    Attributes:
-        frames: those that its cells give now; None if it is not known which are its own.
-        of_this_run: those that this session has made or met again.
-        replaced: those that later runs of their cells have replaced.
-        outdated: for each that still comes from a replaced one, which cell to run again.
-        placed: gives the note of a frame the cell that it has in this notebook.
-    """
-
-    path: str = ""
-    frames: Collection[str] | None = None
-    of_this_run: Collection[str] = ()
-    replaced: Collection[str] = ()
-    outdated: Mapping[str, str] = field(default_factory=dict)
-    placed: Callable[[str, StepNote], StepNote] = lambda frame, note: note
 
 
 @collecting_rarely()
@@ -143,8 +125,10 @@ def _with_versions(logged: Graph, versions: Sequence[Version], project: Project)
         for dataset in project.ids_of(version.digest)
     }
     # A table whose proof is still being made has a record already, and is no source.
+    # So has one whose step is proven again, as under a signer's setup.
+    queued = {node_id(version) for version in versions if version.state == "pending"}
     nodes = [
-        node
+        replace(node, state="pending") if node.id in queued else node
         for node in logged.nodes
         if node.parents or logged._children[node.id] or node.id not in unfinished
     ]
@@ -154,14 +138,18 @@ def _with_versions(logged: Graph, versions: Sequence[Version], project: Project)
         for version in versions
         if node_id(version) not in known and (logged.is_server_away or version.state in _UNLOGGED)
     )
-    return [*nodes, *(_unread_node(version, logged.is_server_away) for version in missing)]
+    return [*nodes, *(unread_node(version, is_logged=logged.is_server_away) for version in missing)]
 
 
-def _unread_node(version: Version, is_server_away: bool) -> Node:
-    """The node of a version that tracking has not logged, or whose entry was not read."""
+def unread_node(version: Version, *, is_logged: bool) -> Node:
+    """Returns the node of a version without asking the ledger.
+
+    Args:
+        is_logged: its own receipt, if it has one, stands for the ledger's entry. Otherwise it is still pending.
+    """
     state = version.state
     sentences = {"deferred": version.trouble, "failed": f"No proof was made. {version.trouble}"}
-    receipt, dataset = (version.receipt, version.dataset) if is_server_away else (None, None)
+    receipt, dataset = (version.receipt, version.dataset) if is_logged else (None, None)
     shown = version.grade if receipt and state != "deferred" else "failed" if state == "failed" else "pending"
     return Node(
         id=node_id(version),
@@ -172,6 +160,7 @@ def _unread_node(version: Version, is_server_away: bool) -> Node:
         is_deferred=state == "deferred",
         sentence=printable(sentences.get(state, receipt.sentence if receipt else "Being looked at.").strip()),
         parents=tuple(map(node_id, version.parents)),
+        _step=StepFacts(draw=version.draw),
         _note=version.note,
     )
 
@@ -192,20 +181,30 @@ def _behind(nodes: Sequence[Node], frames: Collection[str]) -> list[Node]:
 def _as_known_here(
     nodes: Sequence[Node], logged: Graph, project: Project, notebook: NotebookNow
 ) -> list[Node]:
-    """The nodes with what only this machine knows: the maker of their setup, and what the vault has."""
+    """The nodes with what only this machine knows: the makers of their setup, their signers, and what the vault has."""
+    outdated = notebook.outdated_among({node.id: node.parents for node in nodes})
+    signers_of_sources = signers_by_source(project)
 
     @cache
     def origin_of(setup: str | None) -> str:
         if setup is None or logged.is_server_away:
             return ""
+        if is_signers_setup(project, setup):
+            return SIGNERS_SETUP
         return shown_origin(project.origin_of_setup(setup), [setup])
 
     def known(node: Node) -> Node:
         note = project._step_notes.get(node.id, notebook.path) or node._note
-        signers = reason = None
+        if note and note.is_source and node.parents:
+            note = _of_reading_cell(note)
+        signatures = signers_of_sources.get(node.id, ())
+        signers = tuple(signer.name for signer in signatures) or None
+        reason = None
         if node.state != "proven" and project._digest_of(node.id):
-            signers = None if node.parents else project._signers_of(node.id)
-            reason = None if node.entry is None or logged.is_server_away else reason_of(project, node.entry)
+            signers = None if node.parents else project._signers_of(node.id) or signers or ()
+            if node.entry is not None and node.state != "pending" and not logged.is_server_away:
+                reason = reason_of(project, node.entry)
+        why = outdated.get(node.id)
         if node.state == "committed" and not signers and (doubt := project._step_notes.doubt_about(node.id)):
             node, reason = replace(node, state="asserted", sentence="Its origin is unknown."), doubt
         origin = origin_of(logged._setups.get(node.id))
@@ -213,13 +212,21 @@ def _as_known_here(
             node,
             dev=node.state != "asserted" and origin in (*FORGEABLE, OWN_SETUP),
             is_draft=origin == OWN_SETUP,
-            outdated=printable(notebook.outdated.get(node.id, "")),
+            outdated=printable(why.cause) if why else "",
+            _rerun_from=why.cell_id if why else "",
+            _variable=printable(notebook.names.get(node.id, "")),
+            _signatures=signatures,
             _note=note and notebook.placed(node.id, note),
             _signers=signers,
             _reason=reason,
         )
 
     return [*map(known, nodes)]
+
+
+def _of_reading_cell(note: StepNote) -> StepNote:
+    """The note of a frame that this notebook has only read. Its step is somebody else's, and has other code."""
+    return replace(note, code="", calls=(), cell=None, first_cell=None, time="", files=(), query="")
 
 
 def _with_publications(

@@ -12,7 +12,7 @@ from typing import Any, Final
 
 from zkp_nb.circuits.wording import count_of, listed
 from zkp_nb.util.text import printable
-from zkp_nb.views.graph_nodes import Graph, Node, is_displayed
+from zkp_nb.views.graph_nodes import Graph, JoinSide, Node, is_displayed
 from zkp_nb.views.graph_words import (
     GraphWords,
     chain_words,
@@ -24,6 +24,7 @@ from zkp_nb.views.graph_words import (
     step_title,
 )
 from zkp_nb.views.markup import Content, Element, bullets, element, folded, prose
+from zkp_nb.views.signers import trust_line
 
 _MAX_LISTED: Final = 8
 """Sources, or steps that are not exact. The picture has the others."""
@@ -47,6 +48,8 @@ def overview(words: GraphWords) -> list[Element]:
             outdated.setdefault(node.outdated, []).append(node)
     parts = _section("Out of date", [*map(_outdated_item, outdated.values())])
     parts += _section("Sources" if len(sources) > 1 else "Source", [*map(_source_item, sources)])
+    if trust := trust_line(signer for source in sources for signer in source._signatures):
+        parts.append(element("p", prose(printable(trust)), class_="zkp-graph-quiet"))
     if drop := words.largest_drop:
         dropped = f" dropped {_losses_words(drop, words)}."
         parts += _section("Most rows dropped", [[_step_button(drop), dropped]])
@@ -133,14 +136,31 @@ def _source_item(node: Node) -> Content:
 
 
 def _losses_words(node: Node, words: GraphWords) -> str:
+    if sides := words.join_sides(node):
+        dropped = ((table, side) for table, side in sides if side.unmatched and not side.is_kept)
+        return f"{listed(_side_words(table, side) for table, side in dropped)}, which found no partner"
     if not is_join(node):
         return listed(f"{lost:,} of the {rows_words(table)}" for table, lost in words.losses(node))
     sides = (f"{lost:,} of the {rows_words(side)} of {short_name(side)}" for side, lost in words.losses(node))
     return f"at least {listed(sides)}"
 
 
+def _side_words(table: Node, side: JoinSide) -> str:
+    return f"{side.unmatched:,} of the {count_of(side.rows, 'row')} of {short_name(table)}"
+
+
+def _partner_words(table: Node, side: JoinSide) -> str:
+    if not side.unmatched:
+        return f"Every row of {short_name(table)} found a partner."
+    fate = "kept" if side.is_kept else "dropped"
+    return (
+        f"{_side_words(table, side)} found no partner, and {'was' if side.unmatched == 1 else 'were'} {fate}."
+    )
+
+
 def _outdated_item(frames: Sequence[Node]) -> Content:
-    """Frames that are out of date for one cause."""
+    """Frames that are out of date for one cause. A variable is named once, for its last version."""
+    frames = [*{short_name(frame): frame for frame in frames}.values()]
     buttons = [
         [", " if number else "", element("button", short_name(frame), data_node=frame.id)]
         for number, frame in enumerate(frames[:_MAX_LISTED])
@@ -151,6 +171,7 @@ def _outdated_item(frames: Sequence[Node]) -> Content:
 
 def _inexact_item(steps: Sequence[Node]) -> Content:
     """Steps that have the same state and the same remedy."""
+    steps = [*{_step_name(step): step for step in steps}.values()]
     buttons = [
         [", " if number else "", _step_button(step)] for number, step in enumerate(steps[:_MAX_LISTED])
     ]
@@ -160,6 +181,8 @@ def _inexact_item(steps: Sequence[Node]) -> Content:
 
 def _advice(node: Node) -> str:
     """The remedy for a step that is not exact, or else its cause."""
+    if node.sender:
+        return f"Ask {node.sender} for a delivery in which it is exact."
     return (node._reason.rewrite if node._reason else "") or node._step.weakness or node.sentence
 
 
@@ -170,6 +193,8 @@ def _step_button(node: Node) -> Element:
 def _step_name(node: Node) -> str:
     """Such as "dropna in cell 7", or without a note "Filtered rows for adults"."""
     title = step_title(node) or "The step"
+    if node.sender:
+        return f"{title} by {node.sender}"
     if node._note and node._note.place:
         return f"{title} in {printable(node._note.place)}"
     return f"{title} for {node.name}"
@@ -202,6 +227,8 @@ def _head(node: Node, words: GraphWords) -> Iterator[Element]:
     else:
         effect = words.effects(node)[0]
         yield element("p", _step_name(node), f": {effect}" if effect else "")
+    if sides := words.join_sides(node):
+        yield element("p", " ".join(_partner_words(table, side) for table, side in sides))
     if code := _code(node):
         yield code
     if reason := node._reason:

@@ -20,6 +20,7 @@ from zkp_nb.views.words import SHAPES, grade_words, type_words
 
 if TYPE_CHECKING:
     from zkp_nb.proving.vault.step_notes import StepNote
+    from zkp_nb.views.signers import Signer
 
 HOW_TO_REQUEST: Final = "%zkp_track wait proves the costly steps, and df.zkp.prove() all those of one frame."
 
@@ -49,6 +50,21 @@ class ColumnOrigin(NamedTuple):
     selectors: tuple[ColumnAt, ...] = ()
     sentence: str = ""
     is_asserted: bool = False
+
+
+class JoinSide(NamedTuple):
+    """One input of a join.
+
+    Attributes:
+        table: the id of the first table that its rows come from.
+        unmatched: how many of its `rows` have found no partner.
+        is_kept: the join keeps those, with missing values for the other side.
+    """
+
+    table: str
+    rows: int
+    unmatched: int
+    is_kept: bool
 
 
 class StepFacts(NamedTuple):
@@ -101,8 +117,12 @@ class Node:
         is_deferred: it stays pending until its proof is requested.
         is_draft: it is shown in its own project, whose setup is a development setup.
         outdated: why it is out of date, and which cell to run again; empty if it is not.
+        _rerun_from: the id of that cell.
+        _variable: this notebook's name for a source or a received frame.
         _note: what the user did, which only the graph of their own project has.
         _signers: the names of those who signed a source; None if that is not known.
+        _signatures: those among them who have signed it for a trail.
+        _partners: for each side of a join, its rows without a partner. Only the live graph has them.
         _reason: why a step of this project is weak or asserted, and what would make it exact.
         _folded: the nodes that are `absorbed`.
     """
@@ -127,6 +147,10 @@ class Node:
     is_draft: bool = False
     outdated: str = ""
     _step: StepFacts = field(default=StepFacts(), repr=False)
+    _rerun_from: str = field(default="", repr=False)
+    _variable: str = field(default="", repr=False)
+    _signatures: tuple[Signer, ...] = field(default=(), repr=False)
+    _partners: tuple[JoinSide, ...] = field(default=(), repr=False)
     _note: StepNote | None = field(default=None, repr=False)
     _signers: tuple[str, ...] | None = field(default=None, repr=False)
     _reason: Reason | None = field(default=None, repr=False)
@@ -152,6 +176,11 @@ class Node:
         """The state in words, with a caveat if the proof could be forged."""
         caveat = ", draft" if self.is_draft else ", untrusted setup"
         return self.state_words + (caveat if self.forgeable else "")
+
+    @property
+    def sender(self) -> str:
+        """The name of the colleague who has delivered its step; empty if this ledger has the step."""
+        return self._step.submitter if self.parents and self.entry is None else ""
 
     @property
     def forgeable(self) -> bool:
@@ -268,7 +297,7 @@ def columns_of(record: DatasetRecord) -> tuple[tuple[str, str], ...]:
 
 def frame_name(node: Node) -> str:
     """Returns a node's name without a version or a step."""
-    return _SUFFIX.sub("", node.name, 1)
+    return node._variable or _SUFFIX.sub("", node.name, 1)
 
 
 def is_displayed(node: Node) -> bool:

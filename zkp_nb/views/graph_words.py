@@ -13,7 +13,7 @@ from zkp_nb.util.text import printable
 from zkp_nb.verification.actions.labels import REGROUPING, joined_labels
 from zkp_nb.verification.trails.step_counts import count_steps, splits_among
 from zkp_nb.views.conditions import condition_in
-from zkp_nb.views.graph_nodes import Graph, Lineage, Node, frame_name, is_displayed, unlinked_words
+from zkp_nb.views.graph_nodes import Graph, JoinSide, Lineage, Node, frame_name, is_displayed, unlinked_words
 
 MINUS: Final = "\N{MINUS SIGN}"
 
@@ -56,8 +56,11 @@ class GraphWords:
     def losses(self, node: Node) -> list[tuple[Node, int]]:
         """Returns each input that has more rows than a step's result, with the difference.
 
-        A join may repeat rows, so it has dropped at least that many. A split or an aggregation drops none.
+        A join may repeat rows, so it has dropped at least that many, unless the rows without a partner are counted.
+        A split or an aggregation drops none.
         """
+        if sides := self.join_sides(node):
+            return [(table, side.unmatched) for table, side in sides if side.unmatched and not side.is_kept]
         if node.rows is None or node.is_padded or node.id in self.splits or is_displayed(node):
             return []
         if not REGROUPING.isdisjoint(node._step.labels):
@@ -65,6 +68,10 @@ class GraphWords:
         inputs = map(self._nodes.get, node.parents) if is_join(node) else [self.input_of(node)]
         tables = (table for table in inputs if table and not (table.model or table.is_padded))
         return [(table, table.rows - node.rows) for table in tables if table.rows and table.rows > node.rows]
+
+    def join_sides(self, node: Node) -> list[tuple[Node, JoinSide]]:
+        """Returns the counted sides of a step's joins, each after its table."""
+        return [(self._nodes[side.table], side) for side in node._partners if side.table in self._nodes]
 
     def dropped_rows(self, node: Node) -> int:
         """Returns the most rows that a step dropped of one input; 0 if that is not known."""
@@ -187,6 +194,8 @@ def remark_of(node: Node) -> str:
     """Returns the few words that a row has besides its step: that it is out of date, or not of a present cell."""
     if node.outdated:
         return "out of date"
+    if node.sender:
+        return f"by {node.sender}"
     elsewhere = node._note.elsewhere if node._note else ""
     return "earlier run" if elsewhere.startswith("an earlier run") else printable(elsewhere)
 
@@ -225,7 +234,9 @@ def source_words(node: Node) -> tuple[str, str]:
         origin += ", then changed"
     if node._signers is None:
         return origin, ""
-    return origin, printable(f"signed by {listed(node._signers)}") if node._signers else "not signed"
+    unknown = {signer.name for signer in node._signatures if not signer.is_known}
+    signers = [f"{name} (unknown key)" if name in unknown else name for name in node._signers]
+    return origin, printable(f"signed by {listed(signers)}") if signers else "not signed"
 
 
 def chain_words(node: Node, chain: Lineage) -> str:

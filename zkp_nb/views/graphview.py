@@ -17,7 +17,7 @@ from zkp_nb.views.cards import Bundle, card
 from zkp_nb.views.folding import opening_graph, saved_part
 from zkp_nb.views.graph_details import node_json, outline_of, overview
 from zkp_nb.views.graph_nodes import Graph
-from zkp_nb.views.graph_words import GraphWords
+from zkp_nb.views.graph_words import GraphWords, is_join
 from zkp_nb.views.markup import Content, element, folded, prose, table
 from zkp_nb.views.picture import NARROW, WIDE, Picture, graph_svg, legend
 from zkp_nb.views.saved_graph import SavedGraph
@@ -37,6 +37,7 @@ class GraphView:
         read: gives the graph as it is now.
         receipt: gives the `.zkp` file of an entry of the ledger.
         read_whole: gives it with earlier runs and other notebooks.
+        with_partners: adds what joins have dropped, which is not to be saved.
         watch: subscribes to changes and returns a function that unsubscribes; None for a static graph.
     """
 
@@ -44,6 +45,7 @@ class GraphView:
     receipt: Callable[[int], bytes]
     watch: Callable[[Callable[[], None]], Callable[[], None]] | None = None
     read_whole: Callable[[], Graph] | None = None
+    with_partners: Callable[[Graph], Graph] = lambda graph: graph
 
     def __str__(self) -> str:
         return graph_text(self.read())
@@ -52,9 +54,10 @@ class GraphView:
         """What `showGraph` of static/graph.js draws. A widget's state is saved and exported with its notebook."""
         return graph_json(saved_part(self.read()))
 
-    def whole_json(self) -> dict[str, Any] | None:
-        """As `to_json`, for the whole project; None if the view is about one frame. It is not to be saved."""
-        return graph_json(self.read_whole()) if self.read_whole else None
+    def live_json(self, *, whole: bool = False) -> dict[str, Any]:
+        """As `to_json`, with the counts of joins, and on request for the whole project. It is not to be saved."""
+        graph = self.read_whole() if whole and self.read_whole else saved_part(self.read())
+        return graph_json(self.with_partners(graph))
 
     def _repr_mimebundle_(self, **_: object) -> Bundle:
         return graph_bundle(self)
@@ -157,6 +160,7 @@ def graph_json(graph: Graph) -> dict[str, Any]:
         "overview": overview(words),
         "nodes": [node_json(node, words) for node in graph.nodes],
         "has_more": graph.has_more,
+        "has_joins": any(map(is_join, graph.nodes)),
         "note": graph.note,
     }
 

@@ -40,8 +40,9 @@ class GraphWidget(anywidget.AnyWidget):
 
     def _asked(self, widget: Any, content: dict[str, Any], buffers: list[bytes]) -> None:
         # A message is not saved with the notebook, as the widget's state is.
-        if content.get("whole") and (whole := self._view.whole_json()):
-            self.send({"whole": whole})
+        if "whole" in content:
+            is_whole = bool(content["whole"])
+            self.send({"live": self._view.live_json(whole=is_whole), "whole": is_whole})
         entry = content.get("receipt")
         if isinstance(entry, int):
             self.send({"receipt": entry}, buffers=[self._view.receipt(entry)])

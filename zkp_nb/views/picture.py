@@ -44,6 +44,7 @@ TITLE: Final = "Where the frames came from"
 _ROW: Final = 20
 _GAP: Final = 3
 """Between the rows of different frames."""
+_SECOND_LINE: Final = 14
 _HEADS: Final = 18
 _BASELINE: Final = 14
 _LANE: Final = 15
@@ -106,13 +107,16 @@ class Picture:
         self._is_too_large = len(self._graph.nodes) > MAX_NODES or len(self._graph.edges) > MAX_EDGES
         self._rows = [] if self._is_too_large else rows_of(self._graph, words.splits)
         self._texts = [*map(self._texts_of, self._rows)]
-        self._tops: list[int] = []
-        self.height = _HEADS
-        for row, texts in zip(self._rows, self._texts, strict=True):
-            self.height += (0 if row.joins else _GAP) + (_ROW if texts.caption else 0)
-            self._tops.append(self.height)
-            self.height += _ROW
-        self.height += _GAP
+        self.height = self._layout([False] * len(self._rows))[1]
+
+    def _layout(self, wraps: Sequence[bool]) -> tuple[list[int], int]:
+        """Returns the top of each row and the height, given which rows have their effect on a second line."""
+        tops, height = [], _HEADS
+        for row, texts, is_wrapped in zip(self._rows, self._texts, wraps, strict=True):
+            height += (0 if row.joins else _GAP) + (_ROW if texts.caption else 0)
+            tops.append(height)
+            height += _ROW + _SECOND_LINE * is_wrapped
+        return tops, height + _GAP
 
     def svg(self, width: int) -> str:
         """Returns the picture as SVG source."""
@@ -127,22 +131,26 @@ class Picture:
         def x_of(lane: int) -> int:
             return round(11 + lane * spacing)
 
-        centres = {
-            row.node.id: (x_of(row.lane), top + _ROW // 2)
-            for row, top in zip(self._rows, self._tops, strict=True)
-        }
         columns = self._columns(x_of(lanes) + 14, width)
+        wraps = [
+            width <= NARROW and self._is_cut_short(row.node, texts, columns)
+            for row, texts in zip(self._rows, self._texts, strict=True)
+        ]
+        tops, height = self._layout(wraps)
+        centres = {
+            row.node.id: (x_of(row.lane), top + _ROW // 2) for row, top in zip(self._rows, tops, strict=True)
+        }
         edges = (
             _edge(row.node.id, child, centres, x_of(row.trunks.get(child, row.lane)))
             for row in self._rows
             for child in self._graph._children[row.node.id]
         )
         rows = (
-            self._row(row, texts, centres[row.node.id], columns)
-            for row, texts in zip(self._rows, self._texts, strict=True)
+            self._row(row, texts, centres[row.node.id], columns, is_wrapped=is_wrapped)
+            for row, texts, is_wrapped in zip(self._rows, self._texts, wraps, strict=True)
         )
-        content = "".join([_heads(columns), self._groups(width), *edges, *rows])
-        return svg_document(width, self.height, content, "zkp-narrow" if width <= NARROW else "")
+        content = "".join([_heads(columns), self._groups(width, tops, wraps), *edges, *rows])
+        return svg_document(width, height, content, "zkp-narrow" if width <= NARROW else "")
 
     def _texts_of(self, row: Row) -> _Texts:
         node, words = row.node, self._words
@@ -195,31 +203,45 @@ class Picture:
         starts = accumulate([start, name, step, cells, effect])
         return _Columns(*map(floor, starts), end, size)  # type: ignore[call-arg]
 
-    def _groups(self, width: int) -> str:
+    def _effect_size(self, node: Node) -> float:
+        return 11 * _BOLD if node is self._words.largest_drop else 11
+
+    def _is_cut_short(self, node: Node, texts: _Texts, columns: _Columns) -> bool:
+        """Whether no wording that tells all of a step's effect fits its column."""
+        remark, room = remark_of(node), columns.rows - columns.effect - _PADDING // 2
+        complete = [text for text in texts.effects if "…" not in text and text != remark]
+        widths = (text_width(text, self._effect_size(node)) for text in complete)
+        return not node.outdated and min(widths, default=0) > room
+
+    def _groups(self, width: int, tops: Sequence[int], wraps: Sequence[bool]) -> str:
         """A box behind the versions of each variable, and behind the parts of each split."""
         spans: list[list[int]] = []
-        for row, texts, top in zip(self._rows, self._texts, self._tops, strict=True):
+        for row, texts, top, is_wrapped in zip(self._rows, self._texts, tops, wraps, strict=True):
             if not row.joins:
                 spans.append([top - _ROW if texts.caption else top, top])
-            spans[-1][1] = top + _ROW
+            spans[-1][1] = top + _ROW + _SECOND_LINE * is_wrapped
         return "".join(
             f'<rect class="zkp-group" x="1" y="{top}" width="{width - 2}" height="{bottom - top}" rx="5"/>'
             for top, bottom in spans
         )
 
-    def _row(self, row: Row, texts: _Texts, centre: tuple[int, int], columns: _Columns) -> str:
+    def _row(
+        self, row: Row, texts: _Texts, centre: tuple[int, int], columns: _Columns, *, is_wrapped: bool
+    ) -> str:
         node, size = row.node, columns.size
         above = _ROW if texts.caption else 0
         state = _state_width(node, size)
         is_largest = node is self._words.largest_drop
-        room = columns.rows - columns.effect - state - _PADDING // 2
-        effect_size = 11 * _BOLD if is_largest else 11
+        effect_start, below = (columns.step, _SECOND_LINE) if is_wrapped else (columns.effect, 0)
+        room = columns.rows - effect_start - state - _PADDING // 2
+        effect_size = self._effect_size(node)
         effect = next(
             (text for text in texts.effects if text_width(text, effect_size) <= room), texts.effects[-1]
         )
+        height = above + _ROW + below
         step_room = columns.cells - columns.step - _PADDING
         parts = [
-            f'<rect class="zkp-band" x="1" y="{-above}" width="{columns.end + 4}" height="{_ROW + above}" rx="5"/>',
+            f'<rect class="zkp-band" x="1" y="{-above}" width="{columns.end + 4}" height="{height}" rx="5"/>',
             _dot(node, centre[0]),
             _caption(texts.caption, columns) if texts.caption else "",
             _clipped(
@@ -237,8 +259,9 @@ class Picture:
             _clipped(
                 "zkp-effect zkp-largest" if is_largest else "zkp-effect",
                 fitted(effect, room, effect_size) or " ",
-                columns.effect,
+                effect_start,
                 round(columns.rows - state),
+                below,
             ),
             _text("zkp-state zkp-end", state_word(node), columns.rows - _PADDING // 2) if state else "",
             _text("zkp-quiet zkp-end", texts.rows, columns.end) if size > 11 else "",
@@ -423,10 +446,10 @@ def _text(style: str, text: str, x: float) -> str:
     return f'<text class="{style}" x="{x}" y="{_BASELINE}">{escape(text)}</text>' if text else ""
 
 
-def _clipped(style: str, text: str, start: int, end: int) -> str:
+def _clipped(style: str, text: str, start: int, end: int, top: int = 0) -> str:
     """Text in an svg element of its own, which cuts off letters that are wider than their estimate."""
     return (
-        f'<svg x="{start}" width="{end - start}" height="{_ROW}">{_text(style, text, 0)}</svg>'
+        f'<svg x="{start}" y="{top}" width="{end - start}" height="{_ROW}">{_text(style, text, 0)}</svg>'
         if text
         else ""
     )

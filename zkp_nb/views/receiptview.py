@@ -27,6 +27,7 @@ from zkp_nb.views.published import receipt_summary
 from zkp_nb.views.words import (
     OWN_SETUP,
     SHAPES,
+    SIGNERS_SETUP,
     badge_words,
     grade_of_verdict,
     limits,
@@ -55,9 +56,9 @@ def receipt_view(data: bytes, where: str, ledger_keys: Collection[str] = ()) -> 
         else the status; its `shape` and `label`; `tone`, the style of `badge_words`; `sentence`, or why
         it is refused; `summary`, a `summary.Summary`; `publishes`, whether that has published values;
         `checked_by`; `checks` as rows of name, result, detail; `warnings`, `trust` and any `next` steps,
-        sentences; and, unless
-        it is refused, `facts`, `results` and `disclosed` as rows, and `datasets` with name, rows, id, columns, and how
-        many `more` columns there are.
+        sentences; `if_signers`, which replaces three of these if the kernel knows that a signer made the setup;
+        and, unless it is refused, `facts`, `results` and `disclosed` as rows, and `datasets` with name, rows, id,
+        columns, and how many `more` columns there are.
     """
     began = time.perf_counter()
     verdict = verify(data, ledger_keys=ledger_keys)
@@ -101,9 +102,13 @@ def verdict_view(
         *map(printable, limits(verdict.weaknesses, verdict.assumptions) + privacy_notes(receipt.disclosed))
     ]
     view["disclosed"] = _rows(receipt.disclosed.rows())
-    view["trust"] = [*map(printable, caveats(file.entry, origin))]
-    if not verdict.log_known:
-        view["trust"].append("The key of the log is not known to you: ask its owner whether it is theirs.")
+    view["trust"] = _trust_lines(verdict, file, origin)
+    if is_in_jupyter and origin == "strangers":
+        view["if_signers"] = {
+            "label": badge_words(grade, SIGNERS_SETUP)[0],
+            "tone": grade,
+            "trust": _trust_lines(verdict, file, SIGNERS_SETUP),
+        }
     # The receipt of an unknown log is somebody else's, so its reader has nothing to prove or to send.
     if is_in_jupyter and (verdict.log_known or origin == OWN_SETUP):
         view["next"] = next_steps(file, origin)
@@ -111,6 +116,13 @@ def verdict_view(
     view["results"] = _results(verdict.results)
     view["datasets"] = [_dataset(record) for record in file.shown_records()]
     return view
+
+
+def _trust_lines(verdict: Verdict, file: ReceiptFile, origin: str) -> list[str]:
+    lines = [*map(printable, caveats(file.entry, origin))]
+    if not verdict.log_known:
+        lines.append("The key of the log is not known to you: ask its owner whether it is theirs.")
+    return lines
 
 
 def _own_key() -> str:

@@ -7,14 +7,16 @@ A *step* is one derived frame or one split on the way from the sources, as in th
 from __future__ import annotations
 
 from collections import Counter
-from collections.abc import Mapping
+from collections.abc import Mapping, Sequence
 from dataclasses import dataclass, field
-from typing import Final, NamedTuple
+from typing import Final
 
 from zkp_nb.circuits.naming import fence
 from zkp_nb.circuits.wording import count_of, first_few, listed, steps_text
 from zkp_nb.verification.auditing.versions import split_version
 from zkp_nb.views.graph_nodes import outdated_sentence
+from zkp_nb.views.notebook_now import Outdated
+from zkp_nb.views.signers import Signer
 
 SEND_THE_TRAIL: Final = (
     "send the whole trail with `.zkp.save_trail(PATH)`, which a reader checks with `zkp check FILE`. "
@@ -23,13 +25,6 @@ SEND_THE_TRAIL: Final = (
 
 _STATES: Final = ("committed", "proven", "weak", "asserted", "pending", "deferred", "failed")
 _MAX_NAMED: Final = 4
-
-
-class Outdated(NamedTuple):
-    """Why a frame is out of date, in sentences that name the cell to run again, and the id of that cell."""
-
-    cause: str
-    cell_id: str
 
 
 @dataclass(frozen=True)
@@ -43,6 +38,7 @@ class TrailSource:
         notes: sentences on why it is a new source, or lacks the signature that its values have.
         is_data: it is no model, and no table of a step's constants.
         basis: a sentence on why it is a source, such as that it was read from a file.
+        is_signed_since: it would have a signature if its cell ran again.
         unknown_origin: the asserted step to it, if it is no source and has no known parent.
     """
 
@@ -54,6 +50,7 @@ class TrailSource:
     basis: str = ""
     id: str = ""
     unknown_origin: TrailLink | None = None
+    is_signed_since: bool = False
 
     @property
     def label(self) -> str:
@@ -106,8 +103,12 @@ class TrailSummary:
         holds: if the frames are not exact, a sentence on what is proven of their rows and columns.
         typed_rows: on a signed trail, the name of the first table into which the author has typed rows.
         colleagues: the names on the keys of those who have proven earlier stretches.
+        received_steps: how many of the steps are theirs.
         size: that of the first frame, such as "168 rows".
-        outdated: by id, the frames that come from a cell which has been corrected since.
+        outdated: by id, the frames that are out of date.
+        parents: of each table on the trail, by its id.
+        signers: those of its sources.
+        is_under_signers_setup: one of them has made the trusted setup of its frames.
     """
 
     frames: Mapping[str, str]
@@ -118,8 +119,12 @@ class TrailSummary:
     holds: str = ""
     typed_rows: str = ""
     colleagues: tuple[str, ...] = ()
+    received_steps: int = 0
     size: str = ""
     outdated: Mapping[str, Outdated] = field(default_factory=dict)
+    parents: Mapping[str, Sequence[str]] = field(default_factory=dict)
+    signers: tuple[Signer, ...] = ()
+    is_under_signers_setup: bool = False
 
     @property
     def is_exact(self) -> bool:

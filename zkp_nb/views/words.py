@@ -17,6 +17,9 @@ _MAX_ASSUMPTIONS: Final = 12
 OWN_SETUP: Final = "own"
 """On a card, it replaces the origin "dev" if this user made that setup."""
 
+SIGNERS_SETUP: Final = "signer"
+"""In a project, it replaces the origin of a setup that a signer of its tables has made."""
+
 OTHER_NOTEBOOK: Final = "another notebook"
 
 SHAPES: Final = {
@@ -74,7 +77,7 @@ def badge_words(grade: str, origin: str) -> tuple[str, str]:
     label = "partly proven" if grade == "weak" else grade_words(grade)
     if grade in ("proven", "weak") and origin == OWN_SETUP:
         return f"{label}, draft", "draft" if grade == "proven" else grade
-    if grade in ("proven", "weak") and origin not in TRUSTED:
+    if grade in ("proven", "weak") and origin not in (*TRUSTED, SIGNERS_SETUP):
         return f"{label}, untrusted setup", "untrusted"
     return label, grade
 
@@ -107,6 +110,7 @@ def origin_words(origin: str) -> str:
         "dev": "for development (dev): its maker could forge, so it convinces nobody else",
         "strangers": "made by people whom you do not know: together they could forge",
         "ceremony": "from a ceremony with somebody whom you know: without them nobody could forge",
+        SIGNERS_SETUP: "made by the signer, whom a reader trusts about the data anyway",
         "ptau": "from a public ceremony, the Perpetual Powers of Tau",
     }.get(origin, "unknown")
 

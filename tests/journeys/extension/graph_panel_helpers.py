@@ -33,6 +33,13 @@ def opened(page: Page, jupyter: Jupyter, path: Path) -> None:
     ready(page)
 
 
+def bring_to_front(page: Page, jupyter: Jupyter, path: Path) -> None:
+    name = str(path.relative_to(jupyter.folder))
+    page.evaluate("path => void jupyterapp.commands.execute('docmanager:open', { path })", name)
+    page.wait_for_function("path => jupyterapp.shell.currentWidget?.context?.path === path", arg=name)
+    ready(page)
+
+
 def ready(page: Page) -> None:
     """Waits until the notebook in front has a kernel with nothing to do."""
     page.wait_for_function(

@@ -11,9 +11,15 @@ import pandas as pd
 import pytest
 from tenacity import Retrying, retry_if_exception_type, stop_after_delay, wait_fixed
 
-from tests.journeys.extension.conftest import Jupyter
 from tests.journeys.extension.graph_panel_helpers import at_work as at_work
-from tests.journeys.extension.graph_panel_helpers import opened, ready, run_all, run_cell, show_panel, written
+from tests.journeys.extension.graph_panel_helpers import (
+    bring_to_front,
+    opened,
+    run_all,
+    run_cell,
+    show_panel,
+    written,
+)
 
 if TYPE_CHECKING:
     from playwright.sync_api import Page
@@ -102,13 +108,6 @@ def write_files(folder: Path) -> None:
     amounts = [None if number % 9 == 0 else number % 83 for number in range(150)]
     orders = {"order": range(150), "customer": [number * 7 % 70 for number in range(150)], "amount": amounts}
     pd.DataFrame(orders).to_csv(folder / "orders.csv", index=False)
-
-
-def bring_to_front(page: Page, jupyter: Jupyter, path: Path) -> None:
-    name = str(path.relative_to(jupyter.folder))
-    page.evaluate("path => void jupyterapp.commands.execute('docmanager:open', { path })", name)
-    page.wait_for_function("path => jupyterapp.shell.currentWidget?.context?.path === path", arg=name)
-    ready(page)
 
 
 def agreed(page: Page, count: str, badge: str, steps: str) -> Shown:

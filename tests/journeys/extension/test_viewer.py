@@ -36,7 +36,7 @@ def test_a_receipt_opens_with_a_double_click(page: Page, jupyter: Jupyter, folde
 @pytest.mark.parametrize(
     ("name", "status", "words"),
     [
-        ("loans.zkp", "committed", "Nothing is said about its content"),
+        ("loans.zkp", "committed", "It says nothing about its content"),
         ("asserted.zkp", "asserted", "nothing about it is proven"),
         ("adults.zkp", "proven", "exactly the rows of loans with age >= 18"),
     ],

@@ -25,18 +25,21 @@ class FinishedCell:
     Attributes:
         stop: the line at which it failed or is running; 0 if none of it ran, and None if all did.
         shown: the value that it displayed, and `number` the one beside it.
+        has_failed: it has raised at `stop`.
     """
 
     reads: Sequence[Read] = ()
     stop: int | None = None
     shown: Any = field(default=None, repr=False)
     number: int | None = None
+    has_failed: bool = False
 
     @classmethod
     def of(cls, result: Any, reads: Sequence[Read], namespace: Mapping[str, Any]) -> FinishedCell:
         """From IPython's `ExecutionResult`. That of a script has none of its attributes."""
         shown, number = getattr(result, "result", None), getattr(result, "execution_count", None)
-        return cls(reads, _failed_line(result, namespace), shown, number)
+        stop = _failed_line(result, namespace)
+        return cls(reads, stop, shown, number, has_failed=stop is not None)
 
 
 @dataclass(frozen=True)
@@ -63,7 +66,7 @@ def effects_of(run: FinishedCell, state: SessionState, touched: Collection[str])
         read_cell,
         globals_of=partial(globals_read, state.variables),
         touched=touched,
-        failed_at=run.stop,
+        failed_at=_last_line_with_effects(run, cell, touched),
         reads={name: file.line for name, file in files.items()},
     )
     made = read(cell)
@@ -76,6 +79,16 @@ def effects_of(run: FinishedCell, state: SessionState, touched: Collection[str])
     last = last_expression(cell) if run.stop is None and run.shown is not None else None
     shown = read(last.assigned).get(SHOWN) if last else None
     return CellEffects(made, files, (last, shown) if last and shown else None)
+
+
+def _last_line_with_effects(run: FinishedCell, cell: str, touched: Collection[str]) -> int | None:
+    """The line up to which a cell has run. An assignment that has raised leaves its variable with the earlier frame."""
+    if run.stop is None or not run.has_failed or touched:
+        return run.stop
+    begun = [statement for statement in statements_of(cell) if statement.lineno <= run.stop]
+    if begun and isinstance(begun[-1], ast.Assign) and isinstance(begun[-1].targets[0], ast.Name):
+        return begun[-1].lineno - 1
+    return run.stop
 
 
 def _reading_sites(cell: str) -> set[str]:

@@ -414,7 +414,10 @@ class Scan:
         if digest is None:
             return
         known = self._versions.get(digest)
-        if known is None or (known.optional and self._jobs.corrects(making, known)):
+        if known is None or (
+            known.optional
+            and (self._jobs.corrects(making, known) or _may_be_signed_now(making.parents, known))
+        ):
             version = self._versions[digest] = Version(name, digest, optional=True)
             taken = tuple(filter(None, (file.taken for file in self._files)))
             self._jobs.add(version, frame, making._replace(files=taken))

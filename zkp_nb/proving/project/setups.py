@@ -255,6 +255,14 @@ class Setups:
         if original in self.signed.by_id() and self._choice.loss:
             self._vault.put_note(_LOST_NOTE + copy, copy, self._choice.loss)
 
+    def drafts_signed_since(self) -> list[str]:
+        """Returns the ids of the datasets that lack their signature only because they were committed before it."""
+        signed = self.signed.by_id()
+        digests = {dataset.digest for dataset in signed.values() if not dataset.received}
+        usable = (digest for digest in digests if self.setup_for(digest))
+        namesakes = (dataset for digest in usable for dataset in self._vault.datasets_of(digest))
+        return [it for it in namesakes if it not in signed and not self._vault.note(_LOST_NOTE + it)]
+
     def why_unsigned(self, dataset_id: str) -> str:
         """Why a dataset lacks the signature that its values have, and the remedy; "" if they have none."""
         if dataset_id in self.signed.by_id():

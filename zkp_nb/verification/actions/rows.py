@@ -322,7 +322,9 @@ class Reader:
         rows = self.read(source)
         keys, mark = self._inline_columns(plan.keys, rows), object()
         action, per = "aggregated all rows into one", ""
-        label = "Aggregated rows" if plan.measures else "Removed duplicates"
+        # polars' `unique(maintain_order=True)` keeps the first position of each distinct row, to sort by it.
+        is_distinct = all(self._is_first_position(measure, rows) for measure in plan.measures)
+        label = "Removed duplicates" if is_distinct else "Aggregated rows"
         if keys:
             by = short_list(self.formulas.code_spans(*keys.values())) + self._scope_notes(
                 rows, *keys.values()
@@ -352,6 +354,11 @@ class Reader:
             is_grouped=True,
             is_single=not keys,
         )
+
+    def _is_first_position(self, measure: op.Measure, rows: Relation) -> bool:
+        if measure.function != "min" or measure.arg is None:
+            return False
+        return self.formulas.inline(measure.arg, rows.columns) in self._positions
 
     def _read_regression(self, plan: op.Regress) -> Relation:
         rows = self.read(plan.input)

@@ -549,13 +549,25 @@ function render({ model, el }) {
   const shown = showGraph(el, model.get("graph"), { saveReceipt, goToCell, showWhole, hasCells });
   const note = add(el, "p", "zkp-graph-note");
   note.setAttribute("role", "status");
-  const draw = () => (isWhole ? model.send({ whole: true }) : shown.update(model.get("graph")));
+  // What may not be saved with the notebook comes as a message: other notebooks' steps, and the counts of joins.
+  const ask = () => {
+    try {
+      if (isWhole || model.get("graph").has_joins) model.send({ whole: isWhole });
+    } catch {
+      // The kernel has ended, so the saved graph stays.
+    }
+  };
+  const draw = () => {
+    if (!isWhole) shown.update(model.get("graph"));
+    ask();
+  };
   const save = (message, buffers) => {
     if (message.receipt !== undefined && buffers.length) download(message.receipt, buffers[0]);
-    if (message.whole !== undefined && isWhole) shown.update(message.whole);
+    if (message.live !== undefined && message.whole === isWhole) shown.update(message.live);
   };
   model.on("change:graph", draw);
   model.on("msg:custom", save);
+  ask();
   return () => {
     model.off("change:graph", draw);
     model.off("msg:custom", save);

@@ -1,0 +1,68 @@
+"""Who has signed a project's sources, and what a reader must still trust. Cards and the graph say it alike."""
+
+from __future__ import annotations
+
+from collections.abc import Iterable
+from contextlib import suppress
+from typing import TYPE_CHECKING, NamedTuple
+
+from zkp_nb.circuits.naming import fence
+from zkp_nb.circuits.wording import first_few, listed
+from zkp_nb.errors import ZkpError
+from zkp_nb.verification.trust import known_contributions
+
+if TYPE_CHECKING:
+    from zkp_nb.proving.project import Project
+
+
+class Signer(NamedTuple):
+    """Someone who has signed a source.
+
+    Attributes:
+        name: their domain, or the name on their key. Anybody can choose any.
+        is_known: the user has adopted a reply of that key, or trusts its contribution to a setup.
+        has_made_setup: otherwise the source is under the public setup.
+    """
+
+    name: str
+    is_known: bool
+    has_made_setup: bool
+
+
+def signers_by_source(project: Project) -> dict[str, tuple[Signer, ...]]:
+    """Returns the signers of the project's own sources, and of those behind the frames that it has received."""
+    datasets = project._setups.signed.by_id().values()
+    own_keys = {it.key for dataset in datasets if not dataset.received for it in dataset.statements}
+    contributions: dict[str, str] = {}
+    if any(dataset.received for dataset in datasets):
+        with suppress(ZkpError):  # Then they stay unknown.
+            contributions = known_contributions()
+    signers: dict[str, dict[Signer, None]] = {}
+    for statement in (statement for dataset in datasets for statement in dataset.statements):
+        is_known = statement.key in own_keys or statement.contribution in contributions
+        signer = Signer(statement.domain or statement.key_name, is_known, bool(statement.contribution))
+        signers.setdefault(statement.dataset, {})[signer] = None
+    return {source: tuple(of_source) for source, of_source in signers.items()}
+
+
+def is_signers_setup(project: Project, srs_id: str) -> bool:
+    """Returns whether a signer has made a setup. Proofs under it are no draft, since the author cannot forge them."""
+    return project._setups.signed.is_signers(srs_id)
+
+
+def trust_line(signers: Iterable[Signer]) -> str:
+    """Returns the one line on what still rests on trust; empty without a signer."""
+    signers = [*signers]
+    if not signers:
+        return ""
+    if unknown := [signer for signer in signers if not signer.is_known]:
+        return (
+            f"You do not know the key of {_names(unknown)}. "
+            "Get it from them, and run `zkp check FOLDER --signer KEY`."
+        )
+    subject = "the data and the setup" if any(signer.has_made_setup for signer in signers) else "the data"
+    return f"A reader trusts {_names(signers)} for {subject}."
+
+
+def _names(signers: Iterable[Signer]) -> str:
+    return listed(first_few([*dict.fromkeys(fence(signer.name) for signer in signers)], 2))
