@@ -23,6 +23,7 @@ from zkp_nb.ledger.identity import read_signer
 from zkp_nb.server.backups.config import BackupError, Fenced
 from zkp_nb.server.backups.database import raise_fence, raise_promotion_fence
 from zkp_nb.server.backups.resume import resume
+from zkp_nb.server.checked_sizes import record_checked_size, recorded_size
 from zkp_nb.server.cluster import postgres as database
 from zkp_nb.server.settings import SettingsError
 from zkp_nb.server.watch import Watch
@@ -343,3 +344,18 @@ async def test_a_node_that_loses_every_race_for_the_mark_still_answers(
         monkeypatch.setattr(etcd, "swap", late_swap)
         answer = await client.post("/api/v1/entries", json=body_of(DatasetEntry(record=make_record("a"))))
         assert (answer.status_code, len(races)) == (201, 1)
+
+
+async def test_a_node_on_postgresql_finds_how_far_its_release_has_read(join: Join) -> None:
+    app = join("one")
+    async with client_of(app) as client:
+        await client.post("/api/v1/entries", json=body_of(DatasetEntry(record=make_record())))
+        written = app.state.node.namespaces.home.storage.written
+        record_checked_size(written, 1)
+        assert recorded_size(written) == 1
+
+
+async def test_the_log_names_the_clusters_setup(join: Join) -> None:
+    async with client_of(join("one")) as client:
+        announced = (await client.get("/api/v1/setup")).json()["srs_id"]
+        assert (await client.get("/api/v1/log")).json()["srs_id"] == announced

@@ -137,6 +137,14 @@ def test_later_lanes_are_fetched_when_a_table_needs_them(server):
     assert fetched_setup(server.srs_id).held_lanes == 128
 
 
+def test_a_project_that_has_the_setup_asks_nothing_more_about_it(server, monkeypatch):
+    with project_of(server, "dee") as project:
+        project.commit(LOANS, "loans")
+    monkeypatch.delattr(RemoteLedger, "offered_setup")
+    with project_of(server, "dee") as project:
+        assert project.commit(LOANS[:2], "two").record.srs_id == server.srs_id
+
+
 def swap_two_points(points):
     return points[:-64] + points[-32:] + points[-64:-32]
 
@@ -175,6 +183,7 @@ def test_a_project_keeps_the_setup_of_its_tables_until_it_is_told_otherwise(serv
     assert moved.srs_id == server.srs_id
     assert commit(LOANS) == moved
     monkeypatch.setattr(server.node.watch, "newest_format", 11)
+    monkeypatch.setattr(server.node.workers, "_setup_id", None)
     assert commit(LOANS) == moved
 
 
@@ -204,8 +213,7 @@ def test_a_ceremonys_points_are_served_too(tmp_path, monkeypatch):
         running_node(tmp_path / "node") as node,
         closing(RemoteLedger(node.url, TOKEN)) as ledger,
     ):
-        served = ServedSetup(ledger, ledger.offered_setup())
-        monkeypatch.setenv("ZKP_NB_CACHE", str(tmp_path / "cache"))
+        served = ServedSetup(ledger, ledger.offered_setup().key)
         assert served.with_grid(1024, 128, None).srs_id.hex() == srs_id
         with pytest.raises(SetupError, match="server's trusted setup holds tables of"):
             served.with_grid(1024, 1024, None)

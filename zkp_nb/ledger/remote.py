@@ -109,6 +109,7 @@ class RemoteLedger:
             shown = self._http.json("/api/v1/log")
             self._key = VerifierKey.parse(str(shown.get("key")))
             self._newest_format = newest_format_in(shown)
+            self._announced_setup = shown.get("srs_id")
             _pin(pins or _pins(), self.url, str(self._key))
             self._known.observe(self)
         except BaseException:
@@ -266,6 +267,10 @@ class RemoteLedger:
         for record in _list(self._fetch_together("/api/v1/records", datasets), "records"):
             with suppress(UnreadableEntry):  # reported if that one is asked for
                 self._records.note([_dataset_entry(record)])
+
+    def has_announced(self, srs_id: str) -> bool:
+        """Whether the server named this setup as its own when the client connected. It takes no request."""
+        return bool(srs_id) and srs_id == self._announced_setup
 
     def offered_setup(self) -> OfferedSetup | None:
         """The setup under which the server's clients commit; None if it has none, or a node is too old to send it."""

@@ -18,7 +18,7 @@ from zkp_nb.util.files import write_atomically
 from zkp_nb.util.interruption import is_cancelled
 
 if TYPE_CHECKING:
-    from zkp_nb.ledger.remote import OfferedSetup, RemoteLedger
+    from zkp_nb.ledger.remote import RemoteLedger
 
     Progress = Callable[[int, int], None]
 
@@ -39,12 +39,11 @@ def _folder() -> Path:
 class ServedSetup:
     """The setup that a server offers. Its points are fetched when a table needs them."""
 
-    def __init__(self, server: RemoteLedger, offered: OfferedSetup) -> None:
+    def __init__(self, server: RemoteLedger, key: bytes) -> None:
         self._server = server
-        self._rows = offered.rows
         self._setup: _core.Srs | None = None
-        self.key = offered.key
-        self.id = srs.srs_id_of(offered.key)
+        self.key = key
+        self.id = srs.srs_id_of(key)
 
     def with_grid(self, depth: int, lanes: int, progress: Progress | None) -> _core.Srs:
         """Returns the setup with the checked points for that many lanes of a grid.
@@ -53,10 +52,14 @@ class ServedSetup:
             SetupError: it is too small, its points are wrong, or they cannot be stored.
             LedgerError: the server cannot be reached, or refuses.
         """
-        self._check_room(depth, lanes)
+        most_lanes, depths = key_grids(self.key)
+        if depth not in depths or lanes > most_lanes:
+            raise _too_small(srs.most_rows(most_lanes, depths))
         try:
             self._setup = setup = self._setup or fetched_setup(self.id) or self._install(progress)
-            for file, start, end in setup.lacking(depth, lanes):
+            if lacking := setup.lacking(depth, lanes):
+                self._check_room(srs.most_rows(lanes, [depth]))
+            for file, start, end in lacking:
                 write_atomically(file, self._fetch_lanes(depth, start, end, progress))
             setup.prepare(depth, lanes, progress)
         except _core.Interrupted as error:
@@ -72,13 +75,11 @@ class ServedSetup:
             ) from error
         return setup
 
-    def _check_room(self, depth: int, lanes: int) -> None:
-        most_lanes, depths = key_grids(self.key)
-        if depth not in depths or lanes > most_lanes or srs.most_rows(lanes, [depth]) > self._rows:
-            raise SetupError(
-                f"The server's trusted setup holds tables of {self._rows:,} rows at most.",
-                todo=f"Ask its operator for a larger one, or use your own with ZKP_NB_SETUP={srs.DEVELOPMENT}.",
-            )
+    def _check_room(self, rows: int) -> None:
+        """A server may have fewer lanes than its key allows."""
+        offered = self._server.offered_setup()
+        if offered and offered.key == self.key and rows > offered.rows:
+            raise _too_small(offered.rows)
 
     def _install(self, progress: Progress | None) -> _core.Srs:
         if progress:
@@ -99,6 +100,13 @@ class ServedSetup:
             if len(points) != (last - first) * depth * srs.POINT_BYTES:
                 raise _wrong_points("Some are missing, or there are too many.")
             yield points
+
+
+def _too_small(rows: int) -> SetupError:
+    return SetupError(
+        f"The server's trusted setup holds tables of {rows:,} rows at most.",
+        todo=f"Ask its operator for a larger one, or use your own with ZKP_NB_SETUP={srs.DEVELOPMENT}.",
+    )
 
 
 def _stopped() -> ProvingInterrupted:

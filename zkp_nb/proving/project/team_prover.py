@@ -18,7 +18,7 @@ from zkp_nb.verification.own_setups import remember_servers_setup
 
 if TYPE_CHECKING:
     from zkp_nb.circuits.programs.program import Program
-    from zkp_nb.ledger.remote import OfferedSetup, RemoteLedger
+    from zkp_nb.ledger.remote import RemoteLedger
 
 _JOINED_NOTE: Final = "setup of ledger "
 _MAX_TABLES: Final = 10_000
@@ -70,28 +70,30 @@ class TeamProver(LocalProver):
             return None
         note = _JOINED_NOTE + self._ledger.id
         joined_id = self._vault().note(note)
-        offered = self._ledger.offered_setup() or _earlier_offer(joined_id)
-        if offered is None:
-            return None
-        served, own_id = ServedSetup(self._ledger, offered), srs.development_id()
-        if served.id == own_id:  # The server runs under this user's account.
+        own_id = srs.development_id()
+        if self._ledger.has_announced(own_id):  # The server runs under this user's account.
             return None
         if own_id and not (joined_id or is_demanded) and self._has_logged_under(own_id):
             return None
+        key = self._servers_key(joined_id)
+        if key is None or srs.srs_id_of(key) == own_id:
+            return None
+        served = ServedSetup(self._ledger, key)
         remember_servers_setup(served.id)
         if joined_id != served.id:
             self._vault().put_note(note, "", served.id)
         return served
 
+    def _servers_key(self, joined_id: str | None) -> bytes | None:
+        """The key of the server's setup. If it no longer offers one, the project's tables keep their ids."""
+        copy = fetched_setup(joined_id) if joined_id else None
+        if copy and self._ledger.has_announced(copy.srs_id.hex()):
+            return copy.verification_key
+        if offered := self._ledger.offered_setup():
+            return offered.key
+        return copy.verification_key if copy else None
+
     def _has_logged_under(self, srs_id: str) -> bool:
         """Whether the server's ledger has one of the project's tables under a setup."""
         pages = batched(self._vault().newest(_MAX_TABLES), MAX_DATASETS, strict=False)
         return any(record.srs_id == srs_id for page in pages for record in self._ledger.records(page))
-
-
-def _earlier_offer(srs_id: str | None) -> OfferedSetup | None:
-    """Returns the copy of a setup that the server no longer offers, so that the project's tables keep their ids."""
-    from zkp_nb.ledger.remote import OfferedSetup
-
-    setup = fetched_setup(srs_id) if srs_id else None
-    return OfferedSetup(setup.verification_key, srs.usable_rows(setup)) if setup else None

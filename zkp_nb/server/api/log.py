@@ -51,12 +51,16 @@ _BINARY: Final[Responses] = {
 
 
 class LogDocument(BaseModel):
-    """The log: its name, public key (vkey) and number of entries, and the newest format that all its nodes read."""
+    """The log: its name, public key (vkey) and number of entries, and the newest format that all its nodes read.
+
+    `srs_id` names the server's setup, unless the node has yet to load that.
+    """
 
     id: str
     key: str
     size: int
     newest_format: int
+    srs_id: str | None
 
 
 class InclusionDocument(BaseModel):
@@ -80,8 +84,10 @@ async def get_log(request: Request, caller: Reader) -> Response:
     """Name, key and size of the log."""
     ledger = caller.namespace.ledger
     node = node_of(request)
-    size = await node.work(lambda: ledger.size)
-    document = LogDocument(id=ledger.id, key=ledger.key, size=size, newest_format=node.watch.newest_format)
+    size, srs_id = await node.work(lambda: (ledger.size, node.workers.setup_id()))
+    document = LogDocument(
+        id=ledger.id, key=ledger.key, size=size, newest_format=node.watch.newest_format, srs_id=srs_id
+    )
     return answer_json(request, document, BRIEF)
 
 

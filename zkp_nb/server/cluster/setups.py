@@ -65,6 +65,11 @@ class ClusterSetups:
             self._join()
         return current
 
+    def current_id(self) -> str | None:
+        """The id of the `current` setup; None if there is none yet. It never waits for a setup to be copied."""
+        current = self._store.current()
+        return current.srs_id if current else None
+
     def rows_under(self, srs_id: str) -> int:
         """The most rows of a table under one of the cluster's setups; 0 for any other setup."""
         current = self.current()

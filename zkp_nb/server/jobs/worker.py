@@ -119,6 +119,7 @@ class Workers:
         self._jobs = jobs
         self._make = prover
         self._prover: Prover | None = None
+        self._setup_id: str | None = None
         self._making = threading.Lock()
         self._name = name
         self._hours = upload_hours
@@ -166,7 +167,17 @@ class Workers:
 
     def verification_key(self) -> bytes:
         """The key of the setup under which tables are committed."""
-        return self.prover().verification_key() if self.setups is None else self.setups.current().key
+        if self.setups is not None:
+            return self.setups.current().key
+        key = self.prover().verification_key()
+        self._setup_id = srs_id_of(key)
+        return key
+
+    def setup_id(self) -> str | None:
+        """The id of that setup; None if this node would first have to make or load it."""
+        if self.setups is not None:
+            return self.setups.current_id()
+        return self._setup_id
 
     def check_setup(self, records: Sequence[DatasetRecord]) -> str:
         """Returns the id of the records' setup. Raises `SetupError` unless this node can prove under it."""
