@@ -10,7 +10,7 @@ import subprocess
 import sys
 import time
 from collections.abc import Iterator
-from contextlib import contextmanager
+from contextlib import contextmanager, nullcontext
 from pathlib import Path
 from tempfile import TemporaryDirectory
 from typing import Final, NamedTuple
@@ -96,7 +96,7 @@ def aged_project(setting: Setting, nights: int, work: Path) -> Path:
     if ages:
         shutil.copytree(work / str(age), growing)
     growing.mkdir(parents=True, exist_ok=True)
-    with _connected(setting, growing):
+    with connected(growing) if setting.has_server else nullcontext():
         for first in range(age, nights, NIGHTS_PER_KERNEL):
             cells = [_LOAD.format(growth=setting.growth), "%zkp_track on"]
             for night in range(first, min(first + NIGHTS_PER_KERNEL, nights)):
@@ -121,7 +121,7 @@ def measure_night(setting: Setting, project: Path) -> dict[str, Cost]:
             copy = shutil.copytree(project, Path(scratch, "copy"))
             (copy / "author/script.py").write_text(_SCRIPT)
             (copy / "author/job.py").write_text(_JOB)
-            with _connected(setting, copy):
+            with connected(copy) if setting.has_server else nullcontext():
                 output = run_cells(copy / "author", *cells, "print(json.dumps(costs))").output
         costs |= {name: Cost(*cost) for name, cost in json.loads(output.splitlines()[-1]).items()}
     return costs
@@ -133,11 +133,8 @@ def project_megabytes(project: Path) -> float:
 
 
 @contextmanager
-def _connected(setting: Setting, folder: Path) -> Iterator[None]:
-    """Runs the server of a project, if it has one, and names it to the processes that start meanwhile."""
-    if not setting.has_server:
-        yield
-        return
+def connected(folder: Path) -> Iterator[None]:
+    """Runs the server of a project, and names it to the processes that start meanwhile."""
     zkp, node, key_file = (sys.executable, "-m", "zkp_nb"), folder / "node", folder / "key"
     if not key_file.exists():
         made = run_in(node, *zkp, "keys", "create", "job", "--role", "reader", "--role", "submitter").output

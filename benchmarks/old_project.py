@@ -25,7 +25,6 @@ from typing import Final
 from nights import SETTINGS, Setting, aged_project, measure_night, project_megabytes
 from processes import run_cells, run_in
 
-REPEATS: Final = 3
 STEPS_PER_KERNEL: Final = 100
 
 LOAD: Final = "%load_ext zkp_nb\nimport numpy as np, pandas as pd, zkp_nb as zkp"
@@ -105,10 +104,10 @@ def measure(project: Path) -> dict[str, float]:
     return seconds
 
 
-def print_steps(sizes: Sequence[int], work: Path) -> None:
+def print_steps(sizes: Sequence[int], work: Path, repeats: int) -> None:
     """Prints the times of a notebook in projects with so many steps."""
     projects = [project_with(steps, work) for steps in sizes]
-    turns = [[measure(project) for project in projects] for _ in range(REPEATS)]
+    turns = [[measure(project) for project in projects] for _ in range(repeats)]
     print("| CPU (s) |", *(f"{steps:,} steps |" for steps in sizes))
     print("|---|" + "---:|" * len(projects))
     for name in TIMED:
@@ -116,10 +115,10 @@ def print_steps(sizes: Sequence[int], work: Path) -> None:
         print(f"| {name} |", *(f"{seconds:.3f} |" for seconds in medians))
 
 
-def print_nights(setting: Setting, ages: Sequence[int], work: Path) -> None:
+def print_nights(setting: Setting, ages: Sequence[int], work: Path, repeats: int) -> None:
     """Prints the times and the requests of a night in projects of some ages."""
     projects = [aged_project(setting, nights, work) for nights in ages]
-    turns = [[measure_night(setting, project) for project in projects] for _ in range(REPEATS)]
+    turns = [[measure_night(setting, project) for project in projects] for _ in range(repeats)]
     print(f"\n| {setting.title}: CPU (s), requests |", *(f"After {nights:,} nights |" for nights in ages))
     print("|---|" + "---:|" * len(projects))
     for name in turns[0][0]:
@@ -136,6 +135,7 @@ def main() -> None:
     parser.add_argument("--nights", type=int, nargs="+", default=[10, 2000])
     parser.add_argument("--setting", type=int, nargs="+", choices=range(len(SETTINGS)))
     parser.add_argument("--steps", type=int, nargs="+", default=[])
+    parser.add_argument("--runs", type=int, default=3, help="measurements of each project")
     parser.add_argument("--folder", type=Path)
     options = parser.parse_args()
     if any(steps <= 0 or steps % 10 for steps in options.steps):
@@ -144,10 +144,10 @@ def main() -> None:
         work = (options.folder or Path(scratch)).absolute()
         work.mkdir(parents=True, exist_ok=True)
         if options.steps:
-            print_steps(options.steps, work)
+            print_steps(options.steps, work, options.runs)
             return
         for number in options.setting or range(len(SETTINGS)):
-            print_nights(SETTINGS[number], options.nights, work)
+            print_nights(SETTINGS[number], options.nights, work, options.runs)
 
 
 if __name__ == "__main__":
