@@ -75,7 +75,7 @@ def _with_ancestors(graph: Graph, own: Iterable[str]) -> tuple[Node, ...]:
 
 def _standing(node: Node) -> tuple[bool, str]:
     """What the steps of one row must share."""
-    return bool(node.outdated), node.sender or (node._note.elsewhere if node._note else "")
+    return bool(node.outdated), node._colleague or (node._note.elsewhere if node._note else "")
 
 
 def _is_mere_look(node: Node) -> bool:

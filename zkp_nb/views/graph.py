@@ -195,8 +195,11 @@ def _as_known_here(
 
     def known(node: Node) -> Node:
         note = project._step_notes.get(node.id, notebook.path) or node._note
-        if note and note.is_source and node.parents:
+        note = note and notebook.placed(node.id, note)
+        is_only_read = bool(note and note.is_source and node.parents)
+        if note and is_only_read:
             note = _of_reading_cell(note)
+        is_foreign = node._step.submitter and (is_only_read or not (note or project._digest_of(node.id)))
         signatures = signers_of_sources.get(node.id, ())
         signers = tuple(signer.name for signer in signatures) or None
         reason = None
@@ -214,9 +217,10 @@ def _as_known_here(
             is_draft=origin == OWN_SETUP,
             outdated=printable(why.cause) if why else "",
             _rerun_from=why.cell_id if why else "",
+            _colleague=node._step.submitter if is_foreign else "",
             _variable=printable(notebook.names.get(node.id, "")),
             _signatures=signatures,
-            _note=note and notebook.placed(node.id, note),
+            _note=note,
             _signers=signers,
             _reason=reason,
         )

@@ -181,8 +181,8 @@ def _inexact_item(steps: Sequence[Node]) -> Content:
 
 def _advice(node: Node) -> str:
     """The remedy for a step that is not exact, or else its cause."""
-    if node.sender:
-        return f"Ask {node.sender} for a delivery in which it is exact."
+    if node._colleague:
+        return f"Ask {node._colleague} to make it exact."
     return (node._reason.rewrite if node._reason else "") or node._step.weakness or node.sentence
 
 
@@ -193,8 +193,8 @@ def _step_button(node: Node) -> Element:
 def _step_name(node: Node) -> str:
     """Such as "dropna in cell 7", or without a note "Filtered rows for adults"."""
     title = step_title(node) or "The step"
-    if node.sender:
-        return f"{title} by {node.sender}"
+    if node._colleague:
+        return f"{title} by {node._colleague}"
     if node._note and node._note.place:
         return f"{title} in {printable(node._note.place)}"
     return f"{title} for {node.name}"

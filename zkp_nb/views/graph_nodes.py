@@ -118,6 +118,7 @@ class Node:
         is_draft: it is shown in its own project, whose setup is a development setup.
         outdated: why it is out of date, and which cell to run again; empty if it is not.
         _rerun_from: the id of that cell.
+        _colleague: who else has made it: the sender of a delivery, or a teammate as their server names them.
         _variable: this notebook's name for a source or a received frame.
         _note: what the user did, which only the graph of their own project has.
         _signers: the names of those who signed a source; None if that is not known.
@@ -148,6 +149,7 @@ class Node:
     outdated: str = ""
     _step: StepFacts = field(default=StepFacts(), repr=False)
     _rerun_from: str = field(default="", repr=False)
+    _colleague: str = field(default="", repr=False)
     _variable: str = field(default="", repr=False)
     _signatures: tuple[Signer, ...] = field(default=(), repr=False)
     _partners: tuple[JoinSide, ...] = field(default=(), repr=False)
@@ -176,11 +178,6 @@ class Node:
         """The state in words, with a caveat if the proof could be forged."""
         caveat = ", draft" if self.is_draft else ", untrusted setup"
         return self.state_words + (caveat if self.forgeable else "")
-
-    @property
-    def sender(self) -> str:
-        """The name of the colleague who has delivered its step; empty if this ledger has the step."""
-        return self._step.submitter if self.parents and self.entry is None else ""
 
     @property
     def forgeable(self) -> bool:

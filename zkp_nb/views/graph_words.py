@@ -194,8 +194,8 @@ def remark_of(node: Node) -> str:
     """Returns the few words that a row has besides its step: that it is out of date, or not of a present cell."""
     if node.outdated:
         return "out of date"
-    if node.sender:
-        return f"by {node.sender}"
+    if node._colleague:
+        return f"by {node._colleague}"
     elsewhere = node._note.elsewhere if node._note else ""
     return "earlier run" if elsewhere.startswith("an earlier run") else printable(elsewhere)
 

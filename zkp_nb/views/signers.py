@@ -3,13 +3,10 @@
 from __future__ import annotations
 
 from collections.abc import Iterable
-from contextlib import suppress
 from typing import TYPE_CHECKING, NamedTuple
 
 from zkp_nb.circuits.naming import fence
 from zkp_nb.circuits.wording import first_few, listed
-from zkp_nb.errors import ZkpError
-from zkp_nb.verification.trust import known_contributions
 
 if TYPE_CHECKING:
     from zkp_nb.proving.project import Project
@@ -20,7 +17,7 @@ class Signer(NamedTuple):
 
     Attributes:
         name: their domain, or the name on their key. Anybody can choose any.
-        is_known: the user has adopted a reply of that key, or trusts its contribution to a setup.
+        is_known: the user has adopted a reply of that key.
         has_made_setup: otherwise the source is under the public setup.
     """
 
@@ -33,13 +30,9 @@ def signers_by_source(project: Project) -> dict[str, tuple[Signer, ...]]:
     """Returns the signers of the project's own sources, and of those behind the frames that it has received."""
     datasets = project._setups.signed.by_id().values()
     own_keys = {it.key for dataset in datasets if not dataset.received for it in dataset.statements}
-    contributions: dict[str, str] = {}
-    if any(dataset.received for dataset in datasets):
-        with suppress(ZkpError):  # Then they stay unknown.
-            contributions = known_contributions()
     signers: dict[str, dict[Signer, None]] = {}
     for statement in (statement for dataset in datasets for statement in dataset.statements):
-        is_known = statement.key in own_keys or statement.contribution in contributions
+        is_known = statement.key in own_keys
         signer = Signer(statement.domain or statement.key_name, is_known, bool(statement.contribution))
         signers.setdefault(statement.dataset, {})[signer] = None
     return {source: tuple(of_source) for source, of_source in signers.items()}

@@ -29,7 +29,7 @@ def status_of(nodes: Sequence[Node], number_of: Callable[[str], int | None]) -> 
         number_of: gives the number that the notebook shows beside a cell, given its id.
     """
     to_run = [node._rerun_from for node in nodes if node._rerun_from]
-    notes = (node._note for node in nodes if node.state in ("weak", "asserted") and not node.sender)
+    notes = (node._note for node in nodes if node.state in ("weak", "asserted") and not node._colleague)
     inexact = sorted((note for note in notes if note and note.cell_id), key=lambda note: note.cell or 0)
     problem = None
     if to_run:
