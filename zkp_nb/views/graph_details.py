@@ -141,8 +141,10 @@ def _losses_words(node: Node, words: GraphWords) -> str:
         return f"{listed(_side_words(table, side) for table, side in dropped)}, which found no partner"
     if not is_join(node):
         return listed(f"{lost:,} of the {rows_words(table)}" for table, lost in words.losses(node))
-    sides = (f"{lost:,} of the {rows_words(side)} of {short_name(side)}" for side, lost in words.losses(node))
-    return f"at least {listed(sides)}"
+    losses = (
+        f"{lost:,} of the {rows_words(side)} of {short_name(side)}" for side, lost in words.losses(node)
+    )
+    return f"at least {listed(losses)}"
 
 
 def _side_words(table: Node, side: JoinSide) -> str:
