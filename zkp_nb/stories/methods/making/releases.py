@@ -102,7 +102,7 @@ def release_warnings(method: Method, tables: Tables, earlier: Collection[str] = 
 def method_of_plans(plans: Mapping[str, op.Plan], tables: Tables, rule: OutputRule | None) -> Method:
     """Returns a method for the review of some plans.
 
-    It is never written, so it is not validated: a traced plan may use functions that no method file can hold.
+    It is never written, so it is not validated: unlike in a method file, an output may have the name of a source.
     """
     schemas = {name: bound.data_names for name, bound in tables.items()}
     sources = {name: MethodSource(columns=dict.fromkeys(columns, "")) for name, columns in schemas.items()}
