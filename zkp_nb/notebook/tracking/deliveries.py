@@ -12,7 +12,6 @@ from weakref import WeakValueDictionary
 from zkp_nb.errors import ZkpError
 from zkp_nb.formats.embedded import MAX_HTML_BYTES
 from zkp_nb.formats.trails import DATA_SUFFIX, SETUP_FILE, TRAIL_FILE
-from zkp_nb.notebook import session
 from zkp_nb.proving.setup_headers import HEADER_BYTES
 from zkp_nb.proving.setup_size import size_of_bases
 from zkp_nb.table.exports import is_of
@@ -42,7 +41,7 @@ def hold_delivery(file: Path) -> HeldDelivery | None:
     """Copies the files that vouch for a delivered file. Returns None for any other file."""
     trail, setup = file.parent / TRAIL_FILE, file.parent / SETUP_FILE
     if file.suffix != DATA_SUFFIX or not trail.is_file():
-        return _hold_opening(file)
+        return None
     # If they cannot be copied, or have sizes that no delivery has, the job says what is wrong with the originals.
     with suppress(OSError, ZkpError):
         shared = [path for path in (trail, setup) if path.is_file()]
@@ -58,11 +57,11 @@ def hold_delivery(file: Path) -> HeldDelivery | None:
     return HeldDelivery(file)
 
 
-def _hold_opening(file: Path) -> HeldDelivery | None:
-    """Copies the opening beside a file. It is of use only on a server, whose ledger may have the table's steps."""
+def hold_opening(file: Path) -> HeldDelivery | None:
+    """Copies the opening beside a file. Returns None if there is none."""
     opening = Path(f"{file}{OPENING_SUFFIX}")
     with suppress(OSError):
-        if opening.is_file() and session.uses_server() and _has_likely_size(opening):
+        if opening.is_file() and _has_likely_size(opening):
             folder = LastingFolder()
             _copy([opening], folder)
             return HeldDelivery(folder.path / file.name, folder)

@@ -18,8 +18,9 @@ from typing import Any, Final, TypeVar
 
 from zkp_nb.frontends.python.files import reads_a_file, statements_of
 from zkp_nb.frontends.python.slicing import outside_functions
+from zkp_nb.notebook import session
 from zkp_nb.notebook.shell import cell_frame, cells, run_files, running_line
-from zkp_nb.notebook.tracking.deliveries import HeldDelivery, hold_delivery, whole_file
+from zkp_nb.notebook.tracking.deliveries import HeldDelivery, hold_delivery, hold_opening, whole_file
 from zkp_nb.notebook.tracking.versions import copy_of, is_followed
 from zkp_nb.table.exports import is_of
 
@@ -68,6 +69,8 @@ class Read:
         file = Path(argument).absolute()
         files_read.add(file)
         delivery = hold_delivery(file)
+        if delivery is None and session.uses_server():  # Its ledger may have a teammate's steps to the table.
+            delivery = hold_opening(file)
         if delivery and "columns=" in site and (whole := whole_file(file, frame)) is not None:
             return cls(site, line, whole, argument, delivery, tuple(frame.columns))
         return cls(site, line, copy_of(frame), argument, delivery)
