@@ -154,6 +154,15 @@ def test_after_a_restart_steps_whose_code_is_gone_are_not_shown(page):
     follow_advice(page, "start")
 
 
+def test_an_untracked_step_stays_until_its_edited_cell_runs(page):
+    page.restart()
+    page.describe(read=READ, prove=f"{FILTER}\nkept.zkp.prove()")
+    for cell_id, code in {**page.cells, "start": "import pandas as pd"}.items():
+        page.notebook.shell.run_cell(code, True, cell_id=cell_id).raise_error()
+    page.describe(read=READ, prove="kept = df[", new="")
+    assert frames() == [("df", "40"), ("kept", "18")]
+
+
 def test_a_source_has_the_variable_of_this_notebook(page):
     page.restart()
     page.run(other=START, again="loans = pd.read_csv('loans.csv')")

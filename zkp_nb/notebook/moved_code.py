@@ -29,15 +29,16 @@ def cell_with(code: str, ran_in: str) -> str | None:
         return ran_in
     if not statements:
         return None
-    home = None
-    for statement in statements:
+
+    def home_of(statement: str) -> str | None:
         if statement in _all_statements(own):
-            home = ran_in
-        else:
-            home = next((key for key, cell in cells.items() if statement in _all_statements(cell)), None)
-        if home is None:
-            break
-    return home
+            return ran_in
+        return next((key for key, cell in cells.items() if statement in _all_statements(cell)), None)
+
+    *earlier, last = map(home_of, statements)
+    # A function or a constant may come from a file of `%run`.
+    is_whole = all(earlier) or any(map(_HIDES_CODE.search, cells.values()))
+    return last if is_whole else None
 
 
 @lru_cache(maxsize=4096)

@@ -191,7 +191,7 @@ def hear_of_notebook(name: str, cell_ids: Sequence[str], sources: Sequence[str] 
     _page = _Page(
         os.path.join(folder, os.path.basename(name)),
         tuple(cell_ids),
-        dict(zip(cell_ids, map(_as_python, sources), strict=False)),
+        _with_code_that_ran(dict(zip(cell_ids, map(_as_python, sources), strict=False))),
         _page.earlier_cells.union(cell_ids),
         _page.earlier_paths | {notebook_path()},
         _page.corrections,
@@ -205,6 +205,16 @@ def _as_python(source: str) -> str:
         return untimed(current_shell().input_transformer_manager.transform_cell(source))
     except SyntaxError, ValueError, RuntimeError:
         return source
+
+
+def _with_code_that_ran(code: dict[str, str]) -> dict[str, str]:
+    """Adds to each edited cell the code of its last run, whose frames stay until it runs again."""
+    last_runs = {run.cell_id: position for position, run in cell_runs().items() if run.cell_id in code}
+    for cell_id, position in last_runs.items():
+        ran, edited = untimed(_cells[position - 1]), code[cell_id]
+        if ran != edited and statements_of(ran):
+            code[cell_id] = f"{ran}\n{edited}" if statements_of(edited) else ran
+    return code
 
 
 def cell_order() -> Sequence[str]:
