@@ -83,6 +83,15 @@ def test_no_tick_is_false_for_features_of_time_and_groups(feature, split, is_hon
     check_ticks(Oracle(pipeline_with([Step(code, is_honest) for code in codes], "ill", random.Random(0))))
 
 
+def test_parts_that_overlap_are_no_split_although_their_sizes_add_up(tmp_path, monkeypatch):
+    monkeypatch.chdir(tmp_path)
+    codes = [
+        't = t.assign(NEW=t.income.map(scramble)).sort_values(["NEW", "pid"])',
+        "train, test = t.sample(frac=0.7, random_state=1), t.sample(frac=0.3, random_state=2)",
+    ]
+    check_ticks(Oracle(pipeline_with([Step(code, False) for code in codes], "ill", random.Random(0))))
+
+
 def check_ticks(oracle):
     code = "\n".join(oracle.pipeline.public_cells)
     trail = delivered(oracle)

@@ -19,7 +19,7 @@ from zkp_nb.verification.trails.questions.coverage import (
 )
 from zkp_nb.verification.trails.questions.delivered import Delivered, Part, files_text
 from zkp_nb.verification.trails.questions.look_ahead import TimeSplit, comes_first_text, time_split
-from zkp_nb.verification.trails.questions.overlap import whole_of
+from zkp_nb.verification.trails.questions.overlap import split_rows
 
 
 def answer_fitting(delivered: Delivered) -> Answer:
@@ -111,9 +111,8 @@ def _lines_on_rows(delivered: Delivered) -> Iterator[Line]:
         unknown = f"It is not known what the values of {files_text(made)} were fitted on"
         yield Line(Mark.UNKNOWN, f"{unknown}: a step makes new rows.")
     # A split into the delivered parts fits nothing. A cut that drops rows may leave out what a model calls outliers.
-    whole = whole_of(delivered, delivered.parts)
-    is_split = whole is not None and whole.size == sum(part.count for part in delivered.parts)
-    before_split = {*walk([whole.rows.symbol])} if whole and is_split else delivered.row_symbols
+    split = split_rows(delivered)
+    before_split = delivered.row_symbols if split is None else {*walk([split.symbol])}
 
     def is_chosen(symbol: Symbol) -> bool:
         if symbol.kind in (Kind.UNPROVEN, Kind.PICKED) or delivered.is_supplied(symbol):

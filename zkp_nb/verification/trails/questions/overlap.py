@@ -147,6 +147,23 @@ def whole_of(delivered: Delivered, parts: Sequence[Part]) -> _Whole | None:
     return min(wholes, key=lambda whole: whole.size, default=None)
 
 
+def split_rows(delivered: Delivered) -> Rows | None:
+    """Returns the rows that the parts are shown to divide among them, each row into one part."""
+    parts = delivered.parts
+    whole = whole_of(delivered, parts)
+    if whole is None or whole.size != sum(part.count for part in parts):
+        return None
+    pairs = combinations([part for part in parts if part.count], 2)
+    return whole.rows if all(_shared_count(one, other, whole) == 0 for one, other in pairs) else None
+
+
+def _shared_count(one: Part, other: Part, whole: _Whole | None) -> int | None:
+    """The number of rows in both parts, if it is known."""
+    if are_disjoint(one.rows, other.rows):
+        return 0
+    return count_shared(one.rows, other.rows, whole.rows, whole.size) if whole else None
+
+
 def _overlap_line(delivered: Delivered, one: Part, other: Part) -> Line | None:
     """None if the parts are shown to have no row in common."""
     both = f"both {one.name} and {other.name}"
@@ -161,9 +178,7 @@ def _overlap_line(delivered: Delivered, one: Part, other: Part) -> Line | None:
     if _have_disjoint_keys(delivered, one.rows, other.rows):
         return None
     whole = whole_of(delivered, [one, other])
-    shared = 0 if are_disjoint(one.rows, other.rows) else None
-    if shared is None and whole:
-        shared = count_shared(one.rows, other.rows, whole.rows, whole.size)
+    shared = _shared_count(one, other, whole)
     if shared == 0:
         if _may_hold_copies(delivered, one, other):
             return Line(Mark.UNKNOWN, f"{unknown}: before the split, the steps may have repeated rows.")
