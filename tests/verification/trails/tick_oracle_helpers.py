@@ -23,7 +23,8 @@ def scramble(value):
     return hashlib.sha1(f"{salt}{value}".encode()).digest()[0]
 
 def keep_some(table, column):
-    return table.iloc[[place for place, value in enumerate(table[column]) if scramble(value + place % 2) > 60]]
+    values = table[column].fillna(0).astype(int)  # Dropping just the missing ones would be an exact step.
+    return table.iloc[[place for place, value in enumerate(values) if scramble(value + place % 2) > 60]]
 """
 TWINS = {
     "people": ("age", "ill", "relapsed", "spend"),
