@@ -2,14 +2,12 @@
 
 from __future__ import annotations
 
-import threading
 from collections.abc import Callable
-from contextlib import suppress
 from typing import Final
 
 from zkp_nb.errors import LedgerError
 from zkp_nb.notebook import session
-from zkp_nb.notebook.tracking.isolation import become_background
+from zkp_nb.notebook.polling import Poller
 from zkp_nb.util.interruption import impatiently
 
 _PAUSE: Final = 5.0
@@ -25,28 +23,22 @@ class ServerWatch:
 
     def __init__(self, changed: Callable[[], None]) -> None:
         self._changed = changed
-        self._closed = threading.Event()
-        self._thread: threading.Thread | None = None
+        self._poller = Poller("zkp-server-watch", _PAUSE)
         self.is_away = False
 
     def start(self) -> None:
         """Begins to ask, unless it has begun."""
-        if self._thread is None:
-            self._thread = threading.Thread(target=self._watch, name="zkp-server-watch", daemon=True)
-            self._thread.start()
+        self._poller.start(self._ask)
 
     def close(self) -> None:
         """Stops asking."""
-        self._closed.set()
+        self._poller.close()
 
-    def _watch(self) -> None:
-        become_background()
-        while not self._closed.wait(_PAUSE):
-            # A traceback from this thread would appear under an unrelated cell.
-            with suppress(Exception):
-                if (is_away := _is_away()) != self.is_away:
-                    self.is_away = is_away
-                    self._changed()
+    def _ask(self) -> None:
+        is_away = _is_away()
+        if is_away != self.is_away:
+            self.is_away = is_away
+            self._changed()
 
 
 def _is_away() -> bool:
