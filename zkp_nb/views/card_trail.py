@@ -98,9 +98,9 @@ def card_trail(receipt: Receipt, summary: TrailSummary, *, has_facts: bool = Fal
     is_outdated = bool(summary.outdated)
     if any(source.is_signed_since for source in summary.sources) and not unsigned:
         reservation = ""  # The problem says how to get the signature.
-    trust = "" if reservation or is_outdated or not summary.is_exact else trust_line(summary.signers)
-    if not all(signer.is_known for signer in summary.signers):
-        trust = trust_line(summary.signers)
+    is_confirmed = summary.is_exact and not (reservation or is_outdated)
+    has_unknown_signer = not all(signer.is_known for signer in summary.signers)
+    trust = trust_line(summary.signers) if is_confirmed or has_unknown_signer else ""
     shape, label, _ = trail_badge(grade, is_draft=is_draft, is_outdated=is_outdated)
     room = MAX_WORDS - _words(f"{shape} {label} {sentence} {reservation} {trust}")
     problem, cell_id = _problem(summary, room)

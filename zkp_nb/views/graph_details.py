@@ -137,7 +137,7 @@ def _source_item(node: Node) -> Content:
 
 def _losses_words(node: Node, words: GraphWords) -> str:
     if sides := words.join_sides(node):
-        dropped = ((table, side) for table, side in sides if side.unmatched and not side.is_kept)
+        dropped = ((table, side) for table, side in sides if side.dropped)
         return f"{listed(_side_words(table, side) for table, side in dropped)}, which found no partner"
     if not is_join(node):
         return listed(f"{lost:,} of the {rows_words(table)}" for table, lost in words.losses(node))

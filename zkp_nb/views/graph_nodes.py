@@ -66,6 +66,11 @@ class JoinSide(NamedTuple):
     unmatched: int
     is_kept: bool
 
+    @property
+    def dropped(self) -> int:
+        """The number of rows that the join has dropped."""
+        return 0 if self.is_kept else self.unmatched
+
 
 class StepFacts(NamedTuple):
     """What the log or the receipts say of the step that made a node. Every reader derives the same.

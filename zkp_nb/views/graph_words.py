@@ -60,7 +60,7 @@ class GraphWords:
         A split or an aggregation drops none.
         """
         if sides := self.join_sides(node):
-            return [(table, side.unmatched) for table, side in sides if side.unmatched and not side.is_kept]
+            return [(table, side.dropped) for table, side in sides if side.dropped]
         if node.rows is None or node.is_padded or node.id in self.splits or is_displayed(node):
             return []
         if not REGROUPING.isdisjoint(node._step.labels):
