@@ -75,6 +75,28 @@ def test_a_remedy_keeps_the_rows_and_makes_the_trail_exact(author, code, words, 
     assert rows_of(after) == rows_of(before)
 
 
+CHECKSUM = "visits.age.map(lambda age: zlib.crc32(bytes([age])) % 7)"
+
+
+@pytest.mark.slow("workflows")
+@pytest.mark.parametrize(
+    ("code", "words"),
+    [
+        (f'visits.assign(k={CHECKSUM}).sort_values("k", kind="stable")', "in a step of their own"),
+        (f'visits.sort_values("age", key=lambda _: {CHECKSUM}, kind="stable")', "in a step of its own"),
+    ],
+    ids=["column", "key"],
+)
+def test_an_unproven_sort_key_is_moved_to_its_own_step(author, code, words):
+    before, told = tracked(f"import zlib; df = {code}.reset_index(drop=True); {LAG}")
+    assert words in told
+    steps = f'keyed = visits.assign(k={CHECKSUM}); df = keyed.sort_values("k", kind="stable")'
+    after, told = tracked(f"import zlib; {steps}.reset_index(drop=True); {LAG}")
+    assert "row order" not in told
+    assert "`keyed`" in told
+    assert after[before.columns].equals(before)
+
+
 DRAWS = {
     "sample": ("out = visits.sample(9{})", "`random_state=0`", ", random_state=0"),
     "polars": ("out = table.sample(9{})", "`seed=0`", ", seed=0"),

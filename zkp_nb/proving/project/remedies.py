@@ -36,6 +36,8 @@ def order_remedy(note: StepNote | None) -> str:
             return f"Give that `{called}` the argument `{option.argument}`."
     if note and draws_rows(note) and not _has_seed(note):
         return "Give that draw an integer seed."
+    if note and "sort_values" in note.calls and "key=" in note.code:
+        return "Compute the sort key as a column in a step of its own, and sort by that column."
     return "End its sort keys with a column that has no repeated values."
 
 

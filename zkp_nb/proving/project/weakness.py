@@ -29,6 +29,7 @@ _NOTE: Final = "weakness "
 _SUPPORTED: Final = "comparisons, arithmetic, string and date functions, groups, windows or joins"
 _REWRITE: Final = f"Rewrite it with {_SUPPORTED}."
 _ROUND: Final = "Round the numbers that it uses in an earlier step."
+_COLUMNS_FIRST: Final = "Compute the unproven columns in a step of their own, and order the rows in the next."
 _REMEDIES: Final = {
     Cause.ROWS: (
         "To select rows, compare columns with each other or with values that are written in the code, "
@@ -88,7 +89,10 @@ def _why_unordered(workspace: Workspace, dataset_id: str) -> Reason:
     place = f", in {code.place}," if code and code.place else ""
     cause = f"The step to {fence(workspace.ledger.dataset(origin).name)}{place} leaves that order open."
     noted_cause, rewrite = json.loads(vault.note(_NOTE + origin) or '["", ""]')
-    return Reason(f"{cause} {noted_cause}".strip(), rewrite or order_remedy(code))
+    makers = (logged.entry for logged in workspace.ledger.find(origin, ("outputs",)))
+    # The order may rest on such a column, and then no argument of the sort would help.
+    remedy = _COLUMNS_FIRST if unproven_columns(makers) else order_remedy(code)
+    return Reason(f"{cause} {noted_cause}".strip(), rewrite or remedy)
 
 
 def _read_as_text(receipt: Receipt) -> str:
