@@ -15,7 +15,7 @@ from pathlib import Path
 from tempfile import TemporaryDirectory
 from typing import Final, NamedTuple
 
-from processes import run_cells, run_in
+from processes import run_in, run_notebook
 
 NIGHTS_PER_KERNEL: Final = 100
 
@@ -101,7 +101,7 @@ def aged_project(setting: Setting, nights: int, work: Path) -> Path:
             cells = [_LOAD.format(growth=setting.growth), "%zkp_track on"]
             for night in range(first, min(first + NIGHTS_PER_KERNEL, nights)):
                 cells += [f"write_sales({night})", _READ, _FILTER, _WAIT]
-            run_cells(growing / "author", *cells)
+            run_notebook(growing / "author", *cells)
     return growing.rename(work / str(nights))
 
 
@@ -122,7 +122,7 @@ def measure_night(setting: Setting, project: Path) -> dict[str, Cost]:
             (copy / "author/script.py").write_text(_SCRIPT)
             (copy / "author/job.py").write_text(_JOB)
             with connected(copy) if setting.has_server else nullcontext():
-                output = run_cells(copy / "author", *cells, "print(json.dumps(costs))").output
+                output = run_notebook(copy / "author", *cells, "print(json.dumps(costs))").output
         costs |= {name: Cost(*cost) for name, cost in json.loads(output.splitlines()[-1]).items()}
     return costs
 

@@ -16,6 +16,14 @@ from IPython.core.interactiveshell import InteractiveShell
 for cell in sys.argv[1:]:
     InteractiveShell.instance().run_cell(cell + "\\nNone", store_history=True).raise_error()
 """
+_NOTEBOOK: Final = """\
+import os, sys, zlib
+from IPython.core.interactiveshell import InteractiveShell
+os.environ["JPY_SESSION_NAME"] = os.path.abspath("notebook.ipynb")
+for cell in sys.argv[1:]:
+    cell_id = f"{zlib.crc32(cell.encode()):08x}"
+    InteractiveShell.instance().run_cell(cell + "\\nNone", store_history=True, cell_id=cell_id).raise_error()
+"""
 
 
 class Run(NamedTuple):
@@ -46,6 +54,11 @@ def run_in(folder: Path, *command: str) -> Run:
 def run_cells(folder: Path, *cells: str) -> Run:
     """Runs cells in a new IPython shell, as the party that owns the folder."""
     return run_in(folder, sys.executable, "-c", _SHELL, *cells)
+
+
+def run_notebook(folder: Path, *cells: str) -> Run:
+    """As `run_cells`, in a notebook with a name. Cells with the same code are runs of one cell."""
+    return run_in(folder, sys.executable, "-c", _NOTEBOOK, *cells)
 
 
 def total_of(runs: Collection[Run]) -> Run:

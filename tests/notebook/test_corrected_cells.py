@@ -6,6 +6,7 @@ from tests.notebook.graph_words_helpers import rows
 from tests.notebook.page_helpers import READ, frames, outdated
 from tests.notebook.page_helpers import page as page
 from zkp_nb.notebook import session
+from zkp_nb.notebook.noting import recent_notes
 from zkp_nb.notebook.shell import hear_of_notebook
 from zkp_nb.views import graph_log
 from zkp_nb.views.cards import NOTES_TYPE, receipt_bundle
@@ -42,6 +43,18 @@ def test_a_corrected_cell_outdates_its_followers_and_then_replaces_them(page):
 
     page.restart()
     assert frames() == [("df", "40"), ("kept", "28"), ("train", "28")]
+
+
+@pytest.mark.slow("workflows")
+def test_a_run_that_is_too_old_to_be_listed_still_outdates_its_followers(page):
+    page.run(filter="kept = df[df.age >= 30]", select=SELECT)
+    for age in range(10, 15):
+        page.run(filter=f"kept = df[df.age >= {age}]")
+    page.restart()
+    assert [note.variable for note in recent_notes(session.project()).values()].count("kept") == 3
+    assert outdated() == {"train": "`kept` has changed since. Run again from the top."}
+    whole = graph_json(session.graph().read_whole())
+    assert sum("earlier run" in row for row in rows(whole)) == 5
 
 
 def test_a_followed_remedy_takes_the_weak_step_away(page):

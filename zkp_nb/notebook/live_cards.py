@@ -75,7 +75,7 @@ class LiveCards:
 def _basis(summary: TrailSummary, notebook: NotebookNow, graph: Graph) -> Hashable:
     """What the state says of the tables on a trail. Reading and grading the trail costs far more."""
     outdated = notebook.outdated_among(summary.parents)
-    frames = [(outdated.get(frame), frame in notebook.discarded) for frame in summary.frames]
+    frames = [(outdated.get(frame), bool(notebook.why_discarded(frame))) for frame in summary.frames]
     nodes = filter(None, map(graph._by_id.get, summary.parents))
     steps = [(node.state, node.parents, node.unlinked, node._variable, node._note) for node in nodes]
     return *frames, *steps

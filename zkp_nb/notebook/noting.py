@@ -83,10 +83,10 @@ def note_of(project: Project, dataset_id: str) -> StepNote | None:
     return note and placed(note)
 
 
-def notes_of_notebook(project: Project) -> dict[str, StepNote]:
-    """Returns the notes that any session has stored under this notebook's name, by dataset id."""
+def recent_notes(project: Project) -> dict[str, StepNote]:
+    """Returns the notes of the last few runs of each cell of this notebook, in any session, by dataset id."""
     _follow_renaming(project)
-    return dict(project._step_notes.of_notebook(notebook_path()))
+    return dict(project._step_notes.of_recent_runs(notebook_path()))
 
 
 def noted_ids(project: Project) -> set[str]:
@@ -153,13 +153,19 @@ def _follow_renaming(project: Project) -> None:
         return
     session.path = path
     notes = project._step_notes
+
+    def has_earlier_name(note: StepNote) -> bool:
+        if note.cell_id not in known or note.notebook in ("", path):
+            return False
+        return note.notebook in notebook_paths() or not os.path.exists(project.folder / note.notebook)
+
     with suppress(ZkpError):
-        if notebook_paths() == {path} and any(is_own(note) for _, note in notes.of_notebook(path)):
+        if notebook_paths() == {path} and any(is_own(note) for _, note in notes.of_recent_runs(path)):
             return
-        for dataset_id, note in reversed(notes.of_notebook(None)):
-            if note.cell_id not in known or note.notebook in ("", path):
-                continue
-            if note.notebook in notebook_paths() or not os.path.exists(project.folder / note.notebook):
+        if not any(has_earlier_name(note) for _, note in notes.of_recent_runs(None)):
+            return
+        for dataset_id, note in reversed(notes.of_project()):
+            if has_earlier_name(note):
                 notes.put(dataset_id, replace(note, notebook=path))
 
 

@@ -2,13 +2,13 @@
 
 from __future__ import annotations
 
-from collections.abc import Collection, Mapping, Sequence
-from functools import partial
+from collections.abc import Callable, Collection, Mapping, Sequence
+from functools import cache, partial
 from typing import TYPE_CHECKING
 
 from zkp_nb.circuits.naming import fence
 from zkp_nb.notebook.moved_code import cell_with
-from zkp_nb.notebook.noting import in_cell, is_own, noted_ids, notes_of_notebook, placed
+from zkp_nb.notebook.noting import in_cell, is_own, noted_ids, placed, recent_notes
 from zkp_nb.notebook.reruns import Present, present_of
 from zkp_nb.notebook.shell import cell_order, deleted_cells, notebook_path
 from zkp_nb.views.graph import node_id
@@ -28,7 +28,7 @@ def notebook_now(project: Project, versions: Sequence[Version] = ()) -> Notebook
     path, present = notebook_path(), present_of(versions)
     tracked = {node_id(version): version for version in versions}
     noted = noted_ids(project)
-    stored = notes_of_notebook(project) if path else {}
+    stored = recent_notes(project) if path else {}
     notes = _untracked_notes(project, noted - tracked.keys(), versions) if versions else stored
     latest = _of_latest_runs(notes)
     frames = {*map(node_id, present.versions), *latest}
@@ -46,17 +46,36 @@ def notebook_now(project: Project, versions: Sequence[Version] = ()) -> Notebook
     # Without the ids of cells, a correction cannot be told from a new cell.
     in_cells = {frame: note for frame, note in all_notes.items() if note.cell_id}
     discarded = replaced.union(in_cells.keys() - current - earlier)
+    last_runs = {note.slot: note.time for note in sorted(stored.values(), key=lambda note: note.time)}
+
+    @cache
+    def older_note(frame: str) -> StepNote | None:
+        """The note of a frame of this notebook that is too old to be in `stored`."""
+        if frame in all_notes or frame in current or not stored:
+            return None
+        note = project._step_notes.get(frame, path)
+        is_older = note and note.notebook == path and note.time < last_runs.get(note.slot, "")
+        return note if is_older else None
+
+    def is_replaced(frame: str) -> bool:
+        return frame in replaced or (not versions and older_note(frame) is not None)
+
+    def why_discarded(frame: str) -> Outdated | None:
+        note = in_cells.get(frame) if frame in discarded else older_note(frame)
+        return _changed(note) if note and note.cell_id else None
+
     return NotebookNow(
         path=path,
         frames=frames if versions or path else None,
         of_this_run={*tracked, *noted},
         of_earlier_runs=earlier,
         replaced=replaced,
-        discarded={frame: _changed(in_cells[frame]) for frame in discarded if frame in in_cells},
+        is_replaced=is_replaced,
+        why_discarded=why_discarded,
         outdated={node_id(version): why for version, why in present.outdated.items()},
         signed_since=_signed_since(project, in_cells, present),
         names={key: version.name for key, version in tracked.items() if _is_source_in_a_variable(version)},
-        placed=partial(_placed, cells, replaced),
+        placed=partial(_placed, cells, is_replaced),
     )
 
 
@@ -86,17 +105,19 @@ def _changed(note: StepNote) -> Outdated:
 def _signed_since(project: Project, notes: Mapping[str, StepNote], present: Present) -> dict[str, Outdated]:
     """The drafts that would be signed tables if their cells ran again."""
     signed_since = {}
-    for draft in project._setups.drafts_signed_since():
-        if note := notes.get(draft):
-            name = fence(note.variable or note.origin or "its source")
-            signed_since[draft] = present.advise(f"{name} is signed now.", placed(note).cell_id)
+    for draft in project._setups.drafts_signed_since(notes):
+        note = notes[draft]
+        name = fence(note.variable or note.origin or "its source")
+        signed_since[draft] = present.advise(f"{name} is signed now.", placed(note).cell_id)
     return signed_since
 
 
-def _placed(cells: Mapping[str, str], replaced: Collection[str], frame: str, note: StepNote) -> StepNote:
+def _placed(
+    cells: Mapping[str, str], is_replaced: Callable[[str], bool], frame: str, note: StepNote
+) -> StepNote:
     if frame in cells and note.cell_id in deleted_cells():  # Other code gives the same frame.
         note = in_cell(note, cells[frame])
-    return placed(note, is_replaced=frame in replaced)
+    return placed(note, is_replaced=is_replaced(frame))
 
 
 def _place(note: StepNote) -> tuple[object, str]:

@@ -48,7 +48,7 @@ def summarize_trail(project: Project, receipt: Receipt, notebook: NotebookNow) -
         if trail.trace.records[table].made_for_a_proof and table in trail.trace.order.origins:
             subjects[at] = trail.trace.order.origins[table].inputs[0]
     summary = _summary(project, trail, subjects, notebook)
-    discarded = [frame for frame in subjects if frame in notebook.discarded]
+    discarded = [frame for frame in subjects if notebook.why_discarded(frame)]
     return replace(summary, outdated=dict.fromkeys(discarded, _OF_AN_EARLIER_RUN) | dict(summary.outdated))
 
 

@@ -83,7 +83,7 @@ def graph_of(
         tuple(nodes),
         logged.unreadable,
         logged.complete,
-        superseded=len({*notebook.replaced} - shown) if is_limited else 0,
+        hides_replaced=is_limited and not shown.issuperset(notebook.replaced),
         is_server_away=logged.is_server_away,
         has_more=is_limited and _has_more(project, shown, logged),
         _notebook=notebook.path,
@@ -166,7 +166,7 @@ def unread_node(version: Version, *, is_logged: bool) -> Node:
 
 
 def _is_left_behind(node: Node, notebook: NotebookNow) -> bool:
-    return node.id in notebook.replaced or node._step.is_intermediate
+    return notebook.is_replaced(node.id) or node._step.is_intermediate
 
 
 def _behind(nodes: Sequence[Node], frames: Collection[str]) -> list[Node]:

@@ -10,7 +10,7 @@ from typing import TYPE_CHECKING, Final, Literal, NamedTuple
 
 from zkp_nb.circuits.models.roles import NOUNS
 from zkp_nb.circuits.naming import fence
-from zkp_nb.circuits.wording import count_of, first_few, listed, quoted
+from zkp_nb.circuits.wording import first_few, listed, quoted
 from zkp_nb.formats.records import DatasetRecord
 from zkp_nb.util.graphs import reachable
 from zkp_nb.util.reasons import Reason
@@ -197,7 +197,7 @@ class Graph:
     Attributes:
         unreadable: how many entries are left out because this version cannot read them.
         complete: false if others are left out because there are too many.
-        superseded: how many frames of earlier runs are left out.
+        hides_replaced: frames of earlier runs are left out.
         is_server_away: the ledger did not answer, so these are the nodes that were known before.
         has_more: it is limited to one notebook as it is now, and the project has other frames.
         _notebook: the path of the notebook that shows it, if that is known.
@@ -208,7 +208,7 @@ class Graph:
     nodes: tuple[Node, ...]
     unreadable: int = 0
     complete: bool = True
-    superseded: int = 0
+    hides_replaced: bool = False
     is_server_away: bool = False
     has_more: bool = False
     _notebook: str = field(default="", repr=False)
@@ -223,9 +223,8 @@ class Graph:
             notes.append("The server does not answer, so this is only what the notebook knows.")
         if any(node.is_deferred for node in self.nodes):
             notes.append(f"Some steps are deferred. {HOW_TO_REQUEST}")
-        if self.superseded:
-            frames = count_of(self.superseded, "earlier frame")
-            notes.append(f"Not shown: {frames} that later runs have replaced; see zkp log.")
+        if self.hides_replaced:
+            notes.append("Not shown: earlier frames that later runs have replaced; see zkp log.")
         if self.unreadable:
             entries = "1 entry" if self.unreadable == 1 else f"{self.unreadable:,} entries"
             notes.append(f"Not shown: {entries} that this version cannot read; see zkp log.")

@@ -31,8 +31,9 @@ class NotebookNow:
         frames: those that its cells give now; None if it is not known which are its own.
         of_this_run: those that this session has made or met again.
         of_earlier_runs: those that only earlier sessions have made, and that no cell has replaced.
-        replaced: those of this graph that later runs of their cells have replaced.
-        discarded: all that no cell gives any more, each with what to say of a frame that comes from it.
+        replaced: recent ones that later runs of their cells have replaced.
+        is_replaced: tells that of any frame, however old.
+        why_discarded: if no cell gives a frame any more, what to say of a frame that comes from it.
         outdated: those that tracking has found to be out of date.
         signed_since: the drafts whose values have been signed since, with what to say of them and their descendants.
         names: the variable of each source. Its record has that of the first notebook that read it.
@@ -44,7 +45,8 @@ class NotebookNow:
     of_this_run: Collection[str] = ()
     of_earlier_runs: Collection[str] = ()
     replaced: Collection[str] = ()
-    discarded: Mapping[str, Outdated] = field(default_factory=dict)
+    is_replaced: Callable[[str], bool] = lambda frame: False
+    why_discarded: Callable[[str], Outdated | None] = lambda frame: None
     outdated: Mapping[str, Outdated] = field(default_factory=dict)
     signed_since: Mapping[str, Outdated] = field(default_factory=dict)
     names: Mapping[str, str] = field(default_factory=dict)
@@ -59,8 +61,9 @@ class NotebookNow:
         for frame, own_parents in parents.items():
             for parent in own_parents:
                 children.setdefault(parent, []).append(frame)
-        present = {*(self.frames or ()), *self.of_earlier_runs}.difference(self.discarded)
-        for causes, affected in ((self.signed_since, present), (self.discarded, self.of_earlier_runs)):
+        discarded = {frame: why for frame in parents if (why := self.why_discarded(frame))}
+        present = {*(self.frames or ()), *self.of_earlier_runs}.difference(discarded)
+        for causes, affected in ((self.signed_since, present), (discarded, self.of_earlier_runs)):
             for start in filter(parents.__contains__, causes):
                 for frame in reachable([start], lambda key: children.get(key, ())):
                     if frame in affected:

@@ -6,7 +6,7 @@ as is everything that is derived from it. Work on other tables stays under the u
 
 from __future__ import annotations
 
-from collections.abc import Callable, Collection, Iterator
+from collections.abc import Callable, Collection, Iterable, Iterator
 from contextlib import contextmanager
 from dataclasses import dataclass
 from pathlib import Path
@@ -255,13 +255,20 @@ class Setups:
         if original in self.signed.by_id() and self._choice.loss:
             self._vault.put_note(_LOST_NOTE + copy, copy, self._choice.loss)
 
-    def drafts_signed_since(self) -> list[str]:
-        """Returns the ids of the datasets that lack their signature only because they were committed before it."""
+    def drafts_signed_since(self, dataset_ids: Iterable[str]) -> list[str]:
+        """Returns those of some datasets that lack their signature only because they were committed before it."""
         signed = self.signed.by_id()
         digests = {dataset.digest for dataset in signed.values() if not dataset.received}
-        usable = (digest for digest in digests if self.setup_for(digest))
-        namesakes = (dataset for digest in usable for dataset in self._vault.datasets_of(digest))
-        return [it for it in namesakes if it not in signed and not self._vault.note(_LOST_NOTE + it)]
+        if not digests:
+            return []
+        drafts = []
+        for dataset_id in dataset_ids:
+            digest = self._vault._digest_of(dataset_id)
+            if digest is None or digest not in digests or dataset_id in signed:
+                continue
+            if self.setup_for(digest) and not self._vault.note(_LOST_NOTE + dataset_id):
+                drafts.append(dataset_id)
+        return drafts
 
     def why_unsigned(self, dataset_id: str) -> str:
         """Why a dataset lacks the signature that its values have, and the remedy; "" if they have none."""

@@ -5,6 +5,7 @@ from __future__ import annotations
 import hashlib
 import json
 import re
+from collections.abc import Iterable
 from contextlib import suppress
 from dataclasses import asdict, dataclass, fields, replace
 from typing import Final
@@ -15,6 +16,11 @@ from zkp_nb.util.addresses import base_name, redacted
 from zkp_nb.util.reasons import Reason
 
 _PREFIX: Final = "step note "
+
+_RUN: Final = "run "
+
+_RECENT_RUNS: Final = 3
+"""A cell may have been edited back to the code of an earlier run."""
 
 _MAX_NAMED_CALLS: Final = 3
 _MAX_QUERY: Final = 60
@@ -102,6 +108,12 @@ class StepNote:
         return f"cells {self.first_cell} to {self.cell}"
 
     @property
+    def slot(self) -> str:
+        """Its cell and its variable, which later runs of that cell share."""
+        cell = self.cell_id or ("" if self.cell is None else self.cell)
+        return f"{cell} {self.variable}"
+
+    @property
     def origin(self) -> str:
         """A source's file without its folder, or the start of its query; empty if neither is known."""
         if self.files:
@@ -126,16 +138,18 @@ class StepNotes:
         if known is not None and ((known.code and not note.code) or (known.origin and not note.origin)):
             return
         stored = {name: value for name, value in asdict(note).items() if name != "elsewhere"}
-        self._vault.put_note(f"{_PREFIX}{dataset_id}{_key_of(note.notebook)}", dataset_id, json.dumps(stored))
+        notebook = _key_of(note.notebook)
+        run = f"{_RUN}{notebook} {note.slot}|{note.time}"
+        self._vault.put_note(f"{_PREFIX}{dataset_id}{notebook}", dataset_id, json.dumps(stored), [run])
 
-    def of_notebook(self, notebook: str | None) -> list[tuple[str, StepNote]]:
-        """Returns the notes of a notebook, or for None of all, each after the id of its dataset."""
-        notes = []
-        ending = "" if notebook is None else _key_of(notebook)
-        for dataset_id, text in self._vault.notes_by_dataset(f"{_PREFIX}*{ending}"):
-            with suppress(ValueError, TypeError):
-                notes.append((dataset_id, _parse(text)))
-        return notes
+    def of_recent_runs(self, notebook: str | None) -> list[tuple[str, StepNote]]:
+        """Returns the notes of the last few runs of each `slot` in a notebook, or for None in all, as `of_project`."""
+        prefix = _RUN if notebook is None else _RUN + _key_of(notebook)
+        return _parse_all(self._vault.last_notes_of_groups(prefix, _RECENT_RUNS))
+
+    def of_project(self) -> list[tuple[str, StepNote]]:
+        """Returns all notes, the newest first, each after the id of its dataset."""
+        return _parse_all(self._vault.notes_by_dataset(f"{_PREFIX}*"))
 
     def get(self, dataset_id: str, notebook: str = "") -> StepNote | None:
         """Returns a dataset's note from a notebook, or else its newest one."""
@@ -167,6 +181,14 @@ class StepNotes:
 
 def _key_of(notebook: str) -> str:
     return hashlib.sha256(notebook.encode(errors="surrogatepass")).hexdigest()[:16]
+
+
+def _parse_all(texts: Iterable[tuple[str, str]]) -> list[tuple[str, StepNote]]:
+    notes = []
+    for dataset_id, text in texts:
+        with suppress(ValueError, TypeError):
+            notes.append((dataset_id, _parse(text)))
+    return notes
 
 
 def _parse(text: str) -> StepNote:

@@ -8,6 +8,7 @@ ignored by git. It also keeps what the log must not have: the source code of ass
 
 from __future__ import annotations
 
+import sys
 from collections.abc import Iterable
 from datetime import UTC, datetime
 from pathlib import Path
@@ -49,6 +50,19 @@ _TERMS_OF_STORED_OUTLINES: Final = """
 """
 """The terms that `Outline.save` would have given to the notes `outline ROWS NAMES DATASET` of version 2."""
 
+_TERMS_OF_STORED_STEP_NOTES: Final = """
+    INSERT INTO search_terms
+    SELECT printf(
+        'run %s %s %s|%s',
+        substr(key, -16),
+        coalesce(nullif(json_extract(note, '$.cell_id'), ''), json_extract(note, '$.cell')),
+        json_extract(note, '$.variable'),
+        json_extract(note, '$.time')
+    ), key
+    FROM notes WHERE key GLOB 'step note *' AND json_valid(note) ORDER BY rowid;
+"""
+"""The terms that `StepNotes.put` would have given to the notes of version 2."""
+
 _SCHEMA: Final = Schema(
     label="vault",
     application_id=0x7A6B7076,  # "zkpv"
@@ -69,7 +83,7 @@ _SCHEMA: Final = Schema(
     + _PRIVATE
     + _SEARCHES,
     error=VaultError,
-    changes=(_PRIVATE, _SEARCHES + _TERMS_OF_STORED_OUTLINES),
+    changes=(_PRIVATE, _SEARCHES + _TERMS_OF_STORED_OUTLINES + _TERMS_OF_STORED_STEP_NOTES),
 )
 
 
@@ -231,7 +245,7 @@ class Vault:
         """Keep a private note that belongs to a dataset, in place of any earlier one with that key.
 
         Args:
-            terms: by which `newest_notes` finds it.
+            terms: by which `newest_notes` and `last_notes_of_groups` find it.
         """
         with self._database.writing() as connection:
             connection.execute("INSERT OR REPLACE INTO notes VALUES (?, ?, ?)", (key, dataset_id, note))
@@ -262,6 +276,30 @@ class Vault:
             matches = [row for term in terms for row in connection.execute(query, (term, limit)).fetchall()]
         keys = dict.fromkeys(key for _, key in sorted(matches, reverse=True))
         return [*filter(None, map(self.note, keys))]
+
+    def last_notes_of_groups(self, prefix: str, limit: int) -> list[tuple[str, str]]:
+        """Returns the dataset and the text of the notes with the last few terms of each group, the newest first.
+
+        The terms have the form `GROUP|RANK`. The time depends on the number of groups, and not on their sizes.
+
+        Args:
+            prefix: of the groups.
+        """
+        last_term = "SELECT max(term) FROM search_terms WHERE term >= ? AND term < ?"
+        of_group = """
+            SELECT notes.rowid, dataset, note FROM notes WHERE key IN (
+                SELECT note_key FROM search_terms WHERE term IN (
+                    SELECT DISTINCT term FROM search_terms WHERE term BETWEEN ? AND ? ORDER BY term DESC LIMIT ?
+                )
+            )
+        """
+        rows = set()
+        end = prefix + chr(sys.maxunicode)
+        with self._database.reading() as connection:
+            while term := connection.execute(last_term, (prefix, end)).fetchone()[0]:
+                end = term[: term.rindex("|") + 1]
+                rows.update(connection.execute(of_group, (end, term, limit)))
+        return [(dataset, note) for _, dataset, note in sorted(rows, reverse=True)]
 
     def forget(self, dataset_id: str) -> None:
         """Erase what is kept of a dataset, its seed also from the disk blocks of the file.
