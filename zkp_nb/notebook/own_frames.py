@@ -2,7 +2,7 @@
 
 from __future__ import annotations
 
-from collections.abc import Callable, Collection, Mapping, Sequence
+from collections.abc import Callable, Collection, Iterable, Mapping, Sequence
 from functools import cache, partial
 from typing import TYPE_CHECKING
 
@@ -74,7 +74,7 @@ def notebook_now(project: Project, versions: Sequence[Version] = ()) -> Notebook
         why_discarded=why_discarded,
         outdated={node_id(version): why for version, why in present.outdated.items()},
         signed_since=_signed_since(project, in_cells, present),
-        names={key: version.name for key, version in tracked.items() if _is_source_in_a_variable(version)},
+        names=_source_names(tracked, [(frame, notes[frame]) for frame in latest]),
         placed=partial(_placed, cells, is_replaced),
     )
 
@@ -92,8 +92,13 @@ def _untracked_notes(
     }
 
 
-def _is_source_in_a_variable(version: Version) -> bool:
-    return version.state == "committed" and bool(version.variables)
+def _source_names(tracked: Mapping[str, Version], notes: Iterable[tuple[str, StepNote]]) -> dict[str, str]:
+    """The variable of each source that tracking has found, in this session or else in the last."""
+    names = {frame: note.variable for frame, note in notes if note.is_source and note.is_tracked}
+    for frame, version in tracked.items():
+        if version.state == "committed" and version.variables:
+            names[frame] = version.name
+    return {frame: name for frame, name in names.items() if name}
 
 
 def _changed(note: StepNote) -> Outdated:
