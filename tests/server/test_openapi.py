@@ -54,6 +54,7 @@ MEANING_COUNTS = {
     "fileAgreement",
     "fileHandovers",
     "fileResult",
+    "getLanePoints",
     "unpublishResults",
 }
 
