@@ -14,7 +14,7 @@ from zkp_nb.notebook import session
 from zkp_nb.proving.bound_table import BoundTable
 from zkp_nb.proving.project import Project
 from zkp_nb.proving.project.outputs import OutputStep
-from zkp_nb.proving.project.released_tables import read_releases
+from zkp_nb.proving.project.released_tables import releases_from
 from zkp_nb.stories.in_notebook.publishing.exact_values import prefer_exact_values
 from zkp_nb.stories.in_notebook.publishing.reviewing import table_warnings
 from zkp_nb.stories.methods.proving.publishing import OutputTable
@@ -50,4 +50,5 @@ class WrittenTable(OutputTable):
         prefer_exact_values(step, self.frame, self.file)
 
     def _review(self, statement: Statement, bound: Mapping[str, BoundTable]) -> list[str]:
-        return table_warnings(statement, bound, read_releases(self.project.folder), self.rule)
+        released = releases_from(self.project.folder, self.project._vault, statement.inputs)
+        return table_warnings(statement, bound, released, self.rule)

@@ -118,7 +118,7 @@ class OutputTable(ABC):
             file = receipt.file.with_values(values)
             if store:
                 store.keep(file)
-            note_release(self.project.folder, record, statements[0], file.records())
+            note_release(self.project.folder, self.project._vault, record, statements[0], file.records())
         return replace(receipt, file=file, notes=replace(receipt.notes, review=tuple(warnings[0].result())))
 
     def prove(
