@@ -2,20 +2,28 @@
 
 import sqlite3
 from contextlib import closing
+from itertools import pairwise
 
 import httpx
 import pandas as pd
 import pytest
 
 import zkp_nb as zkp
-from tests.server.conftest import token
+from tests.server.conftest import make_proof, token
+from tests.server.remote_helpers import accept, dataset
 from tests.stories.register.conftest import running_node
-from zkp_nb.formats.records import AssertedEntry
+from zkp_nb.formats.records import AssertedEntry, ProofEntry
+from zkp_nb.ledger import Ledger
 from zkp_nb.proving.project import Project
 from zkp_nb.proving.project.outlines import Outline
 from zkp_nb.proving.project.read_back import is_result_of_a_step, why_new_source
+from zkp_nb.proving.project.released_tables import ReleasedTable, releases_from
 from zkp_nb.proving.vault import Vault
+from zkp_nb.proving.vault.step_notes import StepNote, StepNotes
 from zkp_nb.table import from_frame
+from zkp_nb.views.graph import graph_of
+from zkp_nb.views.graph_log import logged_graph
+from zkp_nb.views.notebook_now import NotebookNow
 
 LARGE = [zkp.filter("amount >= 100")]
 
@@ -29,6 +37,11 @@ def run_night(project, sales):
     large = sales[sales.amount >= 100].reset_index(drop=True)
     project.prove(large, LARGE, name="large", parents=sales)
     return large
+
+
+def asserted(child, *parents):
+    statement = {"version": 1, "kind": "asserted", "inputs": [*parents], "outputs": [child]}
+    return AssertedEntry(statement=statement, reason="by hand", code="")
 
 
 @pytest.fixture
@@ -58,6 +71,47 @@ def test_a_night_asks_the_server_little_and_no_more_as_the_project_ages(served, 
             run_night(project, sales_of(night))
             counts.append(len(requests))
     assert counts[-1] <= counts[5] <= 8
+
+
+@pytest.mark.slow("server")
+def test_a_notebooks_graph_fetches_only_its_ancestors_however_long_their_trail(served, tmp_path, monkeypatch):
+    with closing(Project.connect(served, token(), folder=tmp_path / "project")) as project:
+        ids = [project.commit(sales_of(night), f"night {night}").id for night in range(7)]
+        for parent, child in [*pairwise(ids[:5]), (ids[0], ids[5]), (ids[4], ids[6])]:
+            project.ledger.append(asserted(child, parent), verifier=None)
+        monkeypatch.setattr("zkp_nb.ledger.lineage.MAX_LINEAGE", 3)
+        assert {node.id for node in logged_graph(project, frames=[ids[4]]).nodes} == {*ids[:5]}
+        assert graph_of(project, notebook=NotebookNow(frames={ids[4], "on-the-way-1"})).has_more
+
+
+def test_the_ancestry_of_a_lookup_table_leaves_out_the_joins_of_other_nights(tmp_path):
+    lookup, sales, joined, copy = map(dataset, ("lookup", "sales", "joined", "copy"))
+    steps = [
+        asserted(joined.record.id, lookup.record.id, sales.record.id),
+        asserted(copy.record.id, lookup.record.id),
+    ]
+    proof = make_proof(lookup.record, copy.record)
+    statements = ({**proof.statement, "inputs": [table.record.id], "outputs": []} for table in (joined, copy))
+    facts = [ProofEntry(statement=statement, proofs=proof.proofs, prover="test") for statement in statements]
+    with Ledger.open(tmp_path / "ledger.sqlite") as ledger:
+        ledger.extend([lookup, sales, joined, copy, *steps, *facts], verifier=accept)
+        entries = [logged.entry for logged in ledger._ancestry([lookup.record.id]).entries]
+    assert entries == [lookup, copy, steps[1], facts[1]]
+
+
+def test_releases_are_found_by_their_inputs_also_those_from_before_the_index(tmp_path):
+    (tmp_path / "released").mkdir()
+    for night in range(3):
+        released = ReleasedTable(
+            name=f"totals {night}", day="", plan=None, inputs=[(f"sales{night % 2}", [])]
+        )
+        (tmp_path / "released" / f"{night}.json").write_text(released.model_dump_json())
+    with closing(Vault.open(tmp_path / "vault.sqlite")) as vault:
+        for _ in range(2):
+            assert [table.name for table in releases_from(tmp_path, vault, ["sales0"])] == [
+                "totals 0",
+                "totals 2",
+            ]
 
 
 def test_a_history_has_what_a_teammate_has_just_logged(served, tmp_path):
@@ -91,12 +145,15 @@ def test_an_old_result_that_only_its_dates_tell_apart_continues_its_trail(tmp_pa
         assert "does not continue the trail of `large" in reason
 
 
-def test_the_outlines_of_a_vault_of_version_2_are_found(tmp_path):
+def test_the_outlines_and_notes_of_a_vault_of_version_2_are_found(tmp_path):
     outlines = [Outline.of(from_frame(sales_of(night))) for night in range(12)]
     path = tmp_path / "vault.sqlite"
     with closing(Vault.open(path)) as vault:
         for number, outline in enumerate(outlines):
             outline.save(vault, f"{number:064}")
+            cell_id = "first" if number % 2 else ""
+            note = StepNote("sales", cell=number % 3 or None, cell_id=cell_id, time=f"{number:02}")
+            StepNotes(vault).put(f"{number:064}", note)
     with closing(sqlite3.connect(path)) as database:
         terms = sorted(database.execute("SELECT * FROM search_terms"))
         database.executescript(

@@ -15,10 +15,12 @@ MAX_DATASETS: Final = 80
 """Most dataset ids in one request; they fit into the 8 KB that proxies allow for a URL."""
 
 
-def lineage_of(reader: LogReader, datasets: Sequence[str]) -> tuple[list[int], bool]:
+def lineage_of(
+    reader: LogReader, datasets: Sequence[str], *, with_descendants: bool
+) -> tuple[list[int], bool]:
     """The indices, ascending, and whether they are all. Distant steps and facts are the first to be left out."""
     found: set[int] = set()
-    for index in _related(reader, datasets):
+    for index in _related(reader, datasets) if with_descendants else _ancestry(reader, datasets, ()):
         if len(found) == MAX_LINEAGE and index not in found:
             return sorted(found), False
         found.add(index)
@@ -31,12 +33,22 @@ def ancestry_of(reader: LogReader, datasets: Sequence[str], sources: Iterable[st
     Args:
         sources: tables whose own origin is left out.
     """
+    return sorted({*_ancestry(reader, datasets, sources)})
+
+
+def _ancestry(reader: LogReader, datasets: Sequence[str], sources: Iterable[str]) -> Iterator[int]:
     ancestors: dict[str, None] = dict.fromkeys(sources)
-    found = {*_walk(reader, datasets, "outputs", "inputs", ancestors)}
+    yield from _walk(reader, datasets, "outputs", "inputs", ancestors)
     # A fact about floats is stated about a rounded copy.
-    copies = [child for dataset in ancestors for child in reader.children_with_facts(dataset)]
-    found.update(_walk(reader, copies, "outputs", "inputs", ancestors))
-    return sorted(found.union(*map(reader.facts, ancestors)))
+    copies = [
+        child
+        for dataset in ancestors
+        for child, inputs in reader.children_with_facts(dataset).items()
+        if inputs <= ancestors.keys()  # A lookup table may be joined to another source every night.
+    ]
+    yield from _walk(reader, copies, "outputs", "inputs", ancestors)
+    for dataset in ancestors:
+        yield from sorted(reader.facts(dataset))
 
 
 def _related(reader: LogReader, datasets: Sequence[str]) -> Iterator[int]:

@@ -256,10 +256,10 @@ class Ledger:
         with self._store.reading() as reader:
             return [_logged(_leaf_at(reader, index)) for index in reader.naming(dataset, roles)]
 
-    def lineage(self, datasets: Sequence[str]) -> Lineage:
+    def lineage(self, datasets: Sequence[str], *, with_descendants: bool = True) -> Lineage:
         """The entries about these dataset ids, what they came from and what came from them, however old."""
         with self._store.reading() as reader:
-            return _lineage(reader, *lineage_of(reader, datasets))
+            return _lineage(reader, *lineage_of(reader, datasets, with_descendants=with_descendants))
 
     def _ancestry(self, datasets: Sequence[str]) -> Lineage:
         """As `lineage`, without what came from them, and without a limit."""

@@ -42,6 +42,7 @@ from zkp_nb.ledger.remote_records import RecordCache
 from zkp_nb.srs import srs_id_of
 from zkp_nb.util.encoding import decode_text
 from zkp_nb.util.files import data_folder, write_atomically
+from zkp_nb.util.graphs import reachable
 from zkp_nb.util.locks import file_lock
 from zkp_nb.verification.known import KnownLogs
 
@@ -222,13 +223,15 @@ class RemoteLedger:
             self.recent.note_origin(dataset, origin)
         return with_roles(origin, dataset, roles)
 
-    def lineage(self, datasets: Sequence[str]) -> Lineage:
+    def lineage(self, datasets: Sequence[str], *, with_descendants: bool = True) -> Lineage:
         """The entries about these dataset ids, their ancestors and their descendants, as the server lists them."""
         entries: dict[int, LoggedEntry] = {}
         unreadable, complete = set[int](), True
+        # A server of 0.5.0 ignores it, and lists more.
+        query = {} if with_descendants else {"descendants": "false"}
         for start in range(0, len(datasets), MAX_DATASETS):
             part = datasets[start : start + MAX_DATASETS]
-            found = self._fetch_together("/api/v1/lineage", part)
+            found = self._fetch_together("/api/v1/lineage", part, **query)
             if not found:  # only what names them
                 entries |= {logged.index: logged for each in part for logged in self.find(each)}
             for document in _list(found, "entries"):
@@ -241,6 +244,24 @@ class RemoteLedger:
             complete &= found.get("complete") is True
         self._records.note(each.entry for each in entries.values())
         return Lineage([entries[index] for index in sorted(entries)], sorted(unreadable), complete)
+
+    def _ancestry(self, datasets: Sequence[str]) -> Lineage:
+        """As `Ledger._ancestry`. A long trail takes several answers, each of which goes on where the last one ended."""
+        entries: dict[int, LoggedEntry] = {}
+        parents: dict[str, set[str]] = {}
+        unreadable, asked, waiting = set[int](), set[str](), [*datasets]
+        while waiting:
+            answer = self.lineage(waiting, with_descendants=False)
+            asked.update(waiting)
+            unreadable.update(answer.unreadable)
+            for logged in answer.entries:
+                entries[logged.index] = logged
+                named = logged.entry.named()
+                for table in {*named.get("outputs", ())}.difference(named.get("inputs", ())):
+                    parents.setdefault(table, set()).update(named["inputs"])
+            ancestors = reachable(datasets, lambda table: parents.get(table, ()))
+            waiting = [] if answer.complete else sorted(ancestors - asked - parents.keys())
+        return Lineage([entries[index] for index in sorted(entries)], sorted(unreadable), True)
 
     def dataset(self, dataset: str) -> DatasetRecord:
         """The record of a dataset id, checked against that id; `LedgerError` if the log does not hold it."""
@@ -465,10 +486,10 @@ class RemoteLedger:
                 todo="Do not rely on it; tell its operator.",
             ) from None
 
-    def _fetch_together(self, path: str, datasets: Sequence[str]) -> dict[str, Any]:
+    def _fetch_together(self, path: str, datasets: Sequence[str], **query: str) -> dict[str, Any]:
         """One answer about several datasets. It is empty if it is too large."""
         try:
-            return self._http.json(path, missing=True, params={"dataset": list(datasets)})
+            return self._http.json(path, missing=True, params={"dataset": list(datasets), **query})
         except AnswerTooLarge:
             return {}
 

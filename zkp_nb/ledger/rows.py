@@ -112,14 +112,18 @@ class LogRows:
         query = f"SELECT fact.idx FROM mentions AS fact WHERE fact.dataset = ? AND {_IS_FACT}"
         return [index for (index,) in self._connection.execute(query, (dataset, self._end))]
 
-    def children_with_facts(self, dataset: str) -> list[str]:
+    def children_with_facts(self, dataset: str) -> dict[str, set[str]]:
         query = f"""
-            SELECT DISTINCT child.dataset FROM mentions AS parent
+            SELECT DISTINCT child.dataset, used.dataset FROM mentions AS parent
             JOIN mentions AS child ON child.idx = parent.idx AND child.role = 'outputs'
             JOIN mentions AS fact ON fact.dataset = child.dataset
+            JOIN mentions AS used ON used.idx = parent.idx AND used.role = 'inputs'
             WHERE parent.dataset = ? AND parent.role = 'inputs' AND {_IS_FACT}
         """
-        return [child for (child,) in self._connection.execute(query, (dataset, self._end))]
+        inputs: dict[str, set[str]] = {}
+        for child, used in self._connection.execute(query, (dataset, self._end)):
+            inputs.setdefault(child, set()).add(used)
+        return inputs
 
     def hashes(self, positions: Sequence[int]) -> list[bytes]:
         marks = ",".join("?" * len(positions))

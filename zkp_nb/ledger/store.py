@@ -68,8 +68,8 @@ class LogReader(Protocol):
     def facts(self, dataset: str) -> list[int]:
         """Indices of the entries that have the dataset id as an input, and no output."""
 
-    def children_with_facts(self, dataset: str) -> list[str]:
-        """Ids of the datasets that have `facts`, and that a step derives from this one."""
+    def children_with_facts(self, dataset: str) -> dict[str, set[str]]:
+        """Ids of the datasets that have `facts` and that a step derives from this one, with that step's inputs."""
 
     def hashes(self, positions: Sequence[int]) -> list[bytes]:
         """Node hashes at these positions (`zkp_nb.ledger.tree`), in the order asked for, none missing."""

@@ -22,7 +22,7 @@ from zkp_nb.util.text import printable
 from zkp_nb.verification.actions.labels import NOT_PROVEN
 from zkp_nb.verification.trust import FORGEABLE
 from zkp_nb.views.graph_log import MAX_ENTRIES as MAX_ENTRIES
-from zkp_nb.views.graph_log import logged_graph, reason_of
+from zkp_nb.views.graph_log import is_shared, logged_graph, reason_of
 from zkp_nb.views.graph_nodes import HOW_TO_REQUEST as HOW_TO_REQUEST
 from zkp_nb.views.graph_nodes import Graph as Graph
 from zkp_nb.views.graph_nodes import Node as Node
@@ -41,6 +41,7 @@ if TYPE_CHECKING:
     from zkp_nb.proving.vault.step_notes import StepNote
 
 _UNLOGGED: Final = ("pending", "deferred", "failed")
+_WITHOUT_DATASET: Final = "on-the-way-"
 
 
 @collecting_rarely()
@@ -65,7 +66,8 @@ def graph_of(
     if frames is not None:
         publications = _publications_of(notebook, publications, project)
         frames = {*frames, *(source.dataset for record in publications for source in record.sources.values())}
-    logged = logged_graph(project, about, frames)
+    datasets = frames and [frame for frame in frames if not frame.startswith(_WITHOUT_DATASET)]
+    logged = logged_graph(project, about, datasets)
     nodes = _with_versions(logged, versions, project)
     if about is not None:
         nodes = _around(nodes, about)
@@ -93,10 +95,12 @@ def graph_of(
 
 def node_id(version: Version) -> str:
     """Returns the id of a tracked version's node."""
-    return version.dataset.id if version.dataset is not None else f"on-the-way-{id(version):x}"
+    return version.dataset.id if version.dataset is not None else f"{_WITHOUT_DATASET}{id(version):x}"
 
 
 def _has_more(project: Project, shown: Collection[str], logged: Graph) -> bool:
+    if is_shared(project):  # Teammates can add to it at any time.
+        return True
     others = (node.id for node in logged.nodes)
     return any(table not in shown for table in chain(others, project.newest_ids(len(shown) + 1)))
 

@@ -145,8 +145,8 @@ class _Reader:
         """Returns a graph that has some datasets and their ancestors. It may have more."""
         ledger = project.ledger
         size = ledger.size
-        # The graph of the whole ledger is kept for the next kernel. A server lists no ancestors alone.
-        if not isinstance(ledger, Ledger) or size <= min(_ENTRIES_PER_FRAME * len(datasets), MAX_OWN):
+        # The graph of the whole ledger is kept for the next kernel.
+        if size <= min(_ENTRIES_PER_FRAME * len(datasets), _window(project)):
             return self.whole(project)
         key = size, frozenset(datasets)
         if self._ancestry is None or self._ancestry[0] != key:
@@ -180,8 +180,7 @@ class _Reader:
         return [*earlier.values(), *entries]
 
     def _catch_up(self, project: Project, size: int) -> None:
-        is_shared = bool(getattr(project.ledger, "url", ""))
-        start = max(self._read_up_to, size - (MAX_ENTRIES if is_shared else MAX_OWN))
+        start = max(self._read_up_to, size - _window(project))
         for first in range(start, size, MAX_ENTRIES):
             page = listing(project.ledger, first, min(MAX_ENTRIES, size - first), lambda logged: logged)
             self._shown.update(self._read(project, page))
@@ -228,6 +227,15 @@ class _Reader:
         if logged.index not in self._words:
             self._words[logged.index] = _words_of(entry, records)
         return _with_edges(bare, LoggedEdges(str(logged.index), entry, records), self._words[logged.index])
+
+
+def is_shared(project: Project) -> bool:
+    """Returns whether a project's ledger is a server's."""
+    return not isinstance(project.ledger, Ledger)
+
+
+def _window(project: Project) -> int:
+    return MAX_ENTRIES if is_shared(project) else MAX_OWN
 
 
 def _words_of(entry: ProofEntry | AssertedEntry, records: Records) -> StepWords:

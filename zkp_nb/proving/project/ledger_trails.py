@@ -9,7 +9,6 @@ from itertools import chain
 from typing import TYPE_CHECKING
 
 from zkp_nb.formats.records import AssertedEntry, DatasetEntry, DatasetRecord, ProofEntry
-from zkp_nb.ledger.log import Ledger
 from zkp_nb.util.graphs import reachable
 from zkp_nb.verification.logged_edges import EntryOrder, LoggedEdges
 from zkp_nb.verification.provenance import Trace
@@ -89,23 +88,14 @@ def _read_ancestry(workspace: Workspace, subjects: Sequence[str]) -> tuple[Entri
             entry, record_of(table).srs_id
         )
 
-    asked: set[str] = set()
-    waiting = [*subjects]
-    while waiting:
-        # A source may have thousands of descendants, but a server lists no ancestors alone.
-        lineage = ledger._ancestry(waiting) if isinstance(ledger, Ledger) else ledger.lineage(waiting)
-        asked.update(waiting)
-        for logged in lineage.entries:
-            if isinstance(entry := logged.entry, DatasetEntry):
-                records[entry.record.id] = entry.record
-            elif isinstance(entry, ProofEntry | AssertedEntry) and counts(entry):
-                entries[logged.index] = entry
-                for table in derived_ids(entry):
-                    steps_to[table][logged.index] = entry
-        ancestors = reachable(subjects, parents)
-        # A long trail takes several answers, each of which goes on where the last one ended.
-        ends = (table for table in ancestors - asked if not steps_to[table])
-        waiting = [] if lineage.complete else sorted(ends)
+    for logged in ledger._ancestry(subjects).entries:
+        if isinstance(entry := logged.entry, DatasetEntry):
+            records[entry.record.id] = entry.record
+        elif isinstance(entry, ProofEntry | AssertedEntry) and counts(entry):
+            entries[logged.index] = entry
+            for table in derived_ids(entry):
+                steps_to[table][logged.index] = entry
+    ancestors = reachable(subjects, parents)
     wanted = {index: entry for index, entry in sorted(entries.items()) if _is_on_trail(entry, ancestors)}
     named = chain(subjects, *(ids for entry in wanted.values() for ids in entry.named().values()))
     return wanted, {table: record_of(table) for table in named}

@@ -196,9 +196,11 @@ async def list_records(request: Request, caller: Reader, dataset: DatasetIds) ->
 
 
 @router.get("/lineage", response_model=LineageDocument, responses=responses(), operation_id="getLineage")
-async def get_lineage(request: Request, caller: Reader, dataset: DatasetIds) -> Response:
-    """The entries about these datasets, what they came from and what came from them."""
-    return answer_json(request, await node_of(request).work(_lineage, caller, dataset))
+async def get_lineage(
+    request: Request, caller: Reader, dataset: DatasetIds, descendants: bool = True
+) -> Response:
+    """The entries about these datasets, what they came from and, unless `descendants` is false, what came from them."""
+    return answer_json(request, await node_of(request).work(_lineage, caller, dataset, descendants))
 
 
 @router.get(
@@ -326,8 +328,8 @@ def _records(namespace: Namespace, datasets: list[str]) -> RecordList:
     return RecordList(records=records)
 
 
-def _lineage(caller: Access, datasets: list[str]) -> LineageDocument:
-    found = caller.namespace.ledger.lineage(datasets)
+def _lineage(caller: Access, datasets: list[str], with_descendants: bool) -> LineageDocument:
+    found = caller.namespace.ledger.lineage(datasets, with_descendants=with_descendants)
     entries = _with_submitters(caller, [_document(each) for each in found.entries])
     return LineageDocument(entries=entries, unreadable=found.unreadable, complete=found.complete)
 
