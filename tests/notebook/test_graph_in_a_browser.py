@@ -12,6 +12,7 @@ from typing import TYPE_CHECKING, Literal
 import pytest
 from playwright.sync_api import expect
 
+from tests.notebook.versions_helpers import history, step
 from zkp_nb.views import graphwidget
 from zkp_nb.views.graph import Graph, Node
 from zkp_nb.views.graph_nodes import ColumnOrigin, StepFacts
@@ -232,6 +233,51 @@ def test_choosing_a_frame_dims_what_is_not_its_lineage(page: Page) -> None:
     expect(page.locator(".zkp-node.zkp-dimmed")).to_have_attribute("data-id", "c")
     page.keyboard.press("Escape")
     expect(page.locator(".zkp-dimmed")).to_have_count(0)
+
+
+@pytest.mark.parametrize("width", [390, 1100])
+def test_the_versions_of_a_table_open_and_close(page: Page, width: int) -> None:
+    page.evaluate("width => { here.style.width = `${width}px`; }", width)
+    graph = graph_json(Graph((*history(3), step("few", "v2"))))
+    page.evaluate("graph => shown.update(graph)", graph)
+    newest, versions = page.locator('[data-id="v3"]'), page.locator("[aria-expanded]")
+    expect(page.get_by_role("button", name="history, 3 versions", expanded=False)).to_have_count(1)
+    assert page.evaluate(TOO_SMALL_OR_OVERLAPPING) == []
+
+    newest.get_by_text("3 versions", exact=True).click()
+    expect(
+        page.get_by_role("button", name=re.compile("history, version . of 3"), expanded=True)
+    ).to_have_count(3)
+    expect(page.locator("[role=status]")).to_have_text("history: 3 versions shown.")
+    assert page.evaluate(TOO_SMALL_OR_OVERLAPPING) == []
+    page.evaluate("graph => shown.update(graph)", graph)
+    expect(versions).to_have_count(3)
+
+    page.locator('[data-id="v1"]').press("-")
+    expect(versions).to_have_count(1)
+    expect(newest).to_be_focused()
+    page.keyboard.press("ArrowRight")
+    expect(page.locator('[data-id="few"]')).to_be_focused()
+    for key in "ArrowLeft", "+":
+        page.keyboard.press(key)
+    expect(versions).to_have_count(3)
+
+    newest.press("Enter")
+    button = page.get_by_role("button", name="A row for each version", pressed=True)
+    button.press("Enter")
+    expect(versions).to_have_count(1)
+    expect(page.get_by_role("button", name="A row for each version", pressed=False)).to_be_focused()
+
+
+def test_a_closed_row_marks_what_depends_on_any_version_and_a_day_only_its_own(page: Page) -> None:
+    page.evaluate("graph => shown.update(graph)", graph_json(Graph((*history(3), step("few", "v2")))))
+    dimmed = page.locator('.zkp-dimmed[data-id="few"]')
+    page.locator('[data-id="day3"]').click()
+    expect(dimmed).to_have_count(1)
+    page.locator('[data-id="v3"]').press("Enter")
+    expect(dimmed).to_have_count(0)
+    page.get_by_role("button", name="2: 20 rows").click()
+    expect(page.locator(".zkp-graph-title")).to_contain_text("history 20 rows")
 
 
 def test_on_paper_the_saved_picture_is_whole_and_the_table_open(page: Page) -> None:

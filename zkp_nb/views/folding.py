@@ -9,24 +9,31 @@ from typing import Final
 from zkp_nb.util.graphs import reachable
 from zkp_nb.views.graph_nodes import Graph, Node, frame_name, is_displayed
 from zkp_nb.views.graph_words import GraphWords
+from zkp_nb.views.table_versions import closed_versions, with_versions
 from zkp_nb.views.words import OTHER_NOTEBOOK
 
 MAX_ROWS: Final = 24
 """So many rows fit a small laptop's screen. A source takes two."""
 
 
-def opening_graph(graph: Graph, rows: int = MAX_ROWS) -> Graph:
+def opening_graph(graph: Graph, rows: int = MAX_ROWS, *, has_open_versions: bool = False) -> Graph:
     """Returns the graph as it is first shown.
 
-    Frames that were only displayed are left out, and tables made for a proof join their step. While it is still too
-    long, runs of exact steps become one row: first the versions of a variable, then any. A source, a final frame, a
-    step that is not exact and the one that dropped the most rows always keep their own.
+    Frames that were only displayed are left out, and tables made for a proof join their step. The versions of a table
+    are one row, which in a long graph also holds what was appended. While it is still too long, runs of exact steps
+    become one row: first those of one variable, then any. A source, a final frame, a step that is not exact and the
+    one that dropped the most rows join no such run.
     """
+    graph = with_versions(graph)
     looks = {node.id for node in graph.nodes if _is_mere_look(node) and not graph._children[node.id]}
     graph = replace(graph, nodes=tuple(node for node in graph.nodes if node.id not in looks))
     graph = _fold(graph, _is_part_of_step)
+    if not has_open_versions:
+        closed = closed_versions(graph, with_inputs=False)
+        graph = closed if _rows(closed) <= rows else closed_versions(graph, with_inputs=True)
     words = GraphWords(graph)
     kept = {*words.splits, *([words.largest_drop.id] if words.largest_drop else [])}
+    kept.update(node.id for node in graph.nodes if node._versions)
 
     def is_plain(parent: Node, child: Node) -> bool:
         is_exact = parent.state == child.state == "proven" and _standing(parent) == _standing(child)

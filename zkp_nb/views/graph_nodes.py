@@ -81,6 +81,7 @@ class StepFacts(NamedTuple):
         columns: the origin of each of the node's columns; empty if that is not known.
         deciders: the columns that decide which rows the node has, or their order.
         draw: tells the parts of a split.
+        previous_version: the id of the table of the same name that it appends rows to; empty if there is none.
         weakness: why it is weak or asserted.
         has_open_rows: no proof says what decided its rows.
         is_intermediate: the table was only made for a proof.
@@ -93,6 +94,7 @@ class StepFacts(NamedTuple):
     columns: tuple[ColumnOrigin, ...] = ()
     deciders: tuple[ColumnAt, ...] = ()
     draw: Draw | None = None
+    previous_version: str = ""
     weakness: str = ""
     has_open_rows: bool = False
     is_intermediate: bool = False
@@ -131,6 +133,7 @@ class Node:
         _partners: for each side of a join, its rows without a partner. Only the live graph has them.
         _reason: why a step of this project is weak or asserted, and what would make it exact.
         _folded: the nodes that are `absorbed`.
+        _versions: the ids of all versions of its table, the oldest first; see `with_versions`.
     """
 
     id: str
@@ -162,6 +165,12 @@ class Node:
     _signers: tuple[str, ...] | None = field(default=None, repr=False)
     _reason: Reason | None = field(default=None, repr=False)
     _folded: tuple[Node, ...] = field(default=(), repr=False)
+    _versions: tuple[str, ...] = field(default=(), repr=False)
+
+    @property
+    def _is_closed(self) -> bool:
+        """Whether it stands for all versions of its table."""
+        return bool(self._versions) and any(part._versions for part in self._folded)
 
     @property
     def state_words(self) -> str:
@@ -233,13 +242,17 @@ class Graph:
     @cached_property
     def edges(self) -> tuple[tuple[int, int], ...]:
         """Parent and child of each step between shown nodes, as positions in `nodes`."""
-        position = {node.id: number for number, node in enumerate(self.nodes)}
         return tuple(
-            (position[parent], child)
+            (parent, child)
             for child, node in enumerate(self.nodes)
-            for parent in dict.fromkeys(node.parents)
-            if parent in position and parent != node.id
+            for parent in dict.fromkeys(map(self._positions.get, node.parents))
+            if parent is not None and parent != child
         )
+
+    @cached_property
+    def _positions(self) -> Mapping[str, int]:
+        """The position of each node, which is also that of those that are folded into it."""
+        return {part.id: number for number, node in enumerate(self.nodes) for part in (*node._folded, node)}
 
     @cached_property
     def _by_id(self) -> Mapping[str, Node]:
@@ -260,7 +273,7 @@ class Graph:
         unknown = [
             node.id
             for node in self.nodes
-            if node.state == "pending" or any(each not in children for each in node.parents)
+            if node.state == "pending" or any(each not in self._positions for each in node.parents)
         ]
         behind, open_ = (reachable(each, children.__getitem__) for each in (asserted, unknown))
         return {
@@ -310,4 +323,5 @@ def with_merged_parents(node: Node, merged: Mapping[str, str]) -> Node:
     """Returns a node that reads other tables in place of some, which have the same columns."""
     parents = tuple(dict.fromkeys(merged.get(parent, parent) for parent in node.parents))
     tables = tuple(merged.get(table, table) for table in node._step.tables)
-    return replace(node, parents=parents, _step=node._step._replace(tables=tables))
+    previous = merged.get(node._step.previous_version, node._step.previous_version)
+    return replace(node, parents=parents, _step=node._step._replace(tables=tables, previous_version=previous))

@@ -10,8 +10,10 @@ from zkp_nb.circuits.freedom import Cause, Freedom
 from zkp_nb.circuits.statement import Records, Statement
 from zkp_nb.formats.plan.shuffles import without_class_sizes
 from zkp_nb.verification.actions.labels import NOT_PROVEN, column_sentences, step_labels
+from zkp_nb.verification.auditing.versions import split_version
 from zkp_nb.verification.flow import model
 from zkp_nb.verification.flow.catalogue import catalogue_flow
+from zkp_nb.verification.flow.versions import appends_to
 from zkp_nb.verification.trails.step_counts import draw_of
 from zkp_nb.views.graph_nodes import ColumnAt, ColumnOrigin, StepFacts
 
@@ -46,8 +48,19 @@ def step_facts(
         tables=tables,
         columns=tuple(columns),
         deciders=places.of(flow.rows | flow.order),
+        previous_version=_previous_version(step, output, records),
         has_open_rows=flow.asserted,
     )
+
+
+def _previous_version(step: Statement, output: str, records: Records) -> str:
+    later = records[output]
+    for table in step.inputs:
+        earlier = records[table]
+        is_namesake = split_version(earlier.name)[0] == split_version(later.name)[0]
+        if is_namesake and earlier.n_rows < later.n_rows and appends_to([step], records, output, table):
+            return table
+    return ""
 
 
 def with_freedoms(facts: StepFacts, freedoms: Iterable[Freedom], weakness: str) -> StepFacts:

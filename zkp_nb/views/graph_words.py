@@ -8,7 +8,7 @@ from functools import cached_property
 from typing import Final, NamedTuple
 
 from zkp_nb.circuits.models.roles import NOUNS
-from zkp_nb.circuits.wording import count_of, listed, steps_text
+from zkp_nb.circuits.wording import count_of, first_few, listed, steps_text
 from zkp_nb.util.text import printable
 from zkp_nb.verification.actions.labels import REGROUPING, joined_labels
 from zkp_nb.verification.trails.step_counts import count_steps, splits_among
@@ -18,6 +18,7 @@ from zkp_nb.views.graph_nodes import Graph, JoinSide, Lineage, Node, frame_name,
 MINUS: Final = "\N{MINUS SIGN}"
 
 _MAX_NAMED_COLUMNS: Final = 3
+_MAX_AUTHORS: Final = 3
 
 
 class ColumnChanges(NamedTuple):
@@ -39,6 +40,8 @@ class GraphWords:
 
     def input_of(self, node: Node) -> Node | None:
         """Returns the first table that a node's rows come from, if it is shown."""
+        if node._is_closed:
+            return self._nodes[node._versions[0]]
         inputs = (self._nodes.get(parent) for parent in node.parents)
         return next((table for table in inputs if table and not table.model), None)
 
@@ -80,7 +83,8 @@ class GraphWords:
     @cached_property
     def largest_drop(self) -> Node | None:
         """The node of the step that dropped the most rows; None if none dropped any."""
-        node = max(self.graph.nodes, key=self.dropped_rows, default=None)
+        steps = (step for row in self.graph.nodes for step in (row._folded if row._is_closed else [row]))
+        node = max(steps, key=self.dropped_rows, default=None)
         return node if node and self.dropped_rows(node) else None
 
     def column_changes(self, node: Node) -> ColumnChanges:
@@ -113,6 +117,8 @@ class GraphWords:
             return [NOUNS[node.model]]
         if table is None or node.rows is None or table.rows is None:
             return [count_of(len(node.columns), "column") if node.columns else ""]
+        if node._is_closed:
+            return _row_change(node.rows - table.rows)
         if node.id in self.splits and (draw := node._step.draw):
             share = f"{draw.rows / max(draw.all_rows, 1):.0%}"
             return [f"{share} of the rows", share]
@@ -136,6 +142,8 @@ class GraphWords:
 
     def steps_of(self, node: Node) -> list[Node]:
         """Returns the user's steps that a node stands for, which are several if it is folded."""
+        if node._is_closed:
+            return [node]
         return [*(step for step in node._folded if not step._step.is_intermediate), node]
 
     def title(self, node: Node) -> tuple[str, bool]:
@@ -148,7 +156,8 @@ class GraphWords:
             return step_title(node), True
         if node.id in self.splits:
             return "Split rows", False
-        labels = dict.fromkeys(label for step in (*node._folded, node) for label in step._step.labels)
+        parts = [node] if node._is_closed else [*node._folded, node]
+        labels = dict.fromkeys(label for step in parts for label in step._step.labels)
         return joined_labels([*labels]) or step_title(node), False
 
     def cells(self, node: Node) -> str:
@@ -158,6 +167,20 @@ class GraphWords:
             return ""
         first, last = notes[0].first_cell, notes[-1].cell
         return str(last) if first in (None, last) else f"{first}\N{EN DASH}{last}"
+
+    def remark(self, node: Node) -> str:
+        """Returns `remark_of` a node, and its version of a table if a closed row would suggest the newest."""
+        hidden = (
+            self._nodes[key] for key in node.parents if key in self._nodes and key not in self.graph._by_id
+        )
+        numbers = [f"{table._versions.index(table.id) + 1:,}" for table in hidden if table._versions]
+        return ", ".join(
+            filter(None, [remark_of(node), f"from version {listed(numbers)}" if numbers else ""])
+        )
+
+    def parent_names(self, node: Node) -> list[str]:
+        """Returns the names of the shown tables that a node comes from."""
+        return [short_name(self._nodes[key]) for key in node.parents if key in self._nodes]
 
     def counts(self) -> str:
         """Returns the count of the steps, also of those that are folded."""
@@ -194,8 +217,10 @@ def remark_of(node: Node) -> str:
     """Returns the few words that a row has besides its step: that it is out of date, or not of a present cell."""
     if node.outdated:
         return "out of date"
-    if node._colleague:
-        return f"by {node._colleague}"
+    steps = [*(part for part in node._folded if part._versions), node]
+    if any(step._colleague for step in steps):
+        authors = dict.fromkeys(step._colleague or "you" for step in steps)
+        return f"by {listed(first_few([*authors], _MAX_AUTHORS))}"
     elsewhere = node._note.elsewhere if node._note else ""
     return "earlier run" if elsewhere.startswith("an earlier run") else printable(elsewhere)
 
@@ -237,6 +262,27 @@ def source_words(node: Node) -> tuple[str, str]:
     unknown = {signer.name for signer in node._signatures if not signer.is_known}
     signers = [f"{name} (unknown key)" if name in unknown else name for name in node._signers]
     return origin, printable(f"signed by {listed(signers)}") if signers else "not signed"
+
+
+def caption_words(node: Node) -> tuple[str, str] | None:
+    """Returns `source_words` for all sources in a row; None if it has none."""
+    parts = (*node._folded, node) if node._is_closed else (node,)
+    sources = [source_words(part) for part in parts if part.state == "committed" and not part.model]
+    if len(sources) < 2:
+        return next(iter(sources), None)
+    first = sources[0][0]
+    origin = f"{first} and {len(sources) - 1:,} more" if first else count_of(len(sources), "table")
+    signers = Counter(words for _, words in sources)
+    if len(signers) == 1:
+        return origin, sources[0][1]
+    return origin, ", ".join(f"{count:,} {words}" for words, count in sorted(signers.items()) if words)
+
+
+def version_words(node: Node) -> str:
+    """Returns "3 versions" for a closed row, and "2 of 3" for one version; empty if a table has no others."""
+    if node._is_closed:
+        return count_of(len(node._versions), "version")
+    return f"{node._versions.index(node.id) + 1:,} of {len(node._versions):,}" if node._versions else ""
 
 
 def chain_words(node: Node, chain: Lineage) -> str:

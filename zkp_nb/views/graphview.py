@@ -21,6 +21,7 @@ from zkp_nb.views.graph_words import GraphWords, is_join
 from zkp_nb.views.markup import Content, element, folded, prose, table
 from zkp_nb.views.picture import NARROW, WIDE, Picture, graph_svg, legend
 from zkp_nb.views.saved_graph import SavedGraph
+from zkp_nb.views.table_versions import with_versions
 from zkp_nb.views.words import SHAPES
 
 GRAPH_TYPE: Final = "application/vnd.zkp.graph+json"
@@ -150,12 +151,21 @@ def graph_parts(graph: Graph, picture: str = "") -> Content:
 def graph_json(graph: Graph) -> dict[str, Any]:
     """Returns the input of static/graph.js: the details of each node, and the pictures of all of them.
 
-    `folded` has the pictures of the opening view, if that is shorter.
+    `folded` has the pictures of the opening view, if that is shorter, and `opened` the same with a row for each version
+    of a table. `versions` has the ids of the versions of each table, the oldest first.
     """
+    graph = with_versions(graph)
     words, opening = GraphWords(graph), opening_graph(graph)
-    is_shorter = len(opening.nodes) < len(graph.nodes)
+    versions = [node._versions for node in graph.nodes if node._versions[-1:] == (node.id,)]
+    opened = opening_graph(graph, has_open_versions=True) if versions else graph
+
+    def pictures_if_shorter(view: Graph) -> dict[str, Any] | None:
+        return _pictures(GraphWords(view)) if len(view.nodes) < len(graph.nodes) else None
+
     return _pictures(words) | {
-        "folded": _pictures(GraphWords(opening)) if is_shorter else None,
+        "folded": pictures_if_shorter(opening),
+        "opened": pictures_if_shorter(opened),
+        "versions": versions,
         "legend": legend(graph),
         "overview": overview(words),
         "nodes": [node_json(node, words) for node in graph.nodes],

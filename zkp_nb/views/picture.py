@@ -19,12 +19,12 @@ from unicodedata import east_asian_width
 from zkp_nb.views.graph_nodes import Graph, Node
 from zkp_nb.views.graph_words import (
     GraphWords,
+    caption_words,
     chain_words,
-    remark_of,
     rows_words,
     short_name,
-    source_words,
     state_word,
+    version_words,
 )
 from zkp_nb.views.lanes import Row, rows_of
 from zkp_nb.views.markup import Element, element, minified, without_fences
@@ -51,6 +51,7 @@ _LANE: Final = 15
 _NARROW_LANE: Final = 11
 _RADIUS: Final = 6.5
 _PADDING: Final = 8
+_ARROW: Final = 15
 _STRIP_HEIGHT: Final = 380
 _CODE_WIDTH: Final = 0.605
 _BOLD: Final = 1.14
@@ -75,9 +76,10 @@ _LETTER_WIDTHS: Final = {
 
 
 class _Texts(NamedTuple):
-    """The words of a row. `caption` is the line above a source."""
+    """The words of a row. `caption` is the line above a source, and `versions` the tag before the step."""
 
     name: str
+    versions: str
     step: str
     is_code: bool
     cells: str
@@ -155,11 +157,12 @@ class Picture:
     def _texts_of(self, row: Row) -> _Texts:
         node, words = row.node, self._words
         step, is_code = words.title(node)
-        cells, effects, remark = words.cells(node), words.effects(node), remark_of(node)
-        caption = source_words(node) if node.state == "committed" and not node.model else None
+        cells, effects, remark = words.cells(node), words.effects(node), words.remark(node)
+        caption, versions = caption_words(node), version_words(node)
+        version = f"version {versions}" if versions and not node._is_closed else versions
         chain = self._graph.chains.get(node.id)
         facts = [
-            ", ".join(filter(None, [short_name(node), rows_words(node), state_word(node), remark])),
+            ", ".join(filter(None, [short_name(node), version, rows_words(node), state_word(node), remark])),
             ", ".join(filter(None, [*(caption or ()), step, cells and f"cell {cells}", effects[0]])),
             self._origin_words(node),
         ]
@@ -168,6 +171,7 @@ class Picture:
             description += f" {without_fences(chain_words(node, chain))}"
         return _Texts(
             "" if row.joins == "versions" else short_name(node),
+            versions,
             "" if row.joins == "split" else step,
             is_code,
             "" if row.joins == "split" else cells,
@@ -179,7 +183,7 @@ class Picture:
 
     def _origin_words(self, node: Node) -> str:
         """The edges into a node, for a screen reader."""
-        names = [short_name(self._graph._by_id[key]) for key in node.parents[:5] if key in self._graph._by_id]
+        names = self._words.parent_names(node)[:5]
         return f"From {', '.join(names)}" if names else ""
 
     def _columns(self, start: int, width: int) -> _Columns:
@@ -190,7 +194,10 @@ class Picture:
         end = width - 6
         wanted = [
             max(text_width(texts.name, _name_size(size)) for texts in self._texts),
-            max(text_width(texts.step, size, is_code=texts.is_code) for texts in self._texts),
+            max(
+                _tag_width(texts.versions) + text_width(texts.step, size, is_code=texts.is_code)
+                for texts in self._texts
+            ),
             max(
                 text_width(texts.effects[0], 11) + _state_width(row.node, size)
                 for row, texts in zip(self._rows, self._texts, strict=True)
@@ -208,7 +215,7 @@ class Picture:
 
     def _is_cut_short(self, node: Node, texts: _Texts, columns: _Columns) -> bool:
         """Whether no wording that tells all of a step's effect fits its column."""
-        remark, room = remark_of(node), columns.rows - columns.effect - _PADDING // 2
+        remark, room = self._words.remark(node), columns.rows - columns.effect - _PADDING // 2
         complete = [text for text in texts.effects if "…" not in text and text != remark]
         widths = (text_width(text, self._effect_size(node)) for text in complete)
         return not node.outdated and min(widths, default=0) > room
@@ -239,7 +246,9 @@ class Picture:
             (text for text in texts.effects if text_width(text, effect_size) <= room), texts.effects[-1]
         )
         height = above + _ROW + below
-        step_room = columns.cells - columns.step - _PADDING
+        step_start = columns.step + _tag_width(texts.versions)
+        step_room = columns.cells - step_start - _PADDING
+        step = fitted(texts.step, step_room, size, is_code=texts.is_code) if step_room > size else ""
         parts = [
             f'<rect class="zkp-band" x="1" y="{-above}" width="{columns.end + 4}" height="{height}" rx="5"/>',
             _dot(node, centre[0]),
@@ -249,12 +258,8 @@ class Picture:
                 _fitted_name(texts.name, columns.step - columns.name - _PADDING, size),
                 *columns[:2],
             ),
-            _clipped(
-                "zkp-code" if texts.is_code else "",
-                fitted(texts.step, step_room, size, is_code=texts.is_code),
-                columns.step,
-                columns.cells,
-            ),
+            _tag(texts.versions, columns.step, is_closed=node._is_closed) if texts.versions else "",
+            _clipped("zkp-code" if texts.is_code else "", step, step_start, columns.cells),
             _text("zkp-quiet zkp-end", texts.cells, columns.effect - _PADDING),
             _clipped(
                 "zkp-effect zkp-largest" if is_largest else "zkp-effect",
@@ -418,6 +423,21 @@ def _dot(node: Node, x: int) -> str:
         return f'<rect class="zkp-dot" x="{x - 5.5}" y="4.5" width="11" height="11" rx="1"/>'
     circle = f'<circle class="zkp-dot" cx="{x}" cy="{_ROW // 2}" r="{_RADIUS}"/>'
     return circle + _text("zkp-shape", SHAPES[node.state], x)
+
+
+def _tag_width(text: str) -> int:
+    """The room for the tag of a version, with its arrow and the gap after it."""
+    return ceil(text_width(text, 11)) + _ARROW + _PADDING if text else 0
+
+
+def _tag(text: str, x: int, *, is_closed: bool) -> str:
+    """The tag that opens or closes the versions of a table."""
+    arrow = "M6 6.5l4.5 3.5l-4.5 3.5z" if is_closed else "M4.5 8l3.5 4.5l3.5 -4.5z"
+    return (
+        f'<g class="zkp-versions{" zkp-closed" if is_closed else ""}" transform="translate({x} 0)">'
+        f'<rect y="2" width="{_tag_width(text) - _PADDING // 2}" height="{_ROW - 4}" rx="8"/>'
+        f'<path d="{arrow}"/>{_text("", text, _ARROW)}</g>'
+    )
 
 
 def _caption(caption: tuple[str, str], columns: _Columns) -> str:

@@ -40,10 +40,15 @@ export function showGraph(element, graph, { saveReceipt, goToCell, showWhole, ha
   let drawn = null;
   let width = WIDE; // at which it was drawn
   let matches = [];
-  const shows = { everyStep: false, whole: false };
+  const shows = { everyStep: false, versions: false, whole: false };
 
   const allRows = () => [...box.querySelectorAll(".zkp-node")];
   const searchWords = () => search.value.toLowerCase().split(/\s+/).filter(Boolean);
+  // A widget that an earlier release has saved lists no versions.
+  const versionsOf = (id) => graph.versions?.find((ids) => ids.includes(id)) ?? [];
+  const isClosed = (id) => rows.get(id)?.getAttribute("aria-expanded") === "false";
+  // A closed row stands for all versions of its table, and a part of a split for all parts.
+  const partsOf = (id) => (isClosed(id) && rows.get(id).dataset.id === id ? versionsOf(id) : nodes.get(id).parts);
 
   function toggle(text, key) {
     const button = add(tools, "button", "", text);
@@ -58,6 +63,18 @@ export function showGraph(element, graph, { saveReceipt, goToCell, showWhole, ha
   whole.title = "Show earlier runs and other notebooks too";
   whole.addEventListener("click", () => showWhole(shows.whole));
 
+  // Opens or closes the versions of all tables. The row of this one stays where it is, as far as the picture can scroll.
+  function showVersions(id, isWanted) {
+    const offset = tops.get(rows.get(id)) - box.scrollTop;
+    shows.versions = isWanted;
+    shows.everyStep &&= isWanted;
+    draw();
+    box.scrollTop = tops.get(rows.get(id)) - offset;
+    enter(rows.get(id));
+    const count = versionsOf(id).length;
+    news.textContent = `${nodes.get(id).variable}: ${count} versions ${isWanted ? "shown" : "in one row"}.`;
+  }
+
   function choose(id, number = null) {
     chosen = nodes.has(id) ? id : null;
     column = chosen === null ? null : number;
@@ -71,7 +88,7 @@ export function showGraph(element, graph, { saveReceipt, goToCell, showWhole, ha
   function light(way) {
     const words = searchWords();
     matches = words.length ? matching([...nodes.values()], words) : [];
-    const ids = way ? [...way.back.keys(), ...way.forward.keys()] : words.length ? matches : chosen && lineage(nodes, nodes.get(chosen).parts);
+    const ids = way ? [...way.back.keys(), ...way.forward.keys()] : words.length ? matches : chosen && lineage(nodes, partsOf(chosen));
     const lit = ids && new Set([...ids].map((id) => rows.get(id)));
     box.querySelector('[aria-pressed="true"]')?.setAttribute("aria-pressed", "false");
     rows.get(chosen)?.setAttribute("aria-pressed", "true");
@@ -101,7 +118,7 @@ export function showGraph(element, graph, { saveReceipt, goToCell, showWhole, ha
     const node = nodes.get(chosen);
     const folded = (rows.get(chosen)?.dataset.holds?.split(" ") ?? []).map((id) => nodes.get(id));
     // What has not changed stays as it is, and with it the focus and a click that is half done.
-    const now = JSON.stringify([node ?? [graph.overview, graph.note, search.value], column, folded.length, nodes.size]);
+    const now = JSON.stringify([node ?? [graph.overview, graph.note, search.value], column, folded.length, nodes.size, versionsOf(chosen), isClosed(chosen)]);
     if (now === told) return;
     told = now;
     const focused = panel.querySelector(":focus")?.textContent;
@@ -136,13 +153,17 @@ export function showGraph(element, graph, { saveReceipt, goToCell, showWhole, ha
     if (node.entry !== null && saveReceipt) {
       add(actions, "button", "", `Save receipt of entry ${node.entry}`).onclick = () => saveReceipt(node.entry);
     }
-    const relatives = [...lineage(nodes, node.parts)].filter((id) => id !== node.id).map((id) => nodes.get(id));
-    const later = reached(node.parts, (id) => nodes.get(id).children);
-    const heading = node.parts.length > 1 ? "Depends on this split" : "Depends on it";
-    const dependents = () => tellFrames(panel, heading, relatives.filter((other) => later.has(other.id)));
+    const [parts, versions] = [partsOf(node.id), versionsOf(node.id)];
+    const isTable = parts === versions;
+    const relatives = [...lineage(nodes, parts)].filter((id) => id !== node.id).map((id) => nodes.get(id));
+    const later = reached(parts, (id) => nodes.get(id).children);
+    const heading = isTable ? "Depends on its versions" : parts.length > 1 ? "Depends on this split" : "Depends on it";
+    const isDependent = (other) => later.has(other.id) && !(isTable && rows.get(other.id) === rows.get(node.id));
+    const dependents = () => tellFrames(panel, heading, relatives.filter(isDependent));
+    if (versions.length) tellVersions(node, versions);
     if (!node.parents.length) dependents();
     for (const part of node.text) build(panel, part);
-    if (folded.length) {
+    if (folded.length && !isClosed(node.id)) {
       add(panel, "h4", "", "Steps in this row");
       chips(panel, [...folded, nodes.get(rows.get(node.id).dataset.id)], (step) => [step.step, step.id]);
     }
@@ -153,13 +174,24 @@ export function showGraph(element, graph, { saveReceipt, goToCell, showWhole, ha
       numbers.sort((a, b) => computed(b) - computed(a));
       chips(panel, numbers, (number) => [node.columns[number][0], node.id, number, node.columns[number][1]]);
     }
-    const sources = relatives.filter((other) => !other.parents.length && !later.has(other.id));
+    const sources = relatives.filter((other) => !other.parents.length && (isTable || !later.has(other.id)));
     if (sources.length) {
       add(panel, "h4", "", "Comes from");
       chips(panel, sources, (source) => [source.origin || source.variable, source.id]);
     }
     if (node.parents.length) dependents();
     for (const part of node.foot) build(panel, part);
+  }
+
+  function tellVersions(node, versions) {
+    add(panel, "h4", "", `Version ${versions.indexOf(node.id) + 1} of ${versions.length}`);
+    const newestFirst = [...versions.entries()].reverse();
+    const line = chips(panel, newestFirst, ([at, id]) => [`${at + 1}: ${nodes.get(id).rows} rows`, id]);
+    line.querySelector(`[data-node="${CSS.escape(node.id)}"]`)?.setAttribute("aria-current", "true");
+    const button = add(add(panel, "p", "zkp-graph-actions"), "button", "", "A row for each version");
+    button.title = "On a row, the keys + and \u2212 do the same";
+    button.setAttribute("aria-pressed", String(!isClosed(node.id)));
+    button.onclick = () => showVersions(node.id, isClosed(node.id));
   }
 
   function go(id, number = null) {
@@ -187,12 +219,12 @@ export function showGraph(element, graph, { saveReceipt, goToCell, showWhole, ha
     const all = allRows();
     const node = nodes.get(row.dataset.id);
     const first = (ids) => ids.map((id) => rows.get(id)).find((other) => other && other !== row);
-    const held = (row.dataset.holds?.split(" ") ?? []).flatMap((id) => nodes.get(id).parents);
+    const held = (row.dataset.holds?.split(" ") ?? []).map((id) => nodes.get(id));
     return {
       ArrowUp: all[all.indexOf(row) - 1],
       ArrowDown: all[all.indexOf(row) + 1],
-      ArrowLeft: first([...held, ...node.parents]),
-      ArrowRight: first(node.children),
+      ArrowLeft: first([...held, node].flatMap((step) => step.parents)),
+      ArrowRight: first([node, ...held].flatMap((step) => step.children)),
       Home: all[0],
       End: all.at(-1),
       "/": search,
@@ -211,7 +243,8 @@ export function showGraph(element, graph, { saveReceipt, goToCell, showWhole, ha
   box.addEventListener("click", (event) => {
     const row = event.target.closest(".zkp-node");
     row?.focus({ preventScroll: true });
-    go(row?.dataset.id);
+    if (event.target.closest(".zkp-versions")) showVersions(row.dataset.id, isClosed(row.dataset.id));
+    else go(row?.dataset.id);
   });
   box.addEventListener("scroll", () => lightInView());
   box.addEventListener("focusin", (event) => event.target.matches(".zkp-node") && enter(event.target));
@@ -219,6 +252,7 @@ export function showGraph(element, graph, { saveReceipt, goToCell, showWhole, ha
     const row = event.target.closest(".zkp-node");
     if (!row || isShortcut(event)) return;
     if (event.key === "Enter" || event.key === " ") go(row.dataset.id);
+    else if (/^[+-]$/.test(event.key) && row.hasAttribute("aria-expanded")) showVersions(row.dataset.id, event.key === "+");
     else if (/^(Arrow|Home|End|\/)/.test(event.key)) neighbour(row, event.key)?.focus();
     else return;
     event.preventDefault();
@@ -237,7 +271,7 @@ export function showGraph(element, graph, { saveReceipt, goToCell, showWhole, ha
     // There is no width before the page has room for the graph.
     width = frame.offsetWidth || width;
     frame.classList.toggle("zkp-beside", width >= BESIDE);
-    const view = (!shows.everyStep && graph.folded) || graph;
+    const view = (!shows.everyStep && (shows.versions && graph.versions?.length ? graph.opened : graph.folded)) || graph;
     const source = width < WIDE ? view.narrow : view.svg;
     if (source !== drawn) drawPicture(source);
     everyStep.hidden = !graph.folded;
@@ -262,6 +296,8 @@ export function showGraph(element, graph, { saveReceipt, goToCell, showWhole, ha
       row.setAttribute("aria-pressed", "false");
       row.setAttribute("role", "button");
       row.setAttribute("tabindex", "-1");
+      const tag = row.querySelector(".zkp-versions");
+      if (tag) row.setAttribute("aria-expanded", String(!tag.matches(".zkp-closed")));
       for (const id of [row.dataset.id, ...(row.dataset.holds?.split(" ") ?? [])]) rows.set(id, row);
     }
     if (top) box.scrollTop = top;
