@@ -13,7 +13,9 @@ from zkp_nb.circuits.plans.rows import Rows
 from zkp_nb.circuits.plans.strings.labels import pack_label_literals, unify_encoding
 from zkp_nb.circuits.plans.terms import ONE, ZERO, Term, all_bits, select
 from zkp_nb.circuits.plans.values import Value, need_reals, of_literal, rebuild, terms_of, unify
-from zkp_nb.formats.plan.expressions import Column, Expr, Literal, Opaque, Unsupported
+from zkp_nb.formats.plan.expressions import Call, Column, Expr, Literal, Opaque, Unsupported
+from zkp_nb.formats.plan.functions import FUNCTIONS as DECLARED
+from zkp_nb.formats.plan.functions import UNKNOWN
 from zkp_nb.srs import MAX_ROWS
 from zkp_nb.util.arrays import np
 
@@ -38,11 +40,22 @@ class Relation:
             return value if self.rows.circuit.is_resolved else replace(value, has_full_weights=True)
         if isinstance(expr, Opaque):
             raise Unsupported(expr.reason or "Only a whole output column can be left unproven.")
+        if expr not in self._values and (nested := self._nested_string_call(expr)):
+            self._values[expr] = nested
         if expr not in self._values:
             args, strict = [*map(self.value, expr.args)], self.rows.circuit.strict
             with strict.call_scope(expr) if strict else nullcontext():
                 self._values[expr] = evaluate(self.rows, expr.function, args)
         return self._values[expr]
+
+    def _nested_string_call(self, expr: Call) -> Value | None:
+        """Returns the value of a call that reads an intermediate string, and None for any other."""
+        made = (DECLARED.get(arg.function, UNKNOWN).result for arg in expr.args if isinstance(arg, Call))
+        if not self.rows.circuit.is_lean or "text" not in made:
+            return None
+        from zkp_nb.circuits.plans.strings.nested import NestedCalls  # Other plans are verified without it.
+
+        return NestedCalls(self.rows, self.value, self._values).evaluate(expr)
 
     def all_true(self, conditions: Iterable[Expr]) -> Term:
         """The bit that all conditions are true."""

@@ -124,7 +124,7 @@ def _run_reader(
 
     @cache
     def work() -> Work:
-        origins = strings.memory.addresses(strings.texts())
+        origins = strings.addresses()
         return Work(steps(), origins, np.zeros_like(origins))
 
     ends = strings.address, ZERO
@@ -161,21 +161,36 @@ def _length(rows: Rows, value: Value) -> Value:
     return Value("number", count, value.null, clean=True)
 
 
+def equals_constant(rows: Rows, value: Value, constant: Value) -> Value:
+    """Compares a string with a literal by an automaton, which needs no hash."""
+    transducer = _transducer(rows, "=", programs.equality, (str,), (constant,))
+    (bit,) = final_registers(rows, value, transducer, [_BIT])
+    return Value("bool", bit, value.null, clean=True)
+
+
 def _rewrite(name: str, rows: Rows, value: Value, *args: Value) -> Value:
+    return rewrite(name, rows, value, args, is_intermediate=False)
+
+
+def rewrite(name: str, rows: Rows, value: Value, args: Sequence[Value], *, is_intermediate: bool) -> Value:
+    """Applies one of `REWRITES`. An intermediate result is that of `HashedMemory.new_intermediate`."""
     transducer, memory = _transducer(rows, name, *programs.REWRITES[name], args), memory_of(rows, value)
     automaton = transducer.automaton
+    new_strings = HashedMemory.of(rows.circuit).new_intermediate if is_intermediate else memory.new_strings
 
     def make() -> Value:
         strings = memory.open_strings(rows, value)
         steps = _lazy_steps(transducer, strings.texts, letters.LIMIT)
         results = cache(lambda: written_strings(automaton, steps()))
-        result, written = memory.new_strings(strings.rows, results, strings.places)
-        work = cache(lambda: Work(steps(), memory.addresses(strings.texts()), memory.addresses(results())))
+        result, written = new_strings(strings.rows, results, strings.places)
+        work = cache(lambda: Work(steps(), strings.addresses(), written.addresses()))
         bounds, ends = [_BIT] * transducer.registers, (strings.address, written.address)
         flags = Runs.of(memory).require(strings.rows, automaton, ends, bounds, work, strings.places)
         return replace(result, null=(1 - all_bits([value.present, *flags])).flat())
 
-    return rows.once((automaton, _as_string(name, value).terms), make)
+    key = automaton, _as_string(name, value).terms
+    # The reader of an intermediate string runs on all its rows, so a subset does not share it.
+    return rows.once((*key, rows.live) if is_intermediate else key, make)
 
 
 def _map_case(name: str, rows: Rows, value: Value) -> Value:

@@ -42,11 +42,15 @@ class Query(NamedTuple):
 def choose_size(circuit: Circuit, least: int, most: int, needed: Callable[[], int], counted: str) -> int:
     """A public size that the prover picks: `least` times a power of two, or from 1,024 on also 1.5 times that.
 
+    A lean circuit has four sizes for each power of two, so that at most a fifth of a table is unused.
+
     Args:
         counted: what `needed` counts, as a plural noun.
     """
     powers = [least << shift for shift in range((most // least).bit_length())]
     sizes = sorted([*powers, *(3 * each // 2 for each in powers if 1024 <= each <= most * 2 // 3)])
+    if circuit.is_lean:
+        sizes = [*(power * quarters // 4 for power in powers[:-1] for quarters in (4, 5, 6, 7)), powers[-1]]
 
     def pick() -> int:
         if needed() > sizes[-1]:

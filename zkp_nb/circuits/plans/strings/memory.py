@@ -20,6 +20,7 @@ from zkp_nb.circuits.plans.strings.lookups import (
     int_column,
     too_many_strings_error,
 )
+from zkp_nb.circuits.plans.strings.scratch import ScratchTable
 from zkp_nb.circuits.plans.terms import ZERO, Term
 from zkp_nb.circuits.plans.values import NOMINAL, Value
 from zkp_nb.formats.cells.encoding import HASH_TAGS, hash_scalar
@@ -40,6 +41,7 @@ class Strings(NamedTuple):
         address: of its first symbol.
         texts: the distinct strings.
         places: the place of each live row's string among them.
+        scratch: gives the addresses of intermediate strings.
     """
 
     memory: Memory
@@ -47,6 +49,11 @@ class Strings(NamedTuple):
     address: Term
     texts: Texts
     places: Callable[[], Places]
+    scratch: ScratchTable | None = None
+
+    def addresses(self) -> Places:
+        """Returns the address of each distinct string, for the prover."""
+        return (self.scratch or self.memory).addresses(self.texts())
 
 
 def gather_to_live_rows(rows: Rows, places: Callable[[], Places], cells: Callable[[], Integers]) -> Integers:
@@ -142,6 +149,21 @@ class HashedMemory(Memory):
         self._by_head: dict[int, bytes] = {}
         self._blocks = 0
         self._located: list[Query] = []
+        self._scratch = ScratchTable(circuit, self._addresses)
+        self._intermediate: dict[Term, Strings] = {}
+
+    def open_strings(self, rows: Rows, value: Value) -> Strings:
+        return self._intermediate.get(value.number) or super().open_strings(rows, value)
+
+    def new_intermediate(
+        self, rows: Rows, texts: Texts, places: Callable[[], Places]
+    ) -> tuple[Value, Strings]:
+        """Like `new_strings`, but the value holds an address in place of a hash, so only `open_strings` may read it."""
+        address = int_column(
+            rows.space, lambda: gather_to_live_rows(rows, places, lambda: self._scratch.addresses(texts()))
+        )
+        strings = self._intermediate[address] = Strings(self, rows, address, texts, places, self._scratch)
+        return Value("text", address, tail=ZERO), strings
 
     def _admit(self, text: bytes) -> None:
         self._blocks += block_count(len(text))
@@ -215,7 +237,10 @@ class HashedMemory(Memory):
             self.circuit, blocks, lambda: [*self._addresses, *[b""] * (blocks - self._blocks)], self.tag
         )
         hashes.locate(self._located)
-        hashes.read(reads)
+        if self._intermediate:
+            self._scratch.read(reads, hashes)
+        else:
+            hashes.read(reads)
         hashes.walk(self.walks)
 
 

@@ -56,6 +56,11 @@ TESTS: Final[dict[str, Callable[..., Transducer]]] = {
 }
 
 
+def equality(text: str) -> Transducer:
+    """Tests whether a string is this one."""
+    return _predicate_transducer(m.literal(text))
+
+
 def length() -> Transducer:
     """Counts characters."""
     return Transducer(m.repeat(m.either(m.byte((0x80, 0xBF)), m.sequence(_YES, m.SKIP))), 1)

@@ -7,6 +7,7 @@ from collections.abc import Callable, Mapping, Sequence
 from functools import cache, partial
 
 from zkp_nb.circuits.plans.circuit import Circuit, Space
+from zkp_nb.circuits.plans.constraints import Side
 from zkp_nb.circuits.plans.integers import Integers, Places
 from zkp_nb.circuits.plans.keys import public_table
 from zkp_nb.circuits.plans.rows import Rows
@@ -153,6 +154,14 @@ class Hashes:
         `Query.places` gives the index of each symbol in the concatenated strings.
         """
         look_up_all(self._reindex(queries), self._symbols, [self._address, self._symbol], 2)
+
+    def symbol_side(self, places: Callable[[], Places]) -> Side:
+        """Returns its side of a balance with the keys of `read`, in which the symbols at these indices are read."""
+
+        def use_counts() -> Integers:
+            return np.bincount(np.flatnonzero(self._symbols.mask)[places()], minlength=self._space.rows)
+
+        return self._symbols.side([self._address, self._symbol], [int_column(self._space, use_counts)])
 
     def walk(self, queries: Sequence[Query]) -> None:
         """Like `read`, for keys (address, symbol, next address). A byte 0xFF has no packed form, so it is left out."""

@@ -37,7 +37,7 @@ from zkp_nb.circuits.programs.program import MAX_LARGE_PROOF
 from zkp_nb.circuits.programs.sources import Source
 from zkp_nb.errors import StatementError, StatementFalse
 from zkp_nb.formats.plan.conditions import has_checks
-from zkp_nb.formats.plan.expressions import Literal, Unsupported, distinct_nodes
+from zkp_nb.formats.plan.expressions import Call, Literal, Unsupported, distinct_nodes
 from zkp_nb.formats.plan.operators import Plan, Regress, operators_of, tables_of
 from zkp_nb.formats.plan.shares import fitting_shares
 from zkp_nb.formats.plan.sharing import check_extent, check_limits, check_size
@@ -97,7 +97,7 @@ def evaluated(
         published_order = 0
     elif is_scan:
         lowest = max(lowest, LATEST)  # Its aggregates are several times cheaper.
-    if not version and _allows_lean(tables):
+    if not version and _allows_lean(plan, tables):
         lowest = LEAN
 
     def evaluate(widths: Sequence[int], *, withholds: bool, shortens: bool = False) -> tuple[Circuit, int]:
@@ -161,10 +161,21 @@ def _allows_shortcuts(tables: Mapping[str, BoundTable]) -> bool:
     return is_free and _newest_format(tables) >= SHORTCUTS_FORMAT and settings.max_proof() == MAX_LARGE_PROOF
 
 
-def _allows_lean(tables: Mapping[str, BoundTable]) -> bool:
-    """Whether they may be taken like shortcuts, and a table is large. More verifiers read the other versions."""
-    is_large = any(table.table.n_rows > MANY_ROWS for table in tables.values())
-    return is_large and _allows_shortcuts(tables) and _newest_format(tables) >= LEAN_FORMAT
+def _allows_lean(plan: Plan, tables: Mapping[str, BoundTable]) -> bool:
+    """Whether they may be taken like shortcuts, and the proof is costly. More verifiers read the other versions."""
+    if not _allows_shortcuts(tables) or _newest_format(tables) < LEAN_FORMAT:
+        return False
+    return any(table.table.n_rows > MANY_ROWS for table in tables.values()) or _may_open_hashes(plan, tables)
+
+
+def _may_open_hashes(plan: Plan, tables: Mapping[str, BoundTable]) -> bool:
+    """Returns whether an input has hashed strings and the plan a string function. One long string is costly then."""
+    types = (column.type for table in tables.values() for column in table.table.columns)
+    if not any(type_.kind == "text" and not type_.words for type_ in types):
+        return False
+    from zkp_nb.circuits.plans.strings.nested import READERS  # Other plans are proven without it.
+
+    return any(isinstance(node, Call) and node.function in READERS for node in distinct_nodes([plan]))
 
 
 def _newest_format(tables: Mapping[str, BoundTable]) -> int:
